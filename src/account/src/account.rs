@@ -86,3 +86,9 @@ impl AccountConfig {
         }
     }
 }
+
+impl std::borrow::Borrow<str> for AccountName {
+    fn borrow(&self) -> &str {
+        &self.0
+    }
+}

@@ -10,6 +10,7 @@ mod import_export;
 mod limits;
 mod mapping;
 mod matching;
+mod peer_rules;
 mod permissions;
 mod reply_permits;
 mod rule_set;
@@ -29,6 +30,7 @@ pub use import_export::{
 };
 pub use limits::{AccountLimits, ConnectionLimits};
 pub use mapping::{Mapped, Mapping, MappingDestination, Mappings};
+pub use peer_rules::PeerRules;
 pub use permissions::{
     Permissions, PermissionsConfig, ResponsePermission, SubjectPermission, SubjectRule, SubscribeVerdict,
 };

@@ -4,16 +4,14 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use certificates::{Authorities, Usage, is_about_form, key_of};
-use rustls::client::WebPkiServerVerifier;
+use certificates::{ServerTrust, key_of};
+
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{
-    CertificateError, ClientConfig, DigitallySignedStruct, Error as TlsError, RootCertStore, SignatureScheme,
-};
+use rustls::{ClientConfig, DigitallySignedStruct, Error as TlsError, SignatureScheme};
 
 use crate::context::ContextTls;
 use crate::dialer::Dialer;
@@ -144,31 +142,20 @@ struct Verifier {
     provider: Arc<CryptoProvider>,
     /// Knows which name a server has that was dialled by another.
     dialer: Option<Arc<Dialer>>,
-    trusted: OnceLock<Result<Trusted, TlsError>>,
-}
-
-#[derive(Debug)]
-struct Trusted {
-    chains: Arc<WebPkiServerVerifier>,
-    authorities: Authorities,
+    trusted: OnceLock<Result<ServerTrust, TlsError>>,
 }
 
 impl Verifier {
-    fn trusted(&self) -> Result<&Trusted, TlsError> {
+    fn trusted(&self) -> Result<&ServerTrust, TlsError> {
         self.trusted.get_or_init(|| self.load()).as_ref().map_err(TlsError::clone)
     }
 
-    fn load(&self) -> Result<Trusted, TlsError> {
+    fn load(&self) -> Result<ServerTrust, TlsError> {
         let roots = match &self.named {
             Some(named) => named.clone(),
             None => rustls_native_certs::load_native_certs().certs,
         };
-        let mut store = RootCertStore::empty();
-        store.add_parsable_certificates(roots.iter().cloned());
-        let builder = WebPkiServerVerifier::builder_with_provider(Arc::new(store), Arc::clone(&self.provider));
-        let chains = builder.build().map_err(|error| TlsError::General(format!("no trusted certificate: {error}")))?;
-        let algorithms = self.provider.signature_verification_algorithms;
-        Ok(Trusted { chains, authorities: Authorities { roots, algorithms } })
+        ServerTrust::new(roots, &self.provider)
     }
 }
 
@@ -191,21 +178,7 @@ impl Verifier {
             .and_then(|dialer| dialer.certificate_name())
             .and_then(|name| ServerName::try_from(name).ok());
         let name = dialled.as_ref().unwrap_or(host);
-        let refusal = match trusted.chains.verify_server_cert(own, others, name, ocsp, now) {
-            Err(refusal) if is_about_form(&refusal) || trusted.authorities.roots.iter().any(|root| root == own) => {
-                refusal
-            }
-            verdict => return verdict,
-        };
-        // Certificates that can't have the name of a server, as those of version 1, are never accepted.
-        let Ok(parsed) = webpki::EndEntityCert::try_from(own) else { return Err(refusal) };
-        if !trusted.authorities.vouch_for(own, Usage::Server, now) {
-            return Err(refusal);
-        }
-        match parsed.verify_is_valid_for_subject_name(name) {
-            Ok(()) => Ok(ServerCertVerified::assertion()),
-            Err(_) => Err(TlsError::InvalidCertificate(CertificateError::NotValidForName)),
-        }
+        trusted.verify(own, others, name, ocsp, now)
     }
 }
 

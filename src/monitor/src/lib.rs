@@ -90,7 +90,7 @@ pub use server_event::{
     StatszMessage, SubjectPermission, UserInfo, UserPermissions, event_type,
 };
 pub use server_info::{ClientConnection, ClientCredentials, ClientInfo, ServerId, ServerInfo};
-pub use service_latency::{LatencyStatus, ServiceLatency};
+pub use service_latency::{LatencyStatus, RemoteLatency, ServiceLatency};
 pub use subsz::{SublistCounts, SublistStats, SubscriptionInfo, Subsz, SubszOptions, SubszSource, subsz};
 pub use traffic::{ConnectionKindCounts, DataStats, MessageCount};
 pub use varz::{

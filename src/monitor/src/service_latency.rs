@@ -114,6 +114,20 @@ impl ServiceLatency {
     }
 }
 
+/// The half of a measurement that the responder's server sends to the requestor's.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RemoteLatency {
+    /// The exporting account.
+    pub account: String,
+    /// The reply subject of the request in that account.
+    #[serde(rename = "req_id")]
+    pub request: String,
+    /// What was measured.
+    #[serde(rename = "m2")]
+    pub half: ServiceLatency,
+}
+
 #[cfg(test)]
 mod tests {
     use super::{LatencyStatus, ServiceLatency};

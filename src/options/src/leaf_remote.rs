@@ -133,6 +133,14 @@ pub struct RemoteLeafOptions {
     pub ignores_discovered_servers: bool,
 }
 
+impl RemoteLeafOptions {
+    /// Whether a reload takes both for the same remote.
+    #[must_use]
+    pub fn is_same_remote(&self, other: &Self) -> bool {
+        self.urls == other.urls && self.account == other.account && self.identity == other.identity
+    }
+}
+
 impl Default for RemoteLeafOptions {
     fn default() -> Self {
         Self {

@@ -57,6 +57,13 @@ pub struct Options {
 }
 
 impl Options {
+    /// Whether the server accepts or solicits connections to other servers.
+    #[must_use]
+    pub fn has_peers(&self) -> bool {
+        [&self.cluster.listen, &self.gateway.listen, &self.leafnodes.listen].iter().any(|listen| listen.port.is_some())
+            || !self.leafnodes.remotes.is_empty()
+    }
+
     /// How long a client may take to authenticate: as configured, else 2 s, or with TLS 1 s more than the handshake.
     #[must_use]
     pub fn auth_timeout(&self) -> Duration {

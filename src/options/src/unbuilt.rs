@@ -11,12 +11,12 @@ use crate::origin::Origins;
 /// A part of a server that a configuration can switch on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subsystem {
-    /// Routes to the servers of a cluster.
-    Cluster,
-    /// Gateways to other clusters.
-    Gateway,
-    /// Leafnodes, accepted or solicited.
-    Leafnodes,
+    /// JetStream on a server with routes.
+    ClusteredJetStream,
+    /// JetStream on a server with gateways.
+    GatewayJetStream,
+    /// A leafnode remote with a WebSocket URL.
+    WebsocketRemote,
     /// Keys of JetStream's stores from a TPM.
     Tpm,
     /// The WebSocket listener.
@@ -36,9 +36,9 @@ pub enum Subsystem {
 impl Subsystem {
     /// What this server does not have yet.
     pub const UNBUILT: [Self; 10] = [
-        Self::Cluster,
-        Self::Gateway,
-        Self::Leafnodes,
+        Self::ClusteredJetStream,
+        Self::GatewayJetStream,
+        Self::WebsocketRemote,
         Self::Tpm,
         Self::Websocket,
         Self::Mqtt,
@@ -52,9 +52,9 @@ impl Subsystem {
     #[must_use]
     pub fn key(self) -> &'static str {
         match self {
-            Self::Cluster => "cluster",
-            Self::Gateway => "gateway",
-            Self::Leafnodes => "leafnodes",
+            Self::ClusteredJetStream => "cluster",
+            Self::GatewayJetStream => "gateway",
+            Self::WebsocketRemote => "leafnodes",
             Self::Tpm => "jetstream.tpm",
             Self::Websocket => "websocket",
             Self::Mqtt => "mqtt",
@@ -68,9 +68,9 @@ impl Subsystem {
     /// Paths under which it stands in a file; the first one present is reported.
     fn paths(self) -> &'static [&'static str] {
         match self {
-            Self::Cluster => &["cluster"],
-            Self::Gateway => &["gateway"],
-            Self::Leafnodes => &["leafnodes"],
+            Self::ClusteredJetStream => &["cluster"],
+            Self::GatewayJetStream => &["gateway"],
+            Self::WebsocketRemote => &["leafnodes"],
             Self::Tpm => &["jetstream.tpm"],
             Self::Websocket => &["websocket"],
             Self::Mqtt => &["mqtt"],
@@ -85,12 +85,13 @@ impl Subsystem {
     #[must_use]
     pub fn is_enabled(self, options: &Options) -> bool {
         match self {
-            Self::Cluster => options.cluster.listen.port.is_some(),
-            Self::Gateway => options.gateway.listen.port.is_some(),
-            Self::Leafnodes => {
-                options.leafnodes.listen.port.is_some()
-                    || options.leafnodes.remotes.iter().any(|remote| !remote.is_disabled)
-            }
+            Self::ClusteredJetStream => options.jetstream.is_enabled && options.cluster.listen.port.is_some(),
+            Self::GatewayJetStream => options.jetstream.is_enabled && options.gateway.listen.port.is_some(),
+            Self::WebsocketRemote => options
+                .leafnodes
+                .remotes
+                .iter()
+                .any(|remote| !remote.is_disabled && remote.urls.iter().any(|url| url.is_websocket())),
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
             Self::Websocket => options.websocket.listen.port.is_some(),
             Self::Mqtt => options.mqtt.listen.port.is_some(),
@@ -121,7 +122,14 @@ impl fmt::Display for Unbuilt {
         if let Some(position) = &self.position {
             write!(out, "{position}: ")?;
         }
-        write!(out, "{:?} is enabled, but this server does not support it yet", self.subsystem.key())
+        let together = if matches!(self.subsystem, Subsystem::ClusteredJetStream | Subsystem::GatewayJetStream) {
+            " together with \"jetstream\""
+        } else if self.subsystem == Subsystem::WebsocketRemote {
+            " over WebSocket"
+        } else {
+            ""
+        };
+        write!(out, "{:?} is enabled{together}, but this server does not support it yet", self.subsystem.key())
     }
 }
 

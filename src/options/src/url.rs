@@ -24,7 +24,7 @@ impl ServerUrl {
     ///
     /// # Errors
     /// A sentence that does not repeat the URL, since it may hold a password.
-    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, String> {
         let text = text.trim();
         if text.is_empty() {
             return Ok(Self::empty());
@@ -68,6 +68,12 @@ impl ServerUrl {
             return Err("the URL has no scheme; write nats://host:port".to_owned());
         }
         Ok(Self { path: text.to_owned(), ..Self::empty() })
+    }
+
+    /// `host:port`, without scheme and credentials.
+    #[must_use]
+    pub fn authority(&self) -> String {
+        Self { host: self.host.clone(), port: self.port, ..Self::empty() }.to_string()
     }
 
     /// `ws` or `wss`.

@@ -313,6 +313,7 @@ impl Check<'_> {
         let cluster = &self.options.cluster;
         let has_spaces = cluster.name.as_ref().is_some_and(|name| name.contains(' '));
         self.fail_if(has_spaces, &["cluster.name"], "cluster name cannot contain spaces");
+        self.fail_if(cluster.name.as_deref() == Some("_"), &["cluster.name"], "cluster name \"_\" is reserved");
         let conflicts = match (&self.options.gateway.name, &cluster.name) {
             (Some(gateway), Some(cluster)) => gateway != cluster,
             (None, _) | (_, None) => false,

@@ -1,5 +1,6 @@
 //! Why a line could not be taken.
 
+use crate::closed_reason::ClosedReason;
 use crate::server_error::ServerError;
 
 /// What is wrong with the bytes of a client.
@@ -54,6 +55,19 @@ pub enum Error {
 pub struct JsonFault(pub(crate) String);
 
 impl Error {
+    /// Why the connection is closed.
+    #[must_use]
+    pub fn closed_reason(&self) -> ClosedReason {
+        match self {
+            Self::ControlLineTooLong { .. } => ClosedReason::MaxControlLineExceeded,
+            Self::PayloadTooLarge { .. } => ClosedReason::MaxPayloadExceeded,
+            Self::UnknownOperation { .. }
+            | Self::BadArguments { .. }
+            | Self::BadJson { .. }
+            | Self::HeadersNotSupported => ClosedReason::ProtocolViolation,
+        }
+    }
+
     /// What the client is told before it is disconnected, if anything.
     #[must_use]
     pub fn told_to_client(&self) -> Option<ServerError> {

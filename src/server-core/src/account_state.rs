@@ -1,15 +1,16 @@
 //! The living part of an account: its interest, its counters and the routes for replies.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use account::AccountName;
 use parking_lot::Mutex;
 
 use crate::batch::OutCount;
-use crate::imports::ReplyRoutes;
-use crate::interest::{Interest, Matches};
+use crate::imports::{ReplyRoutes, secret_name};
+use crate::interest::{Interest, Matches, Scope};
 use crate::latency::AwaitedReplies;
+use crate::peer::{LOOP_DETECTION_PREFIX, PeerTraffic};
 use crate::subscription::SubscriptionRef;
 
 /// Counters of an account; every thread adds, once per read and not per message.
@@ -29,9 +30,22 @@ pub struct AccountCounters {
     pub out_bytes: AtomicU64,
     /// Connections closed as slow consumers.
     pub slow_consumers: AtomicU64,
+    /// Leafnode connections now.
+    pub leafnodes: AtomicU64,
+    /// Client connections on other servers, as they have last reported.
+    pub remote_connections: AtomicU64,
+    /// Leafnode connections on other servers.
+    pub remote_leafnodes: AtomicU64,
+    /// The part of the messages that came from and went to peers, by [`crate::PeerKind::index`].
+    pub peers: [PeerTraffic; 3],
 }
 
 impl AccountCounters {
+    /// Clients and leafnodes on this server.
+    pub fn local_connections(&self) -> u64 {
+        self.connections.load(Ordering::Relaxed) + self.leafnodes.load(Ordering::Relaxed)
+    }
+
     /// Counters that continue these, for an account without connections.
     #[must_use]
     pub fn continued(&self) -> Self {
@@ -44,12 +58,12 @@ impl AccountCounters {
             out_messages: same(&self.out_messages),
             out_bytes: same(&self.out_bytes),
             slow_consumers: same(&self.slow_consumers),
+            ..Self::default()
         }
     }
 
-    pub(crate) fn count_out(&self, out: OutCount) {
-        self.out_messages.fetch_add(out.messages, Ordering::Relaxed);
-        self.out_bytes.fetch_add(out.bytes, Ordering::Relaxed);
+    pub(crate) fn count_out(&self, out: &OutCount) {
+        out.add_to(&self.out_messages, &self.out_bytes, &self.peers);
     }
 }
 
@@ -66,8 +80,12 @@ pub struct AccountState {
     pub reply_routes: ReplyRoutes,
     /// Answers of measured services that its own clients wait for; the lock is a leaf.
     pub(crate) awaited_replies: AwaitedReplies,
+    pub(crate) remote_latencies: crate::remote_latency::RemoteLatencies,
     /// The subscriptions that stand for service imports; the lock is a leaf but for the interest.
     pub(crate) services: Mutex<Vec<SubscriptionRef>>,
+    /// What the configuration announces to leafnodes; the lock is a leaf but for the interest.
+    for_leafnodes: Mutex<Vec<String>>,
+    loop_subject: OnceLock<String>,
 }
 
 impl AccountState {
@@ -86,12 +104,16 @@ impl AccountState {
             counters: counters.continued(),
             reply_routes: ReplyRoutes::default(),
             awaited_replies: AwaitedReplies::default(),
+            remote_latencies: Default::default(),
             services: Mutex::new(Vec::new()),
+            for_leafnodes: Mutex::default(),
+            loop_subject: OnceLock::new(),
         })
     }
 
     /// Takes one of at most `max` places for a connection; `false` if all are taken.
     pub fn take_connection(&self, max: Option<u64>) -> bool {
+        let max = max.map(|max| max.saturating_sub(self.counters.remote_connections.load(Ordering::Relaxed)));
         let taken = self.counters.connections.fetch_update(Ordering::AcqRel, Ordering::Relaxed, |now| {
             (max.is_none_or(|max| now < max)).then_some(now + 1)
         });
@@ -121,7 +143,13 @@ impl AccountState {
             let of_queue = |member: &SubscriptionRef| member.queue().is_some_and(|name| name.as_bytes() == queue);
             matches.queues.iter().flat_map(|group| &group.members).any(|member| of_queue(member) && is_meant(member))
         };
-        is_heard || self.reply_routes.is_awaited(subject)
+        let is_remote = matches
+            .remote
+            .iter()
+            .any(|found| found.is_permitted && found.queue.as_deref().unwrap_or_default().as_bytes() == queue);
+        is_heard
+            || is_remote && self.interest.has_exact_remote(subject, &matches)
+            || self.reply_routes.is_awaited(subject)
     }
 
     /// How full the fullest queue is in front of those who listen on `subject`, in per cent of what it may hold.
@@ -130,8 +158,28 @@ impl AccountState {
         self.interest.matches(subject, &mut matches);
         let members = matches.queues.iter().flat_map(|group| &group.members);
         let connections = matches.plain.iter().chain(members).filter_map(|subscription| subscription.connection());
-        let shares = connections.map(|connection| connection.outbound.fill_percent());
+        let peers = matches.remote.iter().map(|found| &found.destination.peer.connection);
+        let shares = connections.chain(peers).map(|connection| connection.outbound.fill_percent());
         shares.max().unwrap_or(0)
+    }
+
+    /// The subject by which this server recognises its own interest at the end of a loop of leafnode connections. The first
+    /// call announces it.
+    pub fn loop_subject(&self) -> &str {
+        self.loop_subject.get_or_init(|| {
+            let subject = format!("{LOOP_DETECTION_PREFIX}{}", String::from_utf8_lossy(&secret_name::<22>()));
+            self.interest.announce(&subject, Scope::Leafnodes);
+            subject
+        })
+    }
+
+    /// Replaces the subjects that the configuration announces to leafnodes.
+    pub(crate) fn announce_to_leafnodes(&self, subjects: Vec<String>) {
+        let mut announced = self.for_leafnodes.lock();
+        subjects.iter().for_each(|subject| self.interest.announce(subject, Scope::Leafnodes));
+        std::mem::replace(&mut *announced, subjects)
+            .iter()
+            .for_each(|subject| self.interest.withdraw(subject, Scope::Leafnodes));
     }
 
     /// Gives a connection's place back.

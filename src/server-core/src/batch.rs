@@ -1,16 +1,19 @@
 //! What one read of one connection brings about, gathered before it is carried out.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use clock::{Now, Rng};
 use protocol::MessageHeads;
 
-use crate::account_state::AccountState;
+use crate::account_state::{AccountCounters, AccountState};
 use crate::connection::Connection;
 use crate::interest::Matches;
 use crate::internal::Owner;
 use crate::outbound::{Appended, BufferPool, CHUNK_BYTES, Flushed};
+use crate::peer::PeerTraffic;
 use crate::run::Run;
+use crate::view::ServerCounters;
 
 /// Bytes that all queues touched by one batch may hold together before they are written earlier than at a full chunk.
 const BATCH_BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -32,6 +35,8 @@ pub struct Batch {
     pub rng: Rng,
     pub(crate) heads: MessageHeads,
     pub(crate) run: Run,
+    /// The line of a message to another server.
+    pub(crate) peer_line: Vec<u8>,
     pub(crate) matches: Matches,
     pub(crate) import_matches: Matches,
     touched: Vec<Arc<Connection>>,
@@ -49,12 +54,49 @@ pub struct Batch {
 
 /// Messages delivered and the bytes of their headers and payloads.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct OutCount {
+pub(crate) struct MessageCount {
     pub(crate) messages: u64,
     pub(crate) bytes: u64,
 }
 
+/// What was delivered in all, and the part of it that went to each kind of peer.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct OutCount {
+    pub(crate) all: MessageCount,
+    pub(crate) to_peers: [MessageCount; 3],
+}
+
 impl OutCount {
+    #[inline]
+    pub(crate) fn add(&mut self, messages: u64, bytes: u64) {
+        self.all.add(messages, bytes);
+    }
+
+    fn merge(&mut self, other: &Self) {
+        self.all.add(other.all.messages, other.all.bytes);
+        for (own, other) in self.to_peers.iter_mut().zip(other.to_peers) {
+            own.add(other.messages, other.bytes);
+        }
+    }
+
+    /// Adds it to the counters of an account or of the server.
+    pub(crate) fn add_to(&self, messages: &AtomicU64, bytes: &AtomicU64, peers: &[PeerTraffic; 3]) {
+        self.all.add_to(messages, bytes);
+        for (count, traffic) in self.to_peers.iter().zip(peers) {
+            count.add_to(&traffic.out_messages, &traffic.out_bytes);
+        }
+    }
+}
+
+impl MessageCount {
+    #[inline]
+    fn add_to(self, messages: &AtomicU64, bytes: &AtomicU64) {
+        if self.messages > 0 {
+            messages.fetch_add(self.messages, Ordering::Relaxed);
+            bytes.fetch_add(self.bytes, Ordering::Relaxed);
+        }
+    }
+
     #[inline]
     pub(crate) fn add(&mut self, messages: u64, bytes: u64) {
         self.messages += messages;
@@ -87,6 +129,7 @@ impl Batch {
             rng,
             heads: MessageHeads::default(),
             run: Run::default(),
+            peer_line: Vec::new(),
             matches: Matches::default(),
             import_matches: Matches::default(),
             touched: Vec::new(),
@@ -135,11 +178,30 @@ impl Batch {
         let before = std::mem::take(&mut self.out);
         let result = deliver(self);
         let there = std::mem::replace(&mut self.out, before);
-        if there.messages > 0 {
-            account.counters.count_out(there);
-            self.out_elsewhere.add(there.messages, there.bytes);
+        if there.all.messages > 0 {
+            account.counters.count_out(&there);
+            self.out_elsewhere.merge(&there);
         }
         result
+    }
+
+    /// Counts what a read has received, and what was delivered because of it.
+    pub(crate) fn count_read(
+        &mut self,
+        received: MessageCount,
+        connection: &Connection,
+        server: &ServerCounters,
+        account: Option<&AccountCounters>,
+    ) {
+        received.add_to(&connection.counters.in_messages, &connection.counters.in_bytes);
+        received.add_to(&server.in_messages, &server.in_bytes);
+        let mut out = std::mem::take(&mut self.out);
+        if let Some(account) = account {
+            received.add_to(&account.in_messages, &account.in_bytes);
+            account.count_out(&out);
+        }
+        out.merge(&std::mem::take(&mut self.out_elsewhere));
+        out.add_to(&server.out_messages, &server.out_bytes, &server.peers);
     }
 
     /// Takes over the writing of what was just appended to a connection's queue under this batch's number: at once if the
@@ -175,10 +237,14 @@ impl Batch {
         !self.touched.is_empty() || !self.owners.is_empty()
     }
 
-    /// Counts a connection that gets messages of this batch.
+    /// As [`Batch::note_appended`] for messages, whose receiver counts as active.
     #[inline]
-    pub(crate) fn note_receiver(&mut self) {
-        self.receivers += 1;
+    pub(crate) fn note_delivered(&mut self, connection: &Arc<Connection>, first: bool, full: bool) {
+        if first {
+            connection.note_activity(self.now.wall);
+            self.receivers += 1;
+        }
+        self.note_appended(connection, first, full);
     }
 
     /// How long the producer has to wait for its receivers.

@@ -36,6 +36,44 @@ pub enum ConnectionKind {
     System,
     /// This server, for an account.
     Account,
+    /// A server of this cluster.
+    Route,
+    /// A server of another cluster.
+    Gateway,
+    /// A leafnode or a hub.
+    Leafnode,
+}
+
+impl ConnectionKind {
+    /// Its name in reports, events and the log.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Client => "Client",
+            Self::System => "System",
+            Self::Account => "Account",
+            Self::Route => "Router",
+            Self::Gateway => "Gateway",
+            Self::Leafnode => "Leafnode",
+        }
+    }
+
+    /// The protocol of a client in reports and events; empty for servers.
+    #[must_use]
+    pub const fn client_type(self) -> &'static str {
+        if self.peer_index().is_some() { "" } else { "nats" }
+    }
+
+    /// As [`crate::PeerKind::index`], if it is another server.
+    #[must_use]
+    pub const fn peer_index(self) -> Option<usize> {
+        match self {
+            Self::Route => Some(0),
+            Self::Gateway => Some(1),
+            Self::Leafnode => Some(2),
+            Self::Client | Self::System | Self::Account => None,
+        }
+    }
 }
 
 /// Counters of a connection, written by its owner except where noted.
@@ -260,7 +298,7 @@ impl Connection {
 
     /// Tells the log of one operation, in or out.
     #[cold]
-    pub(crate) fn log_trace(&self, text: &str) {
+    pub fn log_trace(&self, text: &str) {
         if let Some(log) = self.trace_log.get() {
             log(self, text);
         }
@@ -270,6 +308,9 @@ impl Connection {
     pub fn send(&self, command: ConnectionCommand) {
         let mut commands = self.commands.lock();
         if commands.len() >= COMMANDS_MAX {
+            if matches!(commands.back(), Some(ConnectionCommand::Close(_) | ConnectionCommand::Refuse(..))) {
+                return;
+            }
             commands.pop_back();
         }
         commands.push_back(command);
@@ -286,11 +327,12 @@ impl Connection {
 
     /// Whether commands or ended subscriptions wait. Clears the mark: the caller takes both.
     #[inline]
-    pub(crate) fn take_mail_mark(&self) -> bool {
+    pub fn take_mail_mark(&self) -> bool {
         self.has_mail.load(Ordering::Relaxed) && self.has_mail.swap(false, Ordering::AcqRel)
     }
 
-    pub(crate) fn take_commands(&self) -> VecDeque<ConnectionCommand> {
+    /// Takes the commands that wait. Only the owner calls this.
+    pub fn take_commands(&self) -> VecDeque<ConnectionCommand> {
         std::mem::take(&mut *self.commands.lock())
     }
 
@@ -320,8 +362,8 @@ impl Connection {
             info.connection.version = details.version;
             info.connection.server.clone_from(&server.server_name);
             info.connection.cluster.clone_from(&server.cluster);
-            info.credentials.kind = "Client".to_owned();
-            info.credentials.client_type = "nats".to_owned();
+            info.credentials.kind = self.kind.name().to_owned();
+            info.credentials.client_type = self.kind.client_type().to_owned();
         }
         info
     }

@@ -13,6 +13,7 @@ use crate::imports::{ImportChain, ImportingSubscription, send_request};
 use crate::interest::Matches;
 use crate::internal::{InternalDelivery, InternalReceiver, OtherReceivers, Traced};
 use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
+use crate::peer::Ingress;
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 use crate::trace::{Trace, disable};
 use crate::view::ServerView;
@@ -40,6 +41,10 @@ pub struct Publisher<'a> {
     pub import_chain: Option<&'a ImportChain<'a>>,
     /// Notes what happens to the message, if it is traced.
     pub trace: Option<&'a Trace>,
+    /// How the message has come from another server, if it has.
+    pub ingress: Option<&'a Ingress<'a>>,
+    /// Whether a response to a recent request from another cluster is sent to the requesting server alone.
+    pub follows_redirects: bool,
     /// The state of the server.
     pub view: &'a ServerView,
 }
@@ -55,6 +60,8 @@ impl<'a> Publisher<'a> {
             may_command: false,
             others: OtherReceivers::None,
             import_chain: None,
+            ingress: None,
+            follows_redirects: true,
             trace: None,
             view,
         }
@@ -86,7 +93,7 @@ impl<'a> Publisher<'a> {
 
     /// Notes how full a receiver is. `true` if the message is to be dropped for it.
     #[inline]
-    fn stalled(&self, batch: &mut Batch, connection: &Connection) -> bool {
+    pub(crate) fn stalled(&self, batch: &mut Batch, connection: &Connection) -> bool {
         let pending = connection.outbound.pending_bytes();
         if pending < connection.outbound.pause_mark() {
             return false;
@@ -133,6 +140,13 @@ impl<'a> Message<'a> {
         Self { subject, shown, ..*self }
     }
 
+    /// The body with another header block, and the length of that block.
+    pub(crate) fn with_headers(&self, change: impl FnOnce(&[u8]) -> Vec<u8>) -> (Vec<u8>, Option<usize>) {
+        let (headers, rest) = self.body.split_at(self.header_length.unwrap_or(0));
+        let headers = change(headers);
+        ([&headers, rest].concat(), Some(headers.len()))
+    }
+
     pub(crate) fn size(&self) -> usize {
         self.body.len() - 2
     }
@@ -144,20 +158,28 @@ impl<'a> Message<'a> {
 /// [`SHARED_BODY_MIN`] and shared above.
 pub fn deliver(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>, matches: &Matches) -> bool {
     let receivers = matches.plain.len() + matches.queues.len();
-    if receivers == 0 {
+    if matches.is_empty() {
         return false;
     }
     let mut heads = std::mem::take(&mut batch.heads);
     heads.clear();
-    let head = heads.prepare(message.shown, message.reply, message.header_length, message.size());
+    let head = if receivers == 0 {
+        MessageHead::default()
+    } else {
+        heads.prepare(message.shown, message.reply, message.header_length, message.size())
+    };
     let shared = (receivers > 1 && message.body.len() > SHARED_BODY_MIN).then(|| Bytes::copy_from_slice(message.body));
     let delivery = Delivery { from, message, matches, heads: &heads, head, shared: shared.as_ref() };
     let mut delivered = false;
-    for subscription in &matches.plain {
-        delivered |= delivery.to_subscription(batch, subscription);
-    }
-    for group in &matches.queues {
-        delivered |= delivery.to_queue(batch, &group.members);
+    if matches.is_local() && from.ingress.is_none() {
+        for subscription in &matches.plain {
+            delivered |= delivery.to_subscription(batch, subscription);
+        }
+        for group in &matches.queues {
+            delivered |= delivery.to_queue(batch, &group.members);
+        }
+    } else {
+        delivered = delivery.among_peers(batch);
     }
     batch.heads = heads;
     delivered
@@ -175,7 +197,7 @@ pub(crate) struct Delivery<'a> {
 
 impl Delivery<'_> {
     /// One member of a queue group, by chance; the next ones if it can't take the message.
-    fn to_queue(&self, batch: &mut Batch, members: &[SubscriptionRef]) -> bool {
+    pub(crate) fn to_queue(&self, batch: &mut Batch, members: &[SubscriptionRef]) -> bool {
         let count = members.len();
         if count == 1 {
             return self.to_subscription(batch, &members[0]);
@@ -192,6 +214,7 @@ impl Delivery<'_> {
                 None => self.to_connection(batch, subscription, connection),
                 Some(importing) => self.to_importer(batch, importing, connection),
             },
+            Receiver::Service(_) if self.from.ingress.is_some_and(|ingress| !ingress.crosses_accounts()) => false,
             Receiver::Service(route) => {
                 let from = Publisher { others: self.others(subscription), ..*self.from };
                 subscription.claim_delivery() && send_request(batch, &from, self.message, &route.load())
@@ -223,7 +246,7 @@ impl Delivery<'_> {
         }
         let appended = self.append(batch, subscription, connection);
         if appended {
-            end_if_over(subscription, connection);
+            end_if_over(batch, subscription, connection);
         }
         appended
     }
@@ -238,11 +261,7 @@ impl Delivery<'_> {
                     self.trace(&line, connection);
                 }
                 batch.out.add(1, line.body.len() as u64 - 2);
-                if first {
-                    connection.note_activity(batch.now.wall);
-                    batch.note_receiver();
-                }
-                batch.note_appended(connection, first, full);
+                batch.note_delivered(connection, first, full);
                 true
             }
             Appended::Ended | Appended::Overflow | Appended::Closed => false,
@@ -305,11 +324,13 @@ impl Delivery<'_> {
     /// Who gets the message besides `receiver`.
     #[inline]
     fn others(&self, receiver: &SubscriptionRef) -> OtherReceivers {
-        let Matches { plain, queues, .. } = self.matches;
-        if plain.len() + queues.len() <= 1 {
+        let (plain, queues) = (&self.matches.plain, &self.matches.queues);
+        let has_peers = self.matches.remote.iter().any(|found| found.is_permitted);
+        if plain.len() + queues.len() <= 1 && !has_peers {
             return self.from.others;
         }
-        let in_queues = if queues.is_empty() { OtherReceivers::None } else { OtherReceivers::Subscribers };
+        let in_queues =
+            if queues.is_empty() && !has_peers { OtherReceivers::None } else { OtherReceivers::Subscribers };
         let others = plain.iter().filter(|other| !Arc::ptr_eq(other, receiver)).map(|other| match &other.receiver {
             Receiver::Service(_) => OtherReceivers::Services,
             Receiver::Internal(receiver) if receiver.is_fallback() => OtherReceivers::None,
@@ -367,7 +388,7 @@ fn to_traced_receiver(
     !trace.is_only()
 }
 
-fn grant_reply(connection: &Connection, reply: &[u8], now: clock::Moment) {
+pub(crate) fn grant_reply(connection: &Connection, reply: &[u8], now: clock::Moment) {
     if let Some(permits) = connection.reply_permits.lock().as_mut() {
         permits.grant(reply, now);
     }
@@ -375,18 +396,22 @@ fn grant_reply(connection: &Connection, reply: &[u8], now: clock::Moment) {
 
 /// Takes out a subscription once it has got its last message.
 #[inline]
-pub(crate) fn end_if_over(subscription: &SubscriptionRef, connection: &Connection) {
+pub(crate) fn end_if_over(batch: &mut Batch, subscription: &SubscriptionRef, connection: &Connection) {
     if subscription.has_reached_max() {
-        end_subscription(subscription, connection);
+        end_subscription(batch, subscription, connection);
     }
 }
 
 #[cold]
-fn end_subscription(subscription: &SubscriptionRef, connection: &Connection) {
+fn end_subscription(batch: &mut Batch, subscription: &SubscriptionRef, connection: &Connection) {
     if subscription.close() {
         if let Some(account) = connection.account() {
-            account.interest.remove(subscription);
+            account.interest.remove_in(Some(batch), subscription);
         }
         connection.note_ended(subscription.sid());
+        // Its owner removes what stands for it in exporting accounts, where peers would go on sending.
+        if subscription.has_shadows() {
+            connection.outbound.wake();
+        }
     }
 }

@@ -5,8 +5,8 @@
 //! [`ReplyRoutes`]. A stream import is a second subscription, in the exporting account, for each one that wants it.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use account::{AccountName, ExportedService, ImportedService, ImportedStream, Mapped, ResponseKind};
@@ -23,12 +23,13 @@ use protocol::{has_header, set_header};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::deliver::{Message, Publisher, deliver};
-use crate::interest::Matches;
+use crate::interest::{Matches, Scope};
 use crate::latency::{self, Measured, Outcome};
+use crate::peer::Ingress;
 use crate::publish_internal::count_at_once;
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
-use crate::trace;
 use crate::view::{ServerCounters, ServerView};
+use crate::{remote_latency, trace};
 
 /// What the subjects of replies across accounts start with.
 pub(crate) const REPLY_PREFIX: &[u8] = b"_R_.";
@@ -50,6 +51,8 @@ const SHARDS: usize = 16;
 
 /// How long a reply may take where the export says nothing.
 const THRESHOLD: Duration = Duration::from_mins(2);
+/// How long other servers may take to send their part of a trace.
+const TRACE_THRESHOLD: Duration = Duration::from_secs(10);
 
 /// The way of requests into an exporting account.
 #[derive(Debug)]
@@ -174,6 +177,8 @@ pub struct OwedReply {
 pub struct ReplyRoutes {
     shards: [Mutex<HashMap<Box<[u8]>, ReplyRoute>>; SHARDS],
     count: AtomicUsize,
+    /// What their subjects start with. It is announced to peers when it is first used.
+    prefix: OnceLock<String>,
 }
 
 impl ReplyRoutes {
@@ -182,12 +187,12 @@ impl ReplyRoutes {
     }
 
     /// Adds a route under a new subject; `None` if there are too many. `exporter` is the account that owes the answer.
-    fn insert(&self, exporter: &Arc<AccountState>, route: ReplyRoute) -> Option<Box<[u8]>> {
+    fn insert(&self, exporter: &Arc<AccountState>, route: ReplyRoute, suffix: &[u8]) -> Option<Box<[u8]>> {
         if self.count.fetch_add(1, Ordering::Relaxed) >= REPLY_ROUTES_MAX {
             self.count.fetch_sub(1, Ordering::Relaxed);
             return None;
         }
-        let subject = new_reply_subject();
+        let subject = new_reply_subject(exporter, suffix);
         if route.measured.is_some() {
             route.importer.awaited_replies.insert(&route.reply, exporter, &subject);
         }
@@ -264,13 +269,21 @@ impl ReplyRoutes {
 }
 
 /// A subject that nobody can guess: whoever knows it can answer.
-fn new_reply_subject() -> Box<[u8]> {
+fn new_reply_subject(exporter: &AccountState, suffix: &[u8]) -> Box<[u8]> {
+    let prefix = exporter.reply_routes.prefix.get_or_init(|| {
+        let prefix = format!("_R_.{}.", String::from_utf8_lossy(&secret_name::<6>()));
+        exporter.interest.announce(&format!("{prefix}>"), Scope::AllPeers);
+        prefix
+    });
+    prefix.bytes().chain(secret_name::<19>()).chain(suffix.iter().copied()).collect()
+}
+
+/// Random letters and digits.
+pub(crate) fn secret_name<const N: usize>() -> [u8; N] {
     const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKLMNPQRSTVWXY";
-    let mut random = [0; 26];
+    let mut random = [0; N];
     Rng::secret_bytes(&mut random);
-    let mut name = random.map(|byte| ALPHABET[usize::from(byte % 32)]);
-    name[6] = b'.';
-    REPLY_PREFIX.iter().copied().chain(name).collect()
+    random.map(|byte| ALPHABET[usize::from(byte % 32)])
 }
 
 /// Sends a request of an importing account into the exporting one. Returns whether anyone received it.
@@ -296,7 +309,7 @@ pub(crate) fn send_request(
     };
     let Some(reply) = reply_in(batch, from, message, &route.exporter, terms, measured) else { return false };
     let mapped = match from.view.accounts.get(&route.exporter.name).map(|entry| entry.view.mappings()) {
-        Some(mappings) => mappings.map(&subject, None, batch.rng.next_u64()),
+        Some(mappings) => mappings.map(&subject, from.view.cluster(), batch.rng.next_u64()),
         None => Mapped::Unchanged,
     };
     let subject: Cow<'_, [u8]> = match mapped {
@@ -308,7 +321,10 @@ pub(crate) fn send_request(
     // A service relies on the tokens of its subject, which an export may tie to the account that asks. So it is shown the
     // subject of the import, also for what a stream has stored under another one.
     let mut request = Message::new(&subject, &reply, Some(header_length), &body);
-    let mut publisher = Publisher { account: &route.exporter, import_chain: Some(&import_chain), ..*from };
+    // A leafnode could not know the queue groups of the exporting account.
+    let ingress = from.ingress.map(|ingress| Ingress { queues: None, prefixed_reply: &[], ..*ingress });
+    let mut publisher =
+        Publisher { account: &route.exporter, ingress: ingress.as_ref(), import_chain: Some(&import_chain), ..*from };
     let allows_trace = route.import.export.as_ref().is_some_and(|export| export.allow_trace);
     let crossed = cross_traced(batch, &mut publisher, message.subject, &request, allows_trace);
     if let Some((body, header_length)) = &crossed {
@@ -331,7 +347,7 @@ pub(crate) fn send_request(
 ///
 /// Where the trace may not follow, it is taken from `publisher`. Returns the body, and the length of its headers, that tell
 /// the other side so. Where it may, the destination in the message is one of the other account, which must not learn
-/// ours: a route to it would end with this delivery, since no other server has anything to add.
+/// ours. It only leads somewhere if other servers may have something to add.
 fn cross_traced(
     batch: &Batch,
     publisher: &mut Publisher<'_>,
@@ -343,13 +359,29 @@ fn cross_traced(
     trace.service_import(batch.now.wall, publisher.account, subject, message.subject);
     let (headers, rest) = message.body.split_at(message.header_length.unwrap_or(0));
     let headers = if is_allowed {
-        set_header(headers, TRACE_DESTINATION, &new_reply_subject())
+        set_header(headers, TRACE_DESTINATION, &trace_destination(batch, trace, publisher.account))
     } else {
         publisher.trace = None;
         trace::disable(headers)
     };
     let header_length = headers.len();
     Some(([&headers, rest].concat(), header_length))
+}
+
+/// The subject in an exporting account by which other servers reach the destination of a trace.
+fn trace_destination(batch: &Batch, trace: &trace::Trace, exporter: &Arc<AccountState>) -> Box<[u8]> {
+    let (importer, destination) = trace.destination();
+    let route = (exporter.interest.remote_len() > 0).then(|| ReplyRoute {
+        importer: Arc::clone(importer),
+        reply: destination.as_bytes().into(),
+        terms: ReplyTerms { response: ResponseKind::Stream, threshold: TRACE_THRESHOLD },
+        until: batch.now.mono + TRACE_THRESHOLD,
+        may_command: false,
+        measured: None,
+    });
+    route
+        .and_then(|route| exporter.reply_routes.insert(exporter, route, b""))
+        .unwrap_or_else(|| new_reply_subject(exporter, b""))
 }
 
 /// The reply subject of a message in the account `to`, where it goes; empty if no reply is wanted, `None` if too many are
@@ -376,7 +408,12 @@ fn reply_in(
         may_command: from.connection.is_none(),
         measured,
     };
-    to.reply_routes.insert(to, reply_route)
+    let is_tracked = reply_route.measured.is_some() && to.interest.remote_len() > 0;
+    to.reply_routes.insert(
+        to,
+        reply_route,
+        &if is_tracked { remote_latency::tracked_suffix(from.view) } else { Vec::new() },
+    )
 }
 
 /// The reply subject, in the account `to`, of a message that a consumer has delivered; `None` for all others.
@@ -442,7 +479,7 @@ fn with_info(message: &Message<'_>, info: &ClientInfo) -> (Vec<u8>, usize) {
 }
 
 /// An answer that says who has sent it, if its sender claims to.
-fn with_true_info(from: &Publisher<'_>, message: &Message<'_>) -> Option<(Vec<u8>, usize)> {
+pub(crate) fn with_true_info(from: &Publisher<'_>, message: &Message<'_>) -> Option<(Vec<u8>, usize)> {
     let headers = &message.body[..message.header_length?];
     let origin = from.import_chain.map_or(from.account, |chain| chain.origin);
     has_header(headers, REQUEST_INFO).then(|| with_info(message, &publisher_info(from, origin, false)))
@@ -452,7 +489,10 @@ fn with_true_info(from: &Publisher<'_>, message: &Message<'_>) -> Option<(Vec<u8
 pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>) -> bool {
     let is_last = message.header_length.is_none() && message.size() == 0;
     let route = match from.account.reply_routes.follow(message.subject, is_last, batch.now.mono) {
-        None => return false,
+        None => {
+            remote_latency::report_response(batch, from, message.subject);
+            return false;
+        }
         Some(Followed::Route(route)) => route,
         Some(Followed::Overdue(route)) => {
             if let Some(measured) = &route.measured {
@@ -473,7 +513,15 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
         answer = Message { body, header_length: Some(*header_length), ..answer };
     }
     let may_command = route.may_command;
-    let mut publisher = Publisher { account: &route.importer, import_chain: Some(&import_chain), may_command, ..*from };
+    // Only this server has the answer, wherever it came from.
+    let mut publisher = Publisher {
+        account: &route.importer,
+        ingress: None,
+        follows_redirects: true,
+        import_chain: Some(&import_chain),
+        may_command,
+        ..*from
+    };
     // Answers are never traced into the account that asked.
     let crossed = cross_traced(batch, &mut publisher, message.subject, &answer, false);
     if let Some((body, header_length)) = &crossed {
@@ -485,7 +533,7 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
         route.importer.reply_routes.remove(&reply);
     }
     if let Some(measured) = &route.measured {
-        latency::report(batch, from.view, from.account, measured, Outcome::Answered(from.connection));
+        latency::report_answer(batch, from, message.subject, measured);
     }
     delivered
 }
@@ -493,6 +541,8 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
 /// Forgets the replies of `account` that are overdue, and tells of those that were measured; the hub calls this now and
 /// then. What was touched is still to be flushed.
 pub fn sweep_replies(batch: &mut Batch, counters: &ServerCounters, view: &ServerView, account: &Arc<AccountState>) {
+    account.interest.gateway_replies.sweep(batch.now.mono);
+    remote_latency::sweep(batch, counters, view, account);
     for measured in account.reply_routes.sweep(batch.now.mono) {
         let outcome = Outcome::Failed(LatencyStatus::ServiceTimeout);
         count_at_once(batch, counters, |batch| latency::report(batch, view, account, &measured, outcome));
@@ -542,6 +592,10 @@ pub fn install_services(view: &ServerView) {
             })
             .collect();
         replace_services(&entry.state, wanted);
+        let mapped = entry.view.config().mappings.iter().map(|mapping| mapping.source.clone());
+        entry.state.announce_to_leafnodes(
+            mapped.chain(view.gateways.as_ref().map(|_| crate::peer::GATEWAY_REPLY_INTEREST.to_owned())).collect(),
+        );
     }
 }
 

@@ -106,6 +106,11 @@ pub trait InternalReceiver: Send + Sync {
         false
     }
 
+    /// Whether other servers learn of its subscriptions.
+    fn is_announced(&self) -> bool {
+        true
+    }
+
     /// What becomes of the trace of a message that comes here.
     fn trace(&self, _message: &InternalDelivery<'_>, _now: Timestamp) -> Traced {
         Traced::Untold

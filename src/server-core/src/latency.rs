@@ -22,6 +22,7 @@ use crate::batch::Batch;
 use crate::connection::Connection;
 use crate::deliver::{Message, Publisher};
 use crate::imports::{ServiceRoute, deliver_matching};
+use crate::remote_latency;
 use crate::view::ServerView;
 
 /// The letters and digits of an event's id.
@@ -83,12 +84,34 @@ pub(crate) fn report(
     measured: &Measured,
     outcome: Outcome<'_>,
 ) {
-    let id = batch.rng.alphanumeric(EVENT_ID_LENGTH);
-    let header = EventHeader::new(event_type::SERVICE_LATENCY, id, batch.now.wall);
-    let measurement = measured.finish(header, batch.now, view, outcome);
-    let Ok(mut body) = to_compact_json(&measurement) else { return };
+    let measurement = measured.finish(event_header(batch), batch.now, view, outcome);
+    publish(batch, view, exporter, &measured.subject, &measurement);
+}
+
+/// The same for a request that was answered on `reply`, perhaps by another server, which then adds its half.
+pub(crate) fn report_answer(batch: &mut Batch, from: &Publisher<'_>, reply: &[u8], measured: &Measured) {
+    let measurement = measured.finish(event_header(batch), batch.now, from.view, Outcome::Answered(from.connection));
+    if from.ingress.is_some() && remote_latency::is_tracked(reply) {
+        remote_latency::join_own_half(batch, from, reply, measurement, &measured.subject);
+    } else {
+        publish(batch, from.view, from.account, &measured.subject, &measurement);
+    }
+}
+
+fn event_header(batch: &mut Batch) -> EventHeader {
+    EventHeader::new(event_type::SERVICE_LATENCY, batch.rng.alphanumeric(EVENT_ID_LENGTH), batch.now.wall)
+}
+
+pub(crate) fn publish(
+    batch: &mut Batch,
+    view: &ServerView,
+    exporter: &Arc<AccountState>,
+    subject: &str,
+    measurement: &ServiceLatency,
+) {
+    let Ok(mut body) = to_compact_json(measurement) else { return };
     body.extend_from_slice(b"\r\n");
-    let message = Message::new(measured.subject.as_bytes(), b"", None, &body);
+    let message = Message::new(subject.as_bytes(), b"", None, &body);
     deliver_matching(batch, &Publisher::server(exporter, view), &message);
 }
 

@@ -4,6 +4,7 @@
 //! [`Outbound`] queues of their receivers. This crate reads no clock, starts no thread and opens no socket: the shell
 //! gives it a [`Batch`] with the time, and a [`Link`] for each connection.
 
+mod account_directory;
 mod account_state;
 mod batch;
 mod connection;
@@ -15,8 +16,11 @@ mod interest;
 mod interest_watch;
 mod internal;
 mod latency;
+mod match_cache;
 mod outbound;
+mod peer;
 mod publish_internal;
+mod remote_latency;
 mod run;
 mod session;
 mod subscription;
@@ -24,6 +28,7 @@ mod trace;
 mod view;
 pub mod wire_trace;
 
+pub use account_directory::AccountDirectory;
 pub use account_state::{AccountCounters, AccountState};
 pub use batch::{Batch, Stall, Touched};
 pub use connection::{
@@ -36,13 +41,18 @@ pub use event_source::EventSource;
 pub use imports::{
     ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, install_services, sweep_replies,
 };
-pub use interest::{Interest, Matches};
+pub use interest::{Interest, InterestKey, Matches, RemoteEntry, Scope};
 pub use interest_watch::InterestWatch;
 pub use internal::{InternalDelivery, InternalMessage, InternalReceiver, OtherReceivers, Owner, Traced};
 pub use outbound::{
     Appended, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd, SHARED_BODY_MIN,
 };
+pub use peer::{
+    Destination, Gateways, Ingress, NameHash, OriginSupport, Peer, PeerContext, PeerKind, PeerPublisher, PeerTraffic,
+    PeerTraits, PublishDenied, is_link_subject, name_hash,
+};
 pub use publish_internal::{publish_all, publish_internal};
+pub use remote_latency::join_remote_latency;
 pub use session::{ClientSession, Greeting, LogLine, SessionOutput};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};
 pub use trace::{StreamVerdict, Trace};

@@ -1,7 +1,6 @@
 //! What the server itself publishes: events, and the answers of its services.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use crate::account_state::AccountState;
 use crate::batch::Batch;
@@ -66,7 +65,6 @@ pub(crate) fn count_at_once<R>(
     let before = std::mem::take(&mut batch.out_elsewhere);
     let result = deliver(batch);
     let there = std::mem::replace(&mut batch.out_elsewhere, before);
-    counters.out_messages.fetch_add(there.messages, Ordering::Relaxed);
-    counters.out_bytes.fetch_add(there.bytes, Ordering::Relaxed);
+    there.add_to(&counters.out_messages, &counters.out_bytes, &counters.peers);
     result
 }

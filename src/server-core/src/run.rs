@@ -16,6 +16,7 @@ use crate::connection::Connection;
 use crate::deliver::{Delivery, Message, Publisher, end_if_over};
 use crate::interest::Matches;
 use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
+use crate::peer::{Destination, append_to_peer, wire_message};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 
 /// A run is delivered when it holds so many bytes.
@@ -44,6 +45,7 @@ impl Receivers {
 fn sole_connection(matches: &Matches) -> Option<Arc<Connection>> {
     let first = matches.plain.first()?.connection()?;
     let is_sole = matches.queues.is_empty()
+        && matches.is_local()
         && matches.plain.iter().all(|subscription| {
             subscription.connection().is_some_and(|connection| Arc::ptr_eq(connection, first))
                 && !subscription.is_filtered()
@@ -112,7 +114,7 @@ impl Run {
     /// Whether messages of this kind may be gathered at all.
     #[inline]
     pub(crate) fn takes(message: &Message<'_>, matches: &Matches) -> bool {
-        matches.queues.is_empty() && message.body.len() <= SHARED_BODY_MIN
+        matches.is_constant() && message.body.len() <= SHARED_BODY_MIN
     }
 
     /// Adds a message whose body stands at `body` of the bytes that were read.
@@ -190,6 +192,14 @@ pub(crate) fn deliver_run(batch: &mut Batch, from: &Publisher<'_>, input: &[u8])
             for subscription in &one.matches.plain {
                 run_to_subscription(batch, from, &run, input, subscription);
             }
+            for found in one
+                .matches
+                .remote
+                .iter()
+                .filter(|found| found.is_permitted && from.reaches(&found.destination, &run.subjects))
+            {
+                run_to_peer(batch, from, &run, input, &found.destination);
+            }
         }
         _ => {
             for (matches, message, head) in run.messages(input) {
@@ -220,7 +230,7 @@ fn run_to_sole(batch: &mut Batch, run: &Run, input: &[u8], connection: &Arc<Conn
     });
     if append_lines(batch, connection, lines) {
         for segment in &run.segments {
-            segment.matches.plain.iter().for_each(|subscription| end_if_over(subscription, connection));
+            segment.matches.plain.iter().for_each(|subscription| end_if_over(batch, subscription, connection));
         }
     }
 }
@@ -258,8 +268,35 @@ fn run_to_connection(
     let keeps_headers = connection.headers.load(Ordering::Relaxed);
     let lines = run.messages.iter().map(|message| run_line(run, message, input, subscription, keeps_headers));
     if append_lines(batch, connection, lines) {
-        end_if_over(subscription, connection);
+        end_if_over(batch, subscription, connection);
     }
+}
+
+/// A run to one subject, to another server. The lines differ only in their last word, unless messages have headers.
+fn run_to_peer(batch: &mut Batch, from: &Publisher<'_>, run: &Run, input: &[u8], to: &Destination) {
+    let peer = &to.peer;
+    let is_uniform = run.replies.is_empty() && run.messages.iter().all(|message| message.header_length.is_none());
+    if !is_uniform || to.import.is_some() || !takes_runs(&peer.connection) {
+        for (matches, message, head) in run.messages(input) {
+            Delivery { from, message: &message, matches, heads: &run.heads, head, shared: None }
+                .to_destination(batch, to, b"");
+        }
+        return;
+    }
+    if from.stalled(batch, &peer.connection) {
+        return;
+    }
+    let mut line = std::mem::take(&mut batch.peer_line);
+    line.clear();
+    wire_message(from, &Message::new(&run.subjects, b"", None, b"\r\n"), peer)
+        .write_line(peer.kind.is_leafnode(), &mut line);
+    let start = &line[..line.len() - b" 0\r\n".len()];
+    append_to_peer(
+        batch,
+        peer,
+        run.messages.iter().map(|message| [start, run.heads.line(&message.head).1, &input[message.body.clone()]]),
+    );
+    batch.peer_line = line;
 }
 
 /// Appends lines to a connection's queue, and writes it if it holds enough; `false` if it takes nothing any more.
@@ -268,11 +305,7 @@ fn append_lines<'a>(batch: &mut Batch, connection: &Arc<Connection>, lines: impl
     let (appended, count) = connection.outbound.append_run(lines, number, flush_at, &mut batch.pool);
     let Appended::Queued { first, full } = appended else { return false };
     batch.out.add(count.messages, count.bytes);
-    if first {
-        connection.note_activity(batch.now.wall);
-        batch.note_receiver();
-    }
-    batch.note_appended(connection, first, full);
+    batch.note_delivered(connection, first, full);
     true
 }
 

@@ -42,6 +42,7 @@ pub struct Subscription {
     closed: AtomicBool,
     /// Set if some subjects that match are denied to the receiver.
     is_filtered: AtomicBool,
+    has_shadows: AtomicBool,
     delivered: AtomicU64,
     deliveries_max: AtomicU64,
     /// Set if this stands in an exporting account for a subscription of an importing one.
@@ -66,6 +67,7 @@ impl Subscription {
             words,
             closed: AtomicBool::new(false),
             is_filtered: AtomicBool::new(false),
+            has_shadows: AtomicBool::new(false),
             delivered: AtomicU64::new(0),
             deliveries_max: AtomicU64::new(0),
             importing: None,
@@ -157,6 +159,15 @@ impl Subscription {
     pub fn has_reached_max(&self) -> bool {
         let max = self.deliveries_max.load(Ordering::Relaxed);
         max > 0 && self.delivered.load(Ordering::Relaxed) >= max
+    }
+
+    /// Whether other subscriptions have stood for it in exporting accounts.
+    pub(crate) fn has_shadows(&self) -> bool {
+        self.has_shadows.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_shadows(&self) {
+        self.has_shadows.store(true, Ordering::Relaxed);
     }
 
     /// Messages delivered so far.

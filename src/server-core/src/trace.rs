@@ -13,9 +13,9 @@ use std::sync::{Arc, LazyLock};
 use clock::Timestamp;
 use memchr::memmem::{self, Finder};
 use monitor::message_trace::{
-    MessageTraceEvent, TRACE_DESTINATION, TRACE_DISABLED, TRACE_PARENT, TraceConnectionKind, TraceEgress, TraceEvent,
-    TraceIngress, TraceJetStream, TraceServiceImport, TraceStreamExport, TraceSubjectMapping, TracedRequest,
-    not_delivered,
+    MessageTraceEvent, TRACE_DESTINATION, TRACE_DISABLED, TRACE_HOP, TRACE_ONLY, TRACE_PARENT, TraceConnectionKind,
+    TraceEgress, TraceEvent, TraceIngress, TraceJetStream, TraceServiceImport, TraceStreamExport, TraceSubjectMapping,
+    TracedRequest, not_delivered,
 };
 use monitor::{AnswerEncoding, to_compact_json};
 use parking_lot::Mutex;
@@ -27,6 +27,7 @@ use crate::connection::Connection;
 use crate::content_encoding::encode_json;
 use crate::deliver::{Delivery, Message};
 use crate::latency::parent_is_sampled;
+use crate::peer::{Peer, PeerKind};
 use crate::publish_internal::publish_internal;
 use crate::subscription::{Subscription, SubscriptionRef};
 use crate::view::{Published, ServerView};
@@ -82,6 +83,12 @@ impl TraceHeaders {
         (has_destination || is_sampled).then_some(Self { fields, is_external: !has_destination })
     }
 
+    /// Whether the message is to be traced and not delivered.
+    pub(crate) fn is_only(&self) -> bool {
+        let is_yes = |value: &str| ["1", "true", "on"].iter().any(|yes| value.eq_ignore_ascii_case(yes));
+        !self.is_external && self.get(TRACE_ONLY).is_some_and(is_yes)
+    }
+
     /// The first value of a field.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.fields.get(name).and_then(|values| values.first()).map(String::as_str)
@@ -100,6 +107,8 @@ pub(crate) fn disable(block: &[u8]) -> Vec<u8> {
 /// The trace of one message, while it is on its way.
 #[derive(Debug)]
 pub struct Trace {
+    /// The way to this server, such as `2.1`; empty on the first one.
+    hop: String,
     is_only: bool,
     report: Arc<Report>,
 }
@@ -146,11 +155,13 @@ impl Trace {
         account: &Arc<AccountState>,
     ) -> Self {
         let encoding = AnswerEncoding::accepted(headers.get("Accept-Encoding"));
+        let is_first = ingress.kind == TraceConnectionKind::Client.number();
+        let hop = headers.get(TRACE_HOP).filter(|_| !is_first).unwrap_or_default().to_owned();
         let request = TracedRequest { header: headers.fields, size_bytes: size as u64 };
         let events = vec![TraceEvent::Ingress(ingress)];
         let event = Mutex::new(MessageTraceEvent { request, events, ..MessageTraceEvent::default() });
         let (account, open) = (Arc::clone(account), AtomicUsize::new(1));
-        Self { is_only, report: Arc::new(Report { destination, encoding, account, event, open }) }
+        Self { hop, is_only, report: Arc::new(Report { destination, encoding, account, event, open }) }
     }
 
     /// Whether the message is traced and not delivered.
@@ -214,6 +225,54 @@ impl Trace {
         }));
     }
 
+    /// Notes that the message goes to another server. Returns its body with the number of that hop, or `None` if it is only
+    /// traced and that server would deliver it.
+    pub(crate) fn next_hop(
+        &self,
+        timestamp: Timestamp,
+        to: &Peer,
+        message: &Message<'_>,
+    ) -> Option<(Vec<u8>, Option<usize>)> {
+        let number = {
+            let mut event = self.report.event.lock();
+            event.hops += 1;
+            event.hops
+        };
+        let hop = if self.hop.is_empty() { number.to_string() } else { format!("{}.{number}", self.hop) };
+        let body = message.with_headers(|headers| set_header(headers, TRACE_HOP, hop.as_bytes()));
+        let is_supported = to.traits.has_traces && to.traits.has_headers;
+        let error = match (is_supported, self.is_only) {
+            (true, _) => "",
+            (false, true) => not_delivered::REMOTE_WITHOUT_SUPPORT,
+            (false, false) => not_delivered::NO_TRACE_FROM_REMOTE,
+        };
+        self.peer_egress(timestamp, to, hop, error);
+        (is_supported || !self.is_only).then_some(body)
+    }
+
+    /// The message went to another server, or would have.
+    pub(crate) fn peer_egress(&self, timestamp: Timestamp, to: &Peer, hop: String, error: &str) {
+        let (kind, cid, name) = (connection_kind(to.kind), to.connection.id.0, to.traits.name.clone());
+        let account = Some(account_of(&to.connection))
+            .filter(|account| account != self.report.account.name.as_str())
+            .unwrap_or_default();
+        self.push(TraceEvent::Egress(TraceEgress {
+            timestamp,
+            kind,
+            cid,
+            name,
+            hop,
+            account,
+            error: error.to_owned(),
+            ..TraceEgress::default()
+        }));
+    }
+
+    /// The account and the subject that the trace is published to.
+    pub(crate) fn destination(&self) -> (&Arc<AccountState>, &str) {
+        (&self.report.account, &self.report.destination)
+    }
+
     /// Publishes the trace, or leaves that to a stream that has not spoken yet. What was touched is still to be flushed.
     pub(crate) fn publish(self, batch: &mut Batch, published: &Published, view: &ServerView) {
         self.report.close(batch, published, view);
@@ -235,6 +294,15 @@ impl Report {
         body.extend_from_slice(b"\r\n");
         let message = Message::new(self.destination.as_bytes(), b"", header_length, &body);
         publish_internal(batch, &published.counters, view, &self.account, &message);
+    }
+}
+
+/// The number that traces have for a kind of peer.
+pub(crate) fn connection_kind(kind: PeerKind) -> u8 {
+    match kind {
+        PeerKind::Route => TraceConnectionKind::Route.number(),
+        PeerKind::Gateway => TraceConnectionKind::Gateway.number(),
+        PeerKind::Spoke | PeerKind::Hub => TraceConnectionKind::Leafnode.number(),
     }
 }
 

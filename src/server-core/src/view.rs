@@ -13,6 +13,7 @@ use protocol::{Info, InfoLine};
 
 use crate::account_state::AccountState;
 use crate::event_source::EventSource;
+use crate::peer::{Gateways, PeerTraffic};
 use crate::wire_trace::WireTrace;
 
 /// The settings that connections obey.
@@ -84,7 +85,7 @@ pub struct AccountEntry {
 }
 
 /// The published state of a server; immutable.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct ServerView {
     /// What connections obey.
     pub settings: Settings,
@@ -95,16 +96,24 @@ pub struct ServerView {
     /// Every account by name.
     pub accounts: BTreeMap<AccountName, AccountEntry>,
     /// Decides who is let in.
-    pub authenticator: Authenticator,
+    pub authenticator: Arc<Authenticator>,
     /// Proxies that may vouch for connections.
     pub trusted_proxies: TrustedProxies,
     /// The account of clients without one of their own.
     pub global_account: Arc<AccountState>,
     /// The system account, unless it is switched off.
     pub system_account: Option<Arc<AccountState>>,
+    /// The connections to other clusters, if gateways are configured.
+    pub gateways: Option<Arc<Gateways>>,
 }
 
 impl ServerView {
+    /// The name of this server's cluster, if it has one.
+    #[must_use]
+    pub fn cluster(&self) -> Option<&str> {
+        Some(self.info.cluster.as_str()).filter(|name| !name.is_empty())
+    }
+
     /// Whether `account` is the system account.
     #[must_use]
     pub fn is_system_account(&self, account: &Arc<AccountState>) -> bool {
@@ -131,6 +140,12 @@ pub struct ServerCounters {
     pub stalled_clients: AtomicU64,
     /// Subscriptions of clients.
     pub subscriptions: AtomicU64,
+    /// The part of the messages that came from and went to peers, by [`crate::PeerKind::index`].
+    pub peers: [PeerTraffic; 3],
+    /// The part of the slow consumers that were peers.
+    pub slow_peers: [AtomicU64; 3],
+    /// The part of the stale connections that were peers.
+    pub stale_peers: [AtomicU64; 3],
 }
 
 /// The published state and how to notice a new one.

@@ -49,11 +49,17 @@ pub fn operation(arrow: &str, verb: &str, arguments: &[u8]) -> String {
 /// CONNECT or INFO with the secrets left out; what is no JSON is not shown at all.
 #[must_use]
 pub fn object(verb: &str, json: &[u8]) -> String {
+    object_without(verb, json, &[])
+}
+
+/// The same with further fields left out.
+#[must_use]
+pub fn object_without(verb: &str, json: &[u8], hidden: &[&str]) -> String {
     let Ok(Value::Object(mut fields)) = serde_json::from_slice::<Value>(json) else {
         return operation("<<-", verb, b"");
     };
     for (name, value) in &mut fields {
-        if is_secret(name, value) {
+        if is_secret(name, value) || hidden.contains(&name.as_str()) {
             *value = Value::String("[REDACTED]".to_owned());
         }
     }

@@ -2,13 +2,19 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use account::AccountName;
-use server_core::{AccountCounters, AccountState};
+use protocol::{ClosedReason, ServerError};
+use server_core::{AccountCounters, AccountDirectory, AccountState, ConnectionCommand, ConnectionKind};
+
+use crate::network::Shared;
 
 /// The accounts by name; they outlive configurations.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Accounts {
+    /// Also has the accounts that only other servers know.
+    pub(crate) directory: Arc<AccountDirectory>,
     living: BTreeMap<AccountName, Arc<AccountState>>,
     /// Of accounts that were removed: one that returns continues its counters.
     removed: BTreeMap<AccountName, Arc<AccountCounters>>,
@@ -17,10 +23,7 @@ pub(crate) struct Accounts {
 impl Accounts {
     /// Returns the account with this name, and creates it if it does not exist.
     pub(crate) fn get_or_create(&mut self, name: &AccountName) -> Arc<AccountState> {
-        let create = || match self.removed.remove(name) {
-            Some(counters) => AccountState::continuing(name.clone(), &counters),
-            None => AccountState::new(name.clone()),
-        };
+        let create = || self.directory.get_or_create(name, &self.removed.remove(name).unwrap_or_default());
         Arc::clone(self.living.entry(name.clone()).or_insert_with(create))
     }
 
@@ -36,6 +39,35 @@ impl Accounts {
     pub(crate) fn drop_unused(&mut self) {
         for (name, account) in self.living.extract_if(.., |_, account| Arc::strong_count(account) == 1) {
             self.removed.insert(name, Arc::new(account.counters.continued()));
+        }
+        self.directory.sweep();
+    }
+}
+
+/// Closes the newest clients and leafnodes of accounts that have too many, counting those on other servers.
+pub(crate) fn keep_limits(shared: &Shared) {
+    let view = shared.published.view();
+    if view.accounts.values().all(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_none()) {
+        return;
+    }
+    let leafnodes =
+        shared.peering.connections().into_iter().filter(|connection| connection.kind == ConnectionKind::Leafnode);
+    let mut taken = BTreeMap::new();
+    for connection in shared.registry.open().into_iter().chain(leafnodes) {
+        let Some(entry) = connection.account().and_then(|account| view.accounts.get(&account.name)) else { continue };
+        let (is_client, counters) = (connection.kind == ConnectionKind::Client, &entry.state.counters);
+        let (max, elsewhere) = if is_client {
+            (entry.limits.connections_max, &counters.remote_connections)
+        } else {
+            (entry.limits.leafnodes_max, &counters.remote_leafnodes)
+        };
+        let taken = taken.entry((&entry.state.name, is_client)).or_insert_with(|| elsewhere.load(Ordering::Relaxed));
+        *taken = taken.saturating_add(1);
+        if max.is_some_and(|max| *taken > max) {
+            connection.send(ConnectionCommand::Refuse(
+                ServerError::MaximumAccountConnectionsExceeded,
+                ClosedReason::MaxAccountConnectionsExceeded,
+            ));
         }
     }
 }

@@ -14,6 +14,9 @@ pub(crate) struct ClientLabel<'a>(pub(crate) &'a Connection);
 
 impl fmt::Display for ClientLabel<'_> {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(index) = self.0.kind.peer_index() {
+            return write!(out, "{} - {}:{}", self.0.remote, ["rid", "gid", "lid"][index], self.0.id);
+        }
         write!(out, "{} - cid:{}", self.0.remote, self.0.id)?;
         let details = self.0.details();
         let Some(account) = &details.account else { return Ok(()) };

@@ -1,4 +1,4 @@
-//! One client connection: socket, session and timer, in a loop that fits on a screen.
+//! One connection: socket, session and timer, in a loop that fits on a screen.
 
 use std::future::poll_fn;
 use std::net::SocketAddr;
@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use clock::{Moment, Rng};
 use data_encoding::BASE64URL_NOPAD;
+use peering::{Compressor, PeerSession};
 use protocol::{ClosedReason, ServerError};
 use server_core::{
     ClientSession, Connection, ConnectionCommand, ConnectionKind, Flushed, LogLine, Outbound, QueueEnd, SessionOutput,
@@ -24,6 +25,7 @@ use crate::client_label::ClientLabel;
 use crate::events::ClientEvent;
 use crate::fault::{self, Fault};
 use crate::network::{READ_START, ThreadContext};
+use crate::session::{ConnectionSetup, Session};
 use crate::socket_link::{ConnectionLink, SocketLink};
 use crate::tls::Progress;
 
@@ -41,32 +43,37 @@ const STALL_SHORT: Duration = Duration::from_millis(2);
 const STALL_LONG: Duration = Duration::from_millis(5);
 const STALL_MAX: Duration = Duration::from_millis(10);
 
-/// A socket that has been accepted.
+/// Bytes that may wait for another server; above that, its connection is closed.
+const PEER_PENDING_MAX: usize = 256 * 1024 * 1024;
+
+/// A socket that has been accepted or opened.
 #[derive(Debug)]
 pub(crate) struct Accepted {
     pub(crate) socket: std::net::TcpStream,
     pub(crate) remote: SocketAddr,
+    pub(crate) setup: ConnectionSetup,
 }
 
 /// Starts the task of a socket that another thread accepted.
 pub(crate) fn begin_handed_over(context: &Rc<ThreadContext>, accepted: Accepted) {
     match TcpStream::from_std(accepted.socket) {
-        Ok(socket) => begin(context, socket, accepted.remote),
+        Ok(socket) => begin(context, socket, accepted.remote, accepted.setup),
         Err(error) => {
             tracing::debug!("Can't register an accepted socket: {error}");
+            crate::peers::note_unused(&context.shared, &accepted.setup, &error);
             context.release();
         }
     }
 }
 
 /// Starts the task of a socket; its place on the thread is taken already.
-pub(crate) fn begin(context: &Rc<ThreadContext>, socket: TcpStream, remote: SocketAddr) {
+pub(crate) fn begin(context: &Rc<ThreadContext>, socket: TcpStream, remote: SocketAddr, setup: ConnectionSetup) {
     // The runtime takes a new socket for readable, and would look in vain: the client speaks once it was greeted. If it has
     // spoken all the same, the socket's first event says so.
     let _would_block = socket.try_io(Interest::READABLE, || Err::<(), _>(std::io::ErrorKind::WouldBlock.into()));
     let context = Rc::clone(context);
     crate::tasks::spawn_local("connection", async move {
-        Driver::new(&context, socket, remote).run().await;
+        Driver::new(&context, socket, remote, setup).run().await;
         context.release();
     });
 }
@@ -97,7 +104,7 @@ struct Blocked {
 /// The owner of one connection. How it opens is in `opening.rs`.
 pub(crate) struct Driver {
     pub(crate) context: Rc<ThreadContext>,
-    pub(crate) session: ClientSession,
+    pub(crate) session: Session,
     pub(crate) connection: Arc<Connection>,
     pub(crate) link: Arc<SocketLink>,
     reader: OwnedReadHalf,
@@ -114,20 +121,44 @@ pub(crate) struct Driver {
 }
 
 impl Driver {
-    fn new(context: &Rc<ThreadContext>, socket: TcpStream, remote: SocketAddr) -> Self {
+    fn new(context: &Rc<ThreadContext>, socket: TcpStream, remote: SocketAddr, setup: ConnectionSetup) -> Self {
         let shared = &context.shared;
         let now = shared.clock.now();
         let view = shared.published.view();
         let (reader, writer) = socket.into_split();
         let link = Arc::new(SocketLink::new(writer));
-        let outbound = Outbound::new(Box::new(ConnectionLink(Arc::clone(&link))), view.settings.pending_max);
-        let id = shared.registry.next_id();
-        let connection = Arc::new(Connection::new(id, ConnectionKind::Client, remote, now.wall, outbound));
-        connection.set_trace_log(log_trace);
-        shared.registry.insert(&connection);
-        let needs_nonce = view.authenticator.needs_nonce() || !view.trusted_proxies.is_empty();
-        let nonce = if needs_nonce { new_nonce() } else { String::new() };
-        let session = ClientSession::new(Arc::clone(&shared.published), Arc::clone(&connection), nonce, now);
+        let connect = |kind, outbound| {
+            let connection = Arc::new(Connection::new(shared.registry.next_id(), kind, remote, now.wall, outbound));
+            connection.set_trace_log(log_trace);
+            connection
+        };
+        let (published, socket_side) = (Arc::clone(&shared.published), ConnectionLink(Arc::clone(&link)));
+        let (session, connection) = match setup {
+            ConnectionSetup::Client => {
+                let connection =
+                    connect(ConnectionKind::Client, Outbound::new(Box::new(socket_side), view.settings.pending_max));
+                shared.registry.insert(&connection);
+                let needs_nonce = view.authenticator.needs_nonce() || !view.trusted_proxies.is_empty();
+                let nonce = if needs_nonce { new_nonce() } else { String::new() };
+                (Session::Client(ClientSession::new(published, Arc::clone(&connection), nonce, now)), connection)
+            }
+            ConnectionSetup::Peer(setup) => {
+                let compressor = Compressor::default();
+                let connection = connect(
+                    setup.kind().connection_kind(),
+                    Outbound::new(compressor.wrap(socket_side), PEER_PENDING_MAX),
+                );
+                let session = PeerSession::new(
+                    published,
+                    Arc::clone(&shared.peering),
+                    Arc::clone(&connection),
+                    setup,
+                    compressor,
+                    new_nonce(),
+                );
+                (Session::Peer(Box::new(session)), connection)
+            }
+        };
         Self {
             context: Rc::clone(context),
             session,
@@ -173,7 +204,7 @@ impl Driver {
 
     /// From the greeting to the end; returns why it ends.
     async fn live(&mut self) -> ClosedReason {
-        tracing::debug!("{} - Client connection created", self.label());
+        tracing::debug!("{} - {} connection created", self.label(), self.connection.kind.name());
         match self.open().await {
             Ok(()) => self.serve().await,
             Err(reason) => reason,
@@ -193,7 +224,7 @@ impl Driver {
                 return reason;
             }
             self.set_timer();
-            let ended = match self.next_event().await {
+            let ended = match self.next_event(self.session.takes_bytes()).await {
                 Event::Read(Ok(0)) => Some(ClosedReason::ClientClosed),
                 Event::Read(Ok(count)) => self.handle_read(count).await,
                 Event::Read(Err(_)) => Some(ClosedReason::ReadError),
@@ -211,8 +242,8 @@ impl Driver {
     }
 
     /// Waits for whatever comes first. What was read is in the scratch buffer from [`READ_START`] on.
-    pub(crate) async fn next_event(&mut self) -> Event {
-        poll_fn(|context| self.poll_event(context)).await
+    pub(crate) async fn next_event(&mut self, takes_bytes: bool) -> Event {
+        poll_fn(|context| self.poll_event(context, takes_bytes)).await
     }
 
     /// Counts the connection among those that have to log in, with what is kept of their bytes.
@@ -236,13 +267,13 @@ impl Driver {
         let shared = &self.context.shared;
         let max = shared.published.view().settings.connections_max;
         let is_full = max.is_some_and(|max| shared.registry.open_count() as u64 > max);
-        if is_full && !shared.newcomers.give_way(self.connection.id) {
+        if is_full && self.session.peer().is_none() && !shared.newcomers.give_way(self.connection.id) {
             let reason = ClosedReason::MaxConnectionsExceeded;
             self.connection.send(ConnectionCommand::Refuse(ServerError::MaximumConnectionsExceeded, reason));
         }
     }
 
-    fn poll_event(&mut self, context: &mut Context<'_>) -> Poll<Event> {
+    fn poll_event(&mut self, context: &mut Context<'_>, takes_bytes: bool) -> Poll<Event> {
         self.link.owner.register(context.waker());
         if self.link.owner.take() {
             return Poll::Ready(Event::Woken);
@@ -253,9 +284,7 @@ impl Driver {
                 return Poll::Ready(Event::Writable);
             }
         }
-        if self.session.takes_bytes()
-            && let Poll::Ready(result) = self.poll_read(context)
-        {
+        if takes_bytes && let Poll::Ready(result) = self.poll_read(context) {
             return Poll::Ready(Event::Read(result));
         }
         ready!(self.timer.as_mut().poll(context));
@@ -271,7 +300,7 @@ impl Driver {
         Poll::Ready(Ok(count))
     }
 
-    pub(crate) fn with_batch<R>(&mut self, act: impl FnOnce(&mut ClientSession, &mut server_core::Batch) -> R) -> R {
+    pub(crate) fn with_batch<R>(&mut self, act: impl FnOnce(&mut Session, &mut server_core::Batch) -> R) -> R {
         let mut batch = self.context.batch.borrow_mut();
         batch.begin(self.context.shared.clock.now());
         act(&mut self.session, &mut batch)
@@ -285,7 +314,9 @@ impl Driver {
             let scratch = context.scratch.borrow();
             (self.handle_bytes(&context, &scratch[READ_START..][..count]), None)
         };
-        if self.newcomer.is_some() {
+        if !self.session.has_to_log_in() {
+            self.set_known();
+        } else if self.newcomer.is_some() {
             self.note_newcomer(self.session.bytes_kept() + self.link.bytes_kept());
         }
         self.wait_for_receivers(stall).await;
@@ -309,7 +340,9 @@ impl Driver {
             Ok(Progress::Open | Progress::Handshaking) => None,
             Ok(Progress::PeerClosed) => Some(ClosedReason::ClientClosed),
             Err(error) => {
-                self.log(&LogLine::Debug(format!("TLS error: {error}")));
+                // A server learns only now that its certificate was rejected.
+                let line = if self.session.peer().is_some() { LogLine::Error } else { LogLine::Debug };
+                self.log(&line(format!("TLS error: {error}")));
                 Some(ClosedReason::ReadError)
             }
         };
@@ -413,7 +446,7 @@ impl Driver {
         if self.connection.outbound.is_blocked() && self.blocked.is_none() {
             self.wait_for_socket();
         }
-        self.with_batch(ClientSession::handle_mail);
+        self.with_batch(Session::handle_mail);
         self.flush_now();
         None
     }
@@ -424,6 +457,13 @@ impl Driver {
         self.context.shared.published.counters.slow_consumers.fetch_add(1, ordering);
         if let Some(account) = self.connection.account() {
             account.counters.slow_consumers.fetch_add(1, ordering);
+        }
+        if let Some(index) = self.connection.kind.peer_index() {
+            self.context.shared.published.counters.slow_peers[index].fetch_add(1, ordering);
+            return self.log(&LogLine::Error(format!(
+                "Slow Consumer Detected: the other server reads too slowly; check its load and the network ({})",
+                self.connection.kind.name()
+            )));
         }
         let state = if self.is_slow_consumer { "State" } else { "Detected" };
         tracing::info!("{} - Slow Consumer {state}: {exceeded}", self.label());
@@ -445,7 +485,7 @@ impl Driver {
         if self.write_deadline_passed() {
             return Some(ClosedReason::SlowConsumerWriteDeadline);
         }
-        self.with_batch(ClientSession::handle_deadline);
+        self.with_batch(Session::handle_deadline);
         self.flush_now();
         None
     }
@@ -453,8 +493,7 @@ impl Driver {
     /// Looks whether what waited was written in time. `true` if the connection is to be closed: where slow peers are
     /// spared, only for one that has taken nothing at all.
     fn write_deadline_passed(&mut self) -> bool {
-        let view = self.context.shared.published.view();
-        let (deadline, spares_slow) = (view.settings.write_deadline, view.settings.retries_slow_writes);
+        let (deadline, spares_slow) = self.write_policy();
         let Some(blocked) = self.blocked else { return false };
         let is_over = self.context.shared.clock.mono().since(blocked.since) >= deadline;
         if is_over && spares_slow && self.writes_once_more() {
@@ -496,10 +535,15 @@ impl Driver {
         }
     }
 
+    /// How long a write may take, and whether a peer that takes some bytes gets that time again.
+    fn write_policy(&self) -> (Duration, bool) {
+        let settings = &self.context.shared.published.view().settings;
+        self.session.peer().map_or((settings.write_deadline, settings.retries_slow_writes), PeerSession::write_policy)
+    }
+
     fn next_deadline(&self) -> Option<Moment> {
-        let session = self.session.next_deadline().map(|(at, _)| at);
-        let write =
-            self.blocked.map(|blocked| blocked.since + self.context.shared.published.view().settings.write_deadline);
+        let session = self.session.next_deadline();
+        let write = self.blocked.map(|blocked| blocked.since + self.write_policy().0);
         session.into_iter().chain(write).min()
     }
 
@@ -527,6 +571,11 @@ impl Driver {
                     return Some(reason);
                 }
                 SessionOutput::Log(line) => self.log(&line),
+                SessionOutput::StartTls => {
+                    if let Err(reason) = self.secure_after_info().await {
+                        return Some(reason);
+                    }
+                }
                 SessionOutput::Authenticated => {
                     self.set_known();
                     self.tell(ClientEvent::Connected);
@@ -539,6 +588,9 @@ impl Driver {
                         return Some(ClosedReason::InternalClient);
                     };
                     self.with_batch(|session, batch| session.handle_password_checked(batch, decision));
+                    if !self.session.has_to_log_in() {
+                        self.set_known();
+                    }
                     self.flush_now();
                 }
             }
@@ -548,9 +600,21 @@ impl Driver {
 
     pub(crate) fn log(&self, line: &LogLine) {
         match line {
+            LogLine::Error(text) if self.is_repeated(text) => tracing::debug!("{} - {text}", self.label()),
+            LogLine::Info(text) => tracing::info!("{} - {text}", self.label()),
             LogLine::Error(text) => tracing::error!("{} - {text}", self.label()),
             LogLine::Debug(text) => tracing::debug!("{} - {text}", self.label()),
         }
+    }
+
+    /// Whether the same problem with the same server has been logged recently.
+    fn is_repeated(&self, text: &str) -> bool {
+        let (Some(peer), shared) = (self.session.peer(), &self.context.shared) else { return false };
+        let server = peer.dial().map_or_else(|| self.connection.remote.ip().to_string(), |dial| dial.url.authority());
+        // Numbers, such as the time at which a certificate was checked, may differ each time.
+        let cause: String =
+            text.split(' ').filter(|word| word.parse::<u64>().is_err() && !word.starts_with('(')).collect();
+        !shared.peering.is_new_problem(&format!("{server} {} {cause}", peer.kind().name()), shared.clock.mono())
     }
 
     /// Who the client is, for the log.
@@ -570,7 +634,18 @@ impl Driver {
     /// Ends the session, and lets the peer take what waits for it, as long as a write may take: messages that were on their
     /// way, an error text above all.
     async fn take_leave(&mut self, reason: ClosedReason, subscriptions: &mut Vec<SubscriptionRef>) {
-        *subscriptions = self.with_batch(ClientSession::handle_closed);
+        let logged = self.with_batch(|session, batch| match session {
+            Session::Client(client) => {
+                *subscriptions = client.handle_closed(batch);
+                None
+            }
+            Session::Peer(peer) => Some(peer.handle_closed(batch, reason)),
+        });
+        logged.inspect(|line| self.log(line));
+        while self.session.peer().is_some() && self.with_batch(Session::remove_interest) {
+            self.flush_now();
+            tokio::task::yield_now().await;
+        }
         {
             let mut batch = self.context.batch.borrow_mut();
             batch.flush();
@@ -587,13 +662,13 @@ impl Driver {
         if is_lost || self.has_written_all() {
             return;
         }
-        let deadline = self.context.shared.published.view().settings.write_deadline;
+        let deadline = self.write_policy().0;
         tokio::time::timeout(deadline, self.write_rest()).await.ok();
     }
 
     /// Whether the socket has taken everything: what the queue held, and the records that were made of it.
     fn has_written_all(&self) -> bool {
-        self.connection.outbound.is_drained() && !self.link.has_waiting()
+        self.connection.outbound.is_drained() && !self.link.has_waiting() && !self.connection.outbound.is_blocked()
     }
 
     async fn write_rest(&mut self) {
@@ -616,10 +691,17 @@ impl Driver {
         if !self.has_hung_up {
             self.link.send_close();
         }
-        let stop = self.context.shared.clock.wall();
-        self.context.shared.registry.remove(&self.connection, stop, reason, subscriptions);
-        self.tell(ClientEvent::Disconnected(reason));
-        tracing::debug!("{} - Client connection closed: {reason}", self.label());
+        if self.session.peer().is_none() {
+            let stop = self.context.shared.clock.wall();
+            self.context.shared.registry.remove(&self.connection, stop, reason, subscriptions);
+            self.tell(ClientEvent::Disconnected(reason));
+            tracing::debug!("{} - Client connection closed: {reason}", self.label());
+        } else {
+            self.context.shared.peering.remove_connection(self.connection.id);
+            if self.connection.kind == ConnectionKind::Leafnode && self.connection.account().is_some() {
+                self.tell(ClientEvent::Disconnected(reason));
+            }
+        }
         self.link.close();
     }
 
@@ -628,6 +710,7 @@ impl Driver {
         let shared = &self.context.shared;
         self.connection.outbound.close();
         shared.registry.remove(&self.connection, shared.clock.wall(), ClosedReason::InternalClient, &[]);
+        shared.peering.remove_connection(self.connection.id);
         self.link.close();
     }
 }

@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use clock::{Clock, Rng};
 use options::{Loaded, Options};
+use peering::{PeerSettings, PeerSetup, Peering, PortKind};
 use protocol::ClosedReason;
 use server_core::{Batch, ConnectionCommand, Published, install_services, sweep_replies};
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::accounts::Accounts;
 use crate::events::{Events, Requests, SystemTask};
@@ -22,11 +23,13 @@ use crate::log::LogError;
 use crate::monitor_http::{MonitorError, MonitorHttp};
 use crate::network::{NetworkThread, Shared, ThreadContext};
 use crate::newcomers::Newcomers;
+use crate::peers::{self, PeerPorts};
 use crate::process_files::{self, Ports};
 use crate::publish_view::{ClientAddress, ViewError, build_view};
 use crate::readiness::Readiness;
 use crate::registry::Registry;
 use crate::report::Reports;
+use crate::session::ConnectionSetup;
 use crate::tls::{PreparedTls, PublishedTls, TlsError};
 
 /// Commands that may wait for the hub; whoever sends more is told that it is busy.
@@ -169,10 +172,11 @@ impl Server {
         #[cfg(target_os = "linux")]
         crate::program_pages::give_back();
         let listeners = port.open(thread_count()).map_err(|source| listen_error(&hub.options, source))?;
+        let peer_listeners = hub.peer_ports.open()?;
         hub.readiness.send_replace(Readiness::Accepting);
-        hub.start_network_threads(listeners)?;
+        let doors = hub.start_network_threads(listeners, peer_listeners)?;
         hub.start_system()?;
-        let hub = crate::tasks::start_thread("hub".to_owned(), || {}, move || hub.run(inbox, early));
+        let hub = crate::tasks::start_thread("hub".to_owned(), || {}, move || hub.run(inbox, early, doors));
         let hub = hub.map_err(StartError::Thread)?;
         Ok(Self { hub, commands, address, monitor_address })
     }
@@ -212,6 +216,9 @@ pub(crate) struct Hub {
     pub(crate) identity: Identity,
     pub(crate) accounts: Accounts,
     pub(crate) address: SocketAddr,
+    pub(crate) peer_ports: PeerPorts,
+    /// Wakes the task that connects to other servers.
+    topology_changed: Arc<Notify>,
     pub(crate) shared: Arc<Shared>,
     pub(crate) threads: Vec<JoinHandle<Result<(), Fault>>>,
     /// Where monitoring is found.
@@ -256,6 +263,18 @@ impl Hub {
         let mut accounts = Accounts::default();
         let told = client_address(&options, address);
         let view = build_view(&options, &identity, &told, &mut accounts)?;
+        let (peer_ports, topology_changed) = (PeerPorts::take(&options)?, Arc::new(Notify::new()));
+        let settings =
+            PeerSettings::new(&options, &view, peer_ports.addresses(&options, address)).map_err(ViewError::from)?;
+        let changed = Arc::clone(&topology_changed);
+        let peering =
+            Arc::new(Peering::new(settings, Arc::clone(&accounts.directory), Rng::from_system(), move || {
+                changed.notify_one()
+            }));
+        let view = peers::with_facts(view, peering.facts());
+        if let Some(cluster) = view.cluster() {
+            tracing::info!("Cluster name is {cluster}");
+        }
         install_services(&view);
         let published = Arc::new(Published::new(view));
         let (events, requests) = Events::new(Arc::clone(&published.event_source));
@@ -266,7 +285,7 @@ impl Hub {
         }
         let proxy_protocol = options.server.proxy_protocol;
         let newcomers = Newcomers::default();
-        let shared = Arc::new(Shared { published, registry, newcomers, clock, tls, proxy_protocol, events });
+        let shared = Arc::new(Shared { published, registry, newcomers, clock, tls, proxy_protocol, events, peering });
         let readiness = watch::Sender::new(Readiness::Starting);
         let jetstream = Arc::new(JetStreamSwitch::default());
         let reports = Reports::new(
@@ -283,6 +302,8 @@ impl Hub {
             identity,
             accounts,
             address,
+            peer_ports,
+            topology_changed,
             shared,
             threads: Vec::new(),
             readiness,
@@ -341,25 +362,43 @@ impl Hub {
         }
     }
 
-    fn start_network_threads(&mut self, listeners: Vec<std::net::TcpListener>) -> Result<(), StartError> {
+    /// Starts a thread for each socket of the client port. The first one also accepts other servers.
+    fn start_network_threads(
+        &mut self,
+        listeners: Vec<std::net::TcpListener>,
+        mut peer_listeners: Vec<(PortKind, std::net::TcpListener)>,
+    ) -> Result<Arc<[NetworkThread]>, StartError> {
         let (doors, receivers): (Vec<_>, Vec<_>) = listeners.iter().map(|_| NetworkThread::new()).unzip();
         let doors: Arc<[NetworkThread]> = doors.into();
         for (index, (receiver, listener)) in receivers.into_iter().zip(listeners).enumerate() {
             let (shared, doors) = (Arc::clone(&self.shared), Arc::clone(&doors));
             let (mut running, readiness) = (self.running.subscribe(), self.readiness.subscribe());
+            let for_peers = peer_listeners
+                .drain(..)
+                .map(|(kind, listener)| (ConnectionSetup::Peer(PeerSetup::Accepted(kind)), listener));
+            let ports: Vec<_> = for_peers.chain([(ConnectionSetup::Client, listener)]).collect();
             self.start_part(format!("network-{index}"), move || async move {
                 let number = u16::try_from(index + 1).unwrap_or(u16::MAX);
                 let context = ThreadContext::new(number, shared, doors[index].clone());
-                let acceptor = std::rc::Rc::clone(&context);
-                let accept = async move { crate::listen::accept(&acceptor, listener, doors, readiness).await };
-                crate::tasks::spawn_local("accept", accept);
+                for (setup, listener) in ports {
+                    let (acceptor, doors, mut readiness) =
+                        (std::rc::Rc::clone(&context), Arc::clone(&doors), readiness.clone());
+                    // The clients that are still here in lame duck mode need routes and gateways.
+                    let stays = matches!(&setup, ConnectionSetup::Peer(peer) if peer.kind() != PortKind::Leafnode);
+                    let closed = async move {
+                        drop(readiness.wait_for(|readiness| *readiness == Readiness::Leaving && !stays).await)
+                    };
+                    crate::tasks::spawn_local("accept", async move {
+                        crate::listen::accept(&acceptor, listener, doors, setup, closed).await
+                    });
+                }
                 tokio::select! {
                     () = crate::network::run(context, receiver) => {}
                     _ = running.wait_for(|running| !running) => {}
                 }
             })?;
         }
-        Ok(())
+        Ok(doors)
     }
 
     /// Starts one of the threads that the server can't be without: should it fail, the server stops.
@@ -393,6 +432,7 @@ impl Hub {
         mut self,
         mut inbox: mpsc::Receiver<HubCommand>,
         early: crate::signal::EarlySignals,
+        doors: Arc<[NetworkThread]>,
     ) -> Result<(), ServerFault> {
         crate::signal::listen(self.commands.clone(), early);
         tracing::info!("Listening for client connections on {}", self.address);
@@ -402,6 +442,10 @@ impl Hub {
         self.shared.tls.announce();
         self.write_process_files();
         tracing::info!("Server is ready");
+        crate::tasks::spawn_local(
+            "topology",
+            peers::follow_topology(Arc::clone(&self.shared), doors, Arc::clone(&self.topology_changed)),
+        );
         let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
         let mut batch = Batch::new(SWEEP_BATCH, Rng::from_system());
         sweep.tick().await;
@@ -507,7 +551,9 @@ impl Hub {
         if let Some(folder) = &process.ports_file_dir {
             let scheme = if self.options.tls.block.is_some() { "tls" } else { "nats" };
             let nats = process_files::urls_of(scheme, self.address);
-            let ports = Ports { nats, monitoring: self.monitor_urls.clone() };
+            let [cluster, leafnodes] =
+                [PortKind::Route, PortKind::Leafnode].map(|kind| self.peer_ports.urls(kind, &self.options));
+            let ports = Ports { nats, cluster, leafnodes, monitoring: self.monitor_urls.clone() };
             match ports.write(folder) {
                 Ok(path) => self.ports_file = Some(path),
                 Err(error) => tracing::error!("Error writing ports file ({folder}): {error}"),
@@ -528,6 +574,8 @@ impl Hub {
         let settings = &self.options.limits.lame_duck;
         tracing::info!("Entering lame duck mode, stop accepting new clients");
         self.readiness.send_replace(Readiness::Leaving);
+        self.shared.peering.enter_lame_duck_mode();
+        peers::publish_facts(&self.shared);
         self.shared.events.lame_duck(&self.shared.published, &self.shared.clock);
         let connections = self.shared.registry.open();
         if connections.is_empty() {
@@ -572,10 +620,10 @@ impl Hub {
         for connection in self.shared.registry.open() {
             connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
         }
-        let until = tokio::time::Instant::now() + STOP_GRACE;
-        while self.shared.registry.open_count() > 0 && tokio::time::Instant::now() < until {
-            tokio::time::sleep(STOP_POLL).await;
-        }
+        wait_for_grace(|| self.shared.registry.open_count() == 0).await;
+        // Last, so that the last messages of clients reach the other servers.
+        self.shared.peering.stop();
+        wait_for_grace(|| self.shared.peering.connections().is_empty()).await;
         self.running.send_replace(false);
         let failed = self.threads.into_iter().filter_map(|thread| thread.join().ok()?.err()).count();
         tracing::info!("Server Exiting..");
@@ -595,5 +643,13 @@ async fn stop_asked(inbox: &mut mpsc::Receiver<HubCommand>) {
             HubCommand::ReopenLog => crate::log::reopen(),
             HubCommand::Recovered => {}
         }
+    }
+}
+
+/// Waits until connections are closed, but not for longer than [`STOP_GRACE`].
+async fn wait_for_grace(are_closed: impl Fn() -> bool) {
+    let until = tokio::time::Instant::now() + STOP_GRACE;
+    while !are_closed() && tokio::time::Instant::now() < until {
+        tokio::time::sleep(STOP_POLL).await;
     }
 }

@@ -16,6 +16,7 @@ mod monitor_http;
 mod network;
 mod newcomers;
 mod opening;
+mod peers;
 mod process_files;
 mod process_stats;
 #[cfg(target_os = "linux")]
@@ -25,6 +26,7 @@ mod readiness;
 mod registry;
 mod reload;
 mod report;
+mod session;
 mod signal;
 mod socket_link;
 mod tasks;

@@ -1,4 +1,4 @@
-//! Accepting connections for the client port.
+//! Opening ports, and accepting connections on them.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs};
@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use disk::{Disk, RealDisk};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::watch;
 
 use crate::connection::Accepted;
 use crate::network::{NetworkThread, ThreadContext};
-use crate::readiness::Readiness;
+
+use crate::session::ConnectionSetup;
 
 /// Connections that the kernel may hold before they are accepted.
 const BACKLOG: i32 = 1024;
@@ -33,10 +33,18 @@ const IMBALANCE_MAX: usize = 1;
 /// # Errors
 /// It has none. What looks like an IP address and is none fails at once: no name server knows it, and asking one may take long.
 pub(crate) fn address_of(host: &str, port: u16) -> io::Result<SocketAddr> {
+    addresses_of(host, port)?.next().ok_or_else(|| io::ErrorKind::NotFound.into())
+}
+
+/// All addresses of a host.
+///
+/// # Errors
+/// As [`address_of`].
+pub(crate) fn addresses_of(host: &str, port: u16) -> io::Result<std::vec::IntoIter<SocketAddr>> {
     if is_wrong_address(host) {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "it is not an IP address, nor the name of a host"));
     }
-    (host, port).to_socket_addrs()?.next().ok_or_else(|| io::ErrorKind::NotFound.into())
+    (host, port).to_socket_addrs()
 }
 
 /// Whether a text has numbers like an IPv4 address, of which one is too large or too many are given. Systems also accept fewer
@@ -72,6 +80,12 @@ impl ClosedPort {
     /// The address, with the port that was found.
     pub(crate) fn address(&self) -> SocketAddr {
         self.address
+    }
+
+    /// Opens it with a single listening socket.
+    pub(crate) fn open_alone(self) -> io::Result<std::net::TcpListener> {
+        self.socket.listen(BACKLOG)?;
+        Ok(self.socket.into())
     }
 
     /// Opens it with `count` listening sockets, one for each thread: the kernel spreads connections over them.
@@ -131,26 +145,28 @@ fn bind_to(address: SocketAddr, is_shared: bool) -> io::Result<socket2::Socket> 
     Ok(socket)
 }
 
-/// Accepts until the server leaves; connections stay on the thread that accepts them unless it has too many.
+/// Accepts until `closed` is ready; connections stay on the thread that accepts them unless it has too many.
 pub(crate) async fn accept(
     context: &Rc<ThreadContext>,
     listener: std::net::TcpListener,
     threads: Arc<[NetworkThread]>,
-    mut readiness: watch::Receiver<Readiness>,
+    setup: ConnectionSetup,
+    closed: impl Future<Output = ()>,
 ) {
     let listener = match TcpListener::from_std(listener) {
         Ok(listener) => listener,
         Err(error) => {
-            tracing::error!("Can't accept client connections: {error}");
+            tracing::error!("Can't accept connections: {error}");
             return;
         }
     };
     let mut pause = PAUSE_MIN;
+    let mut closed = std::pin::pin!(closed);
     loop {
         let accepted = tokio::select! {
             // First, since whoever has heard that the server leaves must find the door closed.
             biased;
-            _ = readiness.wait_for(|readiness| *readiness == Readiness::Leaving) => return,
+            () = &mut closed => return,
             accepted = listener.accept() => accepted,
         };
         match accepted {
@@ -162,7 +178,7 @@ pub(crate) async fn accept(
             }
             Ok((socket, remote)) => {
                 pause = PAUSE_MIN;
-                hand_over(context, &threads, socket, remote).await;
+                hand_over(context, &threads, socket, remote, setup.clone()).await;
             }
             Err(error) => {
                 tracing::error!("Temporary Client Accept Error ({error}), sleeping {}ms", pause.as_millis());
@@ -181,18 +197,24 @@ fn is_for_stores(socket: &TcpStream) -> bool {
     limit.is_some_and(|limit| number.saturating_add(RealDisk.open_files().reserve() as u64) >= limit)
 }
 
-async fn hand_over(context: &Rc<ThreadContext>, threads: &[NetworkThread], socket: TcpStream, remote: SocketAddr) {
+async fn hand_over(
+    context: &Rc<ThreadContext>,
+    threads: &[NetworkThread],
+    socket: TcpStream,
+    remote: SocketAddr,
+    setup: ConnectionSetup,
+) {
     let own = context.door.load();
     match threads.iter().min_by_key(|thread| thread.load()) {
         Some(thread) if thread.load() + IMBALANCE_MAX < own => {
             if let Ok(socket) = socket.into_std() {
                 thread.reserve();
-                thread.hand_over(Accepted { socket, remote }).await;
+                thread.hand_over(Accepted { socket, remote, setup }).await;
             }
         }
         Some(_) | None => {
             context.door.reserve();
-            crate::connection::begin(context, socket, remote);
+            crate::connection::begin(context, socket, remote, setup);
         }
     }
 }

@@ -46,6 +46,8 @@ pub(crate) struct Shared {
     pub(crate) proxy_protocol: bool,
     /// What is said in the system account.
     pub(crate) events: Events,
+    /// The other servers.
+    pub(crate) peering: Arc<peering::Peering>,
 }
 
 /// The door to one network thread.

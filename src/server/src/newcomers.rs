@@ -84,10 +84,9 @@ impl Newcomers {
     /// Makes room for `newest` by closing the one that has waited longest; `false` if nobody has waited longer.
     pub(crate) fn give_way(&self, newest: ConnectionId) -> bool {
         let mut waiting = self.waiting.lock();
-        let Some(oldest) = waiting.newcomers.first_entry().filter(|oldest| *oldest.key() < newest) else {
-            return false;
-        };
-        let oldest = oldest.remove();
+        // Other servers do not count towards the limit, so closing one makes no room.
+        let is_client = |_: &ConnectionId, waiting: &mut Newcomer| waiting.connection.kind.peer_index().is_none();
+        let Some((_, oldest)) = waiting.newcomers.extract_if(..newest, is_client).next() else { return false };
         waiting.bytes -= oldest.bytes;
         drop(waiting);
         self.close(&oldest.connection);

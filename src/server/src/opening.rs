@@ -4,12 +4,14 @@ use std::sync::Arc;
 
 use clock::Moment;
 use options::HandshakeFirst;
+use peering::{PeerSession, PortKind};
 use protocol::{ClosedReason, ProxyDecoded, ProxySource, ServerError, decode_proxy};
-use server_core::{ClientSession, ConnectionCommand, Greeting, LogLine};
+use server_core::{ConnectionCommand, Greeting, LogLine};
 
 use crate::connection::{Driver, Event};
 use crate::network::{READ_BYTES, READ_START};
-use crate::tls::{ListenerTls, Progress, describe_peer};
+use crate::session::Session;
+use crate::tls::{ListenerTls, PeerChecks, Progress, TlsStream, describe_peer};
 
 /// How long the header of a proxy may take.
 const PROXY_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
@@ -26,8 +28,13 @@ impl Driver {
     /// # Errors
     /// Why it is closed instead.
     pub(crate) async fn open(&mut self) -> Result<(), ClosedReason> {
-        let tls = self.context.shared.tls.clients();
-        let hides_address = self.context.shared.proxy_protocol;
+        let shared = &self.context.shared;
+        let (tls, hides_address) = match self.session.peer() {
+            None => (shared.tls.clients(), shared.proxy_protocol),
+            Some(peer) if peer.dial().is_none() => (shared.tls.of_port(peer.kind()), false),
+            // On the heap, so that it does not enlarge the task of every client.
+            Some(_) => return Box::pin(self.open_solicited()).await,
+        };
         let first = tls.as_ref().map_or(HandshakeFirst::Off, |tls| tls.handshake_first);
         let mut greeting = Greeting { is_handshake_first: first != HandshakeFirst::Off, hides_address };
         if tls.is_some() || hides_address || self.session.has_to_log_in() {
@@ -48,7 +55,7 @@ impl Driver {
         if hides_address {
             ahead = self.read_proxy_header(ahead).await?;
         }
-        let mut early = match tls {
+        let early = match tls {
             Some(tls) if self.wants_tls(&tls, greeting, &mut ahead).await? => {
                 self.secure(&tls, greeting, ahead).await?
             }
@@ -57,16 +64,65 @@ impl Driver {
         if greeting.is_handshake_first {
             self.greet(Greeting { hides_address: false, ..greeting });
         }
+        self.begin_session(&early);
+        Ok(())
+    }
+
+    /// Opens a connection that this server has made. Only leafnodes may read an INFO before the TLS handshake.
+    async fn open_solicited(&mut self) -> Result<(), ClosedReason> {
+        self.take_mail().await?;
+        let is_first = self.session.peer().and_then(PeerSession::dial).is_some_and(|dial| {
+            dial.tls
+                .as_ref()
+                .is_some_and(|tls| dial.kind() != PortKind::Leafnode || tls.handshake_first != HandshakeFirst::Off)
+        });
+        let early = if is_first { self.secure_solicited().await? } else { Vec::new() };
+        self.greet(Greeting::default());
+        self.begin_session(&early);
+        Ok(())
+    }
+
+    /// Puts TLS on a leafnode connection whose hub has sent its INFO.
+    pub(crate) fn secure_after_info(
+        &mut self,
+    ) -> std::pin::Pin<Box<dyn Future<Output = Result<(), ClosedReason>> + '_>> {
+        Box::pin(async {
+            let early = self.secure_solicited().await?;
+            self.with_batch(|session, batch| {
+                if let Session::Peer(peer) = session {
+                    peer.handle_secured(batch);
+                    peer.handle_bytes(batch, &early);
+                }
+            });
+            self.flush_now();
+            Ok(())
+        })
+    }
+
+    async fn secure_solicited(&mut self) -> Result<Vec<u8>, ClosedReason> {
+        let (Some(dial), shared) = (self.session.peer().and_then(PeerSession::dial), &self.context.shared) else {
+            return Err(ClosedReason::InternalClient);
+        };
+        let tls = shared
+            .tls
+            .soliciting(dial.tls.as_ref(), &shared.clock)
+            .map_err(|error| self.handshake_failed(&error.to_string()))?;
+        let stream = tls.connect(dial);
+        let early = self.run_handshake(stream, &tls.checks, Greeting::default(), Vec::new()).await;
+        self.set_known();
+        early
+    }
+
+    /// Hands the connection to its session, with the bytes that have come meanwhile.
+    fn begin_session(&mut self, early: &[u8]) {
         self.session.handle_opened(self.now());
+        if !early.is_empty() {
+            let context = std::rc::Rc::clone(&self.context);
+            self.handle_bytes(&context, early);
+        }
         if !self.session.has_to_log_in() {
             self.set_known();
         }
-        if !early.is_empty() {
-            let context = std::rc::Rc::clone(&self.context);
-            self.handle_bytes(&context, &early);
-            early.clear();
-        }
-        Ok(())
     }
 
     fn now(&self) -> Moment {
@@ -80,7 +136,7 @@ impl Driver {
 
     /// Does what others have asked of the connection meanwhile.
     async fn take_mail(&mut self) -> Result<(), ClosedReason> {
-        self.with_batch(ClientSession::handle_mail);
+        self.with_batch(Session::handle_mail);
         self.flush_now();
         self.handle_outputs().await.map_or(Ok(()), Err)
     }
@@ -89,7 +145,7 @@ impl Driver {
     async fn receive(&mut self, until: Moment) -> Result<Option<usize>, ClosedReason> {
         loop {
             self.set_timer_to(until);
-            match self.next_event().await {
+            match self.next_event(true).await {
                 Event::Read(Ok(0)) => return Err(ClosedReason::ClientClosed),
                 Event::Read(Ok(count)) => return Ok(Some(count)),
                 Event::Read(Err(_)) => return Err(ClosedReason::ReadError),
@@ -162,7 +218,7 @@ impl Driver {
         if greeting.is_handshake_first || !tls.allows_plain {
             return Ok(true);
         }
-        self.fill(ahead, 1, self.now() + tls.timeout).await?;
+        self.fill(ahead, 1, self.now() + tls.checks.timeout).await?;
         Ok(ahead.first() == Some(&HANDSHAKE_RECORD))
     }
 
@@ -181,19 +237,33 @@ impl Driver {
             return Err(reason);
         }
         self.log(&LogLine::Debug("Starting TLS client connection handshake".to_owned()));
-        let stream = tls.accept().map_err(|error| self.handshake_failed(&error.to_string()))?;
+        self.run_handshake(tls.accept(), &tls.checks, greeting, ahead).await
+    }
+
+    async fn run_handshake(
+        &mut self,
+        stream: Result<TlsStream, rustls::Error>,
+        tls: &PeerChecks,
+        greeting: Greeting,
+        ahead: Vec<u8>,
+    ) -> Result<Vec<u8>, ClosedReason> {
+        let start = self.now();
+        let stream = stream.map_err(|error| self.handshake_failed(&error.to_string()))?;
         self.link.begin_tls(stream).map_err(|error| self.handshake_failed(&error.to_string()))?;
         let early = self.shake_hands(ahead, start + tls.timeout).await?;
         self.check_peer(tls, start + tls.timeout).await?;
         self.note_peer(tls, greeting)?;
         // What others have put into the queue meanwhile had to wait.
-        self.with_batch(|session, batch| session.connection().outbound.resume(&mut batch.pool));
+        self.connection.outbound.resume(&mut self.context.batch.borrow_mut().pool);
         Ok(early)
     }
 
     async fn shake_hands(&mut self, mut ahead: Vec<u8>, until: Moment) -> Result<Vec<u8>, ClosedReason> {
         let mut plain = Vec::new();
         let mut is_first = true;
+        if self.session.peer().is_some_and(|peer| peer.dial().is_some()) {
+            self.take_records(&mut ahead, &mut plain).map_err(|error| self.handshake_failed(&error.to_string()))?;
+        }
         loop {
             if ahead.is_empty() && !self.fill(&mut ahead, 1, until).await? {
                 self.log(&LogLine::Error("TLS handshake timeout".to_owned()));
@@ -226,13 +296,14 @@ impl Driver {
     }
 
     fn handshake_failed(&self, why: &str) -> ClosedReason {
-        self.log(&LogLine::Error(format!("TLS handshake error: {why}")));
+        let remedy = self.session.peer().map_or("", |_| "; check the tls blocks and certificates of both servers");
+        self.log(&LogLine::Error(format!("TLS handshake error: {why}{remedy}")));
         ClosedReason::TlsHandshakeError
     }
 
     /// Asks the authorities about the client's certificates, where that is wanted. It counts as part of the handshake.
-    async fn check_peer(&mut self, tls: &ListenerTls, until: Moment) -> Result<(), ClosedReason> {
-        let Some(check) = tls.peer_check().map(Arc::clone) else { return Ok(()) };
+    async fn check_peer(&mut self, tls: &PeerChecks, until: Moment) -> Result<(), ClosedReason> {
+        let Some(check) = tls.ocsp.clone() else { return Ok(()) };
         let chain = self.link.agreement(|stream| stream.peer_certificates().to_vec());
         let Some((_, chain)) = chain else { return Err(self.handshake_failed("nothing was agreed on")) };
         let checked = crate::tasks::run_blocking(move || check.check(&chain));
@@ -245,7 +316,7 @@ impl Driver {
     }
 
     /// Notes what the handshake found out: for monitoring, for pinning, and for users that certificates name.
-    fn note_peer(&mut self, tls: &ListenerTls, greeting: Greeting) -> Result<(), ClosedReason> {
+    fn note_peer(&mut self, tls: &PeerChecks, greeting: Greeting) -> Result<(), ClosedReason> {
         let found = self.link.agreement(|stream| describe_peer(stream.peer_certificates()));
         let Some((agreement, peer)) = found else { return Err(self.handshake_failed("nothing was agreed on")) };
         if !tls.is_pinned(&peer.certificates) {

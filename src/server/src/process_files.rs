@@ -24,12 +24,21 @@ pub(crate) struct Ports {
     pub(crate) nats: Vec<String>,
     /// `http` or `https` URLs of the monitoring ports.
     pub(crate) monitoring: Vec<String>,
+    /// URLs of the route port.
+    pub(crate) cluster: Vec<String>,
+    /// URLs of the leafnode port.
+    pub(crate) leafnodes: Vec<String>,
 }
 
 impl Ports {
     fn to_json(&self) -> String {
         let list = |urls: &[String]| urls.iter().map(|url| format!("\"{url}\"")).collect::<Vec<_>>().join(",");
-        let named = [("nats", &self.nats), ("monitoring", &self.monitoring)];
+        let named = [
+            ("nats", &self.nats),
+            ("monitoring", &self.monitoring),
+            ("cluster", &self.cluster),
+            ("leafnodes", &self.leafnodes),
+        ];
         let fields = named.iter().filter(|(_, urls)| !urls.is_empty());
         let fields: Vec<_> = fields.map(|(name, urls)| format!("\"{name}\":[{}]", list(urls))).collect();
         format!("{{{}}}", fields.join(","))
@@ -51,7 +60,7 @@ pub(crate) fn urls_of(scheme: &str, address: SocketAddr) -> Vec<String> {
 }
 
 /// The addresses of this machine, as far as the kernel tells without asking interface by interface.
-fn interface_addresses() -> Vec<IpAddr> {
+pub(crate) fn interface_addresses() -> Vec<IpAddr> {
     let mut found = vec![IpAddr::V4(Ipv4Addr::LOCALHOST)];
     let routes = std::fs::read_to_string("/proc/net/fib_trie").unwrap_or_default();
     let lines: Vec<&str> = routes.lines().map(str::trim).collect();

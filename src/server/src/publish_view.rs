@@ -31,6 +31,9 @@ pub enum ViewError {
     /// Users and their permissions.
     #[error("{0}")]
     Auth(#[from] AuthError),
+    /// Users and permissions of other servers.
+    #[error("{0}")]
+    Peers(#[from] peering::SettingsError),
     /// Exports and imports.
     #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     Accounts(Vec<GraphError>),
@@ -81,7 +84,8 @@ pub(crate) fn build_view(
         settings,
         info,
         accounts: entries,
-        authenticator,
+        authenticator: Arc::new(authenticator),
+        gateways: options.gateway.name.as_ref().map(|name| Arc::new(server_core::Gateways::new(name, &identity.id))),
         trusted_proxies: TrustedProxies::compile(trusted)?,
         global_account,
         system_account,
@@ -92,9 +96,11 @@ pub(crate) fn build_view(
 /// that permissions on the API hold under either name.
 fn account_configs<'a>(options: &'a Options, system: Option<&AccountName>) -> Cow<'a, [AccountConfig]> {
     let configured = options.accounts.accounts.as_slice();
-    let Some(domain) = options.jetstream.domain.as_deref().filter(|_| options.jetstream.is_enabled) else {
+    let domain = options.jetstream.domain.as_deref().filter(|_| options.jetstream.is_enabled);
+    let default_domains = &options.accounts.default_js_domains;
+    if domain.is_none() && default_domains.is_empty() {
         return Cow::Borrowed(configured);
-    };
+    }
     let mut accounts = configured.to_vec();
     for name in [Some(&AccountName::new(AccountName::GLOBAL)), system].into_iter().flatten() {
         if !accounts.iter().any(|account| account.name == *name) {
@@ -105,6 +111,15 @@ fn account_configs<'a>(options: &'a Options, system: Option<&AccountName>) -> Co
         let destinations = vec![MappingDestination { subject, weight: 100, cluster: None }];
         Mapping { source, destinations }
     };
+    // An account without JetStream may use that of a domain as if it were its own.
+    for account in &mut accounts {
+        if let Some(default) = default_domains.get(&account.name).filter(|default| !default.is_empty()) {
+            account
+                .mappings
+                .extend(domain_mappings(default).into_iter().map(|(of_domain, plain)| mapping((plain, of_domain))));
+        }
+    }
+    let Some(domain) = domain else { return Cow::Owned(accounts) };
     let of_domain: Vec<Mapping> = domain_mappings(domain).into_iter().map(mapping).collect();
     // There are no buckets in the system account.
     let of_system = mapping((format!("$JS.{domain}.API.>"), format!("{API_PREFIX}.>")));
@@ -128,8 +143,13 @@ pub(crate) fn system_account(options: &Options) -> Option<AccountName> {
 }
 
 fn certificate_mapped(options: &Options) -> Vec<ConnectionType> {
-    let maps = options.tls.block.as_ref().is_some_and(|tls| tls.verification.maps_to_user);
-    if maps { vec![ConnectionType::Standard] } else { Vec::new() }
+    let listeners =
+        [(&options.tls.block, ConnectionType::Standard), (&options.leafnodes.tls, ConnectionType::Leafnode)];
+    listeners
+        .into_iter()
+        .filter(|(tls, _)| tls.as_ref().is_some_and(|tls| tls.verification.maps_to_user))
+        .map(|(_, kind)| kind)
+        .collect()
 }
 
 fn settings(options: &Options) -> Settings {

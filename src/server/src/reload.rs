@@ -1,12 +1,10 @@
 //! A changed configuration: prepared as a whole, then taken over, or refused as a whole.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use account::AccountName;
 use options::{ChangeKind, Loaded, ReloadPlan};
 use protocol::{ClosedReason, ServerError};
-use server_core::{Connection, ConnectionCommand, install_services};
+use server_core::{ConnectionCommand, install_services};
 
 use crate::hub::{Hub, client_address};
 use crate::publish_view::build_view;
@@ -21,26 +19,31 @@ impl Hub {
             );
         }
         let read = self.reload.as_ref().ok_or("no configuration file to reload")?;
-        let loaded = read()?;
-        let plan = ReloadPlan::between(&self.options, &loaded.options).map_err(|refused| refused.to_string())?;
-        let told = client_address(&loaded.options, self.address);
+        let Loaded { options, digest, .. } = read()?;
+        let options = Arc::new(options);
+        let plan = ReloadPlan::between(&self.options, &options).map_err(|refused| refused.to_string())?;
+        let told = client_address(&options, self.address);
         let mut accounts = self.accounts.clone();
-        let view =
-            build_view(&loaded.options, &self.identity, &told, &mut accounts).map_err(|error| error.to_string())?;
-        let tls = PreparedTls::read(&loaded.options, &self.shared.clock).map_err(|error| error.to_string())?;
+        let view = build_view(&options, &self.identity, &told, &mut accounts).map_err(|error| error.to_string())?;
+        let mut view = crate::peers::with_facts(view, self.shared.peering.facts());
+        view.gateways.clone_from(&self.shared.published.view().gateways);
+        let addresses = self.peer_ports.addresses(&options, self.address);
+        let peers = peering::PeerSettings::new(&options, &view, addresses).map_err(|error| error.to_string())?;
+        let tls = PreparedTls::read(&options, &self.shared.clock).map_err(|error| error.to_string())?;
         if plan.has(|change| matches!(change, ChangeKind::LogLevel | ChangeKind::LogTarget)) {
-            crate::log::configure(&loaded.options.logging).map_err(|error| error.to_string())?;
+            crate::log::configure(&options.logging).map_err(|error| error.to_string())?;
         }
         // From here on nothing can fail.
         self.accounts = accounts;
-        let Loaded { options, digest, .. } = loaded;
-        self.options = Arc::new(options);
+        self.options = options;
         self.reports.reloaded(digest.clone(), Arc::clone(&self.options));
         install_services(&view);
         self.shared.events.configure(&view, &self.options);
         self.shared.published.publish(view);
         self.jetstream.reload(&self.options, &self.shared.published, &self.shared.clock);
         self.shared.tls.publish(tls, &self.shared.registry);
+        self.shared.tls.close_unpinned(&self.shared.peering);
+        self.shared.peering.configure(peers);
         self.tell_connections(&plan);
         self.move_process_files(&plan);
         for change in &plan.changes {
@@ -67,26 +70,7 @@ impl Hub {
                 connection.send(ConnectionCommand::Refuse(told, reason));
             }
         }
-        self.keep_account_limits(&connections);
-    }
-
-    /// Closes what is too much for accounts now; `connections` are in the order of their coming.
-    fn keep_account_limits(&self, connections: &[Arc<Connection>]) {
-        let view = self.shared.published.view();
-        if view.accounts.values().all(|entry| entry.limits.connections_max.is_none()) {
-            return;
-        }
-        let mut taken: BTreeMap<AccountName, u64> = BTreeMap::new();
-        for connection in connections {
-            let Some(account) = connection.account() else { continue };
-            let max = view.accounts.get(&account.name).and_then(|entry| entry.limits.connections_max);
-            let taken = taken.entry(account.name.clone()).or_default();
-            *taken += 1;
-            if max.is_some_and(|max| *taken > max) {
-                let told = ServerError::MaximumAccountConnectionsExceeded;
-                connection.send(ConnectionCommand::Refuse(told, ClosedReason::MaxAccountConnectionsExceeded));
-            }
-        }
+        crate::accounts::keep_limits(&self.shared);
     }
 
     fn move_process_files(&mut self, plan: &ReloadPlan) {

@@ -85,3 +85,13 @@ pub(crate) async fn run_blocking<R: Send + 'static>(work: impl FnOnce() -> R + S
         }
     }
 }
+
+/// Runs work that may hang, such as a name lookup, on a thread of its own, which delays neither other work nor the stop.
+pub(crate) async fn run_alone<R: Send + 'static>(
+    name: &str,
+    work: impl FnOnce() -> R + Send + 'static,
+) -> io::Result<R> {
+    let (sender, result) = tokio::sync::oneshot::channel();
+    start_plain_thread(name.to_owned(), || {}, move || drop(sender.send(work())))?;
+    result.await.map_err(io::Error::other)
+}

@@ -117,6 +117,15 @@ impl PeerIdentity {
         self.subject_texts.last().map_or("", String::as_str)
     }
 
+    /// Whether an alternative name is `host`; `*` stands for its first label.
+    #[must_use]
+    pub fn names_host(&self, host: &str) -> bool {
+        self.alternative_names.iter().any(|name| match (name.strip_prefix("*."), host.split_once('.')) {
+            (Some(domain), Some((_, rest))) => domain.eq_ignore_ascii_case(rest),
+            (None, _) | (_, None) => name.eq_ignore_ascii_case(host),
+        })
+    }
+
     pub(super) fn alternative_names(&self) -> &[String] {
         &self.alternative_names
     }

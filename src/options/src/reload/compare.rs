@@ -293,7 +293,7 @@ impl<'a> Comparison<'a> {
         };
         self.refuse_block("LeafNode", &comparable(old), &comparable(new));
         for remote in &new.remotes {
-            let Some(twin) = old.remotes.iter().find(|other| is_same_remote(other, remote)) else {
+            let Some(twin) = old.remotes.iter().find(|other| other.is_same_remote(remote)) else {
                 continue;
             };
             let (before, after) = (comparable_remote(twin), comparable_remote(remote));
@@ -561,11 +561,6 @@ fn quoted_list(values: &[String]) -> String {
 fn go_map<'k>(entries: impl Iterator<Item = (&'k str, impl Display)>) -> String {
     let entries: Vec<String> = entries.map(|(key, value)| format!("{key}:{value}")).collect();
     format!("map[{}]", entries.join(" "))
-}
-
-/// The same hub: what names a remote has not changed.
-fn is_same_remote(one: &RemoteLeafOptions, other: &RemoteLeafOptions) -> bool {
-    one.urls == other.urls && one.account == other.account && one.identity == other.identity
 }
 
 /// A remote without what may change.

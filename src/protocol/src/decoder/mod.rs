@@ -5,6 +5,8 @@
 //!
 //! Source: NATS documentation, "Client Protocol".
 
+pub(crate) mod peer;
+
 use crate::error::Error;
 
 /// Limits that hold while decoding.

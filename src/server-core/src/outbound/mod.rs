@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use crate::batch::OutCount;
+use crate::batch::MessageCount;
 use crate::subscription::Subscription;
 
 /// The socket side of a connection, reachable from every thread.
@@ -181,9 +181,9 @@ pub struct Line<'a> {
     pub shared: Option<&'a Bytes>,
 }
 
-impl Line<'_> {
+impl<'a> Line<'a> {
     #[inline]
-    fn parts(&self) -> [&[u8]; 4] {
+    fn parts(&self) -> [&'a [u8]; 4] {
         [self.prefix, self.subscription.sid(), self.suffix, self.body]
     }
 
@@ -331,16 +331,29 @@ impl Outbound {
         batch: u64,
         flush_at: usize,
         pool: &mut BufferPool,
-    ) -> (Appended, OutCount) {
+    ) -> (Appended, MessageCount) {
+        let claimed = lines.filter(|line| line.subscription.claim_delivery());
+        self.append_parts(claimed.map(|line| line.parts()), batch, flush_at, pool)
+    }
+
+    /// Appends messages under one lock; the last part of each is its body.
+    #[inline]
+    pub(crate) fn append_parts<'a, const N: usize>(
+        &self,
+        messages: impl Iterator<Item = [&'a [u8]; N]>,
+        batch: u64,
+        flush_at: usize,
+        pool: &mut BufferPool,
+    ) -> (Appended, MessageCount) {
         let mut state = self.state.lock();
-        let (mut size, mut count) = (0, OutCount::default());
-        for line in lines.filter(|line| line.subscription.claim_delivery()) {
-            if let Some(refused) = self.check(&mut state, size + line.size()) {
-                return (refused, OutCount::default());
+        let (mut size, mut count) = (0, MessageCount::default());
+        for parts in messages {
+            size += parts.iter().map(|part| part.len()).sum::<usize>();
+            if let Some(refused) = self.check(&mut state, size) {
+                return (refused, MessageCount::default());
             }
-            size += line.size();
-            count.add(1, line.body.len().saturating_sub(2) as u64);
-            state.extend(&line.parts(), pool);
+            count.add(1, parts[N - 1].len().saturating_sub(2) as u64);
+            state.extend(&parts, pool);
         }
         if count.messages == 0 {
             return (Appended::Ended, count);
@@ -484,6 +497,12 @@ impl Outbound {
     /// Bytes written since the start; it stands still while the peer takes nothing.
     pub fn written_bytes(&self) -> u64 {
         self.state.lock().written
+    }
+
+    /// Bytes appended since the start, written or not.
+    pub fn appended_bytes(&self) -> u64 {
+        let state = self.state.lock();
+        state.written + state.pending as u64
     }
 
     /// What was appended so far and what waits.

@@ -27,9 +27,15 @@ impl ClientSession {
             ConnectionCommand::Refuse(error, reason) => self.refuse(batch, error, reason),
             ConnectionCommand::SendInfo => {
                 self.refresh_view(batch);
-                self.send_info_if_taken(batch, false);
+                // Clients expect PONG first; the INFO that follows it is up to date.
+                if self.identity.first_pong_sent {
+                    self.send_info_if_taken(batch, false);
+                }
             }
-            ConnectionCommand::LameDuck => self.send_info_if_taken(batch, true),
+            ConnectionCommand::LameDuck => {
+                self.refresh_view(batch);
+                self.send_info_if_taken(batch, true);
+            }
             ConnectionCommand::Reauthorize => self.refresh_view(batch),
         }
     }
@@ -103,7 +109,7 @@ impl ClientSession {
         }
         self.apply_grant(grant);
         self.recheck_subscriptions(batch);
-        self.renew_shadows();
+        self.renew_shadows(batch);
     }
 
     /// Removes subscriptions that are no longer allowed and notifies the client; the new permissions apply to the others.

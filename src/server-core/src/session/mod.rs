@@ -6,7 +6,7 @@
 mod authenticate;
 mod commands;
 mod connect;
-mod match_cache;
+
 mod publish;
 mod subscribe;
 mod subscription_table;
@@ -16,7 +16,6 @@ mod tracing;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use account::{AccountView, DenyReason, Grant, PasswordCheck, PeerIdentity, Permissions};
 use clock::{Moment, Now};
@@ -24,12 +23,12 @@ use hashbrown::HashMap;
 use protocol::{ClientOp, ClosedReason, ConnectOptions, Decoded, DecoderLimits, Error, ServerError, decode_client};
 
 use crate::account_state::AccountState;
-use crate::batch::Batch;
+use crate::batch::{Batch, MessageCount};
 use crate::connection::Connection;
 use crate::subscription::SubscriptionRef;
 use crate::view::{Published, ServerView};
 
-use match_cache::MatchCache;
+use crate::match_cache::MatchCache;
 use subscription_table::SubscriptionTable;
 use timers::Timers;
 
@@ -40,6 +39,8 @@ pub use connect::Greeting;
 pub enum SessionOutput {
     /// Run this off the network threads, then call [`ClientSession::handle_password_checked`] with its decision.
     CheckPassword(PasswordCheck),
+    /// Begin TLS as the client, on a connection that this server has opened.
+    StartTls,
     /// The client is known now.
     Authenticated,
     /// The client could not be authenticated, for these reasons.
@@ -55,6 +56,8 @@ pub enum SessionOutput {
 pub enum LogLine {
     /// Something an operator should see.
     Error(String),
+    /// What happens in normal operation.
+    Info(String),
     /// What helps in finding faults.
     Debug(String),
 }
@@ -332,16 +335,8 @@ impl ClientSession {
     }
 
     fn handle_decode_error(&mut self, batch: &mut Batch, error: &Error) {
-        let reason = match error {
-            Error::ControlLineTooLong { .. } => ClosedReason::MaxControlLineExceeded,
-            Error::PayloadTooLarge { .. } => ClosedReason::MaxPayloadExceeded,
-            Error::UnknownOperation { .. }
-            | Error::BadArguments { .. }
-            | Error::BadJson { .. }
-            | Error::HeadersNotSupported => ClosedReason::ProtocolViolation,
-        };
         self.log(LogLine::Error(error.to_string()));
-        self.fail(batch, error.told_to_client(), reason);
+        self.fail(batch, error.told_to_client(), error.closed_reason());
     }
 
     /// Tells the client what is wrong, if anything is to be told, and closes.
@@ -387,31 +382,18 @@ impl ClientSession {
 
     /// Adds what this read brought to the counters that others look at.
     fn publish_counters(&mut self, batch: &mut Batch) {
-        let connection = &self.connection.counters;
         let read = std::mem::take(&mut self.read);
-        let (out, elsewhere) = (std::mem::take(&mut batch.out), std::mem::take(&mut batch.out_elsewhere));
+
         if read.messages > 0 || read.interest_changed {
             self.connection.note_activity(batch.now.wall);
         }
-        let server = &self.published.counters;
         let account = self.identity.account.as_ref().map(|account| &account.counters);
-        if read.messages > 0 {
-            connection.in_messages.fetch_add(read.messages, Ordering::Relaxed);
-            connection.in_bytes.fetch_add(read.bytes, Ordering::Relaxed);
-            server.in_messages.fetch_add(read.messages, Ordering::Relaxed);
-            server.in_bytes.fetch_add(read.bytes, Ordering::Relaxed);
-            if let Some(account) = account {
-                account.in_messages.fetch_add(read.messages, Ordering::Relaxed);
-                account.in_bytes.fetch_add(read.bytes, Ordering::Relaxed);
-            }
-        }
-        if out.messages + elsewhere.messages > 0 {
-            server.out_messages.fetch_add(out.messages + elsewhere.messages, Ordering::Relaxed);
-            server.out_bytes.fetch_add(out.bytes + elsewhere.bytes, Ordering::Relaxed);
-            if let Some(account) = account {
-                account.count_out(out);
-            }
-        }
+        batch.count_read(
+            MessageCount { messages: read.messages, bytes: read.bytes },
+            &self.connection,
+            &self.published.counters,
+            account,
+        );
     }
 
     /// Ends the session: subscriptions go, the account's place is given back. The shell calls this once.

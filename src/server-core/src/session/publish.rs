@@ -8,7 +8,6 @@ use protocol::{ConnectOptions, Publish, ServerError};
 use subject::Shard;
 
 use super::ClientSession;
-use super::match_cache::{Known, MatchCache};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::connection::Connection;
@@ -16,6 +15,8 @@ use crate::deliver::{Message, Publisher, deliver};
 use crate::imports::{REPLY_PREFIX, send_answer};
 use crate::interest::Matches;
 use crate::internal::OtherReceivers;
+use crate::match_cache::{Known, MatchCache};
+use crate::peer::GATEWAY_REPLIES;
 use crate::run::{Receivers, Run, deliver_run};
 use crate::trace::Trace;
 use crate::view::ServerView;
@@ -23,7 +24,7 @@ use crate::view::ServerView;
 /// Replies to requests that crossed accounts, and what a server sends to itself, are no subjects for clients.
 const RESERVED_REPLIES: [&[u8]; 3] = [b"_R_.", b"$JS.ACK.", GATEWAY_REPLIES];
 const RESERVED_SUBJECTS: [&[u8]; 2] = [GATEWAY_REPLIES, b"$GR."];
-pub(super) const GATEWAY_REPLIES: &[u8] = b"_GR_.";
+
 pub(super) const RAFT_SUBJECTS: &[u8] = b"$NRG.";
 
 impl ClientSession {
@@ -98,7 +99,9 @@ impl ClientSession {
         let mut publish = *publish;
         let may_be_mapped = self.identity.mappings.is_some() && !self.is_known_unmapped(publish.subject, account);
         let mapped = match &self.identity.mappings {
-            Some(entry) if may_be_mapped => entry.mappings().map(publish.subject, None, batch.rng.next_u64()),
+            Some(entry) if may_be_mapped => {
+                entry.mappings().map(publish.subject, self.view.cluster(), batch.rng.next_u64())
+            }
             Some(_) | None => Mapped::Unchanged,
         };
         match &mapped {
@@ -278,6 +281,8 @@ fn publisher<'a>(
         may_command: true,
         others: OtherReceivers::None,
         import_chain: None,
+        ingress: None,
+        follows_redirects: true,
         trace,
         view,
     }

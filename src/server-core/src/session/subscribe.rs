@@ -39,7 +39,7 @@ impl ClientSession {
         if self.subscriptions.get(sid).is_some_and(|old| old.is_closed()) {
             self.remove_subscription(batch, sid);
         }
-        if self.subscriptions.get(sid).is_none() && !self.add_subscription(subject, queue, sid, verdict) {
+        if self.subscriptions.get(sid).is_none() && !self.add_subscription(batch, subject, queue, sid, verdict) {
             self.send_error(batch, &ServerError::InvalidSubject);
             return;
         }
@@ -74,6 +74,7 @@ impl ClientSession {
     /// `false` if the subject is malformed.
     pub(super) fn add_subscription(
         &mut self,
+        batch: &mut Batch,
         subject: &[u8],
         queue: Option<&[u8]>,
         sid: &[u8],
@@ -87,10 +88,10 @@ impl ClientSession {
         let receiver = Receiver::Connection(Arc::clone(&self.connection));
         let subscription = Arc::new(Subscription::new(receiver, subject, queue, sid));
         subscription.set_filtered(verdict == SubscribeVerdict::AllowedFiltered);
-        if !account.interest.insert(&subscription) {
+        if !account.interest.insert_in(Some(batch), &subscription) {
             return false;
         }
-        self.renew_shadows_of(&subscription);
+        self.renew_shadows_of(batch, &subscription);
         self.subscriptions.insert(subscription);
         self.connection.counters.subscriptions.fetch_add(1, Ordering::Relaxed);
         self.published.counters.subscriptions.fetch_add(1, Ordering::Relaxed);
@@ -100,7 +101,7 @@ impl ClientSession {
     /// Updates what represents a subscription in exporting accounts to the imported streams that it matches.
     ///
     /// A shadow that is still wanted stays where it is, or messages would be lost that are just being delivered.
-    fn renew_shadows_of(&mut self, subscription: &SubscriptionRef) {
+    fn renew_shadows_of(&mut self, batch: &mut Batch, subscription: &SubscriptionRef) {
         let view = Arc::clone(&self.view);
         let entry = self.identity.account.as_ref().and_then(|account| view.accounts.get(&account.name));
         let wanted = entry.map(|entry| entry.view.shadow_subscriptions(subscription.subject().as_bytes()));
@@ -136,20 +137,21 @@ impl ClientSession {
             let mut shadow = Subscription::new(receiver, &subject, subscription.queue(), subscription.sid());
             shadow.importing = Some(Box::new(ImportingSubscription::new(wanted.import, subscription)));
             let shadow = Arc::new(shadow);
-            if exporter.interest.insert(&shadow) {
+            if exporter.interest.insert_in(Some(batch), &shadow) {
                 shadows.push((Arc::clone(exporter), shadow));
             }
         }
-        close_shadows(old);
+        close_shadows(batch, old);
         if !shadows.is_empty() {
+            subscription.note_shadows();
             self.shadows.insert(subscription.sid().into(), shadows);
         }
     }
 
     /// Brings the subscriptions in exporting accounts in line with changed imports.
-    pub(super) fn renew_shadows(&mut self) {
+    pub(super) fn renew_shadows(&mut self, batch: &mut Batch) {
         let subscriptions: Vec<_> = self.subscriptions.iter().cloned().collect();
-        subscriptions.iter().for_each(|subscription| self.renew_shadows_of(subscription));
+        subscriptions.iter().for_each(|subscription| self.renew_shadows_of(batch, subscription));
     }
 
     pub(super) fn handle_unsubscribe(&mut self, batch: &mut Batch, sid: &[u8], max: Option<u64>) {
@@ -177,10 +179,10 @@ impl ClientSession {
     }
 
     fn forget(&mut self, batch: &mut Batch, subscription: &SubscriptionRef) {
-        close_shadows(self.shadows.remove(subscription.sid()).unwrap_or_default());
+        close_shadows(batch, self.shadows.remove(subscription.sid()).unwrap_or_default());
         if let Some(account) = &self.identity.account {
             if subscription.close() {
-                account.interest.remove(subscription);
+                account.interest.remove_in(Some(batch), subscription);
             }
             if !account.awaited_replies.is_empty() {
                 let subject = subscription.subject().as_bytes();
@@ -212,9 +214,9 @@ impl ClientSession {
 }
 
 /// Takes subscriptions out of exporting accounts.
-fn close_shadows(shadows: Vec<Shadow>) {
+fn close_shadows(batch: &mut Batch, shadows: Vec<Shadow>) {
     for (exporter, shadow) in shadows {
         shadow.close();
-        exporter.interest.remove(&shadow);
+        exporter.interest.remove_in(Some(batch), &shadow);
     }
 }

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use monitor::message_trace::{TRACE_DESTINATION, TRACE_ONLY, TRACE_ORIGIN_ACCOUNT, TraceConnectionKind, TraceIngress};
+use monitor::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceConnectionKind, TraceIngress};
 use protocol::{Publish, ServerError};
 
-use super::publish::{GATEWAY_REPLIES, RAFT_SUBJECTS};
+use super::publish::RAFT_SUBJECTS;
 use super::{ClientSession, LogLine};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
+use crate::peer::GATEWAY_REPLIES;
 use crate::trace::{Trace, TraceHeaders, disable, may_ask};
 
 /// What becomes of a message whose headers were looked at.
@@ -92,8 +93,7 @@ impl ClientSession {
 
     fn begin_trace(&mut self, batch: &mut Batch, message: &Candidate<'_>, account: &Arc<AccountState>) -> Asked {
         let Some(headers) = TraceHeaders::read(message.header) else { return Asked::Untraced };
-        let only = |value: &str| ["1", "true", "on"].iter().any(|yes| value.eq_ignore_ascii_case(yes));
-        let is_only = !headers.is_external && headers.get(TRACE_ONLY).is_some_and(only);
+        let is_only = headers.is_only();
         // A message that was only to be traced is of no use to anybody if it can't be.
         let untraced = if is_only { Asked::Dropped } else { Asked::Untraced };
         if let Some(origin) = headers.get(TRACE_ORIGIN_ACCOUNT) {

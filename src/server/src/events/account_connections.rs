@@ -1,7 +1,6 @@
 //! How many connections an account has: told whenever that changes, and now and then.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use monitor::{AccountConnectionsEvent, EventHeader, event_type, server_subject};
 use server_core::{AccountEntry, AccountState, Batch, Published, ServerView};
@@ -37,7 +36,7 @@ impl Events {
     pub(super) fn tell_all_account_connections(&self, batch: &mut Batch, published: &Published) {
         let view = published.view();
         for entry in view.accounts.values() {
-            if entry.state.counters.connections.load(Ordering::Relaxed) > 0 {
+            if entry.state.counters.local_connections() > 0 {
                 self.tell_account_connections(batch, published, &view, &entry.state);
             }
         }

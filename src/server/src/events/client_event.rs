@@ -139,8 +139,8 @@ fn client_info(connection: &Connection, account: &AccountState, stop: Option<Tim
         },
         credentials: ClientCredentials {
             name_tag: account,
-            kind: "Client".to_owned(),
-            client_type: "nats".to_owned(),
+            kind: connection.kind.name().to_owned(),
+            client_type: connection.kind.client_type().to_owned(),
             ..ClientCredentials::default()
         },
     }

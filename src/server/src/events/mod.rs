@@ -8,6 +8,8 @@
 
 mod account_connections;
 mod client_event;
+mod other_servers;
+mod peer_events;
 mod queue;
 mod service;
 mod statsz_timer;
@@ -51,6 +53,7 @@ const SYSTEM_BATCH: u16 = u16::MAX - 1;
 /// The services where they are installed now.
 #[derive(Debug, Default)]
 struct Installed {
+    has_peers: bool,
     account: Option<Arc<AccountState>>,
     subscriptions: Vec<SubscriptionRef>,
 }
@@ -62,15 +65,26 @@ pub(crate) struct Events {
     is_silent: AtomicBool,
     queue: Arc<RequestQueue>,
     installed: Mutex<Installed>,
+    other_servers: Mutex<other_servers::OtherServers>,
 }
 
 impl Events {
     /// Nothing is said and nothing subscribed before [`Events::configure`].
     pub(crate) fn new(source: Arc<EventSource>) -> (Self, Requests) {
         let (queue, requests) = RequestQueue::new();
-        let events =
-            Self { source, is_silent: AtomicBool::new(false), queue: Arc::new(queue), installed: Mutex::default() };
+        let events = Self {
+            source,
+            is_silent: AtomicBool::new(false),
+            queue: Arc::new(queue),
+            installed: Mutex::default(),
+            other_servers: Mutex::default(),
+        };
         (events, requests)
+    }
+
+    /// The servers that this one hears of, itself included.
+    pub(crate) fn active_servers(&self) -> u64 {
+        self.other_servers.lock().len() as u64 + 1
     }
 
     /// Requests to the system account that wait.
@@ -95,17 +109,17 @@ impl Events {
             flags: if info.jetstream { JETSTREAM_FLAGS } else { 0 },
             ..ServerInfo::default()
         });
-        self.install(view);
+        self.install(view, options.has_peers());
     }
 
-    fn install(&self, view: &ServerView) {
+    fn install(&self, view: &ServerView, has_peers: bool) {
         let mut installed = self.installed.lock();
         let is_same = match (&installed.account, &view.system_account) {
             (Some(old), Some(new)) => Arc::ptr_eq(old, new),
             (None, None) => true,
             (Some(_), None) | (None, Some(_)) => false,
         };
-        if is_same {
+        if is_same && installed.has_peers == has_peers {
             return;
         }
         let old = std::mem::take(&mut *installed);
@@ -116,7 +130,12 @@ impl Events {
             }
         }
         let Some(account) = &view.system_account else { return };
-        for (number, (subject, service)) in services(&view.info.server_id).into_iter().enumerate() {
+        installed.has_peers = has_peers;
+        let of_peers = peer_events::peer_events(&view.info)
+            .into_iter()
+            .filter(|_| has_peers)
+            .map(|(subject, event)| (subject, service::Service::Peer(event)));
+        for (number, (subject, service)) in services(&view.info.server_id).into_iter().chain(of_peers).enumerate() {
             let receiver = ServiceReceiver::new(service, Arc::clone(&self.queue));
             let sid = (number + 1).to_string();
             let subscription =

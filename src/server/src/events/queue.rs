@@ -69,6 +69,11 @@ impl ServiceReceiver {
 }
 
 impl InternalReceiver for ServiceReceiver {
+    /// Only the server that a client is connected to responds to requests about that client.
+    fn is_announced(&self) -> bool {
+        !matches!(self.service, Service::UserInfo | Service::Subscribers)
+    }
+
     fn receive(&self, _: &mut Batch, message: &InternalDelivery<'_>) {
         if message.may_command {
             self.queue.push(self.service, message);

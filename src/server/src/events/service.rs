@@ -25,6 +25,8 @@ pub(super) enum Service {
     LameDuck,
     /// Take over the claims of an account, which needs an operator.
     ClaimsUpdate,
+    /// Not a request, but what another server reports.
+    Peer(super::peer_events::PeerEvent),
 }
 
 /// Every service with its subject.

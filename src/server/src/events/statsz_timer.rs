@@ -44,6 +44,11 @@ impl StatszTimer {
         true
     }
 
+    /// Makes the next one due as soon as the distance allows.
+    pub(super) fn hurry(&mut self, now: Moment) {
+        self.due = now;
+    }
+
     /// One was asked for and sent.
     pub(super) fn asked(&mut self, now: Moment) {
         self.sent = Some(now);

@@ -40,11 +40,11 @@ const REQUEST_INFO: &str = "Nats-Request-Info";
 
 /// Answers requests, one after the other.
 pub(crate) struct SystemTask {
-    shared: Arc<Shared>,
+    pub(super) shared: Arc<Shared>,
     reports: Arc<Reports>,
     commands: mpsc::Sender<HubCommand>,
-    batch: Batch,
-    statsz: StatszTimer,
+    pub(super) batch: Batch,
+    pub(super) statsz: StatszTimer,
 }
 
 impl SystemTask {
@@ -107,10 +107,13 @@ impl SystemTask {
     async fn answer(&mut self, request: &Request) {
         let message = &request.message;
         // Only the heartbeat may be asked for without a reply subject.
-        if message.reply.is_empty() && request.service != Service::Server(ServerRequest::Statsz) {
+        if message.reply.is_empty()
+            && !matches!(request.service, Service::Server(ServerRequest::Statsz) | Service::Peer(_))
+        {
             return;
         }
         match request.service {
+            Service::Peer(event) => self.handle_peer_event(event, message).unwrap_or_default(),
             Service::SubscriptionCount => self.answer_subscription_count(message),
             Service::Kick => self.answer_connection_command(message, Self::kick),
             Service::LameDuck => self.answer_connection_command(message, Self::send_lame_duck),
@@ -139,9 +142,15 @@ impl SystemTask {
             ServerRequest::Connz => {
                 self.report(message, |reports, options: ConnzOptions| reports.connz(&options).map(Some))
             }
-            ServerRequest::Routez => self.report(message, |reports, _: RoutezOptions| Ok(Some(reports.routez()))),
-            ServerRequest::Gatewayz => self.report(message, |reports, _: GatewayzOptions| Ok(Some(reports.gatewayz()))),
-            ServerRequest::Leafz => self.report(message, |reports, _: LeafzOptions| Ok(Some(reports.leafz()))),
+            ServerRequest::Routez => {
+                self.report(message, |reports, options: RoutezOptions| Ok(Some(reports.routez(options))))
+            }
+            ServerRequest::Gatewayz => {
+                self.report(message, |reports, options: GatewayzOptions| Ok(Some(reports.gatewayz(&options))))
+            }
+            ServerRequest::Leafz => {
+                self.report(message, |reports, options: LeafzOptions| Ok(Some(reports.leafz(&options))))
+            }
             ServerRequest::Accountz => {
                 self.report(message, |reports, options: AccountzOptions| reports.accountz(&options).map(Some));
             }
@@ -170,7 +179,9 @@ impl SystemTask {
             AccountRequest::Connz => self.report(message, |reports, options: ConnzOptions| {
                 reports.connz(&ConnzOptions { account, ..options }).map(Some)
             }),
-            AccountRequest::Leafz => self.report(message, |reports, _: LeafzOptions| Ok(Some(reports.leafz()))),
+            AccountRequest::Leafz => self.report(message, |reports, options: LeafzOptions| {
+                Ok(Some(reports.leafz(&LeafzOptions { account, ..options })))
+            }),
             AccountRequest::Jsz => {
                 self.report(message, |reports, options: JszOptions| {
                     reports.account_jsz(&JszOptions { account, ..options }).map(Some)
@@ -200,7 +211,7 @@ impl SystemTask {
     fn answer_connections(&mut self, message: &InternalMessage, account: &str) {
         let view = self.shared.published.view();
         let Some(entry) = view.accounts.get(&account::AccountName::new(account)) else { return };
-        if entry.state.counters.connections.load(Ordering::Relaxed) > 0 {
+        if entry.state.counters.local_connections() > 0 {
             let event = self.shared.events.account_connections_event(&mut self.batch, entry);
             self.send(message, &event);
         }
@@ -266,6 +277,7 @@ impl SystemTask {
     }
 
     fn heartbeat(&mut self) {
+        self.shared.events.other_servers.lock().sweep(self.batch.now.mono);
         if self.statsz.beat(self.batch.now.mono) {
             self.tell_statsz();
         }
@@ -348,7 +360,14 @@ impl SystemTask {
     }
 
     fn kick(&self, id: ConnectionId) -> Result<(), String> {
-        let connection = self.shared.registry.get(id).ok_or("no such client or leafnode id")?;
+        let leafnode = || {
+            self.shared
+                .peering
+                .connections()
+                .into_iter()
+                .find(|other| other.id == id && other.kind == server_core::ConnectionKind::Leafnode)
+        };
+        let connection = self.shared.registry.get(id).or_else(leafnode).ok_or("no such client or leafnode id")?;
         connection.send(ConnectionCommand::Close(ClosedReason::Kicked));
         Ok(())
     }

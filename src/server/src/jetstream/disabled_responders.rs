@@ -29,6 +29,10 @@ impl InternalReceiver for ClosedDoor {
         }
     }
 
+    fn is_announced(&self) -> bool {
+        false
+    }
+
     fn is_fallback(&self) -> bool {
         true
     }

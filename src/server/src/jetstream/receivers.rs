@@ -101,6 +101,17 @@ impl JsReceiver {
     }
 }
 
+/// The subjects on which other servers reach the consumers of a stream.
+pub(super) fn consumer_subjects(account: &JsAccount, stream: &str) -> [String; 4] {
+    let route = route_of(account.context().settings().domain.as_deref(), account.name());
+    [
+        format!("{ACK_PREFIX}{stream}.>"),
+        format!("{FLOW_CONTROL_PREFIX}{stream}.>"),
+        format!("{ACK_PREFIX}{route}>"),
+        format!("{FLOW_CONTROL_PREFIX}{route}>"),
+    ]
+}
+
 fn behind_direct_get(subject: &[u8]) -> Option<&[u8]> {
     subject.strip_prefix(DIRECT_GET_PREFIX.as_bytes())?.strip_prefix(b".")
 }
@@ -139,6 +150,11 @@ fn stream_behind<'a>(rest: &'a [u8], tokens: usize, route: &str) -> Option<&'a [
 }
 
 impl InternalReceiver for JsReceiver {
+    /// Each stream announces its own acknowledgements, so that those of others do not cross leafnode connections.
+    fn is_announced(&self) -> bool {
+        self.door == Door::Api
+    }
+
     /// Requests are told of as if they went into the system account, which is where nats-server answers them.
     fn trace(&self, message: &InternalDelivery<'_>, now: Timestamp) -> Traced {
         let is_request = self.door == Door::Api

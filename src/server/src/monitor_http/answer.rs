@@ -62,18 +62,9 @@ fn answer_endpoint(reports: &Reports, base_path: &str, endpoint: Endpoint, query
         Endpoint::Subsz => pretty(&reports.subsz(&SubszOptions::from_query(query)?)?),
         Endpoint::Accountz => pretty(&reports.accountz(&AccountzOptions::from_query(query))?),
         Endpoint::Accstatz => pretty(&reports.accstatz(&AccstatzOptions::from_query(query)?)),
-        Endpoint::Routez => {
-            RoutezOptions::from_query(query)?;
-            pretty(&reports.routez())
-        }
-        Endpoint::Gatewayz => {
-            GatewayzOptions::from_query(query)?;
-            pretty(&reports.gatewayz())
-        }
-        Endpoint::Leafz => {
-            LeafzOptions::from_query(query)?;
-            pretty(&reports.leafz())
-        }
+        Endpoint::Routez => pretty(&reports.routez(RoutezOptions::from_query(query)?)),
+        Endpoint::Gatewayz => pretty(&reports.gatewayz(&GatewayzOptions::from_query(query)?)),
+        Endpoint::Leafz => pretty(&reports.leafz(&LeafzOptions::from_query(query)?)),
         Endpoint::Jsz => pretty(&reports.jsz(&JszOptions::from_query(query)?)?),
         Endpoint::Healthz => {
             let (status, health) = reports.healthz(&HealthzOptions::from_query(query)?).into_http();

@@ -58,7 +58,7 @@ impl Reports {
             expired: false,
             complete: true,
             jetstream_enabled: self.has_jetstream(entry.state.name.as_str()),
-            leafnode_connections: 0,
+            leafnode_connections: entry.state.counters.leafnodes.load(Ordering::Relaxed),
             client_connections: entry.state.counters.connections.load(Ordering::Relaxed),
             subscriptions: length(entry.state.interest.len()),
         };
@@ -90,19 +90,24 @@ pub(super) fn system_account(view: &ServerView) -> String {
 pub(crate) fn account_stat(entry: &AccountEntry) -> AccountStat {
     let (name, counters) = (entry.state.name.as_str().to_owned(), &entry.state.counters);
     let connections = counters.connections.load(Ordering::Relaxed);
-    let data = |messages: u64, bytes: u64| {
-        let none = MessageCount::default();
-        DataStats::of(messages, bytes).with_shares(none, none, none)
+    let leafnodes = counters.leafnodes.load(Ordering::Relaxed);
+    let (received, sent) = super::peers::traffic(&counters.peers);
+    let data = |[routes, gateways, leafs]: [MessageCount; 3], messages: u64, bytes: u64| {
+        DataStats::of(messages, bytes).with_shares(gateways, routes, leafs)
     };
     AccountStat {
         account: name.clone(),
         name,
         connections,
-        leafnodes: 0,
-        total_connections: connections,
+        leafnodes,
+        total_connections: connections + leafnodes,
         num_subscriptions: length(entry.state.interest.len()),
-        sent: data(counters.out_messages.load(Ordering::Relaxed), counters.out_bytes.load(Ordering::Relaxed)),
-        received: data(counters.in_messages.load(Ordering::Relaxed), counters.in_bytes.load(Ordering::Relaxed)),
+        sent: data(sent, counters.out_messages.load(Ordering::Relaxed), counters.out_bytes.load(Ordering::Relaxed)),
+        received: data(
+            received,
+            counters.in_messages.load(Ordering::Relaxed),
+            counters.in_bytes.load(Ordering::Relaxed),
+        ),
         slow_consumers: counters.slow_consumers.load(Ordering::Relaxed),
     }
 }

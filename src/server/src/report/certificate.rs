@@ -1,7 +1,7 @@
-//! When the certificate for clients expires.
+//! When the certificate of a listener expires.
 
 use clock::Timestamp;
-use options::Options;
+use options::TlsOptions;
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 use x509_parser::parse_x509_certificate;
@@ -9,8 +9,8 @@ use x509_parser::parse_x509_certificate;
 /// The end of the first configured certificate, at most the last instant that a [`Timestamp`] reaches (in 2262).
 ///
 /// `None` without TLS or if the file can't be read now.
-pub(super) fn expiry(options: &Options) -> Option<Timestamp> {
-    let pair = options.tls.block.as_ref()?.certificates.first()?;
+pub(super) fn expiry(block: Option<&TlsOptions>) -> Option<Timestamp> {
+    let pair = block?.certificates.first()?;
     let file = std::fs::read(&pair.cert_file).ok()?;
     let certificate = CertificateDer::from_pem_slice(input::pem(&file).ok()?).ok()?;
     let (_, parsed) = parse_x509_certificate(&certificate).ok()?;

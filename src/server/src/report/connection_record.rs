@@ -9,7 +9,7 @@ use monitor::{
     ClientDescription, ClosedRecord, ConnectionCounters, ConnectionOwner, ConnectionRecord, SubscriptionInfo,
     TlsPeerCertificate, TlsRecord,
 };
-use server_core::{AccountState, Connection, ConnectionDetails, ConnectionKind, Subscription};
+use server_core::{AccountState, Connection, ConnectionDetails, Subscription};
 
 /// What is known of a connection, without its subscriptions.
 ///
@@ -27,8 +27,8 @@ pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRe
     };
     ConnectionRecord {
         cid: connection.id.0,
-        kind: kind_text(connection.kind),
-        client_type: "nats",
+        kind: connection.kind.name(),
+        client_type: connection.kind.client_type(),
         ip: connection.remote.ip().to_string(),
         port: connection.remote.port(),
         start: connection.start,
@@ -40,14 +40,6 @@ pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRe
         client: ClientDescription { name: details.name, lang: details.lang, version: details.version },
         subscriptions: Vec::new(),
         closed,
-    }
-}
-
-fn kind_text(kind: ConnectionKind) -> &'static str {
-    match kind {
-        ConnectionKind::Client => "Client",
-        ConnectionKind::System => "System",
-        ConnectionKind::Account => "Account",
     }
 }
 

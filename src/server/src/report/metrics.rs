@@ -18,7 +18,8 @@ impl Reports {
         let jsz = self
             .jsz(&JszOptions { accounts: true, streams: true, consumer: true, config: true, ..JszOptions::default() })
             .ok();
-        let (routez, gatewayz, leafz) = (self.routez(), self.gatewayz(), self.leafz());
+        let (routez, gatewayz, leafz) =
+            (self.routez(Default::default()), self.gatewayz(&Default::default()), self.leafz(&Default::default()));
         let healthz = self.healthz(&HealthzOptions::default());
         let accstatz = self.accstatz(&AccstatzOptions { include_unused: true, ..AccstatzOptions::default() });
         let accounts = self.account_infos();

@@ -9,6 +9,8 @@ mod connection_record;
 mod connz;
 mod mappings;
 mod metrics;
+mod peer_ports;
+mod peers;
 mod statsz;
 mod subsz;
 mod varz;
@@ -19,8 +21,8 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 use clock::Timestamp;
 use monitor::{
-    AccountDetail, Error, Expvarz, Gatewayz, HealthScope, Healthz, HealthzOptions, HealthzSource, Ipqueuesz,
-    IpqueueszOptions, JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Leafz, Probe, ProbeSource, QueueStatus, Routez,
+    AccountDetail, Error, Expvarz, HealthScope, Healthz, HealthzOptions, HealthzSource, Ipqueuesz, IpqueueszOptions,
+    JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Probe, ProbeSource, QueueStatus,
 };
 use options::Options;
 use parking_lot::Mutex;
@@ -49,12 +51,15 @@ struct Configured {
     digest: String,
     loaded_at: Timestamp,
     certificate_expiry: Option<Timestamp>,
+    /// The same for the ports of other servers.
+    peer_certificate_expiry: [Option<Timestamp>; 3],
 }
 
 impl Configured {
     fn new(digest: String, options: Arc<Options>, loaded_at: Timestamp) -> Self {
-        let certificate_expiry = certificate::expiry(&options);
-        Self { options, digest, loaded_at, certificate_expiry }
+        let certificate_expiry = certificate::expiry(options.tls.block.as_ref());
+        let peer_certificate_expiry = peering::PortKind::ALL.map(|kind| certificate::expiry(kind.tls(&options)));
+        Self { options, digest, loaded_at, certificate_expiry, peer_certificate_expiry }
     }
 }
 
@@ -174,21 +179,6 @@ impl Reports {
             is_accepting: readiness == Readiness::Accepting,
             asset_faults,
         }
-    }
-
-    /// Routes: this server has none.
-    pub(crate) fn routez(&self) -> Routez {
-        Routez::disabled(self.server_id(), self.identity.name.clone(), self.now())
-    }
-
-    /// Gateways: this server has none.
-    pub(crate) fn gatewayz(&self) -> Gatewayz {
-        Gatewayz::disabled(self.server_id(), self.now())
-    }
-
-    /// Leafnodes: this server has none.
-    pub(crate) fn leafz(&self) -> Leafz {
-        Leafz::disabled(self.server_id(), self.now())
     }
 
     /// JetStream.

@@ -1,7 +1,5 @@
 //! The heartbeat's figures.
 
-use std::sync::atomic::Ordering;
-
 use monitor::{
     ConnectionKindCounts, JetStreamVarz, ServerInfo, ServerStats, ServerTopology, ServerTraffic, ServerUsage,
     StatszMessage,
@@ -17,8 +15,7 @@ impl Reports {
         let (process, traffic) = (general.process, general.traffic);
         let view = self.shared.published.view();
         let is_active = |connections: u64| u64::from(connections > 0);
-        let active =
-            view.accounts.values().map(|entry| is_active(entry.state.counters.connections.load(Ordering::Relaxed)));
+        let active = view.accounts.values().map(|entry| is_active(entry.state.counters.local_connections()));
         let if_any = |counts: ConnectionKindCounts| (counts != ConnectionKindCounts::default()).then_some(counts);
         let statsz = ServerStats {
             usage: ServerUsage::from(&process),
@@ -29,7 +26,9 @@ impl Reports {
                 ..ServerTraffic::from(&traffic)
             },
             topology: ServerTopology {
-                active_servers: 1,
+                routes: self.route_stats(),
+                gateways: self.gateway_stats(),
+                active_servers: self.shared.events.active_servers(),
                 jetstream: self.jetstream_varz().map(without_folder),
                 memory_limit_bytes: process.memory_limit_bytes,
                 thread_count: process.thread_count,

@@ -73,7 +73,7 @@ fn list(listed: &mut Vec<Listed>, account: &Arc<AccountState>, test: &str) {
 pub(super) fn sublist_counts(account: &AccountState) -> SublistCounts {
     let stats = account.interest.with_sublist(|list| list.stats());
     SublistCounts {
-        subscriptions: stats.num_subscriptions,
+        subscriptions: stats.num_subscriptions + account.interest.remote_len() as u64,
         inserts: stats.num_inserts,
         removes: stats.num_removes,
         matches: stats.num_matches,

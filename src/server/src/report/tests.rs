@@ -59,7 +59,9 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let address = ClientAddress { host: "127.0.0.1".to_owned(), port: 4222 };
     let view = build_view(&options, &identity, &address, &mut Accounts::default()).expect("accounts that fit together");
     install_services(&view);
+    let settings = peering::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
     let shared = Arc::new(Shared {
+        peering: Arc::new(peering::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
         published: Arc::new(Published::new(view)),
         registry: Registry::new(10),
         newcomers: crate::newcomers::Newcomers::default(),

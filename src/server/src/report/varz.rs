@@ -5,9 +5,9 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use monitor::{
-    ClusterVarz, ConnectionKindCounts, DiskIoWaitStats, GatewayVarz, LeafnodeVarz, MqttVarz, PeerLinkVarz,
-    PeerPortVarz, ProxiesVarz, ProxyInfo, Varz, VarzConfiguration, VarzConnections, VarzIdentity, VarzImplementation,
-    VarzLimits, VarzListener, VarzMessages, VarzProcess, VarzStatistics, VarzTraffic, WebsocketVarz, uptime_text,
+    ConnectionKindCounts, DiskIoWaitStats, MqttVarz, ProxiesVarz, ProxyInfo, Varz, VarzConfiguration, VarzConnections,
+    VarzIdentity, VarzImplementation, VarzLimits, VarzListener, VarzMessages, VarzProcess, VarzStatistics, VarzTraffic,
+    WebsocketVarz, uptime_text,
 };
 use options::{MqttOptions, Options, Port, TLS_TIMEOUT, TlsOptions, WebsocketOptions, WriteTimeoutPolicy};
 use server_core::ServerView;
@@ -36,9 +36,9 @@ impl Reports {
             identity: self.varz_identity(),
             listener: varz_listener(&view, options),
             limits: varz_limits(&view, options),
-            cluster: cluster(options),
-            gateway: gateway(options),
-            leaf: leafnodes(options),
+            cluster: self.cluster_varz(&view),
+            gateway: self.gateway_varz(),
+            leaf: self.leafnode_varz(),
             mqtt: mqtt(&options.mqtt),
             websocket: websocket(&options.websocket),
             process: self.varz_process(options),
@@ -90,24 +90,26 @@ impl Reports {
         let count = |counter: &std::sync::atomic::AtomicU64| counter.load(Ordering::Relaxed);
         let (in_msgs, in_bytes) = (count(&counters.in_messages), count(&counters.in_bytes));
         let (out_msgs, out_bytes) = (count(&counters.out_messages), count(&counters.out_bytes));
+        let (received, sent) = super::peers::traffic(&counters.peers);
+        let of_clients = |all: u64, peers: [u64; 3]| all.saturating_sub(peers.iter().sum());
         let open = u64::try_from(self.shared.registry.open_count()).unwrap_or(u64::MAX);
         let subscriptions: usize = view.accounts.values().map(|entry| entry.state.interest.len()).sum();
         VarzTraffic {
             connections: VarzConnections {
                 connections: open,
                 total_connections: open + self.shared.registry.closed_total(),
-                ..VarzConnections::default()
+                ..self.peer_counts()
             },
-            // Clients are the only peers.
+
             messages: VarzMessages {
                 in_msgs,
                 in_bytes,
-                in_client_msgs: in_msgs,
-                in_client_bytes: in_bytes,
+                in_client_msgs: of_clients(in_msgs, received.map(|part| part.messages)),
+                in_client_bytes: of_clients(in_bytes, received.map(|part| part.bytes)),
                 out_msgs,
                 out_bytes,
-                out_client_msgs: out_msgs,
-                out_client_bytes: out_bytes,
+                out_client_msgs: of_clients(out_msgs, sent.map(|part| part.messages)),
+                out_client_bytes: of_clients(out_bytes, sent.map(|part| part.bytes)),
             },
             slow_consumers: count(&counters.slow_consumers),
             stale_connections: count(&counters.stale_connections),
@@ -148,14 +150,14 @@ impl Reports {
 
     /// Slow consumers by kind.
     pub(crate) fn slow_consumers(&self) -> ConnectionKindCounts {
-        let clients = self.shared.published.counters.slow_consumers.load(Ordering::Relaxed);
-        ConnectionKindCounts { clients, ..ConnectionKindCounts::default() }
+        let counters = &self.shared.published.counters;
+        super::peers::by_kind(&counters.slow_consumers, &counters.slow_peers)
     }
 
     /// Stale connections by kind.
     pub(crate) fn stale_connections(&self) -> ConnectionKindCounts {
-        let clients = self.shared.published.counters.stale_connections.load(Ordering::Relaxed);
-        ConnectionKindCounts { clients, ..ConnectionKindCounts::default() }
+        let counters = &self.shared.published.counters;
+        super::peers::by_kind(&counters.stale_connections, &counters.stale_peers)
     }
 }
 
@@ -168,6 +170,7 @@ fn varz_listener(view: &ServerView, options: &Options) -> VarzListener {
         tls_required: view.info.tls_required,
         tls_verify: view.info.tls_verify,
         tls_ocsp_peer_verify: verification.and_then(|checks| checks.ocsp.as_ref()).is_some_and(|ocsp| ocsp.verify),
+        connect_urls: view.info.connect_urls.clone(),
         ..VarzListener::default()
     }
 }
@@ -214,7 +217,7 @@ fn cores() -> u32 {
     std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(u32::MAX))
 }
 
-fn write_timeout(policy: WriteTimeoutPolicy) -> &'static str {
+pub(super) fn write_timeout(policy: WriteTimeoutPolicy) -> &'static str {
     match policy {
         WriteTimeoutPolicy::Default => "",
         WriteTimeoutPolicy::Close => "close",
@@ -226,33 +229,6 @@ fn write_timeout(policy: WriteTimeoutPolicy) -> &'static str {
 pub(crate) fn feature_flags(options: &Options) -> BTreeMap<String, bool> {
     let configured = &options.server.feature_flags;
     FEATURE_FLAGS.into_iter().map(|(name, is_on)| (name.to_owned(), *configured.get(name).unwrap_or(&is_on))).collect()
-}
-
-/// The blocks of ports that are off still tell what was configured for them.
-fn cluster(options: &Options) -> ClusterVarz {
-    let cluster = &options.cluster;
-    ClusterVarz {
-        name: cluster.name.clone().unwrap_or_default(),
-        auth_timeout_seconds: timeout(cluster.auth.timeout),
-        link: PeerLinkVarz {
-            write_deadline: cluster.liveness.write_deadline.unwrap_or_default(),
-            write_timeout: write_timeout(cluster.liveness.write_timeout).to_owned(),
-            ..PeerLinkVarz::default()
-        },
-        ..ClusterVarz::default()
-    }
-}
-
-fn gateway(options: &Options) -> GatewayVarz {
-    GatewayVarz { port: peer_port(options.gateway.auth.timeout), ..GatewayVarz::default() }
-}
-
-fn leafnodes(options: &Options) -> LeafnodeVarz {
-    LeafnodeVarz { port: peer_port(options.leafnodes.auth.timeout), ..LeafnodeVarz::default() }
-}
-
-fn peer_port(auth_timeout: Option<Duration>) -> PeerPortVarz {
-    PeerPortVarz { auth_timeout_seconds: timeout(auth_timeout), ..PeerPortVarz::default() }
 }
 
 fn mqtt(mqtt: &MqttOptions) -> MqttVarz {

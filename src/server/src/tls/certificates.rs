@@ -135,3 +135,14 @@ fn read_key(file: &str) -> Result<PrivateKeyDer<'static>, TlsError> {
         TlsError::Key { file: file.to_owned(), reason }
     })
 }
+
+impl rustls::client::ResolvesClientCert for Certificates {
+    /// The first certificate with a key that the other server accepts.
+    fn resolve(&self, _: &[&[u8]], schemes: &[rustls::SignatureScheme]) -> Option<Arc<CertifiedKey>> {
+        self.0.iter().map(|served| served.key.load_full()).find(|own| own.key.choose_scheme(schemes).is_some())
+    }
+
+    fn has_certs(&self) -> bool {
+        !self.0.is_empty()
+    }
+}

@@ -9,6 +9,7 @@ mod peer;
 mod provider;
 mod published;
 mod rate;
+mod soliciting;
 mod stream;
 mod verifier;
 
@@ -28,6 +29,7 @@ use self::certificates::Certificates;
 use ocsp::{PeerCheck, Staple, StapleContext, StapleError};
 use provider::Offer;
 use rate::HandshakeRate;
+use soliciting::SolicitingTls;
 
 pub(crate) use published::{PreparedTls, PublishedTls};
 pub(crate) use stream::{Agreement, INCOMING_MAX, Progress, TlsStream};
@@ -100,22 +102,57 @@ pub enum TlsError {
     Setup(#[from] rustls::Error),
 }
 
-/// TLS of the client listener.
+/// What a handshake must satisfy beside a valid certificate.
+#[derive(Debug)]
+pub(crate) struct PeerChecks {
+    /// How long it may take.
+    pub(crate) timeout: Duration,
+    pinned: BTreeSet<String>,
+    /// The check of certificates with their authorities, if it is configured.
+    pub(crate) ocsp: Option<Arc<PeerCheck>>,
+}
+
+impl PeerChecks {
+    fn build(
+        block: &TlsOptions,
+        cache: Option<&options::OcspCacheOptions>,
+        offer: &Offer,
+        clock: &Clock,
+    ) -> Result<Self, TlsError> {
+        let mut checks =
+            Self { timeout: block.timeout_or_default(), pinned: block.verification.pinned_certs.clone(), ocsp: None };
+        if let Some(peer) = block.verification.ocsp.as_ref().filter(|peer| peer.verify) {
+            let roots = verifier::read_roots(block.verification.ca_file.as_deref())?;
+            checks.ocsp = Some(Arc::new(ocsp::peer_check(
+                peer,
+                cache,
+                roots,
+                offer.provider.signature_verification_algorithms,
+                clock,
+            )));
+        }
+        Ok(checks)
+    }
+
+    /// Whether the first of these certificates is pinned, or none are pinned.
+    pub(crate) fn is_pinned(&self, certificates: &[PeerCertificate]) -> bool {
+        self.pinned.is_empty() || certificates.first().is_some_and(|own| self.pinned.contains(&own.spki_sha256))
+    }
+}
+
+/// TLS of a listener.
 #[derive(Debug)]
 pub(crate) struct ListenerTls {
     config: Arc<ServerConfig>,
     certificates: Arc<Certificates>,
     offer: Offer,
-    /// How long a handshake may take.
-    pub(crate) timeout: Duration,
+    pub(crate) checks: PeerChecks,
     /// Clients may do without.
     pub(crate) allows_plain: bool,
     /// Who speaks first.
     pub(crate) handshake_first: HandshakeFirst,
-    pinned: BTreeSet<String>,
     rate: Option<HandshakeRate>,
     staples: Vec<Arc<Staple>>,
-    peer_check: Option<Arc<PeerCheck>>,
 }
 
 /// Checks the files of all `tls` blocks that a server would use, without starting anything.
@@ -123,10 +160,12 @@ pub(crate) struct ListenerTls {
 /// # Errors
 /// Files, keys and names that can't be used.
 pub fn check_tls(options: &options::Options) -> Result<(), TlsError> {
-    let Some(block) = &options.tls.block else { return Ok(()) };
-    let offer = provider::offer(&block.protocol)?;
-    let certificates = Arc::new(load_certificates(&options.tls, block, &offer)?);
-    client_config(block, &offer, &certificates).map(|_| ())
+    for listener in std::iter::once(options.tls.clone()).chain(published::peer_listeners(options)) {
+        let Some(block) = &listener.block else { continue };
+        let offer = provider::offer(&block.protocol)?;
+        client_config(block, &offer, &Arc::new(load_certificates(&listener, block, &offer)?))?;
+    }
+    published::read_soliciting(options, &Clock::real()).map(|_| ())
 }
 
 /// What a handshake found out about the client.
@@ -153,18 +192,19 @@ impl ListenerTls {
         let certificates = Arc::new(load_certificates(options, block, &offer)?);
         let config = Arc::new(client_config(block, &offer, &certificates)?);
         let staples = staples(options, block, &certificates, &offer, store_dir, clock)?;
-        let peer_check = peer_check(options, block, &offer, clock)?;
+        if block.verification.ocsp.as_ref().is_some_and(|peer| peer.verify) && !block.verification.verify {
+            return Err(TlsError::OcspWithoutVerify);
+        }
+        let checks = PeerChecks::build(block, options.ocsp_cache.as_ref(), &offer, clock)?;
         Ok(Some(Self {
             config,
             certificates,
             offer,
-            timeout: block.timeout_or_default(),
+            checks,
             allows_plain: options.allows_plain,
             handshake_first: block.handshake_first,
-            pinned: block.verification.pinned_certs.clone(),
             rate: block.connection_rate_max.filter(|max| *max > 0).map(HandshakeRate::new),
             staples,
-            peer_check,
         }))
     }
 
@@ -193,11 +233,6 @@ impl ListenerTls {
         Ok(Arc::new(finish(config)))
     }
 
-    /// The check of clients' certificates with their authorities, if it is asked for.
-    pub(crate) fn peer_check(&self) -> Option<&Arc<PeerCheck>> {
-        self.peer_check.as_ref()
-    }
-
     /// Answers about the own certificates that are kept fresh.
     pub(crate) fn staples(&self) -> &[Arc<Staple>] {
         &self.staples
@@ -211,11 +246,6 @@ impl ListenerTls {
     /// Handshakes that were refused since this was last asked.
     pub(crate) fn take_refused(&self) -> u64 {
         self.rate.as_ref().map_or(0, HandshakeRate::take_refused)
-    }
-
-    /// Whether a client with these certificates is one of the pinned ones, or none are pinned.
-    pub(crate) fn is_pinned(&self, certificates: &[PeerCertificate]) -> bool {
-        self.pinned.is_empty() || certificates.first().is_some_and(|own| self.pinned.contains(&own.spki_sha256))
     }
 }
 
@@ -253,21 +283,6 @@ fn staples(
         staple.map_err(|error| failed(&served.cert_file, &error)).map(|staple| staple.map(Arc::new)).transpose()
     };
     certificates.iter().filter_map(begin).collect()
-}
-
-fn peer_check(
-    options: &ClientTlsOptions,
-    block: &TlsOptions,
-    offer: &Offer,
-    clock: &Clock,
-) -> Result<Option<Arc<PeerCheck>>, TlsError> {
-    let Some(peer) = block.verification.ocsp.as_ref().filter(|peer| peer.verify) else { return Ok(None) };
-    if !block.verification.verify {
-        return Err(TlsError::OcspWithoutVerify);
-    }
-    let roots = verifier::read_roots(block.verification.ca_file.as_deref())?;
-    let algorithms = offer.provider.signature_verification_algorithms;
-    Ok(Some(Arc::new(ocsp::peer_check(peer, options.ocsp_cache.as_ref(), roots, algorithms, clock))))
 }
 
 /// Looks at the certificates a client has shown.

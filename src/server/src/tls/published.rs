@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
-use arc_swap::ArcSwapOption;
+use arc_swap::{ArcSwap, ArcSwapOption};
 use clock::Clock;
-use options::{HandshakeFirst, Options};
+use options::{ClientTlsOptions, HandshakeFirst, Options, TlsOptions};
+use peering::{Peering, PortKind};
 use protocol::ClosedReason;
 use rustls::ServerConfig;
 use server_core::ConnectionCommand;
 use tokio::sync::mpsc;
 
 use super::ocsp::Renewed;
-use super::{ListenerTls, TlsError};
+use super::{ListenerTls, SolicitingTls, TlsError};
 use crate::hub::HubCommand;
 use crate::registry::Registry;
 
@@ -19,6 +20,7 @@ use crate::registry::Registry;
 #[derive(Debug, Default)]
 pub(crate) struct PublishedTls {
     clients: ArcSwapOption<ListenerTls>,
+    peers: ArcSwap<PeerTls>,
     monitor: Arc<ArcSwapOption<ServerConfig>>,
 }
 
@@ -26,7 +28,40 @@ pub(crate) struct PublishedTls {
 #[derive(Debug)]
 pub(crate) struct PreparedTls {
     clients: Option<Arc<ListenerTls>>,
+    peers: PeerTls,
     monitor: Option<Arc<ServerConfig>>,
+}
+
+/// The settings for other servers.
+#[derive(Debug, Default)]
+struct PeerTls {
+    /// In the order of [`PortKind::ALL`].
+    listeners: [Option<Arc<ListenerTls>>; 3],
+    soliciting: Vec<Arc<SolicitingTls>>,
+}
+
+/// The listeners for other servers, in the form of the one for clients. Routes and gateways begin with the handshake.
+pub(super) fn peer_listeners(options: &Options) -> [ClientTlsOptions; 3] {
+    PortKind::ALL.map(|kind| {
+        let mut block = kind.listen(options).port.and(kind.tls(options).cloned());
+        if let Some(block) = block.as_mut().filter(|_| kind != PortKind::Leafnode) {
+            block.handshake_first = HandshakeFirst::Always;
+        }
+        ClientTlsOptions { block, allows_plain: false, ..options.tls.clone() }
+    })
+}
+
+/// Reads the files of every block with which this server may connect to another.
+pub(super) fn read_soliciting(options: &Options, clock: &Clock) -> Result<Vec<Arc<SolicitingTls>>, TlsError> {
+    let own = [PortKind::Route, PortKind::Gateway].map(|kind| kind.listen(options).port.and(kind.tls(options)));
+    let gateways = options.gateway.gateways.iter().map(|remote| remote.tls.as_ref());
+    let hubs = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled).map(|remote| remote.tls.as_ref());
+    own.into_iter()
+        .chain(gateways)
+        .chain(hubs)
+        .flatten()
+        .map(|block| SolicitingTls::build(block, options.tls.ocsp_cache.as_ref(), clock).map(Arc::new))
+        .collect()
 }
 
 impl PreparedTls {
@@ -35,9 +70,15 @@ impl PreparedTls {
     /// # Errors
     /// Files, keys and names that can't be used, certificates without a good answer.
     pub(crate) fn read(options: &Options, clock: &Clock) -> Result<Self, TlsError> {
-        let clients = ListenerTls::build(&options.tls, options.jetstream.store_dir.as_deref(), clock)?.map(Arc::new);
+        let build = |listener: &ClientTlsOptions| {
+            ListenerTls::build(listener, options.jetstream.store_dir.as_deref(), clock).map(|tls| tls.map(Arc::new))
+        };
+        let clients = build(&options.tls)?;
+        let [routes, gateways, leafnodes] = peer_listeners(options).each_ref().map(build);
+        let peers =
+            PeerTls { listeners: [routes?, gateways?, leafnodes?], soliciting: read_soliciting(options, clock)? };
         let monitor = clients.as_ref().map(|tls| tls.monitoring_config()).transpose()?;
-        Ok(Self { clients, monitor })
+        Ok(Self { clients, peers, monitor })
     }
 }
 
@@ -45,6 +86,39 @@ impl PublishedTls {
     /// The settings for clients; `None` if they do without.
     pub(crate) fn clients(&self) -> Option<Arc<ListenerTls>> {
         self.clients.load_full()
+    }
+
+    /// The settings of a port for other servers.
+    pub(crate) fn of_port(&self, kind: PortKind) -> Option<Arc<ListenerTls>> {
+        self.peers.load().listeners[kind as usize].clone()
+    }
+
+    /// The settings for connecting with a block. Without one, the system's authorities are read now.
+    ///
+    /// # Errors
+    /// These can't be read.
+    pub(crate) fn soliciting(&self, block: Option<&TlsOptions>, clock: &Clock) -> Result<Arc<SolicitingTls>, TlsError> {
+        let prepared = self.peers.load().soliciting.iter().find(|tls| Some(&tls.block) == block).cloned();
+        prepared
+            .map_or_else(|| SolicitingTls::build(&block.cloned().unwrap_or_default(), None, clock).map(Arc::new), Ok)
+    }
+
+    /// Closes the connections to servers whose certificates are no longer pinned for their port.
+    pub(crate) fn close_unpinned(&self, peering: &Peering) {
+        let peers = self.peers.load();
+        for record in peering
+            .records()
+            .iter()
+            .filter(|record| !record.is_solicited || record.peer.kind == server_core::PeerKind::Route)
+        {
+            if let Some(tls) = &peers.listeners[record.peer.kind.index()] {
+                close_if_unpinned(tls, &record.peer.connection);
+            }
+        }
+    }
+
+    fn listeners(&self) -> Vec<Arc<ListenerTls>> {
+        self.peers.load().listeners.iter().flatten().cloned().chain(self.clients()).collect()
     }
 
     /// The settings for the monitoring port, which follow every reload.
@@ -56,13 +130,14 @@ impl PublishedTls {
     pub(crate) fn publish(&self, prepared: PreparedTls, registry: &Registry) {
         if let Some(tls) = &prepared.clients {
             tls.warn();
-            for connection in registry.open() {
-                let details = connection.details();
-                if !details.tls_version.is_empty() && !tls.is_pinned(&details.tls_peer_certificates) {
-                    connection.send(ConnectionCommand::Close(ClosedReason::TlsHandshakeError));
-                }
-            }
+            registry.open().iter().for_each(|connection| close_if_unpinned(tls, connection));
         }
+        if prepared.peers.soliciting.iter().any(|tls| tls.block.verification.is_insecure) {
+            tracing::warn!(
+                "TLS certificate chain and hostname of solicited servers will not be verified. DO NOT USE IN PRODUCTION!"
+            );
+        }
+        self.peers.store(Arc::new(prepared.peers));
         self.clients.store(prepared.clients);
         self.monitor.store(prepared.monitor);
     }
@@ -81,8 +156,7 @@ impl PublishedTls {
     /// Renews answers about the own certificates that are due, off this thread. The server is told to stop when a
     /// certificate was revoked and the configuration wants it so.
     pub(crate) fn renew_staples(&self, commands: &mpsc::Sender<HubCommand>) {
-        let Some(tls) = self.clients() else { return };
-        for staple in tls.staples().iter().filter(|staple| staple.take_due()) {
+        for staple in self.listeners().iter().flat_map(|tls| tls.staples()).filter(|staple| staple.take_due()) {
             let (staple, commands) = (Arc::clone(staple), commands.clone());
             crate::tasks::spawn_local("ocsp", async move {
                 let renewed = crate::tasks::run_blocking(move || staple.renew()).await;
@@ -95,9 +169,16 @@ impl PublishedTls {
 
     /// Says how many handshakes were refused since the last time because there were too many.
     pub(crate) fn report_refused(&self) {
-        let refused = self.clients.load().as_ref().map_or(0, |tls| tls.take_refused());
+        let refused: u64 = self.listeners().iter().map(|tls| tls.take_refused()).sum();
         if refused > 0 {
             tracing::warn!("Rejected {refused} connections due to TLS rate limiting");
         }
+    }
+}
+
+fn close_if_unpinned(tls: &ListenerTls, connection: &server_core::Connection) {
+    let details = connection.details();
+    if !details.tls_version.is_empty() && !tls.checks.is_pinned(&details.tls_peer_certificates) {
+        connection.send(ConnectionCommand::Close(ClosedReason::TlsHandshakeError));
     }
 }

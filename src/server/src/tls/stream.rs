@@ -7,10 +7,11 @@ use std::cell::RefCell;
 use std::io::{self, IoSlice};
 use std::sync::Arc;
 
-use rustls::pki_types::CertificateDer;
+use rustls::client::UnbufferedClientConnection;
+use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::UnbufferedServerConnection;
-use rustls::unbuffered::{ConnectionState, EncodeError, EncryptError, WriteTraffic};
-use rustls::{ServerConfig, server::ServerConnectionData};
+use rustls::unbuffered::{ConnectionState, EncodeError, EncryptError, UnbufferedStatus, WriteTraffic};
+use rustls::{ClientConfig, CommonState, ServerConfig};
 
 /// Plain bytes of one record at the most.
 const RECORD_BYTES: usize = 16 * 1024;
@@ -53,9 +54,34 @@ pub(crate) enum Progress {
     PeerClosed,
 }
 
-/// The server's side of a TLS connection.
+/// The side that this server has in a handshake.
+enum Side {
+    Accepting(UnbufferedServerConnection),
+    Soliciting(UnbufferedClientConnection),
+}
+
+impl Side {
+    fn state(&self) -> &CommonState {
+        match self {
+            Self::Accepting(side) => side,
+            Self::Soliciting(side) => side,
+        }
+    }
+}
+
+/// Processes records and passes the status to a generic function; the two sides have no common trait.
+macro_rules! process {
+    ($side:expr, $records:expr, $then:ident($($argument:expr),*)) => {
+        match $side {
+            Side::Accepting(side) => $then(side.process_tls_records($records), $($argument),*),
+            Side::Soliciting(side) => $then(side.process_tls_records($records), $($argument),*),
+        }
+    };
+}
+
+/// One side of a TLS connection.
 pub(crate) struct TlsStream {
-    connection: UnbufferedServerConnection,
+    connection: Side,
     /// The start of what is not complete yet.
     incoming: Vec<u8>,
     /// Records that the socket has not taken yet.
@@ -88,15 +114,27 @@ impl TlsStream {
     /// # Errors
     /// A configuration that can't be used.
     pub(crate) fn new(config: Arc<ServerConfig>) -> Result<Self, rustls::Error> {
-        Ok(Self {
-            connection: UnbufferedServerConnection::new(config)?,
+        Ok(Self::of(Side::Accepting(UnbufferedServerConnection::new(config)?)))
+    }
+
+    /// A connection to another server; [`Self::receive`] without records produces its first message.
+    ///
+    /// # Errors
+    /// A configuration that can't be used.
+    pub(crate) fn connect(config: Arc<ClientConfig>, name: ServerName<'static>) -> Result<Self, rustls::Error> {
+        Ok(Self::of(Side::Soliciting(UnbufferedClientConnection::new(config, name)?)))
+    }
+
+    fn of(connection: Side) -> Self {
+        Self {
+            connection,
             incoming: Vec::new(),
             outgoing: Vec::new(),
             outgoing_sent: 0,
             is_deferred: false,
             is_open: false,
             has_failed: false,
-        })
+        }
     }
 
     /// Bytes of an incomplete record that have to stand in front of what is received next.
@@ -114,10 +152,11 @@ impl TlsStream {
         let mut at = 0;
         let (was_open, was_waiting) = (self.is_open, self.has_waiting());
         let result = loop {
-            match self.step(&mut records[at..], plain) {
+            match process!(&mut self.connection, &mut records[at..], step(plain, &mut self.outgoing)) {
                 Ok((taken, progress)) => {
                     at += taken;
                     if let Some(progress) = progress {
+                        self.is_open |= progress == Progress::Open;
                         break Ok(progress);
                     }
                 }
@@ -129,7 +168,11 @@ impl TlsStream {
             }
         };
         // In TLS 1.3 the server has had its say before the client's last word: only tickets follow it.
-        let begins = !was_open && self.is_open && !was_waiting && self.is_newest();
+        let begins = !was_open
+            && self.is_open
+            && !was_waiting
+            && self.is_newest()
+            && matches!(self.connection, Side::Accepting(_));
         self.is_deferred =
             (begins || self.is_deferred) && result.is_ok() && (1..=DEFERRED_MAX).contains(&self.outgoing.len());
         self.incoming = Vec::new();
@@ -144,48 +187,10 @@ impl TlsStream {
         result
     }
 
-    /// Does what comes next; returns how many bytes it has taken, and the progress if there is nothing more to do now.
-    fn step(
-        &mut self,
-        records: &mut [u8],
-        plain: &mut Vec<u8>,
-    ) -> Result<(usize, Option<Progress>), (usize, rustls::Error)> {
-        let status = self.connection.process_tls_records(records);
-        let taken = status.discard;
-        let progress = match status.state.map_err(|error| (taken, error))? {
-            ConnectionState::ReadTraffic(mut traffic) => {
-                while let Some(record) = traffic.next_record() {
-                    plain.extend_from_slice(record.map_err(|error| (taken, error))?.payload);
-                }
-                None
-            }
-            ConnectionState::EncodeTlsData(mut data) => {
-                encode(&mut data, &mut self.outgoing).map_err(|error| (taken, error))?;
-                None
-            }
-            ConnectionState::TransmitTlsData(data) => {
-                data.done();
-                None
-            }
-            ConnectionState::BlockedHandshake => Some(Progress::Handshaking),
-            // Data before the end of the handshake (half a round trip) is not switched on, so this is the end of it.
-            ConnectionState::WriteTraffic(_) => Some(Progress::Open),
-            ConnectionState::PeerClosed | ConnectionState::Closed => Some(Progress::PeerClosed),
-            // Early data is not switched on.
-            ConnectionState::ReadEarlyData(_) => return Err((taken, rustls::Error::HandshakeNotComplete)),
-            _ => return Err((taken, rustls::Error::General("a state that is not known".to_owned()))),
-        };
-        self.is_open |= progress == Some(Progress::Open);
-        Ok((taken, progress))
-    }
-
     /// After an error: puts up the alert that tells the peer.
     fn fail(&mut self, records: &mut [u8]) {
         self.has_failed = true;
-        if let Ok(ConnectionState::EncodeTlsData(mut data)) = self.connection.process_tls_records(records).state {
-            // Without the alert the peer just sees the connection end.
-            let _ = encode(&mut data, &mut self.outgoing);
-        }
+        process!(&mut self.connection, records, encode_alert(&mut self.outgoing));
     }
 
     /// Encrypts as much of `parts` as makes sense at once and hands it to `send`; what that does not take is kept.
@@ -238,22 +243,11 @@ impl TlsStream {
         }
         // A message of the handshake's that is still to be sent (new keys, say) comes first; then there is room for data.
         for _ in 0..4 {
-            let Self { connection, incoming, outgoing, .. } = self;
-            match connection.process_tls_records(incoming).state {
-                Ok(ConnectionState::WriteTraffic(mut traffic)) if outgoing.is_empty() => {
-                    return encrypt_parts(&mut traffic, parts, buffers, start);
-                }
-                Ok(ConnectionState::WriteTraffic(_)) => return Err(io::ErrorKind::WouldBlock.into()),
-                Ok(ConnectionState::EncodeTlsData(mut data)) => {
-                    encode(&mut data, outgoing).map_err(io::Error::other)?
-                }
-                Ok(ConnectionState::TransmitTlsData(data)) => data.done(),
-                // The reader has met it, or will: nothing is lost, since the connection is about to be closed.
-                Ok(_) => {}
-                Err(error) => {
-                    self.has_failed = true;
-                    return Err(io::Error::other(error));
-                }
+            let Self { connection, incoming, outgoing, has_failed, .. } = self;
+            if let Some(done) =
+                process!(connection, incoming, try_encrypt(parts, buffers, start, outgoing, has_failed))?
+            {
+                return Ok(done);
             }
         }
         Err(io::ErrorKind::BrokenPipe.into())
@@ -302,38 +296,32 @@ impl TlsStream {
         let mut records = self.take_deferred();
         let start = records.len();
         records.resize(start + ALERT_BYTES_MAX, 0);
-        if let Ok(ConnectionState::WriteTraffic(mut traffic)) =
-            self.connection.process_tls_records(&mut self.incoming).state
-            && let Ok(length) = traffic.queue_close_notify(&mut records[start..])
-        {
+        if let Some(length) = process!(&mut self.connection, &mut self.incoming, close_notify(&mut records[start..])) {
             // Whoever does not take it sees the connection end all the same.
             let _ = send(records.get(..start + length).unwrap_or_default());
         }
     }
 
     fn is_newest(&self) -> bool {
-        self.connection.protocol_version() == Some(rustls::ProtocolVersion::TLSv1_3)
+        self.connection.state().protocol_version() == Some(rustls::ProtocolVersion::TLSv1_3)
     }
 
     /// What was agreed on; `None` before the handshake is over.
     pub(crate) fn agreement(&self) -> Option<Agreement> {
-        self.connection.protocol_version()?;
+        self.connection.state().protocol_version()?;
         let version = if self.is_newest() { "1.3" } else { "1.2" };
-        let suite = self.connection.negotiated_cipher_suite()?.suite();
+        let suite = self.connection.state().negotiated_cipher_suite()?.suite();
         Some(Agreement { version, cipher_suite: super::provider::go_name(suite) })
     }
 
     /// The peer's certificates, its own first; empty if it has shown none.
     pub(crate) fn peer_certificates(&self) -> &[CertificateDer<'static>] {
-        self.connection.peer_certificates().unwrap_or_default()
+        self.connection.state().peer_certificates().unwrap_or_default()
     }
 }
 
 /// Appends a message of the handshake to `outgoing`.
-fn encode(
-    data: &mut rustls::unbuffered::EncodeTlsData<'_, ServerConnectionData>,
-    outgoing: &mut Vec<u8>,
-) -> Result<(), rustls::Error> {
+fn encode<D>(data: &mut rustls::unbuffered::EncodeTlsData<'_, D>, outgoing: &mut Vec<u8>) -> Result<(), rustls::Error> {
     let start = outgoing.len();
     let mut size = 0;
     loop {
@@ -354,8 +342,8 @@ fn encode(
 
 /// Encrypts `parts` into the thread's buffer behind its first `start` bytes, in records as large as possible; returns the
 /// bytes taken and the buffer's length then.
-fn encrypt_parts(
-    traffic: &mut WriteTraffic<'_, ServerConnectionData>,
+fn encrypt_parts<D>(
+    traffic: &mut WriteTraffic<'_, D>,
     parts: &[IoSlice<'_>],
     buffers: &mut WriteBuffers,
     start: usize,
@@ -401,4 +389,76 @@ fn encrypt_parts(
         encrypt(gathered)?;
     }
     Ok((taken, length))
+}
+
+/// Does what comes next; returns how many bytes it has taken, and the progress if there is nothing more to do now.
+fn step<D>(
+    status: UnbufferedStatus<'_, '_, D>,
+    plain: &mut Vec<u8>,
+    outgoing: &mut Vec<u8>,
+) -> Result<(usize, Option<Progress>), (usize, rustls::Error)> {
+    let taken = status.discard;
+    let progress = match status.state.map_err(|error| (taken, error))? {
+        ConnectionState::ReadTraffic(mut traffic) => {
+            while let Some(record) = traffic.next_record() {
+                plain.extend_from_slice(record.map_err(|error| (taken, error))?.payload);
+            }
+            None
+        }
+        ConnectionState::EncodeTlsData(mut data) => {
+            encode(&mut data, outgoing).map_err(|error| (taken, error))?;
+            None
+        }
+        ConnectionState::TransmitTlsData(data) => {
+            data.done();
+            None
+        }
+        ConnectionState::BlockedHandshake => Some(Progress::Handshaking),
+        // Data before the end of the handshake (half a round trip) is not switched on, so this is the end of it.
+        ConnectionState::WriteTraffic(_) => Some(Progress::Open),
+        ConnectionState::PeerClosed | ConnectionState::Closed => Some(Progress::PeerClosed),
+        // Early data is not switched on.
+        ConnectionState::ReadEarlyData(_) => return Err((taken, rustls::Error::HandshakeNotComplete)),
+        _ => return Err((taken, rustls::Error::General("a state that is not known".to_owned()))),
+    };
+
+    Ok((taken, progress))
+}
+
+fn encode_alert<D>(status: UnbufferedStatus<'_, '_, D>, outgoing: &mut Vec<u8>) {
+    if let Ok(ConnectionState::EncodeTlsData(mut data)) = status.state {
+        // Without the alert the peer just sees the connection end.
+        let _ = encode(&mut data, outgoing);
+    }
+}
+
+fn close_notify<D>(status: UnbufferedStatus<'_, '_, D>, records: &mut [u8]) -> Option<usize> {
+    let Ok(ConnectionState::WriteTraffic(mut traffic)) = status.state else { return None };
+    traffic.queue_close_notify(records).ok()
+}
+
+/// As [`encrypt_parts`]; `None` if something else had to be done first.
+fn try_encrypt<D>(
+    status: UnbufferedStatus<'_, '_, D>,
+    parts: &[IoSlice<'_>],
+    buffers: &mut WriteBuffers,
+    start: usize,
+    outgoing: &mut Vec<u8>,
+    has_failed: &mut bool,
+) -> io::Result<Option<(usize, usize)>> {
+    match status.state {
+        Ok(ConnectionState::WriteTraffic(mut traffic)) if outgoing.is_empty() => {
+            return encrypt_parts(&mut traffic, parts, buffers, start).map(Some);
+        }
+        Ok(ConnectionState::WriteTraffic(_)) => return Err(io::ErrorKind::WouldBlock.into()),
+        Ok(ConnectionState::EncodeTlsData(mut data)) => encode(&mut data, outgoing).map_err(io::Error::other)?,
+        Ok(ConnectionState::TransmitTlsData(data)) => data.done(),
+        // The reader has met it, or will: nothing is lost, since the connection is about to be closed.
+        Ok(_) => {}
+        Err(error) => {
+            *has_failed = true;
+            return Err(io::Error::other(error));
+        }
+    }
+    Ok(None)
 }

@@ -217,8 +217,33 @@ impl<T: Item> Sublist<T> {
     ///
     /// The list may change between two pages. What is there all the time is visited, what comes or goes meanwhile may be,
     /// and where members of a crowd go an item may be visited twice.
-    pub fn visit_page(&self, pages: &mut Pages, visit: impl FnMut(&T)) -> bool {
-        pages.visit_next(&self.root, &self.hasher, visit)
+    pub fn visit_page(&self, pages: &mut Pages, mut visit: impl FnMut(&T)) -> bool {
+        pages.visit_next(&self.root, &self.hasher, false, |_, _, item| visit(item))
+    }
+
+    /// As [`Sublist::visit_page`], with the subject and the queue group of each item.
+    pub fn visit_page_with_keys(&self, pages: &mut Pages, mut visit: impl FnMut(&str, Option<&str>, &T)) -> bool {
+        pages.visit_next(&self.root, &self.hasher, true, |subject, queue, item| {
+            visit(std::str::from_utf8(subject).unwrap_or_default(), queue.map(|name| &**name), item);
+        })
+    }
+
+    /// Visits the subscribers of a literal subject with their queue groups.
+    pub fn visit_matches(&self, subject: &[u8], mut visit: impl FnMut(Option<&Arc<str>>, &T)) {
+        Search::with(subject, &self.hasher, |subject| {
+            walk::for_each_match(&self.root, subject, |subscribers| {
+                subscribers.for_each(&mut visit);
+                ControlFlow::Continue(())
+            })
+        });
+    }
+
+    /// The item with an identity that was added under exactly this subject and queue group.
+    pub fn get(&self, subject: &str, queue: Option<&str>, identity: u64) -> Option<&T> {
+        if !is_valid_shape(subject) {
+            return None;
+        }
+        self.root.place(subject.as_bytes(), &self.hasher)?.find(queue, identity)
     }
 
     /// How many subscriptions there are.

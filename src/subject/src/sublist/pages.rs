@@ -10,7 +10,7 @@ use hashbrown::DefaultHashBuilder;
 
 use super::Item;
 use super::node::{Child, Node};
-use super::subscribers::{QueueGroup, Subscribers};
+use super::subscribers::Subscribers;
 use crate::subject::{SEPARATOR, tokens};
 
 /// About how many subscriptions or nodes a page has; some tens of microseconds.
@@ -60,9 +60,10 @@ impl Pages {
         &mut self,
         root: &Node<T>,
         hasher: &DefaultHashBuilder,
-        visit: impl FnMut(&T),
+        wants_subjects: bool,
+        visit: impl FnMut(&[u8], Option<&Arc<str>>, &T),
     ) -> bool {
-        let mut page = Page { spent: 0, crowds: Vec::new(), visit };
+        let mut page = Page { spent: 0, crowds: Vec::new(), wants_subjects, visit };
         while page.spent < PAGE {
             let Some(crowd) = self.crowds.pop() else { break };
             self.crowds.extend(page.crowd(crowd, root, hasher));
@@ -117,7 +118,12 @@ impl Pages {
 
 impl Frame {
     /// Visits the places of the node itself.
-    fn open<T: Item>(&mut self, node: &Node<T>, path: &[u8], page: &mut Page<impl FnMut(&T)>) {
+    fn open<T: Item>(
+        &mut self,
+        node: &Node<T>,
+        path: &[u8],
+        page: &mut Page<impl FnMut(&[u8], Option<&Arc<str>>, &T)>,
+    ) {
         self.is_open = true;
         self.next_hash = Some(0);
         page.place(&node.here, || path.into());
@@ -132,6 +138,8 @@ impl Frame {
 struct Page<V> {
     spent: usize,
     crowds: Vec<Crowd>,
+    /// Whether `visit` gets subjects, which takes time; otherwise they may be empty.
+    wants_subjects: bool,
     visit: V,
 }
 
@@ -139,7 +147,7 @@ impl<V> Page<V> {
     /// Visits the subscribers behind a token, unless further tokens branch off there.
     fn child<T: Item>(&mut self, child: &Child<T>, token: &[u8], path: &[u8], branches: &mut Vec<Box<[u8]>>)
     where
-        V: FnMut(&T),
+        V: FnMut(&[u8], Option<&Arc<str>>, &T),
     {
         match child {
             Child::Leaf(subscribers) => self.place(subscribers, || joined(path, token)),
@@ -153,14 +161,15 @@ impl<V> Page<V> {
     /// Visits the subscribers of a place, or notes that there are too many.
     fn place<T: Item>(&mut self, place: &Subscribers<T>, subject: impl FnOnce() -> Arc<[u8]>)
     where
-        V: FnMut(&T),
+        V: FnMut(&[u8], Option<&Arc<str>>, &T),
     {
         let (plain, groups) = (place.plain(), place.groups());
         let members = groups.iter().map(|group| group.members().len()).sum::<usize>();
         self.spent += 1 + groups.len();
         if plain.len() + members <= CROWD {
             self.spent += plain.len() + members;
-            plain.iter().chain(groups.iter().flat_map(QueueGroup::members)).for_each(&mut self.visit);
+            let subject = (self.wants_subjects && !place.is_none()).then(subject);
+            place.for_each(|queue, item| (self.visit)(subject.as_deref().unwrap_or_default(), queue, item));
             return;
         }
         let subject = subject();
@@ -175,7 +184,7 @@ impl<V> Page<V> {
     /// Visits the last ones of a crowd and returns those that are left.
     fn crowd<T: Item>(&mut self, crowd: Crowd, root: &Node<T>, hasher: &DefaultHashBuilder) -> Option<Crowd>
     where
-        V: FnMut(&T),
+        V: FnMut(&[u8], Option<&Arc<str>>, &T),
     {
         self.spent += 1;
         let place = root.place(&crowd.subject, hasher)?;
@@ -188,7 +197,7 @@ impl<V> Page<V> {
         };
         let end = crowd.before.min(members.len());
         let start = end.saturating_sub(PAGE.saturating_sub(self.spent).max(1));
-        members.get(start..end)?.iter().for_each(&mut self.visit);
+        members.get(start..end)?.iter().for_each(|item| (self.visit)(&crowd.subject, crowd.queue.as_ref(), item));
         self.spent += end - start;
         (start > 0).then_some(Crowd { before: start, ..crowd })
     }

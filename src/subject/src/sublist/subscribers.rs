@@ -85,6 +85,33 @@ impl<T: Item> Subscribers<T> {
         }
     }
 
+    /// Visits every subscriber with its queue group.
+    pub(super) fn for_each(&self, mut visit: impl FnMut(Option<&Arc<str>>, &T)) {
+        self.plain().iter().for_each(|item| visit(None, item));
+        for group in self.groups() {
+            group.members().iter().for_each(|item| visit(Some(&group.name), item));
+        }
+    }
+
+    /// The subscriber with an identity.
+    pub(super) fn find(&self, queue: Option<&str>, identity: u64) -> Option<&T> {
+        let is_it = |item: &&T| item.identity() == identity;
+        let members = match (self, queue) {
+            (Self::None, _) | (Self::One(_), Some(_)) => return None,
+            (Self::One(only), None) => return Some(only).filter(is_it),
+            (Self::Many(crowd), None) => &crowd.plain,
+            (Self::Many(crowd), Some(name)) => {
+                &crowd.groups[crowd.groups.binary_search_by(|group| (*group.name).cmp(name)).ok()?].members
+            }
+        };
+        let Some(index) = &members.index else { return members.items.iter().find(is_it) };
+        index
+            .positions
+            .iter_hash(index.hasher.hash_one(identity))
+            .filter_map(|at| members.items.get(*at as usize))
+            .find(is_it)
+    }
+
     pub(super) fn is_none(&self) -> bool {
         matches!(self, Self::None)
     }

@@ -107,8 +107,8 @@ fn client_info(connection: &Connection, served: &str, server: &str) -> ClientInf
             ..ClientConnection::default()
         },
         credentials: ClientCredentials {
-            kind: "Client".to_owned(),
-            client_type: "nats".to_owned(),
+            kind: connection.kind.name().to_owned(),
+            client_type: connection.kind.client_type().to_owned(),
             ..ClientCredentials::default()
         },
     }

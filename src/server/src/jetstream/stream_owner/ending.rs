@@ -19,7 +19,7 @@ impl StreamOwner {
     ///
     /// Waits as [`StreamOwner::with_stream`] does.
     pub(crate) fn take_stream(&self) -> Option<Stream> {
-        self.subscribe(&[]);
+        self.unsubscribe();
         let mut running = self.running.lock();
         let mut stream = std::mem::replace(&mut running.stream, Err(Ended::Gone)).ok()?;
         self.release_buffers(&mut running);
@@ -38,7 +38,7 @@ impl StreamOwner {
 
     /// Stops the stream: everything is durable on return, and written so that a start need not read it all.
     pub(crate) fn stop(&self, batch: &mut Batch) {
-        self.subscribe(&[]);
+        self.unsubscribe();
         self.wait_for_syncs(batch);
         let stopped = self.with_running(batch, |running, owner, batch| {
             let Running { stream, outputs, .. } = running;

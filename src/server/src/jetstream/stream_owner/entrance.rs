@@ -7,7 +7,9 @@ use clock::Timestamp;
 use jetstream::{InputKind, Outputs, TraceResult};
 use jetstream_api::{ErrorCode, PubAckResponse};
 use monitor::message_trace::{TraceEvent, TraceJetStream};
-use server_core::{Batch, InternalDelivery, InternalReceiver, Owner, Receiver, StreamVerdict, Subscription, Traced};
+use server_core::{
+    Batch, InternalDelivery, InternalReceiver, Owner, Receiver, Scope, StreamVerdict, Subscription, Traced,
+};
 
 use super::{ROUNDS_MAX, StreamOwner};
 use crate::jetstream::sync_pool::Job;
@@ -15,6 +17,23 @@ use crate::jetstream::sync_pool::Job;
 impl StreamOwner {
     /// Lets the stream's subjects lead here, and no others.
     pub(crate) fn subscribe(&self, subjects: &[String]) {
+        self.announced.lock().get_or_insert_with(|| {
+            let wanted = crate::jetstream::receivers::consumer_subjects(&self.account, &self.name);
+            wanted.iter().for_each(|subject| self.account.state().interest.announce(subject, Scope::AllPeers));
+            wanted
+        });
+        self.set_subjects(subjects);
+    }
+
+    /// Lets nothing lead here any more.
+    pub(super) fn unsubscribe(&self) {
+        self.set_subjects(&[]);
+        for subject in self.announced.lock().take().into_iter().flatten() {
+            self.account.state().interest.withdraw(&subject, Scope::AllPeers);
+        }
+    }
+
+    fn set_subjects(&self, subjects: &[String]) {
         let Some(me) = self.me.upgrade() else { return };
         let interest = &self.account.state().interest;
         let wanted: BTreeSet<&str> = subjects.iter().map(String::as_str).collect();

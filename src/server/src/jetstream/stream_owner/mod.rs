@@ -146,6 +146,8 @@ pub(crate) struct StreamOwner {
     has_rest: AtomicBool,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     listening: Listening,
+    /// What it has announced to other servers for its consumers.
+    announced: Mutex<Option<[String; 4]>>,
     offline_consumers: Mutex<BTreeMap<String, String>>,
     changing: Mutex<()>,
     deadline: Alarm,
@@ -185,6 +187,7 @@ impl StreamOwner {
             has_rest: AtomicBool::new(false),
             subscriptions: Mutex::default(),
             listening: Listening::default(),
+            announced: Mutex::default(),
             offline_consumers: Mutex::default(),
             changing: Mutex::default(),
             deadline: Alarm::new(),

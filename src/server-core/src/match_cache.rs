@@ -19,20 +19,20 @@ const MARKS_OF_SET: usize = 4;
 
 /// What is known of a subject, looked up at `generation`.
 #[derive(Debug, Clone)]
-pub(super) struct Known {
-    pub(super) shard: Shard,
-    pub(super) generation: u64,
+pub(crate) struct Known {
+    pub(crate) shard: Shard,
+    pub(crate) generation: u64,
     /// Whether the connection may publish to it.
-    pub(super) allowed: bool,
+    pub(crate) allowed: bool,
     /// Whether a mapping of the account may lead messages elsewhere that are published to it.
-    pub(super) is_mapped: bool,
+    pub(crate) is_mapped: bool,
     /// Who wants it.
-    pub(super) receivers: Receivers,
+    pub(crate) receivers: Receivers,
 }
 
 /// The subjects a connection publishes to.
 #[derive(Debug)]
-pub(super) struct MatchCache {
+pub(crate) struct MatchCache {
     last_subject: Vec<u8>,
     last: usize,
     entries: Vec<Known>,
@@ -41,7 +41,7 @@ pub(super) struct MatchCache {
 }
 
 impl MatchCache {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self {
             last_subject: Vec::new(),
             last: 0,
@@ -52,20 +52,20 @@ impl MatchCache {
     }
 
     /// Forgets everything, after permissions or accounts changed.
-    pub(super) fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.last_subject.clear();
         self.entries.clear();
         self.places.clear();
     }
 
     /// Whether an entry no longer holds. It keeps alive whatever wanted its subject then, such as closed connections.
-    pub(super) fn is_outdated(&self, interest: &Interest) -> bool {
+    pub(crate) fn is_outdated(&self, interest: &Interest) -> bool {
         self.entries.iter().any(|known| interest.generation(known.shard) != known.generation)
     }
 
     /// What is known of `subject`, if it still holds.
     #[inline]
-    pub(super) fn find(&mut self, subject: &[u8], interest: &Interest) -> Option<&Known> {
+    pub(crate) fn find(&mut self, subject: &[u8], interest: &Interest) -> Option<&Known> {
         if self.last_subject != subject {
             self.last = *self.places.get(subject)?;
             self.last_subject.clear();
@@ -75,7 +75,7 @@ impl MatchCache {
     }
 
     /// Whether `subject` came before; asking marks it.
-    pub(super) fn comes_again(&mut self, subject: &[u8]) -> bool {
+    pub(crate) fn comes_again(&mut self, subject: &[u8]) -> bool {
         let (set, mark) = fingerprint(subject);
         let marks = &mut self.marks[set];
         if marks.contains(&mark) {
@@ -87,7 +87,7 @@ impl MatchCache {
     }
 
     /// Remembers a subject. A full table is emptied: what is still used comes back with its next message.
-    pub(super) fn insert(&mut self, subject: &[u8], known: Known) {
+    pub(crate) fn insert(&mut self, subject: &[u8], known: Known) {
         if let Some(place) = self.places.get(subject).copied() {
             self.entries[place] = known;
             return;

@@ -1,0 +1,63 @@
+//! Which subjects may cross a connection to another server, in one direction.
+
+use std::sync::Arc;
+
+use subject::overlap::filters_overlap;
+use subject::subject::is_literal;
+
+use crate::error::PermissionError;
+use crate::permissions::{Permissions, PermissionsConfig, SubjectPermission, SubscribeVerdict};
+
+/// Permissions that must all allow a subject.
+#[derive(Clone, Debug, Default)]
+pub struct PeerRules {
+    /// Each has the same subjects for publishing and subscribing.
+    parts: Vec<Arc<Permissions>>,
+}
+
+impl PeerRules {
+    /// Adds a permission, if there is one.
+    ///
+    /// # Errors
+    /// A rule whose subject or queue group is not valid.
+    pub fn and(mut self, permission: Option<&SubjectPermission>) -> Result<Self, PermissionError> {
+        if let Some(permission) = permission.filter(|permission| **permission != SubjectPermission::default()) {
+            let both = || Some(permission.clone());
+            let config = PermissionsConfig { publish: both(), subscribe: both(), responses: None };
+            self.parts.push(Arc::new(Permissions::compile(&config)?));
+        }
+        Ok(self)
+    }
+
+    /// Whether a message may cross, for a queue group or for plain subscriptions.
+    #[must_use]
+    pub fn allow_message(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
+        self.parts
+            .iter()
+            .all(|part| if queue.is_some() { part.may_deliver(subject, queue) } else { part.may_publish(subject) })
+    }
+
+    /// Whether interest may cross a route: it must lie within the allowed subjects.
+    #[must_use]
+    pub fn allow_interest(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
+        self.parts.iter().all(|part| part.may_subscribe(subject, queue) != SubscribeVerdict::Denied)
+    }
+
+    /// Whether interest may cross a leafnode connection: it must include an allowed subject.
+    #[must_use]
+    pub fn allow_part_of(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
+        self.parts.iter().all(|part| {
+            let mut allowed = part.config().subscribe.iter().flat_map(|rules| rules.allow.iter().flatten());
+            part.may_deliver(subject, queue)
+                || !is_literal(subject)
+                    && !part.is_denied(subject, queue)
+                    && allowed.any(|rule| filters_overlap(&rule.subject, subject))
+        })
+    }
+}
+
+impl PartialEq for PeerRules {
+    fn eq(&self, other: &Self) -> bool {
+        self.parts.iter().map(|part| part.config()).eq(other.parts.iter().map(|part| part.config()))
+    }
+}

@@ -1,0 +1,65 @@
+//! The accounts that a peer sends messages in, each with its match cache.
+
+use std::sync::Arc;
+
+use account::AccountName;
+use hashbrown::HashMap;
+use protocol::PeerMessage;
+use server_core::{AccountState, Batch, PeerContext, PeerPublisher, PublishDenied};
+
+/// Accounts that keep their cache; one more empties the table.
+const ACCOUNTS_MAX: usize = 64;
+
+#[derive(Debug, Default)]
+pub(crate) struct Publishers {
+    /// That of the last message.
+    current: Option<Box<PeerPublisher>>,
+    others: HashMap<AccountName, Box<PeerPublisher>>,
+}
+
+impl Publishers {
+    /// Publishes a message in `bound`, or else in the account that it names. It is dropped if that is unknown.
+    #[inline]
+    pub(crate) fn publish(
+        &mut self,
+        batch: &mut Batch,
+        context: &PeerContext<'_>,
+        bound: Option<&Arc<AccountState>>,
+        message: &PeerMessage<'_>,
+        end: usize,
+    ) -> Result<(), PublishDenied> {
+        if !self
+            .current
+            .as_ref()
+            .is_some_and(|current| bound.is_some() || current.account().name.as_str().as_bytes() == message.account)
+        {
+            self.switch(batch, context, bound, message.account);
+        }
+        self.current.as_mut().map_or(Ok(()), |current| current.publish(batch, context, message, end))
+    }
+
+    /// See [`PeerPublisher::finish`].
+    pub(crate) fn finish(&mut self, batch: &mut Batch, context: &PeerContext<'_>) {
+        if let Some(current) = &mut self.current {
+            current.finish(batch, context);
+        }
+    }
+
+    /// Drops the caches, which depend on the view and keep closed connections alive.
+    pub(crate) fn clear(&mut self) {
+        *self = Self::default();
+    }
+
+    fn switch(&mut self, batch: &mut Batch, context: &PeerContext<'_>, bound: Option<&Arc<AccountState>>, name: &[u8]) {
+        self.finish(batch, context);
+        if self.others.len() >= ACCOUNTS_MAX {
+            self.others.clear();
+        }
+        self.others.extend(self.current.take().map(|last| (last.account().name.clone(), last)));
+        let name = std::str::from_utf8(name).unwrap_or_default();
+        self.current = self.others.remove(name).or_else(|| {
+            let account = bound.or_else(|| Some(&context.view.accounts.get(name)?.state))?;
+            Some(Box::new(PeerPublisher::new(Arc::clone(account), context.view)))
+        });
+    }
+}

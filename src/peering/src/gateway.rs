@@ -1,0 +1,144 @@
+//! The handshake of a gateway connection. The soliciting server sends messages on it, the accepting one its interest.
+
+use std::sync::Arc;
+
+use account::{AccountName, PeerRules};
+use data_encoding::BASE64;
+use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
+use server_core::{Batch, Peer, PeerKind, PeerTraits, name_hash};
+
+use crate::exchange::Exchange;
+use crate::wire::{Failure, Handled, Wire};
+
+/// Values of `gateway_cmd`.
+pub(crate) const COMMAND_GOSSIP: u8 = 1;
+pub(crate) const COMMAND_INTEREST_START: u8 = 2;
+pub(crate) const COMMAND_INTEREST_END: u8 = 3;
+
+#[derive(Debug, Default)]
+pub(crate) struct Gateway {
+    /// The other cluster: the one that was dialled, or the one that CONNECT has named.
+    name: String,
+    info: Arc<PeerInfo>,
+}
+
+impl Gateway {
+    pub(crate) fn to(name: &str) -> Self {
+        Self { name: name.to_owned(), ..Self::default() }
+    }
+
+    pub(crate) fn greet(wire: &Wire, batch: &mut Batch) {
+        if wire.dial.is_none() {
+            wire.send(batch, &wire.own_info().line());
+        }
+    }
+
+    pub(crate) fn handle_connect(&mut self, wire: &Wire, connect: &PeerConnect) -> Handled {
+        if connect.gateway.is_empty() {
+            return Err(Failure::sent(ClosedReason::WrongPort, ServerError::WrongPort("gateway")));
+        }
+        if !wire.peering.read(|topology| topology.admits_gateway(&connect.gateway)) {
+            let failure = Failure::sent(
+                ClosedReason::WrongGateway,
+                format!("Connection to gateway {:?} rejected", wire.port().info.gateway),
+            );
+            return Err(Failure {
+                logged: format!("Rejecting connection from gateway {:?}: {}", connect.gateway, failure.logged),
+                ..failure
+            });
+        }
+        self.name.clone_from(&connect.gateway);
+        Ok(())
+    }
+
+    pub(crate) fn handle_info(&mut self, wire: &mut Wire, batch: &mut Batch, info: PeerInfo) -> Handled {
+        if wire.exchange.is_none() {
+            return self.establish(wire, batch, info);
+        }
+        // All accounts are in interest-only mode from the start, so the commands about them change nothing.
+        match info.gateway_cmd {
+            _ if wire.dial.is_none() => {}
+            0 if info.gateway == self.name => wire.peering.change(|topology| topology.handle_outbound_gateway(&info)),
+            COMMAND_GOSSIP => wire.peering.change(|topology| topology.handle_gateway_gossip(&info)),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn establish(&mut self, wire: &mut Wire, batch: &mut Batch, info: PeerInfo) -> Handled {
+        wire.check_port(&info)?;
+        let own = wire.own_info();
+        if info.gateway != self.name {
+            let text = format!(
+                "Connection from {:?} rejected, wanted to connect to {:?}, this is {:?}",
+                own.gateway, self.name, info.gateway
+            );
+            return Err(Failure::sent(ClosedReason::WrongGateway, text));
+        }
+        wire.check_name(&info)?;
+        if !info.gateway_iom {
+            let text = format!(
+                "Gateway {:?} has version {:?}, which is too old for interest-only mode; upgrade it to 2.10 or later",
+                self.name, info.version
+            );
+            return Err(Failure::logged(ClosedReason::WrongGateway, text));
+        }
+        let traits = PeerTraits { hash: name_hash(&self.name), ..wire.traits(&info) };
+        let peer = Peer::new(Arc::clone(&wire.connection), PeerKind::Gateway, traits, PeerRules::default());
+        wire.connection.update_details(|details| details.name.clone_from(&info.server_id));
+        let mut exchange = Exchange::new(Arc::clone(&peer), None, PeerRules::default());
+        exchange.announcing.mark_accounts_as(&own.gateway);
+        wire.exchange = Some(exchange);
+        self.info = Arc::new(info);
+        if wire.dial.is_none() {
+            Self::refresh(wire, batch);
+            self.confirm(wire, batch);
+            return Ok(());
+        }
+        let ((user, pass), name, gateway) = (wire.url_login(), own.server_id.clone(), own.gateway.clone());
+        wire.send(
+            batch,
+            &PeerConnect { user, pass, tls_required: own.tls_required, name, gateway, ..PeerConnect::default() }.line(),
+        );
+        wire.send(batch, &own.line());
+        wire.send_ping(batch);
+        wire.view.gateways.iter().for_each(|gateways| gateways.add(&peer));
+        Ok(())
+    }
+
+    pub(crate) fn confirm(&self, wire: &mut Wire, batch: &Batch) {
+        let direction = if wire.dial.is_some() {
+            wire.peering.change(|topology| topology.handle_outbound_gateway(&self.info));
+            "Outbound gateway connection to"
+        } else {
+            wire.peering.change(|topology| topology.add_inbound_gateway(wire.connection.id, &self.info));
+            "Inbound gateway connection from"
+        };
+        wire.confirm(
+            batch.now.mono,
+            &self.info,
+            format!("{direction} {:?} ({}) registered", self.name, self.info.server_id),
+        );
+    }
+
+    /// Announces all accounts on an inbound connection.
+    pub(crate) fn refresh(wire: &mut Wire, batch: &mut Batch) {
+        if let (Some(exchange), None) = (&mut wire.exchange, &wire.dial) {
+            let accounts =
+                wire.view.accounts.values().map(|entry| Arc::clone(&entry.state)).chain(exchange.announcing.in_use());
+            exchange.announcing.set_accounts(batch, accounts);
+        }
+    }
+
+    pub(crate) fn handle_closed(wire: &Wire) {
+        if let (Some(exchange), Some(gateways)) = (&wire.exchange, &wire.view.gateways) {
+            gateways.remove(&exchange.peer);
+        }
+    }
+}
+
+/// The INFO with which the cluster `gateway` starts or ends the existing interest of an account.
+pub(crate) fn account_command(gateway: &str, gateway_cmd: u8, account: &AccountName) -> Vec<u8> {
+    let gateway_cmd_payload = BASE64.encode(account.as_str().as_bytes());
+    PeerInfo { gateway: gateway.to_owned(), gateway_cmd, gateway_cmd_payload, ..PeerInfo::default() }.line()
+}

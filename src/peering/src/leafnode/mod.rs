@@ -1,0 +1,451 @@
+//! The handshake of a leafnode connection, and the checks of the interest on it.
+
+mod rules;
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use account::{AccountLimits, AccountName, Grant, PermissionError, ReplyPermits, SubjectPermission};
+use options::{Compression, RemoteLeafOptions};
+use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
+use server_core::{
+    AccountState, Batch, InterestKey, LogLine, Peer, PeerKind, PeerTraits, PublishDenied, SessionOutput,
+    is_link_subject,
+};
+use subject::subject::{is_literal, is_valid_subject};
+
+use crate::compression::{self, Level};
+use crate::credentials::Credentials;
+use crate::exchange::{Exchange, LeafInterest};
+use crate::permission::{denying, from_wire, to_wire};
+use crate::settings::PROTOCOL;
+use crate::topology::LeafnodeKey;
+use crate::wire::{Failure, Handled, Wire, is_word};
+
+use rules::LeafRules;
+
+/// The delay after an error that only a changed configuration ends.
+const MISCONFIGURED_DELAY: Duration = Duration::from_secs(30);
+const VERSION_DELAY: Duration = Duration::from_secs(5);
+const LOOP_ERROR: &str = "Loop detected";
+const SAME_CLUSTER_ERROR: &str = "remote leafnode has same cluster name";
+const VERSION_ERROR: &str = "connection rejected since minimum version required is";
+
+#[derive(Debug, Default)]
+pub(crate) struct Leafnode {
+    /// Set if this server has opened the connection.
+    remote: Option<Arc<RemoteLeafOptions>>,
+    credentials: Option<Credentials>,
+    /// What the peer has said of itself, in INFO or in CONNECT.
+    info: Arc<PeerInfo>,
+    has_sent_connect: bool,
+    /// The subjects that an accepted leafnode does not want.
+    unwanted: Vec<String>,
+    interest: Option<LeafInterest>,
+    limits: AccountLimits,
+}
+
+impl Leafnode {
+    pub(crate) fn to(remote: &Arc<RemoteLeafOptions>, credentials: Option<Credentials>) -> Self {
+        Self { remote: Some(Arc::clone(remote)), credentials, ..Self::default() }
+    }
+
+    pub(crate) fn greet(wire: &Wire, batch: &mut Batch) {
+        if wire.dial.is_none() {
+            wire.send(batch, &greeting(wire).line());
+        }
+    }
+
+    /// The configured compression.
+    pub(crate) fn compression<'a>(&self, wire: &'a Wire) -> Option<&'a Compression> {
+        let leafnodes = &wire.settings.options.leafnodes;
+        let Some(own) = &self.remote else { return Some(&leafnodes.compression) };
+        leafnodes.remotes.iter().find(|remote| remote.is_same_remote(own)).map(|remote| &remote.compression)
+    }
+
+    /// The largest message of an accepted leafnode.
+    pub(crate) fn payload_max(&self, wire: &Wire) -> Option<usize> {
+        let of_account = self.limits.payload_max.and_then(|max| usize::try_from(max).ok());
+        self.remote.is_none().then(|| wire.view.settings.payload_max.min(of_account.unwrap_or(usize::MAX)))
+    }
+
+    pub(crate) fn handle_info(&mut self, wire: &mut Wire, batch: &mut Batch, info: PeerInfo) -> Handled {
+        let (Some(remote), Some(dial)) = (self.remote.clone(), &wire.dial) else {
+            if wire.exchange.is_none() {
+                let mode = wire.settings.options.leafnodes.compression.clone();
+                wire.negotiate(batch, &mode, &info.compression, &greeting(wire))?;
+            }
+            return Ok(());
+        };
+        if !self.has_sent_connect {
+            wire.check_port(&info)?;
+            let wants_tls = info.tls_required || dial.tls.is_some() || dial.url.scheme == "tls";
+            self.info = Arc::new(info);
+            if wants_tls && wire.compression.offered.is_none() && wire.connection.details().tls_version.is_empty() {
+                wire.pause_for(SessionOutput::StartTls);
+                return Ok(());
+            }
+            return self.log_in(wire, batch);
+        }
+        // The first INFO may precede TLS, so only later ones are trusted with URLs.
+        if !remote.ignores_discovered_servers && !info.leafnode_urls.is_empty() {
+            wire.peering.change(|topology| topology.discover_hubs(dial.target, &info.leafnode_urls));
+        }
+        if info.connect_info || info.import.is_some() || info.export.is_some() {
+            self.info = Arc::new(PeerInfo {
+                import: info.import,
+                export: info.export,
+                acc_is_sys: info.acc_is_sys,
+                ..PeerInfo::clone(&self.info)
+            });
+            if wire.exchange.is_some() {
+                return self.refresh(wire, batch);
+            }
+            let account = self.bind(wire, &local_account(&remote))?;
+            let kind = if remote.is_hub { PeerKind::Spoke } else { PeerKind::Hub };
+            self.establish(wire, batch, account, kind, remote.isolation.local)?;
+        }
+        Ok(())
+    }
+
+    /// Responds to the INFO of the accepting server: first about compression, then with CONNECT.
+    pub(crate) fn log_in(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
+        let Some(remote) = &self.remote else { return Ok(()) };
+        if !self.info.info_on_connect {
+            return Err(Failure::violation(format!(
+                "The hub has version {:?}, which is too old; upgrade it to 2.10 or later",
+                self.info.version
+            )));
+        }
+        let offer = PeerInfo {
+            compression: compression::offer(&remote.compression).to_owned(),
+            client_id: wire.connection.id.0,
+            ..PeerInfo::default()
+        };
+        if wire.negotiate(batch, &remote.compression, &self.info.compression, &offer)? {
+            return Ok(());
+        }
+        let PeerInfo { version, server_id, server_name: name, cluster, domain, headers, jetstream, .. } =
+            wire.own_info();
+        let (user, pass) = wire.url_login();
+        let mut connect = PeerConnect {
+            // A user without a password may be a token.
+            auth_token: if pass.is_empty() { user.clone() } else { String::new() },
+            user,
+            pass,
+            version,
+            server_id,
+            name,
+            cluster,
+            domain,
+            headers,
+            jetstream,
+            is_hub: remote.is_hub,
+            deny_pub: remote.denials.imports.clone(),
+            isolate: remote.isolation.requested,
+            compress_mode: wire.compression.compressor.level_name().to_owned(),
+            remote_account: local_account(remote).to_string(),
+            protocol: PROTOCOL,
+            ..PeerConnect::default()
+        };
+        if let Some(credentials) = self.credentials.take() {
+            credentials.sign(&self.info.nonce, &mut connect);
+        }
+        self.has_sent_connect = true;
+        wire.timers.handshake_until = Some(batch.now.mono + crate::session::HANDSHAKE_TIMEOUT);
+        wire.send(batch, &connect.line());
+        Ok(())
+    }
+
+    pub(crate) fn handle_connect(
+        &mut self,
+        wire: &mut Wire,
+        batch: &mut Batch,
+        connect: &PeerConnect,
+        grant: &Grant,
+    ) -> Handled {
+        check_connect(wire, connect)?;
+        let PeerConnect {
+            server_id,
+            name: server_name,
+            version,
+            protocol: proto,
+            headers,
+            jetstream,
+            cluster,
+            domain,
+            remote_account,
+            ..
+        } = connect.clone();
+        let key = LeafnodeKey {
+            server: server_name.clone(),
+            cluster: cluster.clone(),
+            account: grant.account.to_string(),
+            remote_account,
+        };
+        self.info = Arc::new(PeerInfo {
+            server_id,
+            server_name,
+            version,
+            proto,
+            headers,
+            jetstream,
+            cluster,
+            domain,
+            ..PeerInfo::default()
+        });
+        self.unwanted.clone_from(&connect.deny_pub);
+        if !wire.compression.has_begun && connect.compress_mode == Level::Off.name() {
+            wire.compression.compressor.set_level(Level::Off);
+        }
+        if wire.peering.change(|topology| topology.replace_leafnode(&key)) {
+            wire.log(LogLine::Info("Replacing connection from same server".to_owned()));
+        }
+        let account = self.bind(wire, &grant.account)?;
+        let (connection, permissions) = (&wire.connection, grant.permissions.config());
+        connection.permissions.store(Some(Arc::clone(&grant.permissions)));
+        *connection.reply_permits.lock() =
+            permissions.responses.map(|responses| Box::new(ReplyPermits::new(responses)));
+        connection.has_reply_permits.store(permissions.responses.is_some(), Ordering::Relaxed);
+        connection
+            .update_details(|details| grant.login.authorized_user().unwrap_or_default().clone_into(&mut details.user));
+        let response = PeerInfo {
+            client_id: connection.id.0,
+            compression: String::new(),
+            connect_info: true,
+            remote_account: account.name.to_string(),
+            acc_is_sys: wire.view.is_system_account(&account),
+            import: permissions.subscribe.as_ref().map(to_wire),
+            export: permissions.publish.as_ref().map(to_wire),
+            ..wire.own_info()
+        };
+        wire.send(batch, &response.line());
+        wire.peering.change(|topology| topology.add_leafnode(connection.id, key));
+        self.establish(
+            wire,
+            batch,
+            account,
+            if connect.is_hub { PeerKind::Hub } else { PeerKind::Spoke },
+            connect.isolate,
+        )
+    }
+
+    /// Takes a place among the leafnodes of an account. [`Self::establish`] must follow, so that it is given back.
+    fn bind(&self, wire: &Wire, name: &AccountName) -> Result<Arc<AccountState>, Failure> {
+        if !is_word(&self.info.cluster) || self.info.cluster == "_" {
+            return Err(Failure::sent(ClosedReason::ProtocolViolation, "cluster name cannot contain spaces"));
+        }
+        let entry = wire.view.accounts.get(name).ok_or_else(|| missing_account(name))?;
+        let counters = &entry.state.counters;
+        let elsewhere = counters.remote_leafnodes.load(Ordering::Relaxed);
+        let take = |count: u64| entry.limits.takes_leafnode(count.saturating_add(elsewhere)).then_some(count + 1);
+        if counters.leafnodes.fetch_update(Ordering::AcqRel, Ordering::Relaxed, take).is_err() {
+            return Err(Failure::sent(
+                ClosedReason::MaxAccountConnectionsExceeded,
+                ServerError::MaximumAccountConnectionsExceeded,
+            ));
+        }
+        Ok(Arc::clone(&entry.state))
+    }
+
+    fn establish(
+        &mut self,
+        wire: &mut Wire,
+        batch: &mut Batch,
+        account: Arc<AccountState>,
+        kind: PeerKind,
+        is_isolated: bool,
+    ) -> Handled {
+        let is_isolated = is_isolated || wire.settings.options.leafnodes.isolates_interest;
+        let traits = PeerTraits { cluster: self.info.cluster.clone(), is_isolated, ..wire.traits(&self.info) };
+        let logged = format!("Leafnode connection created for account: {} - Remote: {}", account.name, traits.name);
+        wire.connection.update_details(|details| {
+            (details.account, details.name, details.version) =
+                (Some(Arc::clone(&account)), traits.name.clone(), self.info.version.clone());
+        });
+        let peer = Peer::new(Arc::clone(&wire.connection), kind, traits, Default::default());
+        self.interest = Some(LeafInterest::new(&peer, Arc::clone(&account)));
+        wire.exchange = Some(Exchange::new(peer, Some(Arc::clone(&account)), Default::default()));
+        account.loop_subject();
+        self.refresh(wire, batch)?;
+        wire.confirm(batch.now.mono, &self.info, logged);
+        wire.outputs.push_back(SessionOutput::Authenticated);
+        let own = &wire.view.info;
+        if own.jetstream
+            && self.info.jetstream
+            && own.domain == self.info.domain
+            && wire.view.is_system_account(&account)
+        {
+            let text = format!(
+                "JetStream is not extended over this leafnode connection; give the two sides different domains (both have {:?})",
+                own.domain
+            );
+            wire.log(LogLine::Error(text));
+        }
+        Ok(())
+    }
+
+    /// Applies the rules of both servers, and the limits and imports of the account.
+    pub(crate) fn refresh(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
+        let Some(account) = wire.exchange.as_ref().and_then(|exchange| exchange.account.clone()) else { return Ok(()) };
+        self.limits = wire.view.accounts.get(&account.name).ok_or_else(|| missing_account(&account.name))?.limits;
+        let (rules, announced) = self.rules(wire, &account).map_err(Failure::violation)?;
+        let (Some(exchange), Some(interest)) = (&mut wire.exchange, &mut self.interest) else { return Ok(()) };
+        if **exchange.peer.may_receive.load() != rules.to_peer {
+            exchange.peer.may_receive.store(Arc::new(rules.to_peer));
+            interest.invalidate_matches();
+        }
+        exchange.may_send = rules.from_peer;
+        exchange.publishers.clear();
+        exchange.announcing.set_rules(batch, announced);
+        exchange.announcing.set_accounts(batch, std::iter::once(account));
+        interest.follow_imports(batch, &wire.view);
+        Ok(())
+    }
+
+    /// The rules for messages, and those for the interest that the peer receives.
+    fn rules(
+        &self,
+        wire: &Wire,
+        account: &Arc<AccountState>,
+    ) -> Result<(LeafRules, account::PeerRules), PermissionError> {
+        let user = wire.connection.permissions.load_full().unwrap_or_default();
+        let user = user.config();
+        let rules = LeafRules::of_jetstream(&wire.settings.options, &wire.view, account, &self.info.domain)?;
+        let rules = match &self.remote {
+            None => rules.and(user.subscribe.as_ref(), None)?.and(Some(&denying(&self.unwanted)), None)?,
+            Some(remote) => rules
+                .and(
+                    self.info.export.as_ref().map(from_wire).as_ref(),
+                    self.info.import.as_ref().map(from_wire).as_ref(),
+                )?
+                .and(Some(&denying(&remote.denials.exports)), Some(&denying(&remote.denials.imports)))?,
+        };
+        // A user who may respond needs the interest in reply subjects, which no allow list names.
+        let published = user
+            .publish
+            .clone()
+            .map(|all| SubjectPermission { allow: all.allow.filter(|_| user.responses.is_none()), deny: all.deny });
+        let announced = rules.from_peer.clone().and(published.as_ref())?;
+        Ok((rules, announced))
+    }
+
+    pub(crate) fn handle_interest(
+        &mut self,
+        wire: &mut Wire,
+        batch: &mut Batch,
+        key: InterestKey<'_>,
+        weight: u32,
+    ) -> Handled {
+        let (Some(Exchange { peer, account: Some(account), .. }), Some(interest)) =
+            (&wire.exchange, &mut self.interest)
+        else {
+            return Ok(());
+        };
+        if weight > 0 && key.subject == account.loop_subject() {
+            let text = format!(
+                "{LOOP_ERROR} for leafnode account={:?}. Delaying attempt to reconnect for 30s",
+                account.name.as_str()
+            );
+            return Err(Failure::sent(ClosedReason::ProtocolViolation, text).retry_after(MISCONFIGURED_DELAY));
+        }
+        // Wider interest is accepted, since each message is checked.
+        if weight > 0
+            && peer.kind == PeerKind::Spoke
+            && is_literal(key.subject)
+            && !is_link_subject(key.subject)
+            && let Some(user) = &*wire.connection.permissions.load()
+            && !user.may_deliver(key.subject.as_bytes(), None)
+            && !user.may_deliver(key.subject.as_bytes(), key.queue.map(str::as_bytes))
+        {
+            let error = ServerError::SubscriptionViolation { subject: key.subject.to_owned(), queue: None };
+            return Err(Failure::sent(ClosedReason::ProtocolViolation, error));
+        }
+        let keys_max = self.limits.subscriptions_max.into_iter().chain(wire.view.settings.subscriptions_max).min();
+        if !is_valid_subject(key.subject) {
+            if weight > 0 {
+                wire.send_error(batch, "Invalid Subscription");
+            }
+        } else if !interest.set(batch, key, weight, keys_max) {
+            return Err(Failure::sent(
+                ClosedReason::MaxSubscriptionsExceeded,
+                ServerError::MaximumSubscriptionsExceeded,
+            ));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn handle_closed(wire: &Wire) {
+        if let Some(Exchange { account: Some(account), .. }) = &wire.exchange {
+            account.counters.leafnodes.fetch_sub(1, Ordering::AcqRel);
+        }
+    }
+
+    pub(crate) fn remove_page(&mut self, batch: &mut Batch) -> bool {
+        self.interest.as_mut().is_some_and(|interest| interest.remove_page(batch))
+    }
+}
+
+/// A spoke that publishes what its user may not is disconnected; such messages of a hub are only dropped.
+pub(crate) fn publish_denied(peer: &Peer, PublishDenied(subject): PublishDenied) -> Handled {
+    if peer.kind == PeerKind::Spoke {
+        Err(Failure::sent(ClosedReason::ProtocolViolation, ServerError::PublishViolation(subject)))
+    } else {
+        Ok(())
+    }
+}
+
+/// How long to wait after the peer has sent an error, if longer than usual.
+pub(crate) fn delay_after(error: &str) -> Option<Duration> {
+    let delays =
+        [(LOOP_ERROR, MISCONFIGURED_DELAY), (SAME_CLUSTER_ERROR, MISCONFIGURED_DELAY), (VERSION_ERROR, VERSION_DELAY)];
+    delays.into_iter().find(|(text, _)| error.contains(text)).map(|(_, delay)| delay)
+}
+
+fn greeting(wire: &Wire) -> PeerInfo {
+    PeerInfo { client_id: wire.connection.id.0, nonce: wire.nonce.clone(), ..wire.own_info() }
+}
+
+fn check_connect(wire: &Wire, connect: &PeerConnect) -> Handled {
+    let too_old = wire
+        .settings
+        .options
+        .leafnodes
+        .min_version
+        .as_ref()
+        .filter(|min| version_numbers(&connect.version) < version_numbers(min));
+    let (reason, text) = if !connect.lang.is_empty() {
+        (ClosedReason::WrongPort, ServerError::WrongPort("leaf node").to_string())
+    } else if !connect.cluster.is_empty() && connect.cluster == wire.own_info().cluster {
+        (ClosedReason::ClusterNamesIdentical, SAME_CLUSTER_ERROR.to_owned())
+    } else if !connect.gateway.is_empty() {
+        (
+            ClosedReason::WrongGateway,
+            format!("Rejecting connection from gateway {:?} on the leafnode port", connect.gateway),
+        )
+    } else if connect.lnoc {
+        (ClosedReason::WrongPort, ServerError::WrongPort("leaf node").to_string())
+    } else if let Some(min) = too_old {
+        (ClosedReason::MinimumVersionRequired, format!("{VERSION_ERROR} {min:?}"))
+    } else {
+        return Ok(());
+    };
+    Err(Failure::sent(reason, text))
+}
+
+/// Major, minor and patch number of a version such as `v2.11.0-beta`.
+fn version_numbers(version: &str) -> Vec<u64> {
+    version.trim_start_matches('v').split(['.', '-', '+']).take(3).map(|part| part.parse().unwrap_or(0)).collect()
+}
+
+fn local_account(remote: &RemoteLeafOptions) -> AccountName {
+    remote.account.clone().unwrap_or_else(|| AccountName::new(AccountName::GLOBAL))
+}
+
+fn missing_account(name: &AccountName) -> Failure {
+    Failure::logged(
+        ClosedReason::MissingAccount,
+        format!("The account {:?} of the leafnode does not exist; add it to accounts", name.as_str()),
+    )
+}

@@ -1,0 +1,71 @@
+//! The remotes of this server, and the leafnodes that it has accepted.
+
+use std::sync::Arc;
+
+use options::RemoteLeafOptions;
+use protocol::ClosedReason;
+use server_core::ConnectionId;
+
+use super::target::{Dial, Goal, Purpose, Target, TargetId};
+use super::{Effect, Topology};
+
+/// What makes two accepted leafnode connections the same one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct LeafnodeKey {
+    pub(crate) server: String,
+    pub(crate) cluster: String,
+    pub(crate) account: String,
+    pub(crate) remote_account: String,
+}
+
+impl Topology {
+    pub(super) fn configure_leafnodes(&mut self) {
+        let options = Arc::clone(&self.settings.options);
+        let enabled = || options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled);
+        self.remove_targets(ClosedReason::ClientClosed, |target| {
+            matches!(&target.goal, Goal::Leafnode(known) if !enabled().any(|remote| remote.is_same_remote(known)))
+        });
+        for remote in enabled() {
+            let goal = Goal::Leafnode(Arc::new(remote.clone()));
+            match self
+                .targets
+                .values_mut()
+                .find(|target| matches!(&target.goal, Goal::Leafnode(known) if remote.is_same_remote(known)))
+            {
+                Some(target) => target.goal = goal,
+                None => {
+                    let turn = if remote.no_randomize { 0 } else { self.rng.next_u64() };
+                    self.add_target(Target::new(goal, remote.urls.clone(), turn));
+                }
+            }
+        }
+    }
+
+    pub(super) fn leafnode_dial(&self, id: TargetId, target: &Target, remote: &Arc<RemoteLeafOptions>) -> Option<Dial> {
+        let dial = target.dial(id, Purpose::Leafnode(Arc::clone(remote)), remote.tls.as_ref(), &remote.urls)?;
+        Some(Dial { timeout: remote.timeouts.1.unwrap_or(self.settings.options.leafnodes.dial_timeout), ..dial })
+    }
+
+    /// Takes the leafnode ports of a hub's cluster.
+    pub(crate) fn discover_hubs(&mut self, id: TargetId, urls: &[String]) {
+        if let Some(target) = self.targets.get_mut(&id) {
+            target.discover(urls);
+        }
+    }
+
+    /// Closes the earlier connection of a leafnode that connects again; `true` if there was one.
+    pub(crate) fn replace_leafnode(&mut self, key: &LeafnodeKey) -> bool {
+        let is_named = !key.server.is_empty() && !key.remote_account.is_empty();
+        let Some((old, _)) = self.accepted_leafnodes.extract_if(.., |_, known| is_named && known == key).next() else {
+            return false;
+        };
+        let (reason, mut line) = (ClosedReason::DuplicateRemoteLeafnodeConnection, Vec::new());
+        protocol::write_error(&mut line, reason.text());
+        self.effects.extend([(old, Effect::Send(line)), (old, Effect::Close(reason))]);
+        true
+    }
+
+    pub(crate) fn add_leafnode(&mut self, connection: ConnectionId, key: LeafnodeKey) {
+        self.accepted_leafnodes.insert(connection, key);
+    }
+}

@@ -1,0 +1,297 @@
+//! What routes, gateways and leafnode connections have in common: sending, failing, compression and PINGs.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use clock::Moment;
+use options::Compression;
+use protocol::{ClosedReason, PeerGrammar, PeerInfo, ServerError};
+use server_core::{Batch, Connection, LogLine, PeerTraits, ServerView, SessionOutput, wire_trace};
+
+use crate::compression::Level;
+use crate::exchange::Exchange;
+use crate::s2::Compressor;
+use crate::settings::{PROTOCOL, PeerSettings, PortKind, PortSettings};
+use crate::shared::{PeerRecord, Peering};
+use crate::topology::Dial;
+
+/// The first PING follows the handshake within this time, so that the round trip is known early.
+const FIRST_PING_MAX: Duration = Duration::from_secs(1);
+
+/// Why a connection ends.
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub(crate) reason: ClosedReason,
+    /// The text of `-ERR`; empty for none.
+    pub(crate) sent: String,
+    /// The cause and the remedy for the log; empty if it is no problem.
+    pub(crate) logged: String,
+    /// Replaces the usual delay before the connection is solicited again.
+    pub(crate) retry_delay: Option<Duration>,
+}
+
+/// The result of an operation.
+pub(crate) type Handled = Result<(), Failure>;
+
+impl Failure {
+    pub(crate) fn quiet(reason: ClosedReason) -> Self {
+        Self::logged(reason, "")
+    }
+
+    pub(crate) fn logged(reason: ClosedReason, text: impl ToString) -> Self {
+        Self { reason, sent: String::new(), logged: text.to_string(), retry_delay: None }
+    }
+
+    /// The peer receives `error`, and the log adds the remedy.
+    pub(crate) fn sent(reason: ClosedReason, error: impl ToString) -> Self {
+        let sent = error.to_string();
+        Self { reason, logged: with_remedy(&sent), sent, retry_delay: None }
+    }
+
+    pub(crate) fn violation(text: impl ToString) -> Self {
+        Self::logged(ClosedReason::ProtocolViolation, text)
+    }
+
+    pub(crate) fn unauthorized(cause: impl std::fmt::Display) -> Self {
+        let logged = format!("authentication error: {cause}");
+        Self { logged, ..Self::sent(ClosedReason::AuthenticationFailure, ServerError::AuthorizationViolation) }
+    }
+
+    pub(crate) fn retry_after(self, delay: Duration) -> Self {
+        Self { retry_delay: Some(delay), ..self }
+    }
+}
+
+/// An error that one server sends another, with what the operator can do about it.
+pub(crate) fn with_remedy(error: &str) -> String {
+    const REMEDIES: [(&str, &str); 12] = [
+        ("same cluster name", "give the leafnode another cluster name than its hub"),
+        ("does not match", "give all servers of the cluster the same cluster name"),
+        ("Authorization Violation", "check the credentials in the URL or the remote"),
+        ("for account", "give all servers the same system_account and cluster.accounts"),
+        ("pool size", "give all servers the same pool_size"),
+        ("Loop detected", "remove one of the remotes that form the loop"),
+        ("minimum version", "upgrade the leafnode, or lower min_version on the hub"),
+        ("wanted to connect to", "correct the name or the URL in gateway.gateways"),
+        (
+            "Connection to gateway",
+            "use another gateway name, or add the cluster to gateway.gateways where reject_unknown_cluster is set",
+        ),
+        ("Permissions Violation", "check the permissions of the leafnode's user"),
+        ("Duplicate Remote", "give each leafnode its own server_name"),
+        (" port", "correct the port in the URL"),
+    ];
+    REMEDIES
+        .iter()
+        .find(|(part, _)| error.contains(part))
+        .map_or_else(|| error.to_owned(), |(_, remedy)| format!("{error}; {remedy}"))
+}
+
+/// Whether a name can be a word of a protocol line.
+pub(crate) fn is_word(name: &str) -> bool {
+    !name.bytes().any(|byte| byte <= b' ')
+}
+
+/// The compression of a connection.
+#[derive(Debug, Default)]
+pub(crate) struct Negotiation {
+    pub(crate) compressor: Compressor,
+    /// The mode that the peer has offered, once it has.
+    pub(crate) offered: Option<String>,
+    /// Whether the S2 stream has begun.
+    pub(crate) has_begun: bool,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Timers {
+    /// When the handshake must be complete.
+    pub(crate) handshake_until: Option<Moment>,
+    pub(crate) ping_at: Option<Moment>,
+    /// When the last PING was sent; at first, when the connection was opened.
+    pub(crate) ping_sent: Moment,
+    pub(crate) pings_out: u64,
+}
+
+/// A connection to another server, as its handshake uses it.
+#[derive(Debug)]
+pub(crate) struct Wire {
+    pub(crate) kind: PortKind,
+    pub(crate) peering: Arc<Peering>,
+    pub(crate) settings: Arc<PeerSettings>,
+    pub(crate) view: Arc<ServerView>,
+    pub(crate) connection: Arc<Connection>,
+    /// Set if this server has opened the connection.
+    pub(crate) dial: Option<Dial>,
+    pub(crate) nonce: String,
+    pub(crate) grammar: PeerGrammar,
+    pub(crate) compression: Negotiation,
+    pub(crate) timers: Timers,
+    /// Set once the handshake has come far enough for traffic.
+    pub(crate) exchange: Option<Exchange>,
+    /// Whether both servers have accepted the connection.
+    pub(crate) is_confirmed: bool,
+    /// Whether the session takes no bytes: it waits for the shell, or is closed.
+    pub(crate) is_paused: bool,
+    pub(crate) outputs: VecDeque<SessionOutput>,
+}
+
+impl Wire {
+    pub(crate) fn port(&self) -> &PortSettings {
+        self.settings.port(self.kind)
+    }
+
+    /// This server's INFO on this kind of connection.
+    pub(crate) fn own_info(&self) -> PeerInfo {
+        self.peering.read(|topology| topology.info(self.kind))
+    }
+
+    pub(crate) fn send(&self, batch: &mut Batch, line: &[u8]) {
+        if self.connection.traced.load(Ordering::Relaxed) {
+            let shown = if line.starts_with(b"CONNECT") { &b"CONNECT"[..] } else { line.trim_ascii_end() };
+            self.connection.log_trace(&wire_trace::operation("->>", &String::from_utf8_lossy(shown), b""));
+        }
+        batch.append_protocol(&self.connection, line);
+    }
+
+    pub(crate) fn send_error(&self, batch: &mut Batch, text: &str) {
+        let mut line = Vec::new();
+        protocol::write_error(&mut line, text);
+        self.send(batch, &line);
+    }
+
+    pub(crate) fn send_ping(&mut self, batch: &mut Batch) {
+        self.timers.pings_out += 1;
+        self.timers.ping_sent = batch.now.mono;
+        self.send(batch, b"PING\r\n");
+    }
+
+    pub(crate) fn log(&mut self, line: LogLine) {
+        self.outputs.push_back(SessionOutput::Log(line));
+    }
+
+    /// Leaves something to the shell, and takes no bytes until that is done.
+    pub(crate) fn pause_for(&mut self, output: SessionOutput) {
+        self.is_paused = true;
+        self.outputs.push_back(output);
+    }
+
+    /// The credentials in the URL that was dialled.
+    pub(crate) fn url_login(&self) -> (String, String) {
+        let url = self.dial.as_ref().map(|dial| &dial.url);
+        (
+            url.and_then(|url| url.user.clone()).unwrap_or_default(),
+            url.and_then(|url| url.password.clone()).unwrap_or_default(),
+        )
+    }
+
+    /// Checks that the first INFO on a solicited connection comes from the right kind of port.
+    pub(crate) fn check_port(&self, info: &PeerInfo) -> Handled {
+        let (Some(dial), found) = (&self.dial, PortKind::of(info)) else { return Ok(()) };
+        if found == Some(self.kind) {
+            return Ok(());
+        }
+        let (url, found, wanted) = (dial.url.authority(), found.map_or("client", PortKind::name), self.kind.name());
+        Err(Failure::logged(
+            ClosedReason::WrongPort,
+            format!(
+                "attempted to connect to wrong port: {url} is a {found} port; use the {wanted} port of that server"
+            ),
+        ))
+    }
+
+    /// Checks that a route or gateway does not have this server's name.
+    pub(crate) fn check_name(&self, info: &PeerInfo) -> Handled {
+        if info.server_name != self.view.info.server_name {
+            return Ok(());
+        }
+        let text =
+            format!("Remote server has a duplicate name: {:?}; give each server its own server_name", info.server_name);
+        Err(Failure::logged(ClosedReason::DuplicateServerName, text))
+    }
+
+    /// Agrees on compression at the peer's first INFO. If the S2 stream begins, it sends `own_info` and returns `true`.
+    pub(crate) fn negotiate(
+        &mut self,
+        batch: &mut Batch,
+        mode: &Compression,
+        offered: &str,
+        own_info: &PeerInfo,
+    ) -> Result<bool, Failure> {
+        if self.compression.offered.is_some() {
+            return Ok(false);
+        }
+        let level = Level::agree(mode, offered, self.measure_rtt(batch.now.mono));
+        let level = level.ok_or_else(|| {
+            Failure::sent(ClosedReason::ProtocolViolation, format!("unsupported route compression mode {offered:?}"))
+        })?;
+        self.compression.offered = Some(offered.to_owned());
+        self.compression.compressor.set_level(level);
+        if level.is_s2() {
+            // The INFO of the soliciting server precedes the stream; that of the accepting one is its beginning.
+            let line = own_info.line();
+            let plain = if self.dial.is_some() { line.len() as u64 } else { 0 };
+            self.compression.compressor.start_after(self.connection.outbound.appended_bytes() + plain);
+            self.compression.has_begun = true;
+            self.send(batch, &line);
+        }
+        Ok(level.is_s2())
+    }
+
+    /// Adjusts the level to the round trip and to the configured mode. To begin or end compression takes a new connection.
+    pub(crate) fn follow_compression(&self, mode: &Compression) -> Handled {
+        let rtt = Duration::from_nanos(self.connection.counters.rtt.load(Ordering::Relaxed));
+        let Some(level) = self.compression.offered.as_ref().and_then(|offered| Level::agree(mode, offered, rtt)) else {
+            return Ok(());
+        };
+        if level.is_s2() != self.compression.has_begun {
+            return Err(Failure::quiet(ClosedReason::ClientClosed).retry_after(Duration::ZERO));
+        }
+        self.compression.compressor.set_level(level);
+        Ok(())
+    }
+
+    /// Takes the time since the last PING as the round trip.
+    pub(crate) fn measure_rtt(&self, now: Moment) -> Duration {
+        let rtt = now.since(self.timers.ping_sent).max(Duration::from_nanos(1));
+        self.connection.counters.rtt.store(u64::try_from(rtt.as_nanos()).unwrap_or(u64::MAX), Ordering::Relaxed);
+        rtt
+    }
+
+    /// What every kind of peer says of itself in the same way.
+    pub(crate) fn traits(&self, info: &PeerInfo) -> PeerTraits {
+        PeerTraits {
+            name: if info.server_name.is_empty() { &info.server_id } else { &info.server_name }.clone(),
+            has_account: self.grammar.has_account,
+            has_headers: info.headers && self.view.settings.headers,
+            has_traces: info.proto >= PROTOCOL,
+            ..PeerTraits::default()
+        }
+    }
+
+    /// Ends the handshake: both servers have accepted the connection.
+    pub(crate) fn confirm(&mut self, now: Moment, info: &Arc<PeerInfo>, logged: String) {
+        self.is_confirmed = true;
+        self.measure_rtt(now);
+        self.timers.handshake_until = None;
+        self.timers.ping_at = Some(now + FIRST_PING_MAX.min(self.port().ping_interval));
+        self.record(info);
+        if let Some(dial) = &self.dial {
+            self.peering.change(|topology| topology.dial_succeeded(dial.target));
+        }
+        self.log(LogLine::Info(logged));
+    }
+
+    /// Shows the connection in reports, once it is confirmed.
+    pub(crate) fn record(&self, info: &Arc<PeerInfo>) {
+        let record = self.exchange.as_ref().filter(|_| self.is_confirmed).map(|exchange| PeerRecord {
+            peer: Arc::clone(&exchange.peer),
+            info: Arc::clone(info),
+            is_solicited: self.dial.is_some(),
+            is_configured: self.dial.as_ref().is_some_and(|dial| dial.is_configured),
+            compressor: self.compression.compressor.clone(),
+        });
+        self.peering.set_connection(&self.connection, record);
+    }
+}

@@ -1,0 +1,297 @@
+//! The interest that this server announces, and which peer learns of which part.
+//!
+//! Nothing records what a peer has received. That follows from the sources of a key, the peer's rules and its cursor, so
+//! each change sends exactly the difference. nats-server counts a repeated `RS+` twice and never forgets it.
+
+use std::hash::BuildHasher;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use account::{AccountName, PeerRules};
+use hashbrown::{DefaultHashBuilder, HashTable};
+use protocol::PeerInterest;
+use smallvec::SmallVec;
+
+use super::InterestKey;
+use crate::batch::Batch;
+use crate::outbound::BufferPool;
+use crate::peer::{Destination, LOOP_DETECTION_PREFIX, OriginSupport, Peer, PeerKind, is_link_subject};
+use crate::wire_trace;
+
+/// Keys that a new peer receives at a time.
+const PAGE_KEYS: usize = 1024;
+/// The highest weight that leafnodes are sent. With thousands of them in one queue group, further members cost no lines.
+const LEAFNODE_WEIGHT_MAX: u64 = 256;
+/// The highest weight that routes are sent; nats-server allocates memory in proportion to it.
+const ROUTE_WEIGHT_MAX: u64 = 1_000_000;
+
+/// Who has an interest.
+#[derive(Clone, Debug)]
+pub(super) enum Source {
+    /// Clients and parts of this server.
+    Local,
+    /// Service imports, mappings and the like, which routes and gateways have themselves.
+    ForLeafnodes,
+    /// Another server.
+    Peer(Arc<Destination>),
+}
+
+impl PartialEq for Source {
+    fn eq(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Peer(one), Self::Peer(other)) => Arc::ptr_eq(one, other),
+            (one, other) => std::mem::discriminant(one) == std::mem::discriminant(other),
+        }
+    }
+}
+
+/// An interest key with its sources and their weights.
+#[derive(Debug, Default)]
+struct Entry {
+    /// The subject, and the queue group directly after it.
+    text: Box<str>,
+    subject_length: usize,
+    /// Empty in a free slot.
+    sources: SmallVec<[(Source, u32); 1]>,
+}
+
+impl Entry {
+    fn key(&self) -> InterestKey<'_> {
+        let (subject, queue) = self.text.split_at(self.subject_length);
+        InterestKey { subject, queue: Some(queue).filter(|queue| !queue.is_empty()) }
+    }
+}
+
+/// A peer that receives the interest of an account.
+#[derive(Debug)]
+pub(super) struct Audience {
+    pub(super) peer: Arc<Peer>,
+    account: AccountName,
+    rules: PeerRules,
+    /// It has received the keys in the slots before this one.
+    cursor: usize,
+}
+
+impl Audience {
+    pub(super) fn new(peer: &Arc<Peer>, account: &AccountName, rules: &PeerRules) -> Self {
+        Self { peer: Arc::clone(peer), account: account.clone(), rules: rules.clone(), cursor: 0 }
+    }
+
+    /// The one place that decides whether the peer learns of a source's interest. Returns the leafnode cluster under which
+    /// it does, which is empty for none.
+    fn should_announce<'a>(&self, source: &'a Source, subject: &str) -> Option<&'a str> {
+        use PeerKind::{Gateway, Hub, Route, Spoke};
+        let (to, traits) = (self.peer.kind, &self.peer.traits);
+        let from = match source {
+            Source::Local => return Some(""),
+            Source::ForLeafnodes => return to.is_leafnode().then_some(""),
+            Source::Peer(from) => from,
+        };
+        let is_own = Arc::ptr_eq(&from.peer, &self.peer) || from.is_in(traits.cluster.as_bytes());
+        if is_own || traits.is_isolated && from.origin.is_some() {
+            return None;
+        }
+        match (from.peer.kind, to) {
+            (Spoke, Route) => Some(match (traits.origins, from.origin.as_deref().unwrap_or_default()) {
+                (OriginSupport::None, _) => "",
+                (OriginSupport::All, "") => "_",
+                (OriginSupport::All | OriginSupport::Clusters, cluster) => cluster,
+            }),
+            (Spoke, _) | (_, Spoke) | (Route, Gateway) => Some(""),
+            (Route | Gateway | Hub, Hub) => subject.starts_with(LOOP_DETECTION_PREFIX).then_some(""),
+            (Route | Gateway | Hub, Route) | (Gateway | Hub, Gateway) => None,
+        }
+    }
+
+    fn allows(&self, rules: &PeerRules, key: InterestKey<'_>) -> bool {
+        let (subject, queue) = (key.subject.as_bytes(), key.queue.map(str::as_bytes));
+        if self.peer.kind.is_leafnode() {
+            is_link_subject(key.subject) || rules.allow_part_of(subject, queue)
+        } else {
+            rules.allow_interest(subject, queue)
+        }
+    }
+
+    fn weight_max(&self, key: InterestKey<'_>) -> u64 {
+        match (key.queue, self.peer.kind) {
+            (None, _) | (_, PeerKind::Gateway) => 1,
+            (Some(_), PeerKind::Route) => ROUTE_WEIGHT_MAX,
+            (Some(_), PeerKind::Spoke | PeerKind::Hub) => LEAFNODE_WEIGHT_MAX,
+        }
+    }
+
+    /// The weight that `sources` have for the peer under one leafnode cluster.
+    fn weight(&self, key: InterestKey<'_>, origin: &str, sources: &[(Source, u32)]) -> u64 {
+        let (max, mut sum) = (self.weight_max(key), 0);
+        for (source, weight) in sources {
+            if self.should_announce(source, key.subject) == Some(origin) {
+                sum += u64::from(*weight);
+                if sum >= max {
+                    return max;
+                }
+            }
+        }
+        sum
+    }
+
+    /// Writes the lines that add or remove all of an entry.
+    fn write_entry(&self, entry: &Entry, is_added: bool, text: &mut Vec<u8>) {
+        let key = entry.key();
+        let announced = |(source, weight): &'_ (Source, u32)| {
+            self.should_announce(source, key.subject).map(|origin| (origin.to_owned(), *weight))
+        };
+        let mut parts: SmallVec<[(String, u32); 2]> = entry.sources.iter().filter_map(announced).collect();
+        parts.sort_unstable();
+        for of_origin in parts.chunk_by(|one, other| one.0 == other.0) {
+            let weight: u64 = of_origin.iter().map(|(_, weight)| u64::from(*weight)).sum();
+            self.write(key, &of_origin[0].0, if is_added { weight.min(self.weight_max(key)) } else { 0 }, text);
+        }
+    }
+
+    fn write(&self, key: InterestKey<'_>, origin: &str, weight: u64, text: &mut Vec<u8>) {
+        let omits_origin = weight == 0 && self.peer.traits.omits_origin_in_removals;
+        let interest = PeerInterest {
+            origin: if omits_origin { &[] } else { origin.as_bytes() },
+            account: if self.peer.traits.has_account { self.account.as_str().as_bytes() } else { &[] },
+            subject: key.subject.as_bytes(),
+            queue: key.queue.unwrap_or_default().as_bytes(),
+            weight: u32::try_from(weight).unwrap_or(u32::MAX),
+        };
+        interest.write(self.peer.kind.is_leafnode() || !origin.is_empty(), text);
+    }
+
+    /// Appends lines to the peer's queue. Without a batch, they are written at once.
+    fn send(&self, batch: Option<&mut Batch>, text: &[u8]) {
+        let connection = &self.peer.connection;
+        if connection.traced.load(Ordering::Relaxed) {
+            String::from_utf8_lossy(text)
+                .lines()
+                .for_each(|line| connection.log_trace(&wire_trace::operation("->>", line, b"")));
+        }
+        match batch {
+            _ if text.is_empty() => {}
+            Some(batch) => batch.append_protocol(connection, text),
+            None => {
+                let mut pool = BufferPool::default();
+                connection.outbound.append_protocol(text, 0, &mut pool);
+                connection.outbound.flush(&mut pool);
+            }
+        }
+    }
+}
+
+/// The keys of an account in a slab, and the peers that receive them.
+#[derive(Debug, Default)]
+pub(super) struct AnnouncedInterest {
+    entries: Vec<Entry>,
+    free: Vec<usize>,
+    slots: HashTable<usize>,
+    hasher: DefaultHashBuilder,
+    pub(super) audiences: Vec<Audience>,
+    /// Whether it contains the interest of all peers. Routes only learn that of spokes.
+    pub(super) forwards: bool,
+    line: Vec<u8>,
+}
+
+impl AnnouncedInterest {
+    /// Changes the weight of a source, and sends each peer what that changes for it.
+    pub(super) fn change(
+        &mut self,
+        mut batch: Option<&mut Batch>,
+        key: InterestKey<'_>,
+        source: &Source,
+        difference: i64,
+    ) {
+        if matches!(source, Source::Peer(from) if !self.forwards && from.peer.kind != PeerKind::Spoke) {
+            return;
+        }
+        let hash = self.hasher.hash_one(key);
+        let slot = self.slot_of(hash, key);
+        let sources = &mut self.entries[slot].sources;
+        let old = sources.iter().position(|(known, _)| known == source).map_or(0, |at| sources.swap_remove(at).1);
+        let new = u32::try_from(i64::from(old) + difference).unwrap_or_default();
+        for audience in self.audiences.iter().filter(|audience| slot < audience.cursor) {
+            let Some(origin) = audience.should_announce(source, key.subject) else { continue };
+            let others = audience.weight(key, origin, sources);
+            let [before, after] = [old, new].map(|own| (others + u64::from(own)).min(audience.weight_max(key)));
+            if before != after && audience.allows(&audience.rules, key) {
+                self.line.clear();
+                audience.write(key, origin, after, &mut self.line);
+                audience.send(batch.as_deref_mut(), &self.line);
+            }
+        }
+        if new > 0 {
+            sources.push((source.clone(), new));
+        } else if sources.is_empty() {
+            self.release(hash, slot);
+        }
+    }
+
+    /// Sends a peer the next keys that it has not received. Returns how many slots that covered, or `None` if it has all.
+    pub(super) fn send_page(&mut self, batch: &mut Batch, peer: &Arc<Peer>) -> Option<usize> {
+        let audience = self.audiences.iter_mut().rfind(|audience| Arc::ptr_eq(&audience.peer, peer))?;
+        let rest = self.entries.get(audience.cursor..)?;
+        let mut text = Vec::new();
+        for entry in rest
+            .iter()
+            .take(PAGE_KEYS)
+            .filter(|entry| !entry.sources.is_empty() && audience.allows(&audience.rules, entry.key()))
+        {
+            audience.write_entry(entry, true, &mut text);
+        }
+        audience.send(Some(batch), &text);
+        audience.cursor = if rest.len() > PAGE_KEYS { audience.cursor + PAGE_KEYS } else { usize::MAX };
+        Some(rest.len().min(PAGE_KEYS))
+    }
+
+    /// Gives a peer new rules, and sends it the difference.
+    pub(super) fn set_rules(&mut self, batch: &mut Batch, peer: &Arc<Peer>, rules: &PeerRules) {
+        let Some(audience) = self.audiences.iter_mut().find(|audience| Arc::ptr_eq(&audience.peer, peer)) else {
+            return;
+        };
+        let old = std::mem::replace(&mut audience.rules, rules.clone());
+        let mut text = Vec::new();
+        for entry in self.entries.iter().take(audience.cursor).filter(|entry| !entry.sources.is_empty()) {
+            let is_allowed = audience.allows(rules, entry.key());
+            if is_allowed != audience.allows(&old, entry.key()) {
+                audience.write_entry(entry, is_allowed, &mut text);
+            }
+        }
+        audience.send(Some(batch), &text);
+    }
+
+    /// The slot of a key; a new one has no sources.
+    fn slot_of(&mut self, hash: u64, key: InterestKey<'_>) -> usize {
+        if let Some(slot) = self.slots.find(hash, |slot| self.entries[*slot].key() == key) {
+            return *slot;
+        }
+        let slot = self.free.pop().unwrap_or_else(|| {
+            self.entries.push(Entry::default());
+            self.entries.len() - 1
+        });
+        let text = [key.subject, key.queue.unwrap_or_default()].concat().into();
+        self.entries[slot] = Entry { text, subject_length: key.subject.len(), sources: SmallVec::new() };
+        self.slots.insert_unique(hash, slot, |slot| self.hasher.hash_one(self.entries[*slot].key()));
+        slot
+    }
+
+    fn release(&mut self, hash: u64, slot: usize) {
+        if let Ok(found) = self.slots.find_entry(hash, |other| *other == slot) {
+            found.remove();
+        }
+        self.entries[slot] = Entry::default();
+        self.free.push(slot);
+        // A slab that is mostly empty returns its memory. Keys may only move while no cursor is among them.
+        if self.free.len() > PAGE_KEYS.max(7 * self.slots.len())
+            && self.audiences.iter().all(|audience| audience.cursor == usize::MAX)
+        {
+            self.entries.retain(|entry| !entry.sources.is_empty());
+            self.entries.shrink_to_fit();
+            (self.free, self.slots) = (Vec::new(), HashTable::with_capacity(self.entries.len()));
+            let hash_of = |slot: &usize| self.hasher.hash_one(self.entries[*slot].key());
+            for slot in 0..self.entries.len() {
+                self.slots.insert_unique(hash_of(&slot), slot, hash_of);
+            }
+        }
+    }
+}

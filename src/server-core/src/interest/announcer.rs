@@ -1,0 +1,144 @@
+//! Peers that start and stop receiving the interest of an account, and interest that is not a subscription.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use account::{AccountName, PeerRules};
+
+use super::announced::{AnnouncedInterest, Audience, Source};
+use super::{Interest, InterestKey};
+use crate::batch::Batch;
+use crate::peer::{Peer, PeerKind};
+use crate::subscription::{Receiver, Subscription};
+
+/// Which peers learn of a subject that this server wants without a subscription.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Scope {
+    /// All of them.
+    AllPeers,
+    /// Only those on leafnode connections.
+    Leafnodes,
+}
+
+impl From<Scope> for Source {
+    fn from(scope: Scope) -> Self {
+        match scope {
+            Scope::AllPeers => Self::Local,
+            Scope::Leafnodes => Self::ForLeafnodes,
+        }
+    }
+}
+
+/// Announces the changes of an account's interest. Its lock is held around each change, which puts them in one order.
+#[derive(Debug, Default)]
+pub(super) struct Announcer {
+    /// `None` while no peer receives the interest.
+    announced: Option<Box<AnnouncedInterest>>,
+    /// Subjects that are wanted without a subscription, and by how many.
+    standing: BTreeMap<(Box<str>, Scope), u32>,
+}
+
+impl Announcer {
+    #[inline]
+    pub(super) fn change(&mut self, batch: Option<&mut Batch>, key: InterestKey<'_>, source: &Source, difference: i64) {
+        if let Some(announced) = &mut self.announced {
+            announced.change(batch, key, source, difference);
+        }
+    }
+
+    #[inline]
+    pub(super) fn change_subscription(
+        &mut self,
+        batch: Option<&mut Batch>,
+        subscription: &Subscription,
+        difference: i64,
+    ) {
+        let Some(announced) = &mut self.announced else { return };
+        let source = match &subscription.receiver {
+            Receiver::Internal(receiver) if !receiver.is_announced() => return,
+            Receiver::Connection(_) | Receiver::Internal(_) => Source::Local,
+            Receiver::Service(_) => Source::ForLeafnodes,
+        };
+        announced.change(
+            batch,
+            InterestKey { subject: subscription.subject(), queue: subscription.queue() },
+            &source,
+            difference,
+        );
+    }
+}
+
+impl Interest {
+    /// Announces a subject that this server wants without a subscription, until [`Interest::withdraw`].
+    pub fn announce(&self, subject: &str, scope: Scope) {
+        let mut announcer = self.announcer.lock();
+        *announcer.standing.entry((subject.into(), scope)).or_default() += 1;
+        self.gateway_replies.note_interest();
+        announcer.change(None, InterestKey { subject, queue: None }, &scope.into(), 1);
+    }
+
+    /// Undoes one [`Interest::announce`].
+    pub fn withdraw(&self, subject: &str, scope: Scope) {
+        let mut announcer = self.announcer.lock();
+        let Some((key, count)) = announcer.standing.remove_entry(&(subject.into(), scope)) else { return };
+        if count > 1 {
+            announcer.standing.insert(key, count - 1);
+        }
+        announcer.change(None, InterestKey { subject, queue: None }, &scope.into(), -1);
+    }
+
+    /// Lets a peer receive the interest of `account` that `rules` allow. [`Interest::announce_page`] sends what exists.
+    pub fn add_audience(&self, peer: &Arc<Peer>, account: &AccountName, rules: &PeerRules) {
+        let announcer = &mut *self.announcer.lock();
+        if announcer.announced.is_none() {
+            let announced = announcer.announced.insert(Box::default());
+            for ((subject, scope), count) in &announcer.standing {
+                announced.change(None, InterestKey { subject, queue: None }, &(*scope).into(), (*count).into());
+            }
+            self.fill_from_peers(announced, true);
+            for subscription in self.collect(|_| true) {
+                announcer.change_subscription(None, &subscription, 1);
+            }
+        }
+        let announced = announcer.announced.get_or_insert_default();
+        if peer.kind != PeerKind::Route && !std::mem::replace(&mut announced.forwards, true) {
+            self.fill_from_peers(announced, false);
+        }
+        announced.audiences.push(Audience::new(peer, account, rules));
+    }
+
+    /// Adds the interest of spokes, or that of all other peers.
+    fn fill_from_peers(&self, announced: &mut AnnouncedInterest, of_spokes: bool) {
+        for entry in self.collect_remote(|from| (from.peer.kind == PeerKind::Spoke) == of_spokes) {
+            announced.change(None, entry.key(), &Source::Peer(Arc::clone(&entry.destination)), entry.weight.into());
+        }
+    }
+
+    /// Sends a new peer up to a thousand keys. Returns how many were examined, or `None` if it has received all.
+    pub fn announce_page(&self, batch: &mut Batch, peer: &Arc<Peer>) -> Option<usize> {
+        self.announcer.lock().announced.as_mut()?.send_page(batch, peer)
+    }
+
+    /// Changes which interest a peer may receive, and sends it the difference.
+    pub fn set_audience_rules(&self, batch: &mut Batch, peer: &Arc<Peer>, rules: &PeerRules) {
+        if let Some(announced) = &mut self.announcer.lock().announced {
+            announced.set_rules(batch, peer, rules);
+        }
+    }
+
+    /// Sends a peer no further interest.
+    pub fn remove_audience(&self, peer: &Arc<Peer>) {
+        let unused = self.announcer.lock().announced.take_if(|announced| {
+            announced.audiences.retain(|audience| !Arc::ptr_eq(&audience.peer, peer));
+            announced.audiences.is_empty()
+        });
+        drop(unused);
+    }
+
+    /// The route that carries this account to the server with a hash.
+    pub(crate) fn route_to(&self, server: &[u8]) -> Option<Arc<Peer>> {
+        let announcer = self.announcer.lock();
+        let mut peers = announcer.announced.as_ref()?.audiences.iter().map(|audience| &audience.peer);
+        peers.find(|peer| peer.kind == PeerKind::Route && peer.traits.hash == server).cloned()
+    }
+}

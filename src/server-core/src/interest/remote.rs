@@ -1,0 +1,174 @@
+//! The interest that other servers have announced: one entry for each destination and interest key.
+
+use std::sync::Arc;
+
+use hashbrown::HashMap;
+use subject::{Item, Pages, Sublist};
+
+use super::announced::Source;
+use super::{Interest, InterestKey, RemoteMatch};
+use crate::batch::Batch;
+use crate::peer::Destination;
+
+/// An entry of the remote interest, for reports and for its removal.
+#[derive(Clone, Debug)]
+pub struct RemoteEntry {
+    /// Who has the interest.
+    pub destination: Arc<Destination>,
+    /// The subject.
+    pub subject: String,
+    /// The queue group.
+    pub queue: Option<String>,
+    /// The members of the queue group.
+    pub weight: u32,
+}
+
+impl RemoteEntry {
+    /// Its subject and queue group.
+    #[must_use]
+    pub fn key(&self) -> InterestKey<'_> {
+        InterestKey { subject: &self.subject, queue: self.queue.as_deref() }
+    }
+}
+
+/// A destination with a weight. All entries of a destination with weight 1 share one, so that each takes a pointer.
+#[derive(Clone)]
+struct Weighted(Arc<(Arc<Destination>, u32)>);
+
+impl Item for Weighted {
+    fn identity(&self) -> u64 {
+        self.0.0.identity()
+    }
+}
+
+/// The remote interest of an account.
+#[derive(Default)]
+pub(super) struct RemoteList {
+    entries: Sublist<Weighted>,
+    /// The shared item of each destination that has entries with weight 1.
+    units: HashMap<u64, Weighted>,
+}
+
+impl RemoteList {
+    pub(super) fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    pub(super) fn has_interest(&self, subject: &[u8]) -> bool {
+        self.entries.has_interest(subject)
+    }
+
+    pub(super) fn match_into(&self, subject: &[u8], found: &mut Vec<RemoteMatch>) {
+        self.entries.visit_matches(subject, |queue, item| {
+            let (destination, weight) = (*item.0).clone();
+            found.push(RemoteMatch { destination, queue: queue.cloned(), weight, is_permitted: false });
+        });
+    }
+
+    /// Changes a weight, where 0 stands for no entry. Returns the old and the new one.
+    fn change(
+        &mut self,
+        destination: &Arc<Destination>,
+        key: InterestKey<'_>,
+        change: impl FnOnce(u32) -> u32,
+    ) -> (u32, u32) {
+        let identity = destination.identity();
+        let known = self.entries.get(key.subject, key.queue, identity).cloned();
+        let old = known.as_ref().map_or(0, |item| item.0.1);
+        let new = change(old);
+        if old == new {
+            return (old, new);
+        }
+        if let Some(item) = known {
+            self.entries.remove(key.subject, key.queue, &item);
+        }
+        let weighted = || Weighted(Arc::new((Arc::clone(destination), new)));
+        let item = match new {
+            0 => None,
+            1 => Some(self.units.entry(identity).or_insert_with(weighted).clone()),
+            _ => Some(weighted()),
+        };
+        let is_stored = item.is_some_and(|item| self.entries.insert(key.subject, key.queue, item).is_ok());
+        if self.units.get(&identity).is_some_and(|unit| Arc::strong_count(&unit.0) == 1) {
+            self.units.remove(&identity);
+        }
+        (old, if is_stored { new } else { 0 })
+    }
+}
+
+impl Interest {
+    /// Changes the weight of a destination's interest, where 0 stands for none, and announces that to other peers.
+    /// Returns the old and the new weight; a malformed subject keeps 0.
+    pub fn change_remote(
+        &self,
+        batch: &mut Batch,
+        destination: &Arc<Destination>,
+        key: InterestKey<'_>,
+        change: impl FnOnce(u32) -> u32,
+    ) -> (u32, u32) {
+        let mut announcer = self.announcer.lock();
+        let (old, new) = self.lists.write().remote.get_or_insert_default().change(destination, key, change);
+        if old == new {
+            return (old, new);
+        }
+        self.generations.bump(key.subject);
+        if old == 0 && destination.peer.kind.is_leafnode() {
+            self.gateway_replies.note_interest();
+        }
+        announcer.change(Some(batch), key, &Source::Peer(Arc::clone(destination)), i64::from(new) - i64::from(old));
+        drop(announcer);
+        if old == 0 {
+            self.watches.notify(key.subject.as_bytes());
+        }
+        (old, new)
+    }
+
+    /// Appends the wanted ones of the next thousand remote entries to `found`; `false` after the last page.
+    pub fn remote_page(
+        &self,
+        pages: &mut Pages,
+        is_wanted: impl Fn(&Destination) -> bool,
+        found: &mut Vec<RemoteEntry>,
+    ) -> bool {
+        let lists = self.lists.read();
+        let Some(remote) = &lists.remote else { return false };
+        remote.entries.visit_page_with_keys(pages, |subject, queue, item| {
+            if is_wanted(&item.0.0) {
+                let (destination, weight) = (*item.0).clone();
+                found.push(RemoteEntry {
+                    destination,
+                    subject: subject.to_owned(),
+                    queue: queue.map(str::to_owned),
+                    weight,
+                });
+            }
+        })
+    }
+
+    /// All remote entries that are wanted, in no particular order.
+    pub fn collect_remote(&self, is_wanted: impl Fn(&Destination) -> bool) -> Vec<RemoteEntry> {
+        let (mut pages, mut found) = (Pages::default(), Vec::new());
+        while self.remote_page(&mut pages, &is_wanted, &mut found) {}
+        found
+    }
+
+    /// Whether one of `matches` wants `subject` itself, and not only through a wildcard; imports may use one.
+    pub(crate) fn has_exact_remote(&self, subject: &[u8], matches: &super::Matches) -> bool {
+        let lists = self.lists.read();
+        let (Some(remote), Ok(subject)) = (&lists.remote, std::str::from_utf8(subject)) else { return false };
+        let is_exact = |found: &RemoteMatch| {
+            remote.entries.get(subject, found.queue.as_deref(), found.destination.identity()).is_some()
+        };
+        subject.as_bytes().starts_with(crate::imports::REPLY_PREFIX) || matches.remote.iter().any(is_exact)
+    }
+
+    /// The number of remote entries.
+    pub fn remote_len(&self) -> usize {
+        self.lists.read().remote.as_ref().map_or(0, |remote| remote.len())
+    }
+
+    /// Makes publishers match again, after the permissions of a peer have changed.
+    pub fn invalidate_matches(&self) {
+        self.generations.bump_all();
+    }
+}

@@ -1,0 +1,265 @@
+//! A message to other servers: which of them serves a queue group, and the line that each one gets.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use jetstream_api::api_subjects::ACK_PREFIX;
+use monitor::message_trace::not_delivered;
+use protocol::PeerMessage;
+use smallvec::SmallVec;
+use subject::subject::token_at;
+
+use super::{Destination, OriginSupport, Peer, PeerKind, gateway_reply};
+use crate::batch::Batch;
+use crate::deliver::{Delivery, Message, Publisher, grant_reply};
+use crate::interest::RemoteMatch;
+use crate::outbound::Appended;
+use crate::subscription::SubscriptionRef;
+use crate::wire_trace;
+
+/// The peers that were chosen for queue groups, each with the names of these groups.
+type Chosen<'a> = SmallVec<[(&'a Destination, SmallVec<[u8; 32]>); 2]>;
+
+/// Who serves a queue group.
+enum Member<'a> {
+    Local,
+    Remote(&'a RemoteMatch),
+}
+
+impl<'a> Delivery<'a> {
+    /// Delivers a message that comes from another server or may go to one. Each peer gets one line.
+    pub(crate) fn among_peers(&self, batch: &mut Batch) -> bool {
+        let (from, matches) = (self.from, self.matches);
+        if let Some(redirect) =
+            matches.redirect.filter(|redirect| from.follows_redirects && batch.now.mono < redirect.until)
+        {
+            let subject = [&redirect.prefix, self.message.subject].concat();
+            if gateway_reply::forward(batch, from, &self.message.moved_to(&subject)) {
+                return true;
+            }
+        }
+        let mut delivered = false;
+        for subscription in &matches.plain {
+            delivered |= self.to_subscription(batch, subscription);
+        }
+        let mut chosen = Chosen::new();
+        for (queue, local, remote) in matches.groups() {
+            if from.ingress.is_some_and(|ingress| !ingress.serves(queue)) {
+                continue;
+            }
+            match self.serve_group(batch, local, remote) {
+                None => {}
+                Some(Member::Local) => delivered = true,
+                Some(Member::Remote(member)) => {
+                    match chosen.iter_mut().find(|(to, _)| to.line_key() == member.destination.line_key()) {
+                        None => chosen.push((&member.destination, queue.as_bytes().into())),
+                        Some((_, names)) => {
+                            names.push(b' ');
+                            names.extend_from_slice(queue.as_bytes());
+                        }
+                    }
+                }
+            }
+        }
+        for found in matches.remote_plain() {
+            let to = &*found.destination;
+            if chosen.iter().any(|(other, _)| other.line_key() == to.line_key())
+                || !from.reaches(to, self.message.subject)
+            {
+                continue;
+            }
+            if found.is_permitted {
+                delivered |= self.to_destination(batch, to, b"");
+            } else if let Some(trace) = from.trace.filter(|_| to.import.is_none()) {
+                trace.peer_egress(batch.now.wall, &to.peer, String::new(), not_delivered::PUBLISH_DENIED);
+            }
+        }
+        for (to, queues) in &chosen {
+            delivered |= self.to_destination(batch, to, queues);
+        }
+        delivered
+    }
+
+    /// Delivers to a local member of a queue group, or chooses a peer. The clients of this cluster come first, with equal
+    /// chances; then leafnodes; then the nearest other cluster.
+    fn serve_group(
+        &self,
+        batch: &mut Batch,
+        local: &[SubscriptionRef],
+        remote: &'a [RemoteMatch],
+    ) -> Option<Member<'a>> {
+        let origin = self.from.ingress.map_or(&[][..], |ingress| ingress.origin);
+        let usable = remote.iter().filter(|member| {
+            member.is_permitted
+                && !member.destination.is_in(origin)
+                && self.from.reaches(&member.destination, self.message.subject)
+        });
+        let routes = usable.clone().filter(|member| member.is_client_of_route());
+        if let Some(route) = draw(batch, local.len(), routes.clone()) {
+            return Some(Member::Remote(route));
+        }
+        if !local.is_empty() && self.to_queue(batch, local) {
+            return Some(Member::Local);
+        }
+        let gateways = usable.clone().filter(|member| member.destination.peer.kind == PeerKind::Gateway);
+        draw(batch, 0, routes)
+            .or_else(|| draw(batch, 0, usable.filter(|member| member.destination.origin.is_some())))
+            .or_else(|| {
+                gateways.min_by_key(|member| member.destination.peer.connection.counters.rtt.load(Ordering::Relaxed))
+            })
+            .or_else(|| self.second_route(batch, local, remote))
+            .map(Member::Remote)
+    }
+
+    /// Another server for a message from a route whose queue group has just lost its last member here.
+    ///
+    /// A server with plain interest is left out, since its subscribers would get the message twice. If members exist here
+    /// and only reject the message, it is dropped; two such servers would pass it back and forth.
+    fn second_route(
+        &self,
+        batch: &mut Batch,
+        local: &[SubscriptionRef],
+        remote: &'a [RemoteMatch],
+    ) -> Option<&'a RemoteMatch> {
+        self.from.ingress.filter(|ingress| ingress.peer.kind == PeerKind::Route)?;
+        if local.iter().any(|member| !member.is_closed())
+            || remote.iter().any(|member| member.destination.peer.kind == PeerKind::Spoke)
+        {
+            return None;
+        }
+        let has_plain = |to: &Destination| {
+            self.matches.remote_plain().iter().any(|plain| Arc::ptr_eq(&plain.destination.peer, &to.peer))
+        };
+        draw(
+            batch,
+            0,
+            remote
+                .iter()
+                .filter(|member| member.is_permitted && member.is_client_of_route() && !has_plain(&member.destination)),
+        )
+    }
+
+    /// Sends the message to a destination, under the subject that its account knows it by.
+    pub(crate) fn to_destination(&self, batch: &mut Batch, to: &Destination, queues: &[u8]) -> bool {
+        let Some(import) = &to.import else { return to_peer(batch, self.from, self.message, &to.peer, queues) };
+        let subject = import.local_subject(self.message.subject);
+        let message = self.message.moved_to(&subject);
+        let Some(trace) = self.from.trace else { return to_peer(batch, self.from, &message, &to.peer, queues) };
+        // The leafnode would publish its trace in the importing account, so the trace ends here.
+        trace.stream_export(batch.now.wall, &to.peer.connection, &subject);
+        let (body, header_length) = message.with_headers(crate::trace::disable);
+        let message = Message { body: &body, header_length, ..message };
+        trace.is_only() || to_peer(batch, &Publisher { trace: None, ..*self.from }, &message, &to.peer, queues)
+    }
+}
+
+/// One of `members` by their weights; `None` if the lot falls on one of `others`.
+fn draw<'a>(
+    batch: &mut Batch,
+    others: usize,
+    mut members: impl Iterator<Item = &'a RemoteMatch> + Clone,
+) -> Option<&'a RemoteMatch> {
+    let total: u64 = members.clone().map(|member| u64::from(member.weight)).sum();
+    if total == 0 {
+        return None;
+    }
+    let (lot, mut passed) = (batch.rng.below(total + others as u64), 0);
+    members.find(|member| {
+        passed += u64::from(member.weight);
+        lot < passed
+    })
+}
+
+impl Publisher<'_> {
+    /// Whether a destination may get this publisher's message; its permissions are checked when it is matched.
+    #[inline]
+    pub(crate) fn reaches(&self, to: &Destination, subject: &[u8]) -> bool {
+        !to.peer.is_closed()
+            && (to.import.is_none() || self.import_chain.is_none())
+            && (self.may_command || !is_command(subject))
+            && self.ingress.is_none_or(|ingress| ingress.reaches(to, subject))
+    }
+}
+
+/// Whether another server would execute a message as a request; see [`Publisher::may_command`].
+fn is_command(subject: &[u8]) -> bool {
+    let is_jetstream =
+        || matches!(token_at(subject, 1), Some(b"API" | b"ACK" | b"FC")) || token_at(subject, 2) == Some(b"API");
+    subject.starts_with(b"$SYS.REQ.") || subject.starts_with(b"$JS.") && is_jetstream()
+}
+
+/// Sends a message to a peer, which must serve `queues`. Returns whether it was queued.
+pub(crate) fn to_peer(
+    batch: &mut Batch,
+    from: &Publisher<'_>,
+    message: &Message<'_>,
+    peer: &Peer,
+    queues: &[u8],
+) -> bool {
+    let connection = &peer.connection;
+    if from.stalled(batch, connection) {
+        return false;
+    }
+    let traced;
+    let mut message = *message;
+    if let Some(trace) = from.trace {
+        let Some(hop) = trace.next_hop(batch.now.wall, peer, &message) else { return false };
+        traced = hop;
+        (message.body, message.header_length) = (&traced.0, traced.1);
+    }
+    if !message.reply.is_empty() && connection.has_reply_permits.load(Ordering::Relaxed) {
+        grant_reply(connection, message.reply, batch.now.mono);
+    }
+    if let Some(ingress) = from.ingress.filter(|ingress| !ingress.prefixed_reply.is_empty()) {
+        message.reply = ingress.prefixed_reply;
+    }
+    // The subject that a stream has stored travels at the end of the acknowledgement subject.
+    let reply = if message.shown != message.subject && message.reply.starts_with(ACK_PREFIX.as_bytes()) {
+        Some([message.reply, b"@", message.shown].concat())
+    } else if peer.kind == PeerKind::Gateway {
+        gateway_reply::prefixed(from, message.reply, batch.now.mono)
+    } else {
+        None
+    };
+    let sent =
+        PeerMessage { reply: reply.as_deref().unwrap_or(message.reply), queues, ..wire_message(from, &message, peer) };
+    let mut line = std::mem::take(&mut batch.peer_line);
+    line.clear();
+    sent.write_line(peer.kind.is_leafnode(), &mut line);
+    if connection.traced.load(Ordering::Relaxed) {
+        connection.log_trace(&wire_trace::operation("->>", &String::from_utf8_lossy(line.trim_ascii_end()), b""));
+    }
+    let is_queued = append_to_peer(batch, peer, std::iter::once([&line[..], &[], sent.body]));
+    batch.peer_line = line;
+    is_queued
+}
+
+/// A message with the words that a peer understands.
+#[inline]
+pub(crate) fn wire_message<'a>(from: &Publisher<'a>, message: &Message<'a>, peer: &Peer) -> PeerMessage<'a> {
+    let traits = &peer.traits;
+    let origin =
+        from.ingress.filter(|_| traits.origins > OriginSupport::None).map_or(&[][..], |ingress| ingress.origin);
+    let account = if traits.has_account { from.account.name.as_str().as_bytes() } else { &[] };
+    let (header_length, body) = match message.header_length {
+        Some(length) if !traits.has_headers => (None, &message.body[length..]),
+        kept => (kept, message.body),
+    };
+    PeerMessage { origin, account, subject: message.subject, reply: message.reply, queues: &[], header_length, body }
+}
+
+/// Appends messages, each as two parts of its line and its body, and counts them.
+#[inline]
+pub(crate) fn append_to_peer<'a>(
+    batch: &mut Batch,
+    peer: &Peer,
+    messages: impl Iterator<Item = [&'a [u8]; 3]>,
+) -> bool {
+    let (number, flush_at) = (batch.number(), batch.flush_at());
+    let (appended, count) = peer.connection.outbound.append_parts(messages, number, flush_at, &mut batch.pool);
+    let Appended::Queued { first, full } = appended else { return false };
+    batch.out.add(count.messages, count.bytes);
+    batch.out.to_peers[peer.kind.index()].add(count.messages, count.bytes);
+    batch.note_delivered(&peer.connection, first, full);
+    true
+}

@@ -1,0 +1,219 @@
+//! Replies that find their way to another cluster before the interest in them has arrived.
+//!
+//! The requesting server turns the reply subject into `_GR_.<cluster>.<server>.<reply>`. The server that delivers the
+//! request removes the prefix, remembers it, and sends the response to that server.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use clock::Moment;
+use hashbrown::HashMap;
+use jetstream_api::api_subjects::ACK_PREFIX;
+use jetstream_api::short_hash;
+use parking_lot::Mutex;
+
+use super::{Ingress, Peer, PeerKind, to_peer};
+use crate::batch::Batch;
+use crate::deliver::{Message, Publisher};
+use crate::imports::deliver_matching;
+
+pub(crate) const GATEWAY_REPLIES: &[u8] = b"_GR_.";
+/// What a server with gateways announces to its leafnodes.
+pub(crate) const GATEWAY_REPLY_INTEREST: &str = "_GR_.>";
+
+const HASH_LENGTH: usize = 6;
+const PREFIX_LENGTH: usize = GATEWAY_REPLIES.len() + 2 * (HASH_LENGTH + 1);
+/// How long interest may take to reach another cluster.
+const PROPAGATION: Duration = Duration::from_secs(2);
+/// Prefixes that an account remembers; the oldest one is dropped.
+const REDIRECTS_MAX: usize = 16_384;
+
+/// Stands for a cluster or a server in reply subjects.
+pub type NameHash = [u8; HASH_LENGTH];
+
+/// The hash of a cluster's name or a server's ID.
+#[must_use]
+pub fn name_hash(name: &str) -> NameHash {
+    short_hash(name).as_bytes().first_chunk().copied().unwrap_or_default()
+}
+
+/// This server among the clusters of a supercluster.
+#[derive(Debug)]
+pub struct Gateways {
+    cluster: NameHash,
+    server: NameHash,
+    outbound: ArcSwap<Vec<Arc<Peer>>>,
+}
+
+impl Gateways {
+    /// A server that has no connection to another cluster yet.
+    #[must_use]
+    pub fn new(cluster: &str, server_id: &str) -> Self {
+        Self { cluster: name_hash(cluster), server: name_hash(server_id), outbound: ArcSwap::default() }
+    }
+
+    /// Adds an outbound connection.
+    pub fn add(&self, peer: &Arc<Peer>) {
+        self.outbound.rcu(|known| known.iter().chain([peer]).cloned().collect::<Vec<_>>());
+    }
+
+    /// Removes one.
+    pub fn remove(&self, peer: &Arc<Peer>) {
+        self.outbound.rcu(|known| known.iter().filter(|other| !Arc::ptr_eq(other, peer)).cloned().collect::<Vec<_>>());
+    }
+}
+
+/// The prefix that a response gets, and until when.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Redirect {
+    pub(crate) prefix: [u8; PREFIX_LENGTH],
+    pub(crate) until: Moment,
+}
+
+/// What an account remembers for replies across gateways. The locks are leaves.
+#[derive(Debug, Default)]
+pub(crate) struct GatewayReplies {
+    has_redirects: AtomicBool,
+    redirects: Mutex<Redirects>,
+    has_new_interest: AtomicBool,
+    prefixes_until: Mutex<Moment>,
+}
+
+#[derive(Debug, Default)]
+struct Redirects {
+    by_reply: HashMap<Arc<[u8]>, Redirect>,
+    oldest_first: VecDeque<(Moment, Arc<[u8]>)>,
+}
+
+impl GatewayReplies {
+    /// Remembers the prefix of a reply subject.
+    pub(crate) fn insert(&self, prefixed: &[u8], now: Moment) {
+        let Some((prefix, reply)) = prefixed.split_first_chunk() else { return };
+        let (reply, until): (Arc<[u8]>, _) = (reply.into(), now + PROPAGATION);
+        let mut redirects = self.redirects.lock();
+        redirects.by_reply.insert(Arc::clone(&reply), Redirect { prefix: *prefix, until });
+        redirects.oldest_first.push_back((until, reply));
+        redirects.expire(now);
+        self.has_redirects.store(true, Ordering::Release);
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, reply: &[u8]) -> Option<Redirect> {
+        if !self.has_redirects.load(Ordering::Acquire) {
+            return None;
+        }
+        self.redirects.lock().by_reply.get(reply).copied()
+    }
+
+    /// Forgets prefixes that have expired, and frees the tables after the last one.
+    pub(crate) fn sweep(&self, now: Moment) {
+        let mut redirects = self.redirects.lock();
+        redirects.expire(now);
+        if redirects.oldest_first.is_empty() {
+            *redirects = Redirects::default();
+            self.has_redirects.store(false, Ordering::Release);
+        }
+    }
+
+    /// Notes interest that other clusters may not know yet.
+    pub(crate) fn note_interest(&self) {
+        self.has_new_interest.store(true, Ordering::Release);
+    }
+
+    fn has_recent_interest(&self, now: Moment) -> bool {
+        let mut until = self.prefixes_until.lock();
+        if self.has_new_interest.swap(false, Ordering::AcqRel) {
+            *until = now + PROPAGATION;
+        }
+        now < *until
+    }
+}
+
+impl Redirects {
+    fn expire(&mut self, now: Moment) {
+        loop {
+            let is_full = self.oldest_first.len() > REDIRECTS_MAX;
+            let Some((until, reply)) = self.oldest_first.pop_front_if(|(until, _)| is_full || *until <= now) else {
+                return;
+            };
+            if self.by_reply.get(&reply).is_some_and(|redirect| redirect.until == until) {
+                self.by_reply.remove(&reply);
+            }
+        }
+    }
+}
+
+/// Whether a subject has the prefix, and something after it.
+#[inline]
+pub(crate) fn has_prefix(subject: &[u8]) -> bool {
+    subject.len() > PREFIX_LENGTH && subject.starts_with(GATEWAY_REPLIES)
+}
+
+/// The subject as clients know it.
+#[inline]
+pub(crate) fn without_prefix(subject: &[u8]) -> &[u8] {
+    if has_prefix(subject) { &subject[PREFIX_LENGTH..] } else { subject }
+}
+
+/// The reply subject for another cluster, if it needs a prefix.
+pub(crate) fn prefixed(from: &Publisher<'_>, reply: &[u8], now: Moment) -> Option<Vec<u8>> {
+    let own = from.view.gateways.as_ref()?;
+    let is_exempt = reply.is_empty() || has_prefix(reply) || reply.starts_with(ACK_PREFIX.as_bytes());
+    let is_needed = !is_exempt
+        && from.account.interest.gateway_replies.has_recent_interest(now)
+        && from.account.has_receiver(reply);
+    is_needed.then(|| [GATEWAY_REPLIES, &own.cluster, b".", &own.server, b".", reply].concat())
+}
+
+/// Passes a message whose subject has the prefix towards the server that it names, or delivers it here.
+pub(crate) fn forward(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>) -> bool {
+    // A leafnode leaves it to its hub, which has announced the prefix.
+    let Some(own) = &from.view.gateways else { return deliver_matching(batch, from, message) };
+    let hashes = &message.subject[GATEWAY_REPLIES.len()..PREFIX_LENGTH];
+    let (cluster, server) = (&hashes[..HASH_LENGTH], &hashes[HASH_LENGTH + 1..][..HASH_LENGTH]);
+    let came_by = from.ingress.map(|ingress| ingress.peer.kind);
+    let next = if cluster != own.cluster {
+        let gateway = own.outbound.load().iter().find(|peer| peer.traits.hash == cluster).cloned();
+        match gateway {
+            _ if came_by.is_some_and(|kind| !kind.is_leafnode()) => return false,
+            None => return deliver_matching(batch, from, message),
+            Some(gateway) => Some(gateway),
+        }
+    } else if server != own.server && came_by != Some(PeerKind::Route) {
+        from.account.interest.route_to(server)
+    } else {
+        None
+    };
+    if let Some(peer) = next {
+        return to_peer(batch, from, message, &peer, b"");
+    }
+    // Without a peer, the response of a client has found this very server; it must not be redirected again.
+    let ingress = from.ingress.map(|ingress| Ingress { queues: None, is_redirected: true, ..*ingress });
+    let from = Publisher { ingress: ingress.as_ref(), follows_redirects: false, ..*from };
+    deliver_matching(batch, &from, &message.moved_to(without_prefix(message.subject)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hashes_are_those_of_nats_server() {
+        assert_eq!(&name_hash("GB"), b"u4xB6R");
+    }
+
+    #[test]
+    fn requests_without_responses_take_bounded_memory_and_expire() {
+        let (replies, start) = (GatewayReplies::default(), Moment::default());
+        for number in 0..3 * REDIRECTS_MAX {
+            replies.insert(format!("_GR_.aaaaaa.bbbbbb.r{number}").as_bytes(), start);
+        }
+        assert_eq!(replies.redirects.lock().by_reply.len(), REDIRECTS_MAX);
+        assert!(replies.get(b"r0").is_none() && replies.get(b"r49000").is_some());
+        replies.sweep(start + PROPAGATION);
+        assert_eq!(replies.redirects.lock().by_reply.capacity(), 0);
+    }
+}

@@ -1,0 +1,57 @@
+//! Where a message has come from, and so where it may go.
+
+use std::sync::Arc;
+
+use protocol::queue_names;
+
+use super::{Destination, Peer, PeerKind};
+use crate::imports::REPLY_PREFIX;
+
+/// How a message has come from another server.
+#[derive(Clone, Copy, Debug)]
+pub struct Ingress<'a> {
+    /// That server.
+    pub peer: &'a Arc<Peer>,
+    /// The leafnode cluster that it was published in; empty for none.
+    pub origin: &'a [u8],
+    /// The queue groups to serve, separated by blanks; `None` for all.
+    pub queues: Option<&'a [u8]>,
+    /// It is a reply that was sent to this server alone, which passes it on like a message of a client.
+    pub is_redirected: bool,
+    /// The reply subject with its `_GR_` prefix, which only other servers see; empty if it has none.
+    pub prefixed_reply: &'a [u8],
+}
+
+impl<'a> Ingress<'a> {
+    /// A message for plain subscriptions.
+    pub(crate) fn plain(peer: &'a Arc<Peer>) -> Self {
+        let origin = peer.traits.cluster.as_bytes();
+        Self { peer, origin, queues: Some(&[]), is_redirected: false, prefixed_reply: &[] }
+    }
+
+    /// The one place that decides which other servers may receive a message from a server.
+    pub(crate) fn reaches(&self, to: &Destination, subject: &[u8]) -> bool {
+        use PeerKind::{Gateway, Hub, Route, Spoke};
+        if self.is_redirected {
+            return to.peer.kind != Gateway || !subject.starts_with(REPLY_PREFIX);
+        }
+        if to.peer.kind.is_leafnode() && (Arc::ptr_eq(self.peer, &to.peer) || to.is_in(self.origin)) {
+            return false;
+        }
+        match (self.peer.kind, to.peer.kind) {
+            (Route | Hub, Route) | (Route | Gateway, Gateway) => false,
+            (Route, Hub) => subject.starts_with(REPLY_PREFIX),
+            (Spoke, _) | (_, Spoke) | (Hub, Gateway | Hub) | (Gateway, Route | Hub) => true,
+        }
+    }
+
+    /// Whether this server must choose a member of a queue group.
+    pub(crate) fn serves(&self, queue: &str) -> bool {
+        self.queues.is_none_or(|queues| queue_names(queues).any(|name| name == queue.as_bytes()))
+    }
+
+    /// Whether service imports apply. Routes and gateways have the same accounts, and have applied them already.
+    pub(crate) fn crosses_accounts(&self) -> bool {
+        self.peer.kind.is_leafnode()
+    }
+}

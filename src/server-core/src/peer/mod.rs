@@ -1,0 +1,173 @@
+//! Other servers as receivers and senders of messages. The crate `peering` has their handshakes.
+
+mod deliver;
+mod gateway_reply;
+mod ingress;
+mod publisher;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use account::{ImportedStream, PeerRules};
+use arc_swap::ArcSwap;
+
+use crate::connection::Connection;
+
+pub(crate) use deliver::{append_to_peer, to_peer, wire_message};
+pub(crate) use gateway_reply::{GATEWAY_REPLIES, GATEWAY_REPLY_INTEREST, GatewayReplies, Redirect, without_prefix};
+pub use gateway_reply::{Gateways, NameHash, name_hash};
+pub use ingress::Ingress;
+pub use publisher::{PeerContext, PeerPublisher, PublishDenied};
+
+/// What the subjects start with by which servers detect loops of leafnode connections.
+pub(crate) const LOOP_DETECTION_PREFIX: &str = "$LDS.";
+
+/// The role of another server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PeerKind {
+    /// A server of this cluster.
+    Route,
+    /// A server of another cluster.
+    Gateway,
+    /// A leafnode of this server.
+    Spoke,
+    /// A server whose leafnode this one is.
+    Hub,
+}
+
+impl PeerKind {
+    /// Whether it is on a leafnode connection.
+    #[must_use]
+    pub const fn is_leafnode(self) -> bool {
+        matches!(self, Self::Spoke | Self::Hub)
+    }
+
+    /// Its place in counters by kind: routes, gateways, leafnodes.
+    #[must_use]
+    pub const fn index(self) -> usize {
+        match self {
+            Self::Route => 0,
+            Self::Gateway => 1,
+            Self::Spoke | Self::Hub => 2,
+        }
+    }
+}
+
+/// How much a route understands of the leafnodes behind its peer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum OriginSupport {
+    /// Nothing.
+    #[default]
+    None,
+    /// Their clusters (`lnoc`).
+    Clusters,
+    /// Also that a leafnode has no cluster (`ln`).
+    All,
+}
+
+/// What a handshake has found out about another server.
+#[derive(Clone, Debug, Default)]
+pub struct PeerTraits {
+    /// Its name.
+    pub name: String,
+    /// The hash of a route's server ID, or of a gateway's cluster name.
+    pub hash: NameHash,
+    /// The cluster of a leafnode or hub; empty for none.
+    pub cluster: String,
+    /// Lines to it name their account.
+    pub has_account: bool,
+    /// It supports headers.
+    pub has_headers: bool,
+    /// It supports message traces.
+    pub has_traces: bool,
+    /// It must not learn the interest of other leafnodes.
+    pub is_isolated: bool,
+    /// What it understands of leafnodes.
+    pub origins: OriginSupport,
+    /// Its `LS-` names no cluster: it has `lnoc` without `lnocu`.
+    pub omits_origin_in_removals: bool,
+}
+
+/// A connection to another server after its handshake.
+#[derive(Debug)]
+pub struct Peer {
+    /// The connection.
+    pub connection: Arc<Connection>,
+    /// The role of the other server.
+    pub kind: PeerKind,
+    /// What else is known of it.
+    pub traits: PeerTraits,
+    /// The messages that it may receive. After a change, call [`crate::Interest::invalidate_matches`].
+    pub may_receive: ArcSwap<PeerRules>,
+    is_closed: AtomicBool,
+}
+
+impl Peer {
+    /// A peer that has just completed its handshake.
+    #[must_use]
+    pub fn new(connection: Arc<Connection>, kind: PeerKind, traits: PeerTraits, may_receive: PeerRules) -> Arc<Self> {
+        let may_receive = ArcSwap::from_pointee(may_receive);
+        Arc::new(Self { connection, kind, traits, may_receive, is_closed: AtomicBool::new(false) })
+    }
+
+    /// Stops deliveries to it at once; removing its interest takes longer.
+    pub fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        self.is_closed.load(Ordering::Relaxed)
+    }
+}
+
+/// Receivers behind a peer that are announced as one unit.
+#[derive(Debug)]
+pub struct Destination {
+    /// The peer.
+    pub peer: Arc<Peer>,
+    /// Set if the receivers are behind a leafnode connection, of this server or of a route: the cluster at its other
+    /// end, which is empty for none.
+    pub origin: Option<Box<str>>,
+    /// Set if this stands in an exporting account for a leafnode of an importing one.
+    pub import: Option<Arc<ImportedStream>>,
+}
+
+impl Destination {
+    /// Whether the receivers are in the leafnode cluster `cluster`.
+    pub(crate) fn is_in(&self, cluster: &[u8]) -> bool {
+        !cluster.is_empty() && self.origin.as_deref().map(str::as_bytes) == Some(cluster)
+    }
+
+    /// Whether the peer's permissions let a message through that is published to `subject`.
+    pub(crate) fn permits(&self, subject: &[u8], queue: Option<&str>) -> bool {
+        let imported = self.import.as_ref().map(|import| import.local_subject(subject));
+        let subject = gateway_reply::without_prefix(imported.as_deref().unwrap_or(subject));
+        self.peer.may_receive.load().allow_message(subject, queue.map(str::as_bytes))
+    }
+
+    /// Equal for destinations that one line reaches.
+    pub(crate) fn line_key(&self) -> (u64, *const ImportedStream) {
+        (self.peer.connection.id.0, self.import.as_ref().map_or(std::ptr::null(), Arc::as_ptr))
+    }
+}
+
+/// The messages from and to one kind of peer.
+#[derive(Debug, Default)]
+pub struct PeerTraffic {
+    /// Messages received.
+    pub in_messages: AtomicU64,
+    /// Bytes of them.
+    pub in_bytes: AtomicU64,
+    /// Messages sent.
+    pub out_messages: AtomicU64,
+    /// Bytes of them.
+    pub out_bytes: AtomicU64,
+}
+
+/// Whether servers use a subject among themselves, so that permissions do not apply to interest in it.
+#[must_use]
+pub fn is_link_subject(subject: &str) -> bool {
+    subject.starts_with(LOOP_DETECTION_PREFIX)
+        || subject.as_bytes().starts_with(GATEWAY_REPLIES)
+        || subject.starts_with("$GR.")
+}

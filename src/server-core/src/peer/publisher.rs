@@ -1,0 +1,303 @@
+//! The messages of another server in one account: checks, then to everyone who may get them.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use account::{AccountView, Mapped, PeerRules};
+use jetstream_api::api_subjects::ACK_PREFIX;
+use monitor::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceIngress};
+use protocol::{PeerMessage, queue_names};
+use subject::Shard;
+use subject::subject::is_valid_literal_subject;
+
+use super::gateway_reply::{self, GATEWAY_REPLIES};
+use super::{Ingress, Peer, PeerKind};
+use crate::account_state::AccountState;
+use crate::batch::{Batch, MessageCount};
+use crate::deliver::{Message, Publisher, deliver};
+use crate::imports::{REPLY_PREFIX, send_answer, with_true_info};
+use crate::match_cache::{Known, MatchCache};
+use crate::run::{Receivers, Run, deliver_run};
+use crate::trace::{Trace, TraceHeaders, connection_kind, may_ask};
+use crate::view::{Published, ServerView};
+
+/// The tokens of an acknowledgement subject before its last one; only these may contain an `@` of their own.
+const ACK_TOKENS_MIN: usize = 8;
+
+/// What the messages of one read have in common.
+#[derive(Clone, Copy, Debug)]
+pub struct PeerContext<'a> {
+    /// The server that sends them.
+    pub peer: &'a Arc<Peer>,
+    /// What it may send, beside the permissions of its user.
+    pub may_send: &'a PeerRules,
+    /// The counters and events of this server.
+    pub published: &'a Published,
+    /// The state of this server.
+    pub view: &'a ServerView,
+    /// The bytes that were read.
+    pub input: &'a [u8],
+}
+
+/// The user of a leafnode may not publish to this subject.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PublishDenied(pub String);
+
+/// Publishes for a peer in one account. It is valid as long as the view and the peer's permissions stay the same.
+#[derive(Debug)]
+pub struct PeerPublisher {
+    account: Arc<AccountState>,
+    config: Option<Arc<AccountView>>,
+    cache: MatchCache,
+    received: MessageCount,
+}
+
+impl PeerPublisher {
+    /// A publisher with an empty match cache.
+    #[must_use]
+    pub fn new(account: Arc<AccountState>, view: &ServerView) -> Self {
+        let config = view.accounts.get(&account.name).map(|entry| Arc::clone(&entry.view));
+        Self { account, config, cache: MatchCache::new(), received: MessageCount::default() }
+    }
+
+    /// Its account.
+    #[must_use]
+    pub fn account(&self) -> &Arc<AccountState> {
+        &self.account
+    }
+
+    /// Delivers a message that ends at `end` of the input, or adds it to a run. [`Self::finish`] must follow before
+    /// anything else uses the batch.
+    ///
+    /// # Errors
+    /// [`PublishDenied`]; the message is dropped.
+    #[inline]
+    pub fn publish(
+        &mut self,
+        batch: &mut Batch,
+        context: &PeerContext<'_>,
+        sent: &PeerMessage<'_>,
+        end: usize,
+    ) -> Result<(), PublishDenied> {
+        let message = Message::new(sent.subject, sent.reply, sent.header_length, sent.body);
+        self.received.add(1, message.size() as u64);
+        let is_plain = sent.reply.is_empty() && sent.origin.is_empty() && sent.header_length.is_none();
+        if is_plain
+            && let Some(known) = self.cache.find(sent.subject, &self.account.interest)
+            && known.allowed
+            && !known.is_mapped
+            && Run::takes(&message, &known.receivers.matches)
+        {
+            if !batch.run.is_empty() && !batch.run.continues(&known.receivers) {
+                finish_run(batch, context, &self.account);
+            }
+            batch.run.push(&message, &known.receivers, end - sent.body.len()..end);
+            return Ok(());
+        }
+        finish_run(batch, context, &self.account);
+        self.publish_alone(batch, context, sent, message)
+    }
+
+    /// Delivers the run that waits, and counts what was received and sent.
+    pub fn finish(&mut self, batch: &mut Batch, context: &PeerContext<'_>) {
+        let received = std::mem::take(&mut self.received);
+        if received.messages == 0 {
+            return;
+        }
+        finish_run(batch, context, &self.account);
+        let (connection, server) = (&context.peer.connection, &context.published.counters);
+        connection.note_activity(batch.now.wall);
+        batch.count_read(received, connection, server, Some(&self.account.counters));
+        for traffic in [&server.peers, &self.account.counters.peers] {
+            let traffic = &traffic[context.peer.kind.index()];
+            traffic.in_messages.fetch_add(received.messages, Ordering::Relaxed);
+            traffic.in_bytes.fetch_add(received.bytes, Ordering::Relaxed);
+        }
+    }
+
+    fn publish_alone(
+        &mut self,
+        batch: &mut Batch,
+        context: &PeerContext<'_>,
+        sent: &PeerMessage<'_>,
+        message: Message<'_>,
+    ) -> Result<(), PublishDenied> {
+        let peer = context.peer;
+        if peer.kind.is_leafnode() && !admit(batch, context, sent)? {
+            return Ok(());
+        }
+        let mut message = with_stored_subject(message);
+        let mut ingress = Ingress { queues: Some(sent.queues), ..Ingress::plain(peer) };
+        if !sent.origin.is_empty() {
+            ingress.origin = sent.origin;
+        }
+        if gateway_reply::has_prefix(message.reply) {
+            ingress.prefixed_reply = message.reply;
+            message.reply = gateway_reply::without_prefix(message.reply);
+            self.account.interest.redirect(ingress.prefixed_reply, message.reply, batch.now.mono);
+        }
+        self.account.remote_latencies.note_request(message.reply, batch.now);
+        let trace = match self.begin_trace(batch, context, &message) {
+            Asked::Untraced => None,
+            Asked::Dropped => return Ok(()),
+            Asked::Traced(trace) => Some(trace),
+        };
+        // Routes and gateways have applied the mappings already.
+        let mappings = self.config.as_ref().filter(|_| peer.kind.is_leafnode()).map(|config| config.mappings());
+        let mapped = mappings.map_or(Mapped::Unchanged, |mappings| {
+            mappings.map(message.subject, context.view.cluster(), batch.rng.next_u64())
+        });
+        if let Mapped::To(subject) = &mapped {
+            message = message.moved_to(subject);
+            // The leafnode could not know the queue groups of the new subject.
+            ingress.queues = ingress.queues.filter(|queues| !queues.is_empty());
+            if let Some(trace) = &trace {
+                trace.mapped(batch.now.wall, subject);
+            }
+        }
+        let from = Publisher { trace: trace.as_ref(), ..publisher(context, &self.account, &ingress) };
+        let rewritten = (peer.kind == PeerKind::Spoke).then(|| with_true_info(&from, &message)).flatten();
+        if let Some((body, header_length)) = &rewritten {
+            message = Message { body, header_length: Some(*header_length), ..message };
+        }
+        if mapped != Mapped::Dropped {
+            let is_mapped = || mappings.is_some_and(|mappings| mappings.concern(message.subject));
+            deliver_cached(batch, context, &mut self.cache, &from, &message, is_mapped);
+        }
+        if let Some(trace) = trace {
+            trace.publish(batch, context.published, context.view);
+        }
+        Ok(())
+    }
+
+    fn begin_trace(&self, batch: &Batch, context: &PeerContext<'_>, message: &Message<'_>) -> Asked {
+        let Some(length) = message.header_length else { return Asked::Untraced };
+        let of_account = self.config.as_ref().and_then(|view| view.config().message_trace.as_ref());
+        let block = Some(&message.body[..length]).filter(|block| may_ask(block, of_account.is_some()));
+        let Some(headers) = block.and_then(TraceHeaders::read) else { return Asked::Untraced };
+        let is_only = headers.is_only();
+        let destination = headers.get(TRACE_DESTINATION).or(of_account.map(|config| config.destination.as_str()));
+        let destination =
+            destination.filter(|to| is_valid_literal_subject(to) && headers.get(TRACE_ORIGIN_ACCOUNT).is_none());
+        let Some(destination) = destination.map(str::to_owned) else {
+            return if is_only { Asked::Dropped } else { Asked::Untraced };
+        };
+        if destination.as_bytes().starts_with(GATEWAY_REPLIES)
+            || !headers.is_external && !may_publish(context, destination.as_bytes())
+        {
+            return Asked::Dropped;
+        }
+        let peer = context.peer;
+        let ingress = TraceIngress {
+            timestamp: batch.now.wall,
+            kind: connection_kind(peer.kind),
+            cid: peer.connection.id.0,
+            name: peer.traits.name.clone(),
+            account: self.account.name.as_str().to_owned(),
+            subject: String::from_utf8_lossy(message.subject).into_owned(),
+            error: String::new(),
+        };
+        Asked::Traced(Trace::new(headers, destination, is_only, message.size(), ingress, &self.account))
+    }
+}
+
+/// What the headers of a message mean for its delivery.
+enum Asked {
+    Untraced,
+    Dropped,
+    Traced(Trace),
+}
+
+/// Delivers to those who want the subject; subjects that come a second time are remembered.
+fn deliver_cached(
+    batch: &mut Batch,
+    context: &PeerContext<'_>,
+    cache: &mut MatchCache,
+    from: &Publisher<'_>,
+    message: &Message<'_>,
+    is_mapped: impl FnOnce() -> bool,
+) {
+    let (subject, interest) = (message.subject, &from.account.interest);
+    if gateway_reply::has_prefix(subject) {
+        gateway_reply::forward(batch, from, message);
+        return;
+    }
+    if let Some(known) = cache.find(subject, interest) {
+        deliver(batch, from, message, &known.receivers.matches);
+        return;
+    }
+    let shard = Shard::of(subject);
+    let generation = interest.generation(shard);
+    let mut matches = std::mem::take(&mut batch.matches);
+    interest.matches(subject, &mut matches);
+    deliver(batch, from, message, &matches);
+    if subject.starts_with(REPLY_PREFIX) {
+        send_answer(batch, from, message);
+    } else if context.view.settings.has_match_cache && cache.comes_again(subject) {
+        let receivers = Receivers::new(Arc::new(std::mem::take(&mut matches)));
+        let allowed = may_publish(context, subject);
+        cache.insert(subject, Known { shard, generation, allowed, is_mapped: is_mapped(), receivers });
+    }
+    matches.clear();
+    batch.matches = matches;
+}
+
+/// Whether the peer may publish to a subject at any time, for any receiver.
+fn may_publish(context: &PeerContext<'_>, subject: &[u8]) -> bool {
+    user_may_publish(context.peer, subject) && context.may_send.allow_message(subject, None)
+}
+
+fn user_may_publish(peer: &Peer, subject: &[u8]) -> bool {
+    peer.connection.permissions.load().as_ref().is_none_or(|permissions| permissions.may_publish(subject))
+}
+
+/// Whether a message on a leafnode connection is delivered. Only a breach of its user's permissions is an error: the
+/// other rules, such as those for JetStream, are not known to the peer.
+fn admit(batch: &Batch, context: &PeerContext<'_>, sent: &PeerMessage<'_>) -> Result<bool, PublishDenied> {
+    let subject = gateway_reply::without_prefix(sent.subject);
+    // Only the receiver of the request knows such a subject.
+    if subject.starts_with(REPLY_PREFIX) {
+        return Ok(true);
+    }
+    let permits = &context.peer.connection.reply_permits;
+    if !user_may_publish(context.peer, subject)
+        && !permits.lock().as_mut().is_some_and(|permits| permits.spend(subject, batch.now.mono))
+    {
+        return Err(PublishDenied(String::from_utf8_lossy(sent.subject).into_owned()));
+    }
+    let mut queues = std::iter::once(None).chain(queue_names(sent.queues).map(Some));
+    Ok(queues.any(|queue| context.may_send.allow_message(subject, queue)))
+}
+
+/// Separates the subject that a stream has stored from the acknowledgement subject.
+fn with_stored_subject(message: Message<'_>) -> Message<'_> {
+    let reply = message.reply;
+    if !gateway_reply::without_prefix(reply).starts_with(ACK_PREFIX.as_bytes()) {
+        return message;
+    }
+    let last_token = memchr::memchr_iter(b'.', reply).nth(ACK_TOKENS_MIN - 1);
+    match last_token.and_then(|from| Some(from + memchr::memchr(b'@', &reply[from..])?)) {
+        Some(at) if at + 1 < reply.len() => Message { reply: &reply[..at], shown: &reply[at + 1..], ..message },
+        Some(_) | None => message,
+    }
+}
+
+#[inline]
+fn finish_run(batch: &mut Batch, context: &PeerContext<'_>, account: &Arc<AccountState>) {
+    if !batch.run.is_empty() {
+        deliver_run(batch, &publisher(context, account, &Ingress::plain(context.peer)), context.input);
+    }
+}
+
+fn publisher<'a>(context: &PeerContext<'a>, account: &'a Arc<AccountState>, ingress: &'a Ingress<'a>) -> Publisher<'a> {
+    Publisher {
+        connection: Some(&context.peer.connection),
+        no_stall: context.view.settings.no_fast_producer_stall,
+        may_command: true,
+        // The server that has sent it may have other receivers.
+        others: crate::OtherReceivers::Subscribers,
+        ingress: Some(ingress),
+        follows_redirects: false,
+        ..Publisher::server(account, context.view)
+    }
+}

@@ -1,0 +1,126 @@
+//! What other servers report in the system account: that they exist, their time, and the connections of accounts.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use clock::{Moment, Now};
+use monitor::{AccountConnectionsEvent, ServerInfo};
+use server_core::AccountState;
+
+/// Servers repeat their reports at least every 30 s; after this time without one, it no longer counts.
+const REPORT_LIFETIME: Duration = Duration::from_secs(90);
+/// Clocks that differ by more than this are logged.
+const CLOCK_DIFFERENCE_MAX: Duration = Duration::from_secs(5);
+/// Heartbeats in a row that must show it; a single one may have been delayed.
+const CLOCK_SAMPLES: u32 = 3;
+const SERVERS_MAX: usize = 65_536;
+
+#[derive(Debug, Default)]
+pub(super) struct OtherServers(BTreeMap<String, OtherServer>);
+
+#[derive(Debug, Default)]
+struct OtherServer {
+    seen: Moment,
+    heartbeats: u64,
+    clock_samples: u32,
+    accounts: BTreeMap<String, Counted>,
+}
+
+/// Connections on another server, which count in their account for as long as this exists.
+#[derive(Debug)]
+struct Counted {
+    account: Arc<AccountState>,
+    clients: u32,
+    leafnodes: u32,
+    sequence: u64,
+    seen: Moment,
+}
+
+impl Counted {
+    fn set(&mut self, clients: u64, leafnodes: u64) {
+        let counters = &self.account.counters;
+        for (total, own, new) in [
+            (&counters.remote_connections, &mut self.clients, clients),
+            (&counters.remote_leafnodes, &mut self.leafnodes, leafnodes),
+        ] {
+            let new = u32::try_from(new).unwrap_or(u32::MAX);
+            total.fetch_add(u64::from(new).wrapping_sub(std::mem::replace(own, new).into()), Ordering::Relaxed);
+        }
+    }
+}
+
+impl Drop for Counted {
+    fn drop(&mut self) {
+        self.set(0, 0);
+    }
+}
+
+impl OtherServers {
+    pub(super) fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Notes a heartbeat; `true` if it is the server's first.
+    pub(super) fn note_heartbeat(&mut self, info: &ServerInfo, now: Now) -> bool {
+        let Some(server) = self.seen(info, now.mono) else { return false };
+        let difference = Duration::from_nanos(info.time.nanos().abs_diff(now.wall.nanos()));
+        server.clock_samples =
+            if difference > CLOCK_DIFFERENCE_MAX { server.clock_samples.saturating_add(1) } else { 0 };
+        if server.clock_samples == CLOCK_SAMPLES {
+            let (span, side) = (
+                clock::format_duration(Duration::from_secs(difference.as_secs())),
+                if info.time > now.wall { "ahead of" } else { "behind" },
+            );
+            tracing::warn!(
+                "The clock of server {:?} is {span} {side} this one; synchronize the clocks, for example with NTP",
+                info.name
+            );
+        }
+        server.heartbeats += 1;
+        server.heartbeats == 1
+    }
+
+    pub(super) fn note_connections(
+        &mut self,
+        event: &AccountConnectionsEvent,
+        account: &Arc<AccountState>,
+        now: Moment,
+    ) {
+        let Some(server) = self.seen(&event.server, now) else { return };
+        let counted = server.accounts.entry(event.stat.account.clone()).or_insert_with(|| Counted {
+            account: Arc::clone(account),
+            clients: 0,
+            leafnodes: 0,
+            sequence: 0,
+            seen: now,
+        });
+        if event.server.sequence >= counted.sequence {
+            (counted.sequence, counted.seen) = (event.server.sequence, now);
+            counted.set(event.stat.connections, event.stat.leafnodes);
+        }
+    }
+
+    pub(super) fn remove(&mut self, id: &str) {
+        self.0.remove(id);
+    }
+
+    /// Forgets the reports that have not been repeated.
+    pub(super) fn sweep(&mut self, now: Moment) {
+        self.0.retain(|_, server| {
+            server.accounts.retain(|_, counted| now.since(counted.seen) < REPORT_LIFETIME);
+            now.since(server.seen) < REPORT_LIFETIME
+        });
+    }
+
+    fn seen(&mut self, info: &ServerInfo, now: Moment) -> Option<&mut OtherServer> {
+        let server = if self.0.len() < SERVERS_MAX {
+            self.0.entry(info.id.clone()).or_default()
+        } else {
+            self.0.get_mut(&info.id)?
+        };
+        server.seen = now;
+        Some(server)
+    }
+}

@@ -1,0 +1,97 @@
+//! The events of other servers, as the system thread handles them.
+
+use std::sync::atomic::Ordering;
+
+use monitor::server_subject::{self, AccountRequest};
+use monitor::{AccountConnectionsEvent, ServerInfo};
+use server_core::{InternalMessage, Message, join_remote_latency, publish_all};
+
+use super::SystemTask;
+
+/// What another server reports.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum PeerEvent {
+    Heartbeat,
+    Shutdown,
+    Connections,
+    Latency,
+}
+
+/// The part of a heartbeat that is read.
+#[derive(serde::Deserialize)]
+struct Heartbeat {
+    server: ServerInfo,
+}
+
+/// Every event with its subject.
+pub(super) fn peer_events(info: &protocol::Info) -> [(String, PeerEvent); 5] {
+    [
+        (server_subject::statsz_event("*"), PeerEvent::Heartbeat),
+        (server_subject::shutdown_event("*"), PeerEvent::Shutdown),
+        ("$SYS.SERVER.ACCOUNT.*.CONNS".to_owned(), PeerEvent::Connections),
+        (connections_inbox(info), PeerEvent::Connections),
+        (server_subject::remote_latency(&jetstream_api::short_hash(&info.server_name)), PeerEvent::Latency),
+    ]
+}
+
+fn connections_inbox(info: &protocol::Info) -> String {
+    format!("$SYS._INBOX_.{}", info.server_id)
+}
+
+impl SystemTask {
+    /// Handles an event; one that can't be read is ignored.
+    pub(super) fn handle_peer_event(&mut self, event: PeerEvent, message: &InternalMessage) -> serde_json::Result<()> {
+        let (shared, view) = (&self.shared, self.shared.published.view());
+        let servers = &shared.events.other_servers;
+        match event {
+            PeerEvent::Heartbeat => {
+                let Heartbeat { server } = serde_json::from_slice(&message.payload)?;
+                if server.id != view.info.server_id && servers.lock().note_heartbeat(&server, self.batch.now) {
+                    self.greet_server();
+                }
+            }
+            PeerEvent::Shutdown => servers.lock().remove(&serde_json::from_slice::<ServerInfo>(&message.payload)?.id),
+            PeerEvent::Connections => {
+                let event: AccountConnectionsEvent = serde_json::from_slice(&message.payload)?;
+                let Some(entry) =
+                    view.accounts.get(event.stat.account.as_str()).filter(|_| event.server.id != view.info.server_id)
+                else {
+                    return Ok(());
+                };
+                servers.lock().note_connections(&event, &entry.state, self.batch.now.mono);
+                let (limits, counters) = (entry.limits, &entry.state.counters);
+                let kinds = [
+                    (limits.connections_max, &counters.connections, &counters.remote_connections),
+                    (limits.leafnodes_max, &counters.leafnodes, &counters.remote_leafnodes),
+                ];
+                if kinds.iter().any(|(max, here, elsewhere)| {
+                    max.is_some_and(|max| here.load(Ordering::Relaxed) + elsewhere.load(Ordering::Relaxed) > max)
+                }) {
+                    crate::accounts::keep_limits(shared);
+                }
+            }
+            PeerEvent::Latency => join_remote_latency(
+                &mut self.batch,
+                &shared.published.counters,
+                &view,
+                serde_json::from_slice(&message.payload)?,
+            ),
+        }
+        Ok(())
+    }
+
+    /// Lets a new server learn of this one soon, and exchanges the connections of the accounts that have limits.
+    fn greet_server(&mut self) {
+        self.statsz.hurry(self.batch.now.mono);
+        let (published, view) = (&self.shared.published, self.shared.published.view());
+        let (Some(system), inbox) = (&view.system_account, connections_inbox(&view.info)) else { return };
+        for entry in
+            view.accounts.values().filter(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_some())
+        {
+            self.shared.events.tell_account_connections(&mut self.batch, published, &view, &entry.state);
+            let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
+            let request = Message::new(subject.as_bytes(), inbox.as_bytes(), None, b"\r\n");
+            publish_all(&mut self.batch, &published.counters, &view, system, std::iter::once((request, true)));
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! The ports for other servers, and the task that connects to them.
+
+mod ports;
+mod solicit;
+
+use std::sync::Arc;
+
+use peering::ClusterFacts;
+use protocol::InfoLine;
+use server_core::{ConnectionCommand, ServerView};
+use tokio::sync::Notify;
+
+use crate::network::{NetworkThread, Shared};
+
+pub(crate) use ports::PeerPorts;
+pub(crate) use solicit::note_unused;
+
+/// Opens the connections that the topology lacks, and passes its changes to clients.
+///
+/// It runs on the hub's thread, so that only one thread publishes views.
+pub(crate) async fn follow_topology(shared: Arc<Shared>, threads: Arc<[NetworkThread]>, changed: Arc<Notify>) {
+    loop {
+        if publish_facts(&shared) {
+            shared.registry.open().iter().for_each(|connection| connection.send(ConnectionCommand::SendInfo));
+        }
+        let (dials, next) = shared.peering.poll_dials(shared.clock.mono());
+        for dial in dials {
+            crate::tasks::spawn_local("solicit", solicit::solicit(Arc::clone(&shared), Arc::clone(&threads), dial));
+        }
+        match next.and_then(|next| shared.clock.instant(next)) {
+            Some(next) => tokio::time::timeout_at(next.into(), changed.notified()).await.unwrap_or_default(),
+            None => changed.notified().await,
+        }
+    }
+}
+
+/// Publishes a view with the current name and client ports of the cluster; `false` if they are unchanged.
+pub(crate) fn publish_facts(shared: &Shared) -> bool {
+    let (view, facts) = (shared.published.view(), shared.peering.facts());
+    if view.info.cluster == facts.name && view.info.connect_urls == facts.connect_urls {
+        return false;
+    }
+    let source = &shared.published.event_source;
+    source
+        .configure(monitor::ServerInfo { cluster: facts.name.clone(), ..monitor::ServerInfo::clone(&source.server()) });
+    shared.published.publish(with_facts(ServerView::clone(&view), facts));
+    true
+}
+
+/// A view whose INFO describes the cluster.
+pub(crate) fn with_facts(mut view: ServerView, facts: ClusterFacts) -> ServerView {
+    (view.info.cluster, view.info.connect_urls) = (facts.name, facts.connect_urls);
+    view.info_line = InfoLine::new(&view.info);
+    view
+}

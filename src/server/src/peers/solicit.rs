@@ -1,0 +1,102 @@
+//! Opening one connection to another server.
+
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+
+use clock::Rng;
+use options::{LEAFNODE_PORT, LeafIdentity};
+use peering::{Credentials, Dial, PeerSetup, PortKind, Purpose};
+use tokio::net::TcpStream;
+
+use crate::connection::Accepted;
+use crate::network::{NetworkThread, Shared};
+use crate::session::ConnectionSetup;
+
+/// Connects, and hands the socket to the network thread with the fewest connections.
+pub(super) async fn solicit(shared: Arc<Shared>, threads: Arc<[NetworkThread]>, dial: Dial) {
+    match (connect(&dial).await, threads.iter().min_by_key(|thread| thread.load())) {
+        (Ok(accepted), Some(thread)) => {
+            thread.reserve();
+            thread.hand_over(accepted).await;
+        }
+        (Ok(_), None) => {}
+        (Err(cause), _) => report(&shared, &dial, &cause),
+    }
+}
+
+/// Notes that a socket got no session, so that a solicited one is opened again.
+pub(crate) fn note_unused(shared: &Shared, setup: &ConnectionSetup, error: &std::io::Error) {
+    if let ConnectionSetup::Peer(PeerSetup::Solicited(solicited)) = setup {
+        report(shared, &solicited.0, &error.to_string());
+    }
+}
+
+fn report(shared: &Shared, dial: &Dial, cause: &str) {
+    let what = match &dial.purpose {
+        Purpose::Route { .. } => "to route".to_owned(),
+        Purpose::Gateway(name) => format!("to gateway {name:?}"),
+        Purpose::Leafnode(_) => "as leafnode to remote server".to_owned(),
+    };
+    match shared.peering.dial_failed(dial, cause, shared.clock.mono()) {
+        Some(attempt) => tracing::error!("Error trying to connect {what} (attempt {attempt}): {cause}"),
+        None => tracing::debug!("Error trying to connect {what}: {cause}"),
+    }
+}
+
+/// The error names the cause and the remedy.
+async fn connect(dial: &Dial) -> Result<Accepted, String> {
+    let credentials = credentials(dial)?;
+    let mut cause = "it is this server itself".to_owned();
+    for remote in addresses(dial).await? {
+        let connected = tokio::time::timeout(dial.timeout, TcpStream::connect(remote))
+            .await
+            .unwrap_or_else(|late| Err(late.into()));
+        match connected.and_then(|socket| socket.set_nodelay(true).and_then(|()| socket.into_std())) {
+            Ok(socket) => {
+                let setup = ConnectionSetup::Peer(PeerSetup::Solicited(Box::new((dial.clone(), credentials))));
+                return Ok(Accepted { socket, remote, setup });
+            }
+            Err(error) => cause = error.to_string(),
+        }
+    }
+    Err(format!(
+        "{}: {cause}; check that the server is running and that this is its {} port",
+        dial.url.authority(),
+        dial.kind().name()
+    ))
+}
+
+/// The addresses to try, beginning with a random one.
+async fn addresses(dial: &Dial) -> Result<Vec<SocketAddr>, String> {
+    let host = dial.url.host.clone();
+    let port =
+        dial.url.port.or((dial.kind() == PortKind::Leafnode).then_some(LEAFNODE_PORT)).filter(|_| !host.is_empty());
+    let port = port.ok_or("a URL lacks its host or port; write nats://host:port")?;
+    if let Some(address) = dial.address.or(host.parse::<IpAddr>().ok().map(|ip| SocketAddr::new(ip, port))) {
+        return Ok(vec![address]);
+    }
+    let found = crate::tasks::run_alone("resolver", move || crate::listen::addresses_of(&host, port)).await.flatten();
+    let found =
+        found.map_err(|error| format!("lookup for host {:?}: {error}; check the name in the URL", dial.url.host))?;
+    let mut found: Vec<_> = found.filter(|address| !dial.own_addresses.contains(address)).collect();
+    let first = usize::from(Rng::from_system().next_u64() as u16).checked_rem(found.len()).unwrap_or(0);
+    found.rotate_left(first);
+    Ok(found)
+}
+
+/// Reads the key of a leafnode. A file is read for each attempt, so that it can be renewed.
+fn credentials(dial: &Dial) -> Result<Option<Credentials>, String> {
+    let Purpose::Leafnode(remote) = &dial.purpose else { return Ok(None) };
+    let read = |identity: &LeafIdentity| match identity {
+        LeafIdentity::NkeySeed(seed) => {
+            Credentials::from_seed(seed).map_err(|error| format!("the nkey of the remote: {error}"))
+        }
+        LeafIdentity::Credentials(path) => {
+            let parse = || -> Result<_, Box<dyn std::error::Error>> {
+                Ok(Credentials::from_file(input::text(&std::fs::read(path)?)?)?)
+            };
+            parse().map_err(|error| format!("cannot use the credentials file {path}: {error}"))
+        }
+    };
+    remote.identity.as_ref().map(read).transpose()
+}
