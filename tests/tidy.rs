@@ -35,6 +35,8 @@ const LAYERS: &[(&str, u8)] = &[
     ("store-holders", 3),
     ("client", 3),
     ("server-core", 3),
+    ("threads", 3),
+    ("stream-host", 4),
     ("peering", 4),
     ("server", 5),
     ("tui", 4),

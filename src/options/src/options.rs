@@ -57,6 +57,13 @@ pub struct Options {
 }
 
 impl Options {
+    /// The system account: the configured one, the default one, or none where it is switched off.
+    #[must_use]
+    pub fn system_account(&self) -> Option<account::AccountName> {
+        let default = || account::AccountName::new(account::AccountName::SYSTEM);
+        (!self.accounts.has_no_system_account).then(|| self.accounts.system_account.clone().unwrap_or_else(default))
+    }
+
     /// Whether the server accepts or solicits connections to other servers.
     #[must_use]
     pub fn has_peers(&self) -> bool {

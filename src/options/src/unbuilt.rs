@@ -65,6 +65,19 @@ impl Subsystem {
         }
     }
 
+    /// That it is enabled, as a message says it.
+    #[must_use]
+    pub fn description(self) -> String {
+        let how = if matches!(self, Self::ClusteredJetStream | Self::GatewayJetStream) {
+            " together with \"jetstream\""
+        } else if self == Self::WebsocketRemote {
+            " over WebSocket"
+        } else {
+            ""
+        };
+        format!("{:?} is enabled{how}", self.key())
+    }
+
     /// Paths under which it stands in a file; the first one present is reported.
     fn paths(self) -> &'static [&'static str] {
         match self {
@@ -122,14 +135,7 @@ impl fmt::Display for Unbuilt {
         if let Some(position) = &self.position {
             write!(out, "{position}: ")?;
         }
-        let together = if matches!(self.subsystem, Subsystem::ClusteredJetStream | Subsystem::GatewayJetStream) {
-            " together with \"jetstream\""
-        } else if self.subsystem == Subsystem::WebsocketRemote {
-            " over WebSocket"
-        } else {
-            ""
-        };
-        write!(out, "{:?} is enabled{together}, but this server does not support it yet", self.subsystem.key())
+        write!(out, "{}, but this server does not support it yet", self.subsystem.description())
     }
 }
 

@@ -2,6 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+/// The version of nats-server whose behaviour clients may rely on; they gate features on it.
+pub const EMULATED_VERSION: &str = "2.15.1";
+
 /// What a server tells clients of itself.
 ///
 /// Source: NATS documentation, "Client Protocol", INFO.

@@ -23,7 +23,7 @@ pub use decoder::peer::{PeerDecoded, PeerGrammar, PeerInterest, PeerMessage, Pee
 pub use decoder::{ClientOp, Decoded, DecoderLimits, Publish, decode_client};
 pub use error::Error;
 pub use headers::{HeaderBlock, HeaderError, has_header, remove_header, set_header};
-pub use info::Info;
+pub use info::{EMULATED_VERSION, Info};
 pub use info_line::{ClientPart, InfoLine};
 pub use peer_info::{PeerConnect, PeerInfo, PeerPermission};
 pub use proxy::{ProxyDecoded, ProxyError, ProxySource, decode_proxy};

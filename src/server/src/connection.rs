@@ -23,11 +23,11 @@ use tokio::time::{Instant, Sleep};
 
 use crate::client_label::ClientLabel;
 use crate::events::ClientEvent;
-use crate::fault::{self, Fault};
 use crate::network::{READ_START, ThreadContext};
 use crate::session::{ConnectionSetup, Session};
 use crate::socket_link::{ConnectionLink, SocketLink};
 use crate::tls::Progress;
+use threads::fault::{self, Fault};
 
 /// A read of this size is worth writing what it caused at once.
 const FLUSH_NOW_MIN: usize = 4 * 1024;
@@ -72,7 +72,7 @@ pub(crate) fn begin(context: &Rc<ThreadContext>, socket: TcpStream, remote: Sock
     // spoken all the same, the socket's first event says so.
     let _would_block = socket.try_io(Interest::READABLE, || Err::<(), _>(std::io::ErrorKind::WouldBlock.into()));
     let context = Rc::clone(context);
-    crate::tasks::spawn_local("connection", async move {
+    threads::tasks::spawn_local("connection", async move {
         Driver::new(&context, socket, remote, setup).run().await;
         context.release();
     });
@@ -353,7 +353,7 @@ impl Driver {
         let mut batch = context.batch.borrow_mut();
         batch.begin(context.shared.clock.now());
         #[cfg(test)]
-        fault::tests::break_on_trigger(bytes);
+        crate::tests::break_on_trigger(bytes);
         self.session.handle_mail(&mut batch);
         self.session.handle_bytes(&mut batch, bytes);
         if bytes.len() >= FLUSH_NOW_MIN {
@@ -584,7 +584,7 @@ impl Driver {
                     self.tell(ClientEvent::Refused(reason, denied));
                 }
                 SessionOutput::CheckPassword(check) => {
-                    let Some(decision) = crate::tasks::run_blocking(move || check.run()).await else {
+                    let Some(decision) = threads::tasks::run_blocking(move || check.run()).await else {
                         return Some(ClosedReason::InternalClient);
                     };
                     self.with_batch(|session, batch| session.handle_password_checked(batch, decision));

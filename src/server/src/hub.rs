@@ -15,9 +15,7 @@ use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::accounts::Accounts;
 use crate::events::{Events, Requests, SystemTask};
-use crate::fault::Fault;
 use crate::identity::Identity;
-use crate::jetstream::{JetStreamError, JetStreamSwitch, Recovery};
 use crate::listen::ClosedPort;
 use crate::log::LogError;
 use crate::monitor_http::{MonitorError, MonitorHttp};
@@ -31,6 +29,8 @@ use crate::registry::Registry;
 use crate::report::Reports;
 use crate::session::ConnectionSetup;
 use crate::tls::{PreparedTls, PublishedTls, TlsError};
+use stream_host::{JetStreamError, JetStreamSwitch, Recovery};
+use threads::fault::Fault;
 
 /// Commands that may wait for the hub; whoever sends more is told that it is busy.
 const COMMANDS_MAX: usize = 64;
@@ -176,7 +176,7 @@ impl Server {
         hub.readiness.send_replace(Readiness::Accepting);
         let doors = hub.start_network_threads(listeners, peer_listeners)?;
         hub.start_system()?;
-        let hub = crate::tasks::start_thread("hub".to_owned(), || {}, move || hub.run(inbox, early, doors));
+        let hub = threads::tasks::start_thread("hub".to_owned(), || {}, move || hub.run(inbox, early, doors));
         let hub = hub.map_err(StartError::Thread)?;
         Ok(Self { hub, commands, address, monitor_address })
     }
@@ -388,7 +388,7 @@ impl Hub {
                     let closed = async move {
                         drop(readiness.wait_for(|readiness| *readiness == Readiness::Leaving && !stays).await)
                     };
-                    crate::tasks::spawn_local("accept", async move {
+                    threads::tasks::spawn_local("accept", async move {
                         crate::listen::accept(&acceptor, listener, doors, setup, closed).await
                     });
                 }
@@ -409,7 +409,7 @@ impl Hub {
         let commands = self.commands.clone();
         // A hub that has too much to do is stopped by the operator, who has the line in the log.
         let failed = move || drop(commands.try_send(HubCommand::Stop));
-        let thread = crate::tasks::start_thread(name, failed, main).map_err(StartError::Thread)?;
+        let thread = threads::tasks::start_thread(name, failed, main).map_err(StartError::Thread)?;
         self.threads.push(thread);
         Ok(())
     }
@@ -442,7 +442,7 @@ impl Hub {
         self.shared.tls.announce();
         self.write_process_files();
         tracing::info!("Server is ready");
-        crate::tasks::spawn_local(
+        threads::tasks::spawn_local(
             "topology",
             peers::follow_topology(Arc::clone(&self.shared), doors, Arc::clone(&self.topology_changed)),
         );

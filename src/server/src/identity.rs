@@ -3,8 +3,7 @@
 use clock::{Rng, Timestamp};
 use jwt::{CurveKeyPair, KeyKind, KeyPair};
 
-/// The version of nats-server whose behaviour clients may rely on; they gate features on it.
-pub const EMULATED_VERSION: &str = "2.15.1";
+pub use protocol::EMULATED_VERSION;
 
 /// The JetStream API level of that version.
 pub(crate) const API_LEVEL: u32 = 5;

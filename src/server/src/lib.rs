@@ -6,10 +6,10 @@ mod accounts;
 mod client_label;
 mod connection;
 mod events;
-mod fault;
+
 mod hub;
 mod identity;
-mod jetstream;
+
 mod listen;
 mod log;
 mod monitor_http;
@@ -29,14 +29,15 @@ mod report;
 mod session;
 mod signal;
 mod socket_link;
-mod tasks;
+#[cfg(test)]
+mod tests;
 mod tls;
 
-pub use fault::tell_faults_in_log;
 pub use hub::{HubCommand, Reload, Server, ServerFault, Start, StartError};
 pub use identity::{EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
-pub use jetstream::JetStreamError;
 pub use log::LogError;
 pub use monitor_http::MonitorError;
 pub use publish_view::ViewError;
+pub use stream_host::JetStreamError;
+pub use threads::fault::tell_faults_in_log;
 pub use tls::{TlsError, check_tls};

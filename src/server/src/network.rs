@@ -12,10 +12,10 @@ use tokio::sync::{Notify, mpsc};
 
 use crate::connection::{self, Accepted};
 use crate::events::Events;
-use crate::fault;
 use crate::newcomers::Newcomers;
 use crate::registry::Registry;
 use crate::tls::{INCOMING_MAX, PublishedTls};
+use threads::fault;
 
 /// Bytes of one read at the most; a large buffer makes large batches and so few wake-ups and system calls.
 pub(crate) const READ_BYTES: usize = 256 * 1024;
@@ -166,9 +166,9 @@ async fn keep_time() {
 
 /// Runs one network thread: begins with every socket it is handed, until the door closes.
 pub(crate) async fn run(context: Rc<ThreadContext>, mut accepted: mpsc::Receiver<Accepted>) {
-    crate::tasks::spawn_local("timekeeper", keep_time());
+    threads::tasks::spawn_local("timekeeper", keep_time());
     let flusher = Rc::clone(&context);
-    crate::tasks::spawn_local("flusher", async move { flusher.run_flusher().await });
+    threads::tasks::spawn_local("flusher", async move { flusher.run_flusher().await });
     while let Some(socket) = accepted.recv().await {
         connection::begin_handed_over(&context, socket);
     }

@@ -306,7 +306,7 @@ impl Driver {
         let Some(check) = tls.ocsp.clone() else { return Ok(()) };
         let chain = self.link.agreement(|stream| stream.peer_certificates().to_vec());
         let Some((_, chain)) = chain else { return Err(self.handshake_failed("nothing was agreed on")) };
-        let checked = crate::tasks::run_blocking(move || check.check(&chain));
+        let checked = threads::tasks::run_blocking(move || check.check(&chain));
         match tokio::time::timeout(until.since(self.now()), checked).await {
             Ok(Some(Ok(()))) => Ok(()),
             Ok(Some(Err(rejected))) => Err(self.handshake_failed(&rejected.to_string())),

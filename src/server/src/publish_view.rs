@@ -56,7 +56,7 @@ pub(crate) fn build_view(
     address: &ClientAddress,
     accounts: &mut Accounts,
 ) -> Result<ServerView, ViewError> {
-    let system = system_account(options);
+    let system = options.system_account();
     let graph = AccountGraph::build(&account_configs(options, system.as_ref()), system.as_ref())
         .map_err(ViewError::Accounts)?;
     let context = AuthContext {
@@ -131,15 +131,6 @@ fn account_configs<'a>(options: &'a Options, system: Option<&AccountName>) -> Co
         }
     }
     Cow::Owned(accounts)
-}
-
-/// The system account: the configured one, the default one, or none where it is switched off.
-pub(crate) fn system_account(options: &Options) -> Option<AccountName> {
-    if options.accounts.has_no_system_account {
-        return None;
-    }
-    let default = || AccountName::new(AccountName::SYSTEM);
-    Some(options.accounts.system_account.clone().unwrap_or_else(default))
 }
 
 fn certificate_mapped(options: &Options) -> Vec<ConnectionType> {

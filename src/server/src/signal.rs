@@ -97,7 +97,7 @@ pub(crate) fn listen(commands: mpsc::Sender<HubCommand>, early: EarlySignals) {
         Ok(signals) => {
             let first = early.commands();
             drop(early);
-            crate::tasks::spawn_local("signals", pass_on(signals, first, commands));
+            threads::tasks::spawn_local("signals", pass_on(signals, first, commands));
         }
         Err(error) => tracing::error!("Can't listen for signals: {error}"),
     }
@@ -131,7 +131,7 @@ fn trapped(name: &str, command: HubCommand) -> HubCommand {
 /// The outcome of a reload goes to the log.
 fn reload() -> HubCommand {
     let (answer, outcome) = oneshot::channel();
-    crate::tasks::spawn_local("reload outcome", async move {
+    threads::tasks::spawn_local("reload outcome", async move {
         if let Ok(Err(error)) = outcome.await {
             tracing::error!("Failed to reload server configuration: {error}");
         }

@@ -10,6 +10,7 @@ mod connect;
 mod documents;
 mod headers;
 mod nkeys;
+mod peers;
 mod proxy;
 mod state_files;
 mod subjects;
@@ -29,6 +30,8 @@ pub struct Target {
 /// Every target.
 pub const TARGETS: &[Target] = &[
     Target { name: "client", run: client::run, words: client::WORDS },
+    Target { name: "peer", run: peers::run_operations, words: peers::WORDS },
+    Target { name: "s2", run: peers::run_chunks, words: &[] },
     Target { name: "headers", run: headers::run, words: headers::WORDS },
     Target { name: "connect", run: connect::run, words: connect::WORDS },
     Target { name: "config", run: config::run, words: config::WORDS },

@@ -98,7 +98,7 @@ fn check(path: &Path) -> CheckedFile {
             let unbuilt = options::unbuilt(&loaded.options, &loaded.origins);
             let missing = unbuilt.iter().map(|unbuilt| {
                 let message =
-                    format!("{:?} is enabled, but 'nats-rs serve' does not support it yet", unbuilt.subsystem.key());
+                    format!("{}, but 'nats-rs serve' does not support it yet", unbuilt.subsystem.description());
                 Finding::at(Severity::Warning, unbuilt.position.as_ref(), message, None)
             });
             let warnings = warned.chain(at_start).chain(missing);

@@ -27,10 +27,10 @@ use super::statsz_timer::StatszTimer;
 use super::subscribers::{count_subscribers, parse_question};
 use super::user_info::user_info;
 use super::{SYSTEM_BATCH, publish_body, publish_event};
-use crate::fault;
 use crate::hub::HubCommand;
 use crate::network::Shared;
 use crate::report::Reports;
+use threads::fault;
 
 /// How often the connections of accounts are told where nothing changes.
 const ACCOUNT_CONNECTIONS_INTERVAL: Duration = Duration::from_secs(30);

@@ -140,7 +140,11 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for LogLayer {
 /// Libraries speak only when something is wrong.
 fn is_ours(metadata: &Metadata<'_>) -> bool {
     let target = metadata.target();
-    *metadata.level() <= Level::WARN || target.starts_with("server") || target == FATAL || target.starts_with("nats_rs")
+    *metadata.level() <= Level::WARN
+        || target.starts_with("server")
+        || target.starts_with("stream_host")
+        || target == FATAL
+        || target.starts_with("nats_rs")
 }
 
 fn severity_of(metadata: &Metadata<'_>) -> Severity {

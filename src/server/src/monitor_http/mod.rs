@@ -134,7 +134,7 @@ impl MonitorHttp {
             }
         };
         let sampled = Arc::clone(&reports);
-        crate::tasks::spawn_local("process sampler", async move { sample_process(&sampled).await });
+        threads::tasks::spawn_local("process sampler", async move { sample_process(&sampled).await });
         let pages = Rc::new(Pages { reports, base_path: self.base_path });
         tokio::select! {
             () = accept(listener, pages, self.tls) => {}
@@ -173,7 +173,7 @@ async fn accept(listener: TcpListener, pages: Rc<Pages>, tls: Option<MonitorTls>
         match listener.accept().await {
             Ok((socket, _)) => {
                 let (pages, tls) = (Rc::clone(&pages), tls.clone());
-                crate::tasks::spawn_local("monitoring", async move { serve_socket(socket, pages, tls, place).await });
+                threads::tasks::spawn_local("monitoring", async move { serve_socket(socket, pages, tls, place).await });
             }
             Err(error) => {
                 tracing::error!("Temporary Monitor Accept Error ({error}), sleeping {}ms", ACCEPT_PAUSE.as_millis());

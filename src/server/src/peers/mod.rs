@@ -25,7 +25,7 @@ pub(crate) async fn follow_topology(shared: Arc<Shared>, threads: Arc<[NetworkTh
         }
         let (dials, next) = shared.peering.poll_dials(shared.clock.mono());
         for dial in dials {
-            crate::tasks::spawn_local("solicit", solicit::solicit(Arc::clone(&shared), Arc::clone(&threads), dial));
+            threads::tasks::spawn_local("solicit", solicit::solicit(Arc::clone(&shared), Arc::clone(&threads), dial));
         }
         match next.and_then(|next| shared.clock.instant(next)) {
             Some(next) => tokio::time::timeout_at(next.into(), changed.notified()).await.unwrap_or_default(),

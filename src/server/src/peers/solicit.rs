@@ -75,7 +75,7 @@ async fn addresses(dial: &Dial) -> Result<Vec<SocketAddr>, String> {
     if let Some(address) = dial.address.or(host.parse::<IpAddr>().ok().map(|ip| SocketAddr::new(ip, port))) {
         return Ok(vec![address]);
     }
-    let found = crate::tasks::run_alone("resolver", move || crate::listen::addresses_of(&host, port)).await.flatten();
+    let found = threads::tasks::run_alone("resolver", move || crate::listen::addresses_of(&host, port)).await.flatten();
     let found =
         found.map_err(|error| format!("lookup for host {:?}: {error}; check the name in the URL", dial.url.host))?;
     let mut found: Vec<_> = found.filter(|address| !dial.own_addresses.contains(address)).collect();

@@ -6,7 +6,7 @@ use monitor::metrics::{DEFAULT_ASSET_SERIES_MAX, Exposition, MetricKind, Metrics
 use monitor::{AccstatzOptions, ConnzOptions, HealthzOptions, Jsz, JszOptions, OrderedJson, SubszOptions};
 
 use super::Reports;
-use crate::jetstream::ScrubCounts;
+use stream_host::ScrubCounts;
 
 impl Reports {
     /// The text for a scraper; series of single accounts are capped.
@@ -38,7 +38,7 @@ impl Reports {
         let mut metrics = exposition(&source, DEFAULT_ASSET_SERIES_MAX);
         let labels = [("server_id", varz.identity.server_id.as_str())];
         #[expect(clippy::cast_precision_loss, reason = "the format knows only floating point numbers")]
-        let faults = crate::fault::reported() as f64;
+        let faults = threads::fault::reported() as f64;
         let help = "Internal faults; each closed one connection or left one request without a response";
         metrics.add("natsrs_faults", help, MetricKind::Counter, &labels, faults);
         self.add_newcomers(&mut metrics, &labels);

@@ -29,10 +29,10 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::identity::Identity;
-use crate::jetstream::JetStreamSwitch;
 use crate::network::Shared;
 use crate::process_stats::ProcessStats;
 use crate::readiness::Readiness;
+use stream_host::JetStreamSwitch;
 
 pub(crate) use accountz::account_stat;
 pub(crate) use connection_record::{connection_record, sid_order, subscription_info};
@@ -152,7 +152,7 @@ impl Reports {
 
     /// Whether clients were let in before all streams were recovered.
     fn is_recovering(&self) -> bool {
-        self.jetstream.get().is_some_and(|jetstream| !jetstream.context().is_recovered())
+        self.jetstream.get().is_some_and(|jetstream| !jetstream.is_recovered())
     }
 
     /// Whether recovery is done.
@@ -219,14 +219,14 @@ impl Reports {
 
     /// Whether an account has JetStream.
     pub(crate) fn has_jetstream(&self, account: &str) -> bool {
-        self.jetstream.get().is_some_and(|jetstream| jetstream.accounts().contains_key(account))
+        self.jetstream.get().is_some_and(|jetstream| jetstream.serves(account))
     }
 
     /// Queues of requests, by the names that nats-server gives them.
     pub(crate) fn ipqueuesz(&self, options: &IpqueueszOptions) -> Ipqueuesz {
         let mut queues = BTreeMap::from([("System recvQ", self.shared.events.requests_pending())]);
         if let Some(jetstream) = self.jetstream.get() {
-            queues.insert("Routed JS API Requests", jetstream.context().requests.inflight());
+            queues.insert("Routed JS API Requests", jetstream.requests_pending());
         }
         let status = |(name, pending): (&str, u64)| (name.to_owned(), QueueStatus { pending, in_progress: 0 });
         monitor::ipqueuesz(options, queues.into_iter().map(status).collect())

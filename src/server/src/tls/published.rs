@@ -158,8 +158,8 @@ impl PublishedTls {
     pub(crate) fn renew_staples(&self, commands: &mpsc::Sender<HubCommand>) {
         for staple in self.listeners().iter().flat_map(|tls| tls.staples()).filter(|staple| staple.take_due()) {
             let (staple, commands) = (Arc::clone(staple), commands.clone());
-            crate::tasks::spawn_local("ocsp", async move {
-                let renewed = crate::tasks::run_blocking(move || staple.renew()).await;
+            threads::tasks::spawn_local("ocsp", async move {
+                let renewed = threads::tasks::run_blocking(move || staple.renew()).await;
                 if renewed == Some(Renewed::Stop) && commands.send(HubCommand::Stop).await.is_err() {
                     tracing::debug!("The server is stopping already");
                 }

@@ -1,0 +1,189 @@
+//! Seeded simulations of clusters, gateways and leafnodes. `PEERING_SEEDS` sets the number of seeds.
+
+mod network;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use network::Network;
+
+const HEALING: Duration = Duration::from_secs(5);
+
+fn seeds() -> std::ops::Range<u64> {
+    0..std::env::var("PEERING_SEEDS").ok().and_then(|count| count.parse().ok()).unwrap_or(10)
+}
+
+/// Three servers in cluster A, two in B, one in C; a leafnode cluster of two on A, and a single leafnode on B.
+fn supercluster(seed: u64) -> Network {
+    let mut network = Network::new(seed);
+    let compression = if seed % 3 == 2 { "s2_fast" } else { "off" };
+    let cluster = |name: &str, number: u16, first: u16| {
+        format!(
+            "cluster {{ name: {name}, port: 1{number}, routes: [\"nats://127.0.0.1:1{first}\"], compression: {compression} }}\n"
+        )
+    };
+    for (number, (name, first)) in (0..).zip([("A", 0), ("A", 0), ("A", 0), ("B", 3), ("B", 3), ("C", 5)]) {
+        let gateway = format!(
+            "gateway {{ name: {name}, port: 2{number}, gateways: [{{ name: A, url: \"nats://127.0.0.1:20\" }}] }}"
+        );
+        network.start(&format!(
+            "{}{gateway}\nleafnodes {{ port: 3{number}, compression: {compression} }}",
+            cluster(name, number, first)
+        ));
+    }
+    for (own, hub) in [(cluster("L", 6, 6), 1), (cluster("L", 7, 6), 2), (String::new(), 4)] {
+        network.start(&format!("{own}leafnodes {{ remotes: [{{ url: \"nats://127.0.0.1:3{hub}\" }}] }}"));
+    }
+    network
+}
+
+#[test]
+fn pools_are_complete_after_connections_break_in_any_order() {
+    const SERVERS: usize = 4;
+    for seed in seeds() {
+        let mut network = Network::new(seed);
+        let name = if seed % 2 == 0 { "name: A," } else { "" };
+        let sizes = [(); SERVERS].map(|()| 1 + network.pick(3));
+        for (number, size) in sizes.iter().enumerate() {
+            // One route leads to an earlier server, the other one anywhere.
+            let (earlier, any) = (network.pick(number.max(1)), network.pick(SERVERS));
+            network.start(&format!("cluster {{ {name} port: 1{number}, pool_size: {size}, routes: [\"nats://127.0.0.1:1{earlier}\", \"route://127.0.0.1:1{any}\"] }}"));
+        }
+        for round in 0..3 {
+            for _ in 0..100 * round {
+                match network.pick(8) {
+                    0 => network.break_one(),
+                    1..=4 => network.tick(),
+                    _ => drop(network.step()),
+                }
+            }
+            network.run(HEALING);
+            for (own, server) in network.servers.iter().enumerate() {
+                let expected: usize =
+                    (0..SERVERS).filter(|other| *other != own).map(|other| sizes[own].max(sizes[other]) + 1).sum();
+                assert_eq!(
+                    server.peering.records().len(),
+                    expected,
+                    "routes of server {own}, seed {seed}, round {round}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn each_subscription_and_queue_group_gets_each_message_once_and_no_interest_stays() {
+    for seed in seeds() {
+        let mut network = supercluster(seed);
+        let servers = network.servers.len();
+        // Server, filter and queue group by sid.
+        let mut live: BTreeMap<usize, (usize, &str, &str)> = BTreeMap::new();
+        for _ in 0..600 {
+            let sid = network.pick(24);
+            match (network.pick(30), live.get(&sid)) {
+                (0, _) => network.break_one(),
+                (1..=6, _) => network.tick(),
+                (7..=16, _) => drop(network.step()),
+                (_, Some((server, ..))) => {
+                    network.send(*server, &format!("UNSUB {sid}\r\n"));
+                    live.remove(&sid);
+                }
+                (_, None) => {
+                    let (server, filter, queue) = (
+                        network.pick(servers),
+                        ["s.a", "s.b", "s.*"][network.pick(3)],
+                        ["", "", "p", "q"][network.pick(4)],
+                    );
+                    network.send(server, &format!("SUB {filter} {queue} {sid}\r\n"));
+                    live.insert(sid, (server, filter, queue));
+                }
+            }
+        }
+        network.run(HEALING);
+        for (publisher, subject) in (0..servers).flat_map(|server| [(server, "s.a"), (server, "s.b")]) {
+            // From the third one on, messages travel in runs.
+            network.send(publisher, &format!("PUB {subject} 2\r\nhi\r\n").repeat(5));
+            network.settle();
+            let receiver = |sid: usize| if live[&sid].2.is_empty() { sid.to_string() } else { live[&sid].2.to_owned() };
+            let mut counts = BTreeMap::new();
+            for line in (0..servers).flat_map(|server| network.received(server)) {
+                *counts.entry(receiver(line.split(' ').nth(2).unwrap().parse().unwrap())).or_insert(0) += 1;
+            }
+            let wanted = live.iter().filter(|(_, (_, filter, _))| [subject, "s.*"].contains(filter));
+            assert_eq!(
+                counts,
+                wanted.map(|(sid, _)| (receiver(*sid), 5)).collect(),
+                "seed {seed}, {subject} from {publisher}, {live:?}"
+            );
+        }
+        live.iter().for_each(|(sid, (server, ..))| network.send(*server, &format!("UNSUB {sid}\r\n")));
+        network.settle();
+        assert!((0..servers).all(|server| keys_on(&network, server).is_empty()), "seed {seed}");
+        assert_nothing_announced_twice(&network);
+    }
+}
+
+#[test]
+fn a_reply_never_overtakes_the_interest_in_it() {
+    for seed in seeds() {
+        let mut network = supercluster(seed);
+        let service = network.pick(network.servers.len());
+        network.send(service, "SUB service 0\r\n");
+        network.run(HEALING);
+        for requester in (0..network.servers.len()).filter(|server| *server != service) {
+            network.send(requester, &format!("SUB inbox.{requester} 1\r\nPUB service inbox.{requester} 0\r\n\r\n"));
+            let request = (0..1000).find_map(|_| {
+                network.step();
+                network.received(service).pop()
+            });
+            assert_eq!(request, Some(format!("MSG service 0 inbox.{requester} 0")), "seed {seed}");
+            network.send(service, &format!("PUB inbox.{requester} 0\r\n\r\n"));
+            network.settle();
+            assert_eq!(network.received(requester).len(), 1, "seed {seed}, from {requester} to {service}");
+        }
+    }
+}
+
+#[test]
+fn a_peer_that_joins_while_thousands_of_keys_change_learns_each_once() {
+    const KEYS: usize = 20_000;
+    let mut network = Network::new(1);
+    network.start("cluster { name: A, port: 10 }");
+    let mut live = BTreeSet::new();
+    let mut toggle = |network: &mut Network, sid: usize| {
+        let is_new = live.insert(format!("s.{sid}")) || !live.remove(&format!("s.{sid}"));
+        network.send(0, &if is_new { format!("SUB s.{sid} {sid}\r\n") } else { format!("UNSUB {sid}\r\n") });
+    };
+    (0..KEYS).for_each(|sid| toggle(&mut network, sid));
+    network.start("cluster { name: A, port: 11, routes: [\"nats://127.0.0.1:10\"] }");
+    while network.step() && network.servers[1].peering.records().len() < 4 {
+        for _ in 0..20 {
+            let sid = network.pick(KEYS);
+            toggle(&mut network, sid);
+        }
+    }
+    network.settle();
+    // Most keys end, so that the remaining ones move.
+    (0..KEYS).for_each(|sid| toggle(&mut network, sid));
+    network.settle();
+    assert_eq!(keys_on(&network, 1), live);
+    assert_nothing_announced_twice(&network);
+}
+
+/// The subjects of clients that a server knows from its peers.
+fn keys_on(network: &Network, server: usize) -> BTreeSet<String> {
+    let entries = network.servers[server].published.view().global_account.interest.collect_remote(|_| true);
+    entries.into_iter().map(|entry| entry.subject).filter(|subject| subject.starts_with("s.")).collect()
+}
+
+/// On every uncompressed connection, each plain key is added and removed in turn.
+fn assert_nothing_announced_twice(network: &Network) {
+    for pipe in &network.transcripts {
+        let Ok(text) = String::from_utf8(pipe.0.lock().clone()) else { continue };
+        let mut known = BTreeSet::new();
+        for line in text.lines().filter(|line| line.rsplit(' ').next().is_some_and(|last| last.starts_with("s."))) {
+            let (verb, key) = line.split_at(3);
+            assert!(if verb.ends_with('+') { known.insert(key) } else { known.remove(key) }, "{line}");
+        }
+    }
+}

@@ -1,0 +1,446 @@
+//! JetStream on this server: opening its directory, its accounts, reloads and the stop.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use arc_swap::ArcSwap;
+use clock::{Clock, Rng};
+use disk::{DirLock, Disk, RealDisk};
+use jetstream_api::AccountLimits;
+use options::{AccountJetStreamOptions, Options};
+use parking_lot::{Mutex, RwLock};
+use server_core::{AccountState, Batch, Published};
+use store::StoreDirectory;
+
+use crate::account::JsAccount;
+use crate::scrubber::ScrubCounts;
+
+use threads::fault;
+
+use crate::api::RequestQueue;
+use crate::disabled_responders::DisabledResponders;
+use crate::scrubber::Scrubber;
+use crate::settings::{Queues, Settings};
+use crate::sync_pool::{Pool, Threads};
+use crate::timers::{Duty, Timers};
+use crate::usage::Usage;
+
+/// Where an account's folder has the log of a cluster's assignments.
+const META_GROUP: &str = "_js_/_meta_";
+
+/// Syncs at once while few wait.
+const SYNC_THREADS: u16 = 4;
+
+/// Further ones when many streams wait for the device: file systems write what is asked for together in one go.
+const SYNC_RESERVE: u16 = 12;
+
+/// Threads that go on with streams that have much to do.
+const WORKERS: u16 = 2;
+
+/// The numbers of the batches of JetStream's threads, each above the first one of the next kind.
+const SYNC_BATCH: u16 = u16::MAX - 16;
+const WORKER_BATCH: u16 = SYNC_BATCH - SYNC_THREADS - SYNC_RESERVE;
+const TIMER_BATCH: u16 = WORKER_BATCH - WORKERS;
+const UPKEEP_BATCH: u16 = TIMER_BATCH - 1;
+const SCRUB_BATCH: u16 = UPKEEP_BATCH - 1;
+const API_BATCH: u16 = SCRUB_BATCH - 1;
+const REPORT_BATCH: u16 = API_BATCH - 16;
+pub(crate) const RECOVERY_BATCH: u16 = u16::MAX - 4096;
+
+/// Why JetStream does not start.
+#[derive(Debug, thiserror::Error)]
+pub enum JetStreamError {
+    /// `store_dir` names a file. Launchers search for these words of nats-server.
+    #[error("storage directory is not a directory: {dir}")]
+    NoDirectory {
+        /// The file.
+        dir: String,
+    },
+    /// Another process has the stores, or their folder can't be written.
+    #[error("cannot lock the storage directory {dir}: {source}")]
+    Hold {
+        /// The folder.
+        dir: String,
+        /// What is wrong.
+        source: disk::Error,
+    },
+    /// Another server has the stores. Both would give the same sequences to different messages.
+    #[error("another server uses the storage directory {dir}: {holder}")]
+    InUse {
+        /// The folder.
+        dir: String,
+        /// Who it is.
+        holder: String,
+    },
+    /// The system account can't have streams.
+    #[error("JetStream can't be enabled for the system account {account:?}")]
+    SystemAccount {
+        /// Its name.
+        account: String,
+    },
+    /// An account is promised more than there is.
+    #[error("account {account:?} may use {promised} bytes of {what} in JetStream, the server has {room}")]
+    TooLittleRoom {
+        /// The account.
+        account: String,
+        /// What it may use.
+        promised: i64,
+        /// Memory or storage.
+        what: &'static str,
+        /// What the server may use.
+        room: u64,
+    },
+    /// The stores belong to a server of a cluster.
+    #[error(
+        "the JetStream store in {dir} belongs to a clustered server, and this server cannot use it alone; inspect and repair it with 'nats-rs store' and 'nats-rs raft'"
+    )]
+    ClusterStore {
+        /// The folder.
+        dir: String,
+    },
+    /// Recovering the streams was ended by a fault.
+    #[error("an internal fault interrupted the recovery of the streams; see the log")]
+    Fault,
+    /// A thread can't be started.
+    #[error("can't start a thread of JetStream")]
+    Thread(#[source] std::io::Error),
+}
+
+/// What streams need of the server.
+pub(crate) struct JetStreamContext {
+    pub(crate) published: Arc<Published>,
+    pub(crate) clock: Clock,
+    pub(crate) directory: StoreDirectory,
+    /// Exchanged as a whole when the configuration is read again.
+    settings: ArcSwap<Settings>,
+    /// What may wait; the same for as long as the server runs.
+    pub(crate) queues: Queues,
+    /// Use by all accounts.
+    pub(crate) usage: Arc<Usage>,
+    /// Atomic batches and fast ones that are open.
+    pub(crate) batches: [std::sync::atomic::AtomicU64; 2],
+    pub(crate) requests: RequestQueue,
+    pub(crate) sync_pool: Arc<Pool>,
+    pub(crate) workers: Arc<Pool>,
+    pub(crate) timers: Arc<Timers>,
+    pub(crate) upkeep: Arc<Timers>,
+    scrubber: Arc<Scrubber>,
+    /// Whether streams were recovered at the start.
+    is_recovered: AtomicBool,
+}
+
+impl JetStreamContext {
+    /// The settings in force.
+    pub(crate) fn settings(&self) -> arc_swap::Guard<Arc<Settings>> {
+        self.settings.load()
+    }
+
+    /// Whether streams were recovered at the start; until then requests are answered with an error.
+    pub(crate) fn is_recovered(&self) -> bool {
+        self.is_recovered.load(Ordering::Acquire)
+    }
+
+    /// Where streams are made, changed and deleted, as durably as the settings say.
+    pub(crate) fn directory(&self) -> StoreDirectory {
+        self.directory.with_durability(self.settings().durability)
+    }
+}
+
+impl std::fmt::Debug for JetStreamContext {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("JetStreamContext").field("settings", &self.settings).finish_non_exhaustive()
+    }
+}
+
+/// The accounts with JetStream by name.
+pub(crate) type JsAccounts = BTreeMap<String, Arc<JsAccount>>;
+
+/// JetStream of this server.
+#[derive(Debug)]
+pub struct JetStream {
+    context: Arc<JetStreamContext>,
+    accounts: Arc<RwLock<JsAccounts>>,
+    disabled_responders: DisabledResponders,
+    /// Where streams are run that are asked for a report.
+    pub(crate) report_batch: Mutex<Batch>,
+    threads: Mutex<Vec<Threads>>,
+    /// Keeps others from the stores.
+    _hold: DirLock,
+}
+
+impl JetStream {
+    /// Whether all streams have been recovered.
+    pub fn is_recovered(&self) -> bool {
+        self.context.is_recovered()
+    }
+
+    /// Whether an account has JetStream.
+    pub fn serves(&self, account: &str) -> bool {
+        self.accounts().contains_key(account)
+    }
+
+    /// API requests that have no response yet.
+    pub fn requests_pending(&self) -> u64 {
+        self.context.requests.inflight()
+    }
+
+    /// Takes hold of the stores and starts the threads; no account has JetStream yet.
+    ///
+    /// # Errors
+    /// The settings contradict each other, another server has the stores, or no threads are to be had.
+    pub(crate) fn open(options: &Options, published: &Arc<Published>, clock: &Clock) -> Result<Self, JetStreamError> {
+        tracing::info!("Starting JetStream");
+        let settings = Settings::new(options);
+        crate::banner::tell(&settings);
+        check_accounts(options, &settings)?;
+        let directory = StoreDirectory::new(Arc::new(RealDisk), &settings.store_dir, settings.keys.clone());
+        let hold = take_hold(&settings)?;
+        let context = Arc::new(JetStreamContext {
+            published: Arc::clone(published),
+            clock: clock.clone(),
+            directory,
+            queues: settings.queues,
+            usage: Arc::default(),
+            batches: Default::default(),
+            requests: RequestQueue::new(settings.queues),
+            settings: ArcSwap::from_pointee(settings),
+            sync_pool: Arc::default(),
+            workers: Arc::default(),
+            timers: Arc::new(Timers::new(Duty::Deadlines)),
+            upkeep: Arc::new(Timers::new(Duty::Upkeep)),
+            scrubber: Arc::default(),
+            is_recovered: AtomicBool::new(false),
+        });
+        let jetstream = Self {
+            context,
+            accounts: Arc::default(),
+            disabled_responders: DisabledResponders::default(),
+            report_batch: Mutex::new(Batch::new(REPORT_BATCH, Rng::from_system())),
+            threads: Mutex::default(),
+            _hold: hold,
+        };
+        jetstream.start_threads().map_err(JetStreamError::Thread)?;
+        Ok(jetstream)
+    }
+
+    /// Recovers the streams: every one that is there can be used on return. What can't be read stays offline.
+    ///
+    /// # Errors
+    /// No threads are to be had.
+    pub(crate) fn recover(&self, options: &Options) -> Result<(), JetStreamError> {
+        let clock = &self.context.clock;
+        let began = clock.mono();
+        // Only here: later, what is being made or removed would look like what a crash has left.
+        for error in self.context.directory.sweep() {
+            tracing::warn!("What an unclean end has left can't be removed: {error}");
+        }
+        self.configure(options);
+        self.context.is_recovered.store(true, Ordering::Release);
+        self.start_scrubber().map_err(JetStreamError::Thread)?;
+        tracing::info!("Took {} to start JetStream", clock::format_duration(clock.mono().since(began)));
+        Ok(())
+    }
+
+    /// Answers requests in all accounts with an error, until the streams are recovered.
+    pub fn answer_unrecovered(&self) {
+        self.disabled_responders.configure(&self.context, &self.context.published.view(), |_| false);
+    }
+
+    fn start_threads(&self) -> std::io::Result<()> {
+        let context = &self.context;
+        let clock = &context.clock;
+        let mut threads = self.threads.lock();
+        threads.push(context.sync_pool.start("sync", (SYNC_THREADS, SYNC_RESERVE), SYNC_BATCH, clock)?);
+        threads.push(context.workers.start("stream", (WORKERS, 0), WORKER_BATCH, clock)?);
+        threads.push(context.timers.start("timers", TIMER_BATCH, clock)?);
+        threads.push(context.upkeep.start("upkeep", UPKEEP_BATCH, clock)?);
+        threads.push(crate::api::start_threads(context, &self.accounts, API_BATCH)?);
+        Ok(())
+    }
+
+    /// Begins to verify stores; not before all are open, which needs the disk more.
+    fn start_scrubber(&self) -> std::io::Result<()> {
+        let threads = self.context.scrubber.start(&self.context, &self.accounts, SCRUB_BATCH)?;
+        self.threads.lock().push(threads);
+        Ok(())
+    }
+
+    /// Takes over which accounts have JetStream and what they may use; those that are new to it are opened, those that have
+    /// it no longer are closed, and what they hold stays on disk.
+    fn configure(&self, options: &Options) {
+        let view = self.context.published.view();
+        let wanted = enabled_accounts(options);
+        self.close(|name| !wanted.iter().any(|(wanted, _)| wanted.as_str() == name));
+        let mut new = Vec::new();
+        for (name, limits) in wanted {
+            let state: Option<&Arc<AccountState>> = view
+                .accounts
+                .get(&name)
+                .map(|entry| &entry.state)
+                .or_else(|| (name.to_string() == ::account::AccountName::GLOBAL).then_some(&view.global_account));
+            let Some(state) = state else { continue };
+            let known = self.accounts.read().get(&name.to_string()).cloned();
+            match known {
+                Some(account) => account.set_limits(limits),
+                None => new.push(JsAccount::new(Arc::clone(state), limits, Arc::clone(&self.context))),
+            }
+        }
+        crate::recover::recover(&self.context, &new);
+        for account in &new {
+            account.find_missing_consumers();
+            account.open_doors();
+            self.accounts.write().insert(account.name().to_owned(), Arc::clone(account));
+        }
+        self.start_sourcing(&new);
+        let accounts = self.accounts.read();
+        self.disabled_responders.configure(&self.context, &view, |name| accounts.contains_key(name));
+    }
+
+    /// Stops the streams of accounts, so that nothing is left to be written, and forgets the accounts.
+    fn close(&self, is_closed: impl Fn(&str) -> bool) {
+        let closed: Vec<_> = self.accounts.write().extract_if(.., |name, _| is_closed(name)).collect();
+        let mut owners = Vec::new();
+        for (_, account) in &closed {
+            account.stop_listening();
+            owners.extend(account.streams());
+        }
+        crate::recover::side_by_side(&self.context, &owners, |owner, batch| {
+            if let Err(fault) = fault::catch(|| owner.stop(batch)) {
+                fault.report(format_args!(
+                    "the stream '{} > {}' was not stopped",
+                    owner.account().name(),
+                    owner.name()
+                ));
+                batch.recover();
+            }
+            owner.account().remove(owner.name());
+        });
+    }
+
+    /// Lets mirrors and sources of accounts that can be asked now begin.
+    fn start_sourcing(&self, accounts: &[Arc<JsAccount>]) {
+        let mut batch = Batch::new(RECOVERY_BATCH, Rng::from_system());
+        for owner in accounts.iter().flat_map(|account| account.streams()) {
+            batch.begin(self.context.clock.now());
+            owner.start_sourcing(&mut batch);
+            batch.flush();
+        }
+    }
+
+    /// Takes over a configuration that was read again.
+    pub(crate) fn reload(&self, options: &Options) {
+        let settings = Settings::new(options).with_room_of(&self.context.settings(), options);
+        if let Err(error) = check_accounts(options, &settings) {
+            tracing::error!("{error}");
+        }
+        self.context.settings.store(Arc::new(settings));
+        self.context.scrubber.wake(false);
+        self.configure(options);
+    }
+
+    /// The accounts with JetStream.
+    pub(crate) fn accounts(&self) -> JsAccounts {
+        self.accounts.read().clone()
+    }
+
+    /// What streams need of the server.
+    pub(crate) fn context(&self) -> &Arc<JetStreamContext> {
+        &self.context
+    }
+
+    /// What verifying the stores has come to.
+    pub fn scrub_counts(&self) -> &ScrubCounts {
+        self.context.scrubber.counts()
+    }
+
+    /// Stops all streams, so that nothing is left to be written, and ends the threads. Nobody may publish any more.
+    pub(crate) fn stop(&self) {
+        tracing::info!("Initiating JetStream Shutdown...");
+        let context = &self.context;
+        context.requests.stop();
+        context.timers.stop();
+        context.upkeep.stop();
+        context.scrubber.wake(true);
+        self.disabled_responders.close();
+        self.close(|_| true);
+        context.sync_pool.stop();
+        context.workers.stop();
+        for thread in self.threads.lock().drain(..).flatten() {
+            // What has ended a thread was told when it happened.
+            let _ = thread.join();
+        }
+        tracing::info!("JetStream Shutdown");
+    }
+}
+
+/// Takes the stores for this process, if a single server can use them.
+fn take_hold(settings: &Settings) -> Result<DirLock, JetStreamError> {
+    let dir = || settings.store_dir.display().to_string();
+    let hold = |source| JetStreamError::Hold { dir: dir(), source };
+    if settings.store_dir.exists() && !settings.store_dir.is_dir() {
+        return Err(JetStreamError::NoDirectory { dir: dir() });
+    }
+    let jetstream = settings.store_dir.join("jetstream");
+    let accounts =
+        if RealDisk.exists(&jetstream).map_err(hold)? { RealDisk.list(&jetstream).map_err(hold)? } else { Vec::new() };
+    for account in accounts {
+        // An account that can't be read is named when its streams are opened.
+        if RealDisk.exists(&jetstream.join(&account.name).join(META_GROUP)).unwrap_or(false) {
+            return Err(JetStreamError::ClusterStore { dir: dir() });
+        }
+    }
+    let own = settings.store_dir.join("nats-rs");
+    if let Some(holder) = store_holders::other_server(&own, &jetstream) {
+        return Err(JetStreamError::InUse { dir: dir(), holder: holder.to_string() });
+    }
+    store_holders::hold(&own, "nats-rs serve").map_err(hold)
+}
+
+/// Whether accounts may have what they are to have.
+fn check_accounts(options: &Options, settings: &Settings) -> Result<(), JetStreamError> {
+    let system = options.system_account();
+    if let Some(system) = system.filter(|system| options.accounts.jetstream.iter().any(|(name, _)| name == system)) {
+        return Err(JetStreamError::SystemAccount { account: system.to_string() });
+    }
+    for (name, limits) in enabled_accounts(options) {
+        let account = name.to_string();
+        let promises = [
+            (limits.max_memory, "memory", settings.room.memory_bytes),
+            (limits.max_storage, "storage", settings.room.store_bytes),
+        ];
+        for (promised, what, room) in promises {
+            if u64::try_from(promised).is_ok_and(|promised| promised > room) {
+                return Err(JetStreamError::TooLittleRoom { account, promised, what, room });
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The accounts that have JetStream, with their limits: those that are configured so, or the only one there is.
+fn enabled_accounts(options: &Options) -> Vec<(::account::AccountName, AccountLimits)> {
+    let configured = &options.accounts.jetstream;
+    let is_single = options.accounts.accounts.iter().all(|account| {
+        let name = account.name.to_string();
+        name == ::account::AccountName::GLOBAL || Some(&account.name) == options.system_account().as_ref()
+    });
+    if is_single {
+        return vec![(::account::AccountName::new(::account::AccountName::GLOBAL), AccountLimits::UNLIMITED)];
+    }
+    configured.iter().map(|(name, options)| (name.clone(), account_limits(options))).collect()
+}
+
+fn account_limits(options: &AccountJetStreamOptions) -> AccountLimits {
+    let limit = |limit: Option<u64>| limit.map_or(-1, |limit| i64::try_from(limit).unwrap_or(i64::MAX));
+    AccountLimits {
+        max_memory: limit(options.memory_bytes_max),
+        max_storage: limit(options.store_bytes_max),
+        max_streams: limit(options.streams_max),
+        max_consumers: limit(options.consumers_max),
+        max_ack_pending: limit(options.ack_pending_max),
+        memory_max_stream_bytes: limit(options.memory_stream_bytes_max),
+        storage_max_stream_bytes: limit(options.store_stream_bytes_max),
+        max_bytes_required: options.requires_max_bytes,
+    }
+}

@@ -1,0 +1,223 @@
+//! The start: what lies in the store directory becomes streams and consumers again.
+//!
+//! Streams are opened side by side. What can't be used stays where it is and is told in the log, and a stream that is not
+//! supported is known as offline. Nothing is deleted but what a crash has left of deletions and restores.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use clock::{Rng, Timestamp};
+use jetstream::{ConsumerParts, consumer_store_config};
+use jetstream_api::{StoredConfig, StreamConfig, read_stored_consumer, read_stored_stream};
+use server_core::Batch;
+use store::{FileConsumerStore, FileStore, FoundAsset};
+
+use super::account::{JsAccount, OfflineStream};
+use super::assets::{durability_of_consumer, stream_store_config};
+use super::stream_owner::StreamOwner;
+use super::{JetStreamContext, RECOVERY_BATCH};
+use threads::fault;
+
+/// Threads that open or stop streams, at the most, and for each core: they wait for the disk most of the time.
+const THREADS_MAX: usize = 32;
+const THREADS_PER_CORE: usize = 4;
+
+/// What is said of a stream whose metadata is there alone.
+pub(super) const IS_MISSING: &str = "is lost: its directory is missing, unless another server has deleted the stream";
+
+/// Opens all streams of `accounts`; returns when they can be used.
+pub(super) fn recover(context: &Arc<JetStreamContext>, accounts: &[Arc<JsAccount>]) {
+    let mut found = Vec::new();
+    for account in accounts {
+        match context.directory.streams(account.name()) {
+            Ok(streams) => found.extend(streams.into_iter().map(|stream| (account, stream))),
+            Err(error) => {
+                tracing::error!("The streams of account '{}' stay offline: {error}", account.name());
+                account.set_unreadable(error.to_string());
+            }
+        }
+        let missing = context.directory.missing_streams(account.name()).unwrap_or_default();
+        for name in &missing {
+            tracing::error!("  Stream '{} > {name}' {IS_MISSING}", account.name());
+        }
+        account.set_missing(missing);
+    }
+    side_by_side(context, &found, |(account, stream), batch| {
+        if let Err(fault) = fault::catch(|| recover_stream(context, account, stream, batch)) {
+            fault.report(format_args!("the stream '{} > {}' stays offline", account.name(), stream.name));
+            keep_offline(account, &stream.name, None, "it can't be opened: internal fault".to_owned());
+            batch.recover();
+        }
+    });
+}
+
+/// Does something with each of many, on several threads.
+pub(super) fn side_by_side<T: Sync>(context: &JetStreamContext, all: &[T], work: impl Fn(&T, &mut Batch) + Sync) {
+    let next = AtomicUsize::new(0);
+    let threads = std::thread::available_parallelism().map_or(2, usize::from) * THREADS_PER_CORE;
+    std::thread::scope(|scope| {
+        for index in 0..threads.min(THREADS_MAX).min(all.len()) {
+            let (next, work) = (&next, &work);
+            let number = RECOVERY_BATCH - u16::try_from(index).unwrap_or(0);
+            scope.spawn(move || {
+                let mut batch = Batch::new(number, Rng::from_system());
+                while let Some(one) = all.get(next.fetch_add(1, Ordering::Relaxed)) {
+                    batch.begin(context.clock.now());
+                    work(one, &mut batch);
+                    batch.flush();
+                }
+            });
+        }
+    });
+}
+
+/// Opens one stream, or keeps it offline.
+fn recover_stream(context: &Arc<JetStreamContext>, account: &Arc<JsAccount>, found: &FoundAsset, batch: &mut Batch) {
+    let meta = match &found.meta {
+        Ok(meta) => meta,
+        Err(problem) => return keep_offline(account, &found.name, None, problem.to_string()),
+    };
+    let StoredConfig { config, created, unsupported } = match read_stored_stream(meta) {
+        Ok(stored) => stored,
+        Err(problem) => return keep_offline(account, &found.name, None, problem.to_string()),
+    };
+    if let Some(reason) = unsupported {
+        return keep_offline(account, &found.name, Some(config), reason);
+    }
+    if found.is_from_copy {
+        repair(context, account, &found.name);
+    }
+    if let Err(error) = open(context, account, (config.clone(), created), batch) {
+        keep_offline(account, &found.name, Some(config), error.to_string());
+    }
+}
+
+fn repair(context: &JetStreamContext, account: &JsAccount, name: &str) {
+    match context.directory.repair_stream(account.name(), name) {
+        Ok(_) => tracing::warn!("  Metadata of stream '{} > {name}' was restored from its backup copy", account.name()),
+        Err(error) => tracing::error!("  Metadata of stream '{} > {name}' cannot be restored: {error}", account.name()),
+    }
+}
+
+fn keep_offline(account: &JsAccount, name: &str, config: Option<StreamConfig>, reason: String) {
+    tracing::warn!("  Stream '{} > {name}' stays offline: {reason}", account.name());
+    account.insert_offline(name, OfflineStream { config, reason });
+}
+
+/// Opens a stream whose files are there, with its consumers.
+///
+/// # Errors
+/// They can't be read.
+pub(super) fn open(
+    context: &Arc<JetStreamContext>,
+    account: &Arc<JsAccount>,
+    (config, created): (StreamConfig, Timestamp),
+    batch: &mut Batch,
+) -> Result<Arc<StreamOwner>, store::Error> {
+    let name = config.name.clone();
+    let began = context.clock.mono();
+    tracing::info!("  Starting restore for stream '{} > {name}'", account.name());
+    let directory = &context.directory;
+    // What has expired meanwhile waits for its delete markers, where there are any.
+    let now = if config.subject_delete_marker_ttl.is_zero() { batch.now.wall } else { Timestamp::EPOCH };
+    let open_store = || {
+        let location = directory.stream_location(account.name(), &name);
+        FileStore::open(location, stream_store_config(&config, &context.settings()), now)
+    };
+    let mut store = open_store()?;
+    match directory.secure_stream(account.name(), &name) {
+        Ok(false) => {}
+        Ok(true) => {
+            drop(store);
+            store = open_store()?;
+        }
+        Err(error) => tracing::warn!("  Metadata of stream '{} > {name}' was not restored: {error}", account.name()),
+    }
+    let (subjects, storage, first_seq) = (config.subjects.clone(), config.storage, config.first_seq);
+    let mut stream = context.open_stream(account.name(), (config, created), Box::new(store))?;
+    if stream.last_seq() == 0 {
+        // A crash may have come before a new stream was told where it begins.
+        stream.begin_at(first_seq)?;
+    }
+    let state = stream.state(false);
+    account.usage().add_found(storage, state.bytes);
+    let owner = StreamOwner::new(stream, Arc::clone(account), Arc::clone(context));
+    // Also tells what is lost.
+    owner.with_stream(batch, |_, _| ());
+    if let Err(error) = recover_consumers(context, account, &owner, batch) {
+        // It stays offline, and counts for nothing then.
+        owner.take_stream();
+        return Err(error);
+    }
+    account.insert(Arc::clone(&owner));
+    owner.subscribe(&subjects);
+    if context.settings().keys.is_some() {
+        // What is not encrypted as configured is, also where nobody publishes.
+        owner.ask_upkeep(batch.now.wall);
+    }
+    let took = clock::format_duration(context.clock.mono().since(began));
+    tracing::info!("  Restored {} messages for stream '{} > {name}' in {took}", state.messages, account.name());
+    Ok(owner)
+}
+
+fn recover_consumers(
+    context: &JetStreamContext,
+    account: &JsAccount,
+    owner: &StreamOwner,
+    batch: &mut Batch,
+) -> Result<(), store::Error> {
+    let consumers = context.directory.consumers(account.name(), owner.name())?;
+    if !consumers.is_empty() {
+        tracing::info!(
+            "  Recovering {} consumers for stream - '{} > {}'",
+            consumers.len(),
+            account.name(),
+            owner.name()
+        );
+    }
+    for found in consumers {
+        if let Err(reason) = recover_consumer(context, account, owner, &found, batch) {
+            tracing::warn!(
+                "    Consumer '{} > {} > {}' stays offline: {reason}",
+                account.name(),
+                owner.name(),
+                found.name
+            );
+            owner.insert_offline_consumer(&found.name, reason);
+            owner.with_stream(batch, |stream, _| stream.note_absent_consumer());
+        }
+    }
+    let has_upkeep = owner.with_stream(batch, |stream, turn| {
+        stream.remove_settled(turn);
+        stream.next_consumer_upkeep().is_some()
+    });
+    if has_upkeep == Some(true) {
+        owner.ask_upkeep(batch.now.wall);
+    }
+    Ok(())
+}
+
+fn recover_consumer(
+    context: &JetStreamContext,
+    account: &JsAccount,
+    owner: &StreamOwner,
+    found: &FoundAsset,
+    batch: &mut Batch,
+) -> Result<(), String> {
+    let meta = found.meta.as_ref().map_err(ToString::to_string)?;
+    let StoredConfig { mut config, created, unsupported } =
+        read_stored_consumer(meta).map_err(|problem| problem.to_string())?;
+    if let Some(reason) = unsupported {
+        return Err(reason);
+    }
+    if config.name.is_empty() {
+        config.name.clone_from(&found.name);
+    }
+    let location = context.directory.consumer_location(account.name(), owner.name(), &found.name);
+    let durability = durability_of_consumer(&owner.config(), &context.settings());
+    let opened = FileConsumerStore::open(location, consumer_store_config(&config, durability));
+    let (store, _) = opened.map_err(|error| error.to_string())?;
+    let parts = ConsumerParts { config, created, store: Box::new(store) };
+    let added = owner.with_stream(batch, |stream, turn| stream.add_consumer(parts, turn));
+    added.unwrap_or(Ok(())).map_err(|error| error.description)
+}

@@ -1,0 +1,144 @@
+//! How messages come to a stream: its subjects, and the inbox.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use clock::Timestamp;
+use jetstream::{InputKind, Outputs, TraceResult};
+use jetstream_api::{ErrorCode, PubAckResponse};
+use monitor::message_trace::{TraceEvent, TraceJetStream};
+use server_core::{
+    Batch, InternalDelivery, InternalReceiver, Owner, Receiver, Scope, StreamVerdict, Subscription, Traced,
+};
+
+use super::{ROUNDS_MAX, StreamOwner};
+use crate::sync_pool::Job;
+
+impl StreamOwner {
+    /// Lets the stream's subjects lead here, and no others.
+    pub(crate) fn subscribe(&self, subjects: &[String]) {
+        self.announced.lock().get_or_insert_with(|| {
+            let wanted = crate::receivers::consumer_subjects(&self.account, &self.name);
+            wanted.iter().for_each(|subject| self.account.state().interest.announce(subject, Scope::AllPeers));
+            wanted
+        });
+        self.set_subjects(subjects);
+    }
+
+    /// Lets nothing lead here any more.
+    pub(super) fn unsubscribe(&self) {
+        self.set_subjects(&[]);
+        for subject in self.announced.lock().take().into_iter().flatten() {
+            self.account.state().interest.withdraw(&subject, Scope::AllPeers);
+        }
+    }
+
+    fn set_subjects(&self, subjects: &[String]) {
+        let Some(me) = self.me.upgrade() else { return };
+        let interest = &self.account.state().interest;
+        let wanted: BTreeSet<&str> = subjects.iter().map(String::as_str).collect();
+        let mut installed = self.subscriptions.lock();
+        installed.retain(|subscription| {
+            let is_wanted = wanted.contains(subscription.subject());
+            if !is_wanted && subscription.close() {
+                interest.remove(subscription);
+            }
+            is_wanted
+        });
+        let known: BTreeSet<String> = installed.iter().map(|known| known.subject().to_owned()).collect();
+        for subject in subjects.iter().filter(|subject| !known.contains(*subject)) {
+            let receiver = Receiver::Internal(Arc::<Self>::clone(&me));
+            let subscription = Arc::new(Subscription::new(receiver, subject, None, self.name.as_bytes()));
+            if interest.insert(&subscription) {
+                installed.push(subscription);
+            }
+        }
+    }
+
+    /// Takes a message in, or refuses it if too much waits; whoever filled the inbox runs the stream at the end of its turn.
+    pub(crate) fn take(&self, kind: InputKind, batch: &mut Batch, message: &InternalDelivery<'_>) {
+        let queues = self.context.queues;
+        let mut inbox = self.inbox.lock();
+        let was_empty = inbox.is_empty();
+        let is_full = inbox.len() >= queues.messages_max || inbox.len_bytes() >= queues.bytes_max;
+        if is_full {
+            if kind == InputKind::Publish {
+                inbox.refuse(message.reply);
+            }
+            if let Some(trace) = message.trace {
+                let error = ErrorCode::StreamTooManyRequests.error().to_string();
+                let told = self.traced(batch.now.wall, TraceResult { refusal: error, ..TraceResult::default() });
+                trace.push(TraceEvent::JetStream(told));
+            }
+        } else {
+            inbox.push(kind, message);
+        }
+        let is_filled = was_empty && !inbox.is_empty();
+        drop(inbox);
+        if is_filled && let Some(me) = self.me.upgrade() {
+            batch.touch_owner(me);
+        }
+        if is_full && kind == InputKind::Publish && self.account.may_tell_drops() {
+            tracing::warn!(
+                "Dropping messages due to excessive stream ingest rate on '{}' > '{}'",
+                self.account.name(),
+                self.name
+            );
+        }
+    }
+}
+
+impl StreamOwner {
+    /// Notes a new subscriber of a consumer's deliver subject. A worker handles it, because the caller must not wait.
+    pub(crate) fn note_listener(&self, consumer: &str) {
+        let mut inbox = self.inbox.lock();
+        let was_empty = inbox.is_empty();
+        inbox.listened_to.insert(consumer.to_owned());
+        drop(inbox);
+        // Otherwise, the thread that filled the inbox before runs the stream.
+        if was_empty && let Some(me) = self.me.upgrade() {
+            self.context.workers.push(Job::Run(me));
+        }
+    }
+
+    /// What a trace tells of a message that came here.
+    pub(super) fn traced(&self, timestamp: Timestamp, trace_result: TraceResult) -> TraceJetStream {
+        let TraceResult { subject, has_no_interest: no_interest, refusal: error } = trace_result;
+        TraceJetStream { timestamp, stream: self.name.clone(), subject, no_interest, error }
+    }
+
+    /// Tells the traces of messages what became of those.
+    pub(super) fn tell_traces(&self, told: Vec<(StreamVerdict, TraceResult)>, batch: &mut Batch) {
+        if told.is_empty() {
+            return;
+        }
+        let published = &self.context.published;
+        let view = published.view();
+        for (verdict, trace_result) in told {
+            verdict.tell(batch, published, &view, self.traced(batch.now.wall, trace_result));
+        }
+    }
+}
+
+/// Tells a publisher that too many messages wait.
+pub(super) fn refuse(stream: &str, reply: &[u8], outputs: &mut Outputs) {
+    let body = jetstream_api::json::encode(&PubAckResponse::refused(stream, ErrorCode::StreamTooManyRequests.error()));
+    outputs.send(reply, b"", b"NATS/1.0 429 Too Many Requests\r\n\r\n", &body);
+}
+
+impl InternalReceiver for StreamOwner {
+    fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
+        // A stream stores what clients would see, also of what a consumer of another stream delivers to its subjects.
+        self.take(InputKind::Publish, batch, &InternalDelivery { subject: message.shown, ..*message });
+    }
+
+    fn trace(&self, _message: &InternalDelivery<'_>, _now: Timestamp) -> Traced {
+        Traced::Followed
+    }
+}
+
+impl Owner for StreamOwner {
+    fn run(&self, batch: &mut Batch) {
+        self.run_claimed(ROUNDS_MAX, batch);
+    }
+}

@@ -1,0 +1,726 @@
+//! [`StreamOwner`]: a stream that is run by whoever has something for it.
+//!
+//! It is an inbox, a claim and a state. Threads that read messages for it copy them into the inbox and run it at the end of
+//! their turn; if somebody else is running it already, that one takes the new messages along. So a busy stream gets many
+//! messages at once, and a lone publisher's message is handled by the thread that read it.
+//!
+//! The claim is the lock of [`Running`]. Messages only try to take it; requests and timers wait for it. Whoever lets go of it
+//! looks into the inbox again, since others may have left something there and gone on. What is left to be done besides is
+//! noted before the claim is let go of, and whoever takes it next does it: a worker that is sent for the rest may come while
+//! somebody else looks in for a moment, and goes away again.
+
+mod alarm;
+mod ending;
+mod entrance;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use clock::Timestamp;
+use jetstream::{Delivered, OutputMessage, Outputs, Stream, TraceResult, Turn};
+use jetstream_api::{ApiError, ErrorCode, StreamConfig};
+use parking_lot::{Condvar, Mutex, MutexGuard};
+use server_core::{Batch, Message, SubscriptionRef, publish_all};
+use store::{Position, SyncOutcome};
+
+use super::JetStreamContext;
+use super::account::JsAccount;
+use super::inbox::{Inbox, Synced};
+use super::lost::Told;
+use super::sync_pool::Job;
+use super::timers::Duty;
+use super::upstream::Listening;
+use threads::fault;
+
+use alarm::Alarm;
+
+use entrance::refuse;
+
+/// Room that is kept for what is to be published.
+const KEPT_OUTPUT_BYTES: usize = 1 << 20;
+
+/// Bytes of outputs after which they are published before more is done.
+const OUTPUT_BYTES_MAX: usize = 256 << 10;
+
+/// Messages that one consumer may deliver before others get their turn.
+const DELIVERY_BUDGET: usize = 256;
+
+/// How often a thread that has other duties looks for more to do; then a worker goes on.
+const ROUNDS_MAX: usize = 16;
+
+/// The same for a worker, before other streams get their turn.
+const WORKER_ROUNDS_MAX: usize = 64;
+
+/// Bytes that may be taken in during a sync before they are written, although they can't be synced yet.
+const UNWRITTEN_BYTES_MAX: usize = 1 << 20;
+
+/// Bytes that are taken in after which the state is written, to bound what is read after a kill.
+const CHECKPOINT_BYTES: u64 = 128 << 20;
+
+/// How long after it has taken something in a stream's upkeep is due.
+pub(super) const UPKEEP_DELAY: Duration = Duration::from_secs(1);
+
+/// How long upkeep may hold a stream before others get at it.
+const UPKEEP_SPAN_MAX: Duration = Duration::from_millis(20);
+
+/// The pause between two spells of upkeep of a stream that needs much.
+const UPKEEP_PAUSE: Duration = Duration::from_millis(20);
+
+/// How long a stream that has failed lets wait what is due.
+const FAILED_PAUSE: Duration = Duration::from_secs(60);
+
+/// Interval of attempts to sync changes after the disk was full, if clients wait for them.
+const FULL_PAUSE: Duration = Duration::from_secs(1);
+
+/// What is said when a change is durable, or can't become so.
+pub(crate) type Answer = Box<dyn FnOnce(Result<(), ApiError>, &mut Outputs) + Send>;
+
+/// The state of a stream's owner.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Ended {
+    /// It was deleted, or the server stops: nobody is answered.
+    Gone,
+    /// A fault has ended it: publishers are told.
+    Failed,
+}
+
+/// The stream and the working space of whoever runs it.
+struct Running {
+    stream: Result<Stream, Ended>,
+    taken: Inbox,
+    outputs: Outputs,
+    answers: Vec<(Position, Answer)>,
+    /// What is dropped when the messages up to a position are settled.
+    waiting: Vec<(Position, Arc<dyn Send + Sync>)>,
+    /// Whether a sync of the messages is under way, and whether there ever was one.
+    is_syncing: bool,
+    has_syncs: bool,
+    /// Whether upkeep syncs what it would have to wait for later; nobody else does.
+    is_upkeep_syncing: bool,
+    /// Whether a request has changed something that is to be synced although no message waits for it.
+    has_changes: bool,
+    /// What was taken in since the last write.
+    unwritten_bytes: usize,
+    /// What was taken in since the state was written.
+    bytes_since_checkpoint: u64,
+    /// How far the store had come when the last checkpoint was due.
+    idle_since: Option<Position>,
+    /// What the log has said of the store.
+    told: Told,
+}
+
+impl Running {
+    /// Lets go of memory that only makes reading faster, if nothing has changed for as long as a checkpoint takes to be due.
+    fn rest_if_idle(&mut self) {
+        if let Ok(stream) = &mut self.stream {
+            self.idle_since = Some(stream.rest_if_idle(self.idle_since));
+        }
+    }
+}
+
+/// Whether a stream has something left to do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Round {
+    /// Not now.
+    Done,
+    /// The rounds are over, and there is more.
+    More,
+}
+
+/// A stream, its inbox, and what it needs of the server.
+pub(crate) struct StreamOwner {
+    me: Weak<Self>,
+    name: String,
+    created: Timestamp,
+    config: ArcSwap<StreamConfig>,
+    account: Arc<JsAccount>,
+    context: Arc<JetStreamContext>,
+    inbox: Mutex<Inbox>,
+    /// The outcome of a sync has come into the inbox.
+    synced: Condvar,
+    running: Mutex<Running>,
+    /// Whether there is more to do than what waits in the inbox; only changed by whoever holds the claim.
+    has_rest: AtomicBool,
+    subscriptions: Mutex<Vec<SubscriptionRef>>,
+    listening: Listening,
+    /// What it has announced to other servers for its consumers.
+    announced: Mutex<Option<[String; 4]>>,
+    offline_consumers: Mutex<BTreeMap<String, String>>,
+    changing: Mutex<()>,
+    deadline: Alarm,
+    upkeep: Alarm,
+    checkpoint: Alarm,
+}
+
+impl StreamOwner {
+    /// The owner of a stream that nobody publishes to yet, see [`StreamOwner::subscribe`].
+    pub(crate) fn new(stream: Stream, account: Arc<JsAccount>, context: Arc<JetStreamContext>) -> Arc<Self> {
+        let (config, created) = (stream.config().clone(), stream.created());
+        let running = Running {
+            stream: Ok(stream),
+            taken: Inbox::default(),
+            outputs: Outputs::default(),
+            answers: Vec::new(),
+            waiting: Vec::new(),
+            is_syncing: false,
+            has_syncs: false,
+            is_upkeep_syncing: false,
+            has_changes: false,
+            unwritten_bytes: 0,
+            bytes_since_checkpoint: 0,
+            idle_since: None,
+            told: Told::default(),
+        };
+        Arc::new_cyclic(|me| Self {
+            me: Weak::clone(me),
+            name: config.name.clone(),
+            created,
+            config: ArcSwap::from_pointee(config),
+            account,
+            context,
+            inbox: Mutex::default(),
+            synced: Condvar::new(),
+            running: Mutex::new(running),
+            has_rest: AtomicBool::new(false),
+            subscriptions: Mutex::default(),
+            listening: Listening::default(),
+            announced: Mutex::default(),
+            offline_consumers: Mutex::default(),
+            changing: Mutex::default(),
+            deadline: Alarm::new(),
+            upkeep: Alarm::new(),
+            checkpoint: Alarm::new(),
+        })
+    }
+
+    /// The stream's name.
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// When the stream was made.
+    pub(crate) fn created(&self) -> Timestamp {
+        self.created
+    }
+
+    /// The account.
+    pub(crate) fn account(&self) -> &Arc<JsAccount> {
+        &self.account
+    }
+
+    /// The configuration as it was after the last request that changed it; asks nobody.
+    pub(crate) fn config(&self) -> Arc<StreamConfig> {
+        self.config.load_full()
+    }
+
+    /// Whoever makes a consumer, and whoever changes or deletes the stream, holds this, so that what was checked still holds.
+    /// It is taken after that of the account, see [`JsAccount::lock_changes`].
+    pub(crate) fn lock_changes(&self) -> MutexGuard<'_, ()> {
+        self.changing.lock()
+    }
+
+    /// What it hears of other streams.
+    pub(super) fn listening(&self) -> &Listening {
+        &self.listening
+    }
+
+    /// Runs `act` on the stream when nobody else runs it, then lets consumers deliver, publishes what there is to be said, and
+    /// starts syncs. `None` if the stream has ended.
+    ///
+    /// The stream handles the messages that it received before. Waits for the thread that runs the stream: not to be called
+    /// by network threads, nor with a lock held that a receiver takes. What others had sent meanwhile is answered on return,
+    /// whatever the caller does next.
+    pub(crate) fn with_stream<T>(
+        &self,
+        batch: &mut Batch,
+        act: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
+    ) -> Option<T> {
+        let acted = self.with_running(batch, |running, owner, batch| {
+            owner.catch_up(running, batch);
+            let Running { stream: Ok(stream), outputs, has_changes, .. } = running else { return None };
+            *has_changes = true;
+            let acted = act(stream, &mut owner.turn(batch, outputs));
+            owner.config.rcu(|config| {
+                if **config == *stream.config() { Arc::clone(config) } else { Arc::new(stream.config().clone()) }
+            });
+            Some(acted)
+        });
+        acted.flatten()
+    }
+
+    /// Lets `act` look at the stream when nobody else runs it; nothing follows from that, neither syncs nor deliveries. `None` if
+    /// the stream has ended.
+    ///
+    /// Waits as [`StreamOwner::with_stream`] does.
+    pub(crate) fn look<T>(&self, batch: &mut Batch, act: impl FnOnce(&Stream) -> T) -> Option<T> {
+        let mut running = self.running.lock();
+        let seen = match fault::catch(|| running.stream.as_ref().ok().map(act)) {
+            Ok(seen) => seen,
+            Err(fault) => {
+                self.fail(&mut running, &fault, batch);
+                None
+            }
+        };
+        self.let_go(running, Round::Done, batch);
+        batch.flush();
+        seen
+    }
+
+    /// Whether the stream has received messages that are not durable yet. Waits as [`StreamOwner::with_stream`] does.
+    pub(crate) fn has_unsettled(&self, batch: &mut Batch) -> bool {
+        !self.inbox.lock().is_empty() || self.look(batch, Stream::last_unsettled).flatten().is_some()
+    }
+
+    /// Drops `waiting` when the messages that the stream has received are durable or refused, or the stream has ended.
+    pub(crate) fn when_settled(&self, batch: &mut Batch, waiting: Arc<dyn Send + Sync>) {
+        self.with_running(batch, |running, owner, batch| {
+            owner.catch_up(running, batch);
+            let position = running.stream.as_ref().ok().and_then(Stream::last_unsettled);
+            running.waiting.extend(position.map(|position| (position, waiting)));
+        });
+    }
+
+    /// Says something once a change that [`StreamOwner::with_stream`] has made is durable, at once if it is.
+    pub(crate) fn when_durable(&self, batch: &mut Batch, position: Position, answer: Answer) {
+        self.with_running(batch, |running, _, _| running.answers.push((position, answer)));
+    }
+
+    /// Holds the claim while `act` runs, then does all that may be due. `None` if a fault has ended the stream meanwhile.
+    fn with_running<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Running, &Self, &mut Batch) -> T) -> Option<T> {
+        let mut running = self.running.lock();
+        let done = fault::catch(|| {
+            self.has_rest.store(false, Ordering::Relaxed);
+            let acted = act(&mut running, self, batch);
+            (acted, self.run_rounds(&mut running, ROUNDS_MAX, true, batch))
+        });
+        let (acted, round) = match done {
+            Ok((acted, round)) => (Some(acted), round),
+            Err(fault) => {
+                self.fail(&mut running, &fault, batch);
+                (None, Round::Done)
+            }
+        };
+        self.let_go(running, round, batch);
+        batch.flush();
+        acted
+    }
+
+    /// Takes the outcome of a sync and goes on.
+    pub(super) fn handle_synced(&self, of: Synced, outcome: SyncOutcome, batch: &mut Batch) {
+        self.inbox.lock().synced.push((of, outcome));
+        self.synced.notify_all();
+        self.run_claimed(ROUNDS_MAX, batch);
+    }
+
+    /// Goes on where another thread has left off.
+    pub(super) fn run_handed_over(&self, batch: &mut Batch) {
+        self.run_claimed(WORKER_ROUNDS_MAX, batch);
+    }
+
+    /// Runs what is due at a time that was asked for.
+    pub(super) fn handle_deadline(&self, at: Timestamp, batch: &mut Batch) {
+        if !self.deadline.ring(at) {
+            return;
+        }
+        self.ask_upkeep(batch.now.wall + UPKEEP_DELAY);
+        self.with_running(batch, |running, owner, batch| {
+            let Running { stream: Ok(stream), outputs, .. } = running else { return };
+            if let Err(error) = stream.handle_timer(&mut owner.turn(batch, outputs)) {
+                tracing::error!("JetStream stream '{} > {}': {error}", owner.account.name(), owner.name);
+            }
+        });
+    }
+
+    /// Whether the owner waits for this time.
+    pub(super) fn awaits(&self, duty: Duty, at: Timestamp) -> bool {
+        match duty {
+            Duty::Deadlines => self.deadline.is_at(at),
+            Duty::Upkeep => self.upkeep.is_at(at) || self.checkpoint.is_at(at),
+        }
+    }
+
+    /// Does upkeep for a while.
+    pub(super) fn maintain(&self, at: Timestamp, batch: &mut Batch) {
+        let (is_upkeep, is_checkpoint) = (self.upkeep.ring(at), self.checkpoint.ring(at));
+        if !is_upkeep && !is_checkpoint {
+            return;
+        }
+        self.write_consumer_states(batch);
+        let was_slow = self.do_slow_upkeep(batch);
+        let clock = &self.context.clock;
+        let end = clock.mono() + UPKEEP_SPAN_MAX;
+        let maintained = self.with_stream(batch, |stream, turn| {
+            for (consumer, error) in stream.maintain_consumers(turn.now.wall) {
+                tracing::error!("JetStream consumer '{} > {} > {consumer}': {error}", self.account.name(), self.name);
+            }
+            if let Some(at) = stream.next_consumer_upkeep() {
+                self.ask_upkeep(at.max(turn.now.wall + UPKEEP_PAUSE));
+            }
+            // As long as something can be done while others have the stream, the rest waits.
+            if was_slow {
+                return Ok(true);
+            }
+            loop {
+                match stream.maintain(turn.now.wall) {
+                    Ok(true) if clock.mono() < end => {}
+                    // The log has the reason already.
+                    Err(error) if error.is_disk_full() && stream.obstacle().is_some() => return Ok(false),
+                    result => return result,
+                }
+            }
+        });
+        if let Some(mut running) = self.running.try_lock() {
+            self.write_checkpoint_if_due(&mut running);
+            if is_checkpoint {
+                running.rest_if_idle();
+            }
+            self.release_buffers(&mut running);
+            self.let_go(running, Round::Done, batch);
+        }
+        match maintained {
+            Some(Ok(true)) => self.ask_upkeep(batch.now.wall + UPKEEP_PAUSE),
+            Some(Ok(false)) => self.ask_checkpoint(batch),
+            Some(Err(error)) => {
+                tracing::error!("JetStream stream '{} > {}': {error}", self.account.name(), self.name);
+                self.ask_checkpoint(batch);
+            }
+            None => {}
+        }
+    }
+
+    /// Gives back the room of messages that came and went. It is needed again as soon as there are others, but many streams
+    /// that are used in turn would each keep their own.
+    fn release_buffers(&self, running: &mut Running) {
+        // What was taken from the inbox has been handled by whoever held the claim.
+        running.taken = Inbox::default();
+        if running.outputs.is_empty() {
+            running.outputs = Outputs::default();
+        }
+        self.inbox.lock().release();
+    }
+
+    /// Has the states of consumers written that are due, together, and lets others have the stream meanwhile.
+    fn write_consumer_states(&self, batch: &mut Batch) {
+        let started = self.with_running(batch, |running, _, batch| {
+            let Running { stream: Ok(stream), is_upkeep_syncing, .. } = running else { return None };
+            let writes = Some(stream.start_state_writes(batch.now.wall)).filter(|writes| !writes.is_empty());
+            *is_upkeep_syncing = writes.is_some();
+            writes
+        });
+        let Some(writes) = started.flatten() else { return };
+        let written = writes.run();
+        self.with_running(batch, |running, _, _| {
+            running.is_upkeep_syncing = false;
+            if let Ok(stream) = &mut running.stream {
+                stream.handle_state_writes(written);
+            }
+        });
+    }
+
+    /// Has the state or a block of a stream written that waits for no device otherwise, and lets others have the stream meanwhile;
+    /// whether there was something of that kind to do.
+    fn do_slow_upkeep(&self, batch: &mut Batch) -> bool {
+        let started = self.with_running(batch, |running, owner, batch| {
+            let Running { stream: Ok(stream), outputs, is_upkeep_syncing, bytes_since_checkpoint, .. } = running else {
+                return None;
+            };
+            let has_much = *bytes_since_checkpoint >= CHECKPOINT_BYTES;
+            let request = stream.start_upkeep_sync(has_much, &mut owner.turn(batch, outputs));
+            *is_upkeep_syncing = request.is_some();
+            if has_much && request.is_some() {
+                *bytes_since_checkpoint = 0;
+            }
+            request
+        });
+        let Some(request) = started.flatten() else { return false };
+        let outcome = request.run();
+        self.with_running(batch, |running, owner, batch| {
+            let Running { stream, outputs, is_upkeep_syncing, .. } = running;
+            *is_upkeep_syncing = false;
+            if let Ok(stream) = stream {
+                stream.handle_synced(outcome, &mut owner.turn(batch, outputs));
+            }
+        });
+        true
+    }
+
+    /// Asks for upkeep at a time.
+    pub(super) fn ask_upkeep(&self, at: Timestamp) {
+        if self.upkeep.set(at) {
+            self.context.upkeep.push(at, Weak::clone(&self.me));
+        }
+    }
+
+    /// Asks for upkeep when the state of the stream is to be written, should nothing happen before.
+    fn ask_checkpoint(&self, batch: &Batch) {
+        let at = batch.now.wall + self.context.settings().checkpoint_interval;
+        if self.checkpoint.set(at) {
+            self.context.upkeep.push(at, Weak::clone(&self.me));
+        }
+    }
+
+    /// Consumers that are there and can't be run, each with the reason.
+    pub(crate) fn offline_consumers(&self) -> BTreeMap<String, String> {
+        self.offline_consumers.lock().clone()
+    }
+
+    /// Keeps a consumer that can't be run.
+    pub(super) fn insert_offline_consumer(&self, name: &str, reason: String) {
+        self.offline_consumers.lock().insert(name.to_owned(), reason);
+    }
+
+    /// Forgets a consumer that can't be run, since it was deleted; whether it was the last one.
+    pub(super) fn forget_offline_consumer(&self, name: &str) -> bool {
+        let mut offline = self.offline_consumers.lock();
+        offline.remove(name);
+        offline.is_empty()
+    }
+
+    /// Handles what waits, unless somebody else does so already: that one looks again when it is done.
+    fn run_claimed(&self, rounds: usize, batch: &mut Batch) {
+        let Some(mut running) = self.running.try_lock() else { return };
+        let is_due = self.has_rest.load(Ordering::Relaxed);
+        self.has_rest.store(false, Ordering::Relaxed);
+        let round = match fault::catch(|| self.run_rounds(&mut running, rounds, is_due, batch)) {
+            Ok(round) => round,
+            Err(fault) => {
+                self.fail(&mut running, &fault, batch);
+                Round::Done
+            }
+        };
+        self.let_go(running, round, batch);
+    }
+
+    /// Lets go of the claim, and sees to it that somebody comes for what is left.
+    fn let_go(&self, running: MutexGuard<'_, Running>, round: Round, batch: &mut Batch) {
+        if round == Round::More {
+            self.has_rest.store(true, Ordering::Relaxed);
+        }
+        drop(running);
+        let Some(me) = self.me.upgrade() else { return };
+        if self.has_rest.load(Ordering::Relaxed) {
+            self.context.workers.push(Job::Run(me));
+        } else if !self.inbox.lock().is_empty() {
+            batch.touch_owner(me);
+        }
+    }
+
+    /// Handles the inbox and what follows, round after round; `is_due` if the first one has something to do even so.
+    fn run_rounds(&self, running: &mut Running, rounds: usize, mut is_due: bool, batch: &mut Batch) -> Round {
+        for _ in 0..rounds {
+            if !self.take_inbox(running) && !is_due {
+                return Round::Done;
+            }
+            self.handle_taken(running, batch);
+            is_due = self.settle(running, batch) == Delivered::More;
+        }
+        if is_due || !self.inbox.lock().is_empty() { Round::More } else { Round::Done }
+    }
+
+    /// Handles what has come into the inbox, before something else.
+    fn catch_up(&self, running: &mut Running, batch: &mut Batch) {
+        if self.take_inbox(running) {
+            self.handle_taken(running, batch);
+        }
+    }
+
+    fn take_inbox(&self, running: &mut Running) -> bool {
+        running.taken.clear();
+        std::mem::swap(&mut *self.inbox.lock(), &mut running.taken);
+        !running.taken.is_empty()
+    }
+
+    fn handle_taken(&self, running: &mut Running, batch: &mut Batch) {
+        let Running { stream, taken, outputs, is_syncing, unwritten_bytes, bytes_since_checkpoint, .. } = running;
+        for reply in &taken.refused {
+            refuse(&self.name, reply, outputs);
+        }
+        let traced = std::mem::take(&mut taken.traced);
+        let stream = match stream {
+            Ok(stream) => stream,
+            Err(ended) => {
+                if *ended == Ended::Failed {
+                    self.refuse_all(taken, outputs);
+                }
+                let gone = || TraceResult { refusal: ended.error().to_string(), ..TraceResult::default() };
+                self.tell_traces(traced.into_iter().map(|awaited| (awaited.verdict, gone())).collect(), batch);
+                return;
+            }
+        };
+        for (of, outcome) in std::mem::take(&mut taken.synced) {
+            match of {
+                Synced::Messages => {
+                    *is_syncing = false;
+                    stream.handle_synced(outcome, &mut self.turn(batch, outputs));
+                }
+                Synced::Consumer(name) => {
+                    stream.handle_consumer_synced(&name, outcome, &mut self.turn(batch, outputs));
+                }
+            }
+        }
+        for consumer in std::mem::take(&mut taken.listened_to) {
+            stream.handle_interest(&consumer);
+        }
+        let (mut traced, mut told) = (traced.into_iter().peekable(), Vec::new());
+        for (place, input) in taken.iter().enumerate() {
+            if let Some(awaited) = traced.next_if(|awaited| awaited.place == place) {
+                let trace_result = stream.handle_traced(&input, awaited.is_only, &mut self.turn(batch, outputs));
+                told.push((awaited.verdict, trace_result));
+            } else {
+                stream.handle(&input, &mut self.turn(batch, outputs));
+            }
+            if outputs.len_bytes() >= OUTPUT_BYTES_MAX {
+                self.apply_subscription_changes(stream);
+                self.publish(outputs, batch);
+            }
+        }
+        self.tell_traces(told, batch);
+        *unwritten_bytes += taken.len_bytes();
+        *bytes_since_checkpoint += taken.len_bytes() as u64;
+        if taken.iter().next().is_some() {
+            self.ask_upkeep(batch.now.wall + UPKEEP_DELAY);
+        }
+    }
+
+    /// Starts syncs, lets consumers deliver, publishes.
+    fn settle(&self, running: &mut Running, batch: &mut Batch) -> Delivered {
+        // A stream without syncs has much to write; that is left to upkeep.
+        if running.has_syncs {
+            self.write_checkpoint_if_due(running);
+        }
+        self.start_sync(running, batch);
+        let Running { stream, outputs, told, answers, .. } = running;
+        let Ok(stream) = stream else {
+            self.publish(outputs, batch);
+            return Delivered::Idle;
+        };
+        let delivered = stream.deliver(DELIVERY_BUDGET, &mut self.turn(batch, outputs));
+        let requests = stream.start_consumer_syncs(&mut self.turn(batch, outputs));
+        if let Some(me) = self.me.upgrade() {
+            for (consumer, request) in requests {
+                self.context.sync_pool.push(Job::Sync(Arc::clone(&me), Synced::Consumer(consumer), request));
+            }
+        }
+        if told.tell(self.account.name(), stream) {
+            // Damaged blocks are written anew, so that whoever opens the store after a kill loses nothing more.
+            self.ask_upkeep(batch.now.wall + UPKEEP_DELAY);
+        }
+        let change = stream.take_usage_change();
+        if change.bytes != 0 {
+            self.account.usage().apply(stream.config().storage, change);
+        }
+        let mut deadline = stream.next_deadline(batch.now);
+        if let Some((at, _)) = deadline.as_mut().filter(|_| stream.failure().is_some()) {
+            // What is due can't be done, now or soon, and each try is told in the log.
+            *at = (*at).max(batch.now.wall + FAILED_PAUSE);
+        }
+        if stream.obstacle().is_some() && (!answers.is_empty() || stream.has_waiting()) {
+            // Nothing but another try shows that there is space again.
+            let retry = (batch.now.wall + FULL_PAUSE, "full disk");
+            deadline = Some(deadline.map_or(retry, |deadline| deadline.min(retry)));
+        }
+        self.apply_subscription_changes(stream);
+        self.publish(outputs, batch);
+        if let Some((at, _)) = deadline
+            && self.deadline.set(at)
+        {
+            self.context.timers.push(at, Weak::clone(&self.me));
+        }
+        delivered
+    }
+
+    /// Writes the state between two syncs, if much has come. What it makes durable is told by the sync that follows.
+    fn write_checkpoint_if_due(&self, running: &mut Running) {
+        if running.bytes_since_checkpoint < CHECKPOINT_BYTES || running.is_syncing {
+            return;
+        }
+        running.bytes_since_checkpoint = 0;
+        if let Ok(stream) = &mut running.stream
+            && let Err(error) = stream.checkpoint()
+        {
+            tracing::error!("JetStream stream '{} > {}': {error}", self.account.name(), self.name);
+        }
+    }
+
+    fn start_sync(&self, running: &mut Running, batch: &mut Batch) {
+        let Running { stream, outputs, answers, waiting, is_syncing, has_syncs, has_changes, unwritten_bytes, .. } =
+            running;
+        let stream = match stream {
+            Ok(stream) => stream,
+            Err(ended) => {
+                waiting.clear();
+                answers.drain(..).for_each(|(_, answer)| answer(Err(ended.error()), outputs));
+                return;
+            }
+        };
+        let is_wanted = *has_changes || !answers.is_empty() || stream.has_waiting();
+        if *unwritten_bytes > UNWRITTEN_BYTES_MAX || (is_wanted && !*is_syncing) {
+            *has_changes &= *is_syncing;
+            let request = stream.start_sync(&mut self.turn(batch, outputs));
+            *unwritten_bytes = 0;
+            if let Some(request) = request
+                && let Some(me) = self.me.upgrade()
+            {
+                (*is_syncing, *has_syncs) = (true, true);
+                self.context.sync_pool.push(Job::Sync(me, Synced::Messages, request));
+            }
+        }
+        if !answers.is_empty() {
+            give_answers(stream, answers, outputs);
+        }
+        waiting.retain(|(position, _)| !stream.is_settled(*position));
+    }
+
+    fn turn<'a>(&'a self, batch: &'a mut Batch, outputs: &'a mut Outputs) -> Turn<'a> {
+        Turn { now: batch.now, outputs, rng: &mut batch.rng, environment: &*self.account }
+    }
+
+    fn apply_subscription_changes(&self, stream: &mut Stream) {
+        while let Some(subscription_change) = stream.next_subscription_change() {
+            if let Some(me) = self.me.upgrade() {
+                me.fulfil(subscription_change);
+            }
+        }
+    }
+
+    /// Publishes what the stream has to say, in its account.
+    fn publish(&self, outputs: &mut Outputs, batch: &mut Batch) {
+        if outputs.is_empty() {
+            return;
+        }
+        let published = &self.context.published;
+        let view = published.view();
+        let messages = outputs.iter().map(|output| {
+            let header_length = (output.header_length > 0).then_some(output.header_length);
+            let OutputMessage { to, subject, reply, body, is_request, .. } = output;
+            (Message { subject: to, shown: subject, reply, header_length, body }, is_request)
+        });
+        publish_all(batch, &published.counters, &view, self.account.state(), messages);
+        outputs.clear(KEPT_OUTPUT_BYTES);
+    }
+}
+
+/// Gives the answers whose changes are durable, and all of them if nothing becomes durable any more.
+fn give_answers(stream: &Stream, answers: &mut Vec<(Position, Answer)>, outputs: &mut Outputs) {
+    let failure = stream.failure();
+    for (position, answer) in answers.extract_if(.., |(position, _)| failure.is_some() || stream.is_durable(*position))
+    {
+        let result = match &failure {
+            Some(reason) if !stream.is_durable(position) => Err(ErrorCode::StreamStoreFailed.because(reason)),
+            Some(_) | None => Ok(()),
+        };
+        answer(result, outputs);
+    }
+}
+
+impl std::fmt::Debug for StreamOwner {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("StreamOwner")
+            .field("account", &self.account.name())
+            .field("name", &self.name)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,108 @@
+//! [`JetStreamSwitch`]: JetStream of a server, which a reload may switch on and off.
+
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+
+use arc_swap::ArcSwapOption;
+use clock::Clock;
+use options::Options;
+use server_core::Published;
+
+use super::{JetStream, JetStreamError};
+
+/// JetStream while it is on.
+#[derive(Debug, Default)]
+pub struct JetStreamSwitch(ArcSwapOption<JetStream>);
+
+impl JetStreamSwitch {
+    /// Starts JetStream if the options say so; reports know it from then on, while it recovers its streams.
+    ///
+    /// # Errors
+    /// As [`JetStream::open`] and [`JetStream::recover`]; then it is off.
+    fn start(&self, options: &Options, published: &Arc<Published>, clock: &Clock) -> Result<(), JetStreamError> {
+        if !options.jetstream.is_enabled {
+            return Ok(());
+        }
+        self.open(options, published, clock)?.recover(options).inspect_err(|_| self.stop())
+    }
+
+    fn open(
+        &self,
+        options: &Options,
+        published: &Arc<Published>,
+        clock: &Clock,
+    ) -> Result<Arc<JetStream>, JetStreamError> {
+        let jetstream = Arc::new(JetStream::open(options, published, clock)?);
+        self.0.store(Some(Arc::clone(&jetstream)));
+        Ok(jetstream)
+    }
+
+    /// Starts JetStream if the options say so, and recovers its streams on a thread of their own. `ended` is called
+    /// there at the end.
+    ///
+    /// # Errors
+    /// As [`JetStream::open`]; then it is off.
+    pub fn start_aside(
+        self: &Arc<Self>,
+        options: &Arc<Options>,
+        published: &Arc<Published>,
+        clock: &Clock,
+        ended: impl FnOnce() + Send + 'static,
+    ) -> Result<Option<Recovery>, JetStreamError> {
+        if !options.jetstream.is_enabled {
+            return Ok(None);
+        }
+        let jetstream = self.open(options, published, clock)?;
+        let (sender, outcome) = mpsc::sync_channel(1);
+        let (switch, options) = (Arc::clone(self), Arc::clone(options));
+        let recover = move || {
+            let recovered = jetstream.recover(&options).inspect_err(|_| switch.stop());
+            // The receiver is gone if the server stops meanwhile.
+            let _ = sender.send(recovered);
+            ended();
+        };
+        threads::tasks::start_plain_thread("recovery".to_owned(), || {}, recover).map_err(JetStreamError::Thread)?;
+        Ok(Some(Recovery(outcome)))
+    }
+
+    /// JetStream; `None` if it is off.
+    pub fn get(&self) -> Option<Arc<JetStream>> {
+        self.0.load_full()
+    }
+
+    /// Takes over a configuration that was read again: JetStream starts, ends, or goes on with it. One that can't start
+    /// stays off, which is logged.
+    pub fn reload(&self, options: &Options, published: &Arc<Published>, clock: &Clock) {
+        match (self.get(), options.jetstream.is_enabled) {
+            (Some(jetstream), true) => jetstream.reload(options),
+            (Some(_), false) => self.stop(),
+            (None, is_enabled) => {
+                if is_enabled && let Err(error) = self.start(options, published, clock) {
+                    tracing::error!("JetStream remains disabled: {error}");
+                }
+            }
+        }
+    }
+
+    /// Ends JetStream, if it is on; everything is durable on return.
+    pub fn stop(&self) {
+        if let Some(jetstream) = self.0.swap(None) {
+            jetstream.stop();
+        }
+    }
+}
+
+/// Streams that are recovered on a thread of their own.
+#[derive(Debug)]
+pub struct Recovery(mpsc::Receiver<Result<(), JetStreamError>>);
+
+impl Recovery {
+    /// Waits for the end; `None` if it takes longer.
+    pub fn wait(&self, at_most: Duration) -> Option<Result<(), JetStreamError>> {
+        match self.0.recv_timeout(at_most) {
+            Ok(outcome) => Some(outcome),
+            Err(mpsc::RecvTimeoutError::Timeout) => None,
+            Err(mpsc::RecvTimeoutError::Disconnected) => Some(Err(JetStreamError::Fault)),
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! [`Pool`]: threads that run what must not be waited for where it comes up: syncs, and streams that have much to do.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::thread::JoinHandle;
+
+use clock::{Clock, Rng};
+use parking_lot::{Condvar, Mutex};
+use server_core::Batch;
+use store::SyncRequest;
+
+use super::inbox::Synced;
+use super::stream_owner::StreamOwner;
+use threads::fault::{self, Fault};
+
+/// What a thread of a pool does.
+#[derive(Debug)]
+pub(super) enum Job {
+    /// Waits for the device, and hands the outcome to the stream.
+    Sync(Arc<StreamOwner>, Synced, SyncRequest),
+    /// Runs a stream.
+    Run(Arc<StreamOwner>),
+}
+
+#[derive(Debug, Default)]
+struct Jobs {
+    /// Bounded by the number of streams and consumers: each has one sync under way and one run at a time.
+    waiting: VecDeque<Job>,
+    has_stopped: bool,
+}
+
+/// So many jobs have to wait before the reserve helps.
+const CROWD: usize = 4;
+
+/// A queue of jobs and what wakes the threads.
+///
+/// Some threads are a reserve for when many jobs wait: with few the same threads should do them, whose memory is warm.
+#[derive(Debug, Default)]
+pub(crate) struct Pool {
+    jobs: Mutex<Jobs>,
+    arrived: Condvar,
+    crowded: Condvar,
+}
+
+/// The threads that carry out jobs.
+pub(super) type Threads = Vec<JoinHandle<Result<(), Fault>>>;
+
+impl Pool {
+    /// Starts `count` threads and a `reserve`, whose batches are numbered downwards from `first_batch`.
+    ///
+    /// # Errors
+    /// The system starts no more threads.
+    pub(super) fn start(
+        self: &Arc<Self>,
+        name: &str,
+        (count, reserve): (u16, u16),
+        first_batch: u16,
+        clock: &Clock,
+    ) -> std::io::Result<Threads> {
+        (0..count + reserve)
+            .map(|index| {
+                let is_reserve = index >= count;
+                let (pool, clock) = (Arc::clone(self), clock.clone());
+                let batch = Batch::new(first_batch - index, Rng::from_system());
+                threads::tasks::start_plain_thread(
+                    format!("{name}-{index}"),
+                    || {},
+                    move || pool.run(is_reserve, batch, &clock),
+                )
+            })
+            .collect()
+    }
+
+    /// Lets a job wait for a thread.
+    pub(super) fn push(&self, job: Job) {
+        let mut jobs = self.jobs.lock();
+        jobs.waiting.push_back(job);
+        let is_crowded = jobs.waiting.len() > CROWD;
+        drop(jobs);
+        self.arrived.notify_one();
+        if is_crowded {
+            self.crowded.notify_one();
+        }
+    }
+
+    /// Ends the threads once nothing waits.
+    pub(super) fn stop(&self) {
+        self.jobs.lock().has_stopped = true;
+        self.arrived.notify_all();
+        self.crowded.notify_all();
+    }
+
+    fn run(&self, is_reserve: bool, mut batch: Batch, clock: &Clock) {
+        while let Some(job) = self.next(is_reserve) {
+            let done = fault::catch(|| carry_out(job, &mut batch, clock));
+            if let Err(fault) = done {
+                fault.report("what a stream asked for was cut short");
+                batch.recover();
+            }
+        }
+    }
+
+    fn next(&self, is_reserve: bool) -> Option<Job> {
+        let mut jobs = self.jobs.lock();
+        loop {
+            if (!is_reserve || jobs.waiting.len() > CROWD)
+                && let Some(job) = jobs.waiting.pop_front()
+            {
+                return Some(job);
+            }
+            if jobs.has_stopped {
+                return None;
+            }
+            let arrival = if is_reserve { &self.crowded } else { &self.arrived };
+            arrival.wait(&mut jobs);
+        }
+    }
+}
+
+fn carry_out(job: Job, batch: &mut Batch, clock: &Clock) {
+    match job {
+        Job::Sync(owner, of, request) => {
+            let outcome = request.run();
+            batch.begin(clock.now());
+            owner.handle_synced(of, outcome, batch);
+        }
+        Job::Run(owner) => {
+            batch.begin(clock.now());
+            owner.run_handed_over(batch);
+        }
+    }
+    batch.flush();
+}
