@@ -143,3 +143,17 @@ pub(crate) fn read_url(entry: &Entry, reader: &mut Reader<'_>, what: &str) -> Op
         }
     }
 }
+
+impl GatewayOptions {
+    /// TLS for connecting to a cluster: its own block, or else that of the listener, whose pinned certificates apply to all.
+    #[must_use]
+    pub fn tls_for(&self, cluster: &str) -> Option<TlsOptions> {
+        let own = self.gateways.iter().find(|remote| remote.name == cluster).and_then(|remote| remote.tls.as_ref());
+        let mut block = own.or(self.tls.as_ref())?.clone();
+        if let Some(listener) = self.tls.as_ref().filter(|listener| !listener.verification.pinned_certs.is_empty()) {
+            block.verification.pinned_certs.clone_from(&listener.verification.pinned_certs);
+        }
+        Some(block)
+    }
+}
+

@@ -124,9 +124,7 @@ impl Gateway {
     /// Announces all accounts on an inbound connection.
     pub(crate) fn refresh(wire: &mut Wire, batch: &mut Batch) {
         if let (Some(exchange), None) = (&mut wire.exchange, &wire.dial) {
-            let accounts =
-                wire.view.accounts.values().map(|entry| Arc::clone(&entry.state)).chain(exchange.announcing.in_use());
-            exchange.announcing.set_accounts(batch, accounts);
+            exchange.announcing.follow(batch, &wire.view, |_| true);
         }
     }
 

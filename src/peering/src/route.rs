@@ -185,9 +185,7 @@ impl Route {
             Slot::Pinned(name) => name == account,
             Slot::Pool(index) => !self.pinned.contains(account) && pool_slot(account, self.pool_size) == Some(*index),
         };
-        let accounts =
-            wire.view.accounts.values().map(|entry| Arc::clone(&entry.state)).chain(exchange.announcing.in_use());
-        exchange.announcing.set_accounts(batch, accounts.filter(|account| is_carried(account.name.as_str())));
+        exchange.announcing.follow(batch, &wire.view, is_carried);
         let rules = (settings.imports.clone(), settings.exports.clone());
         if rules != self.sent_rules {
             exchange.peer.may_receive.store(Arc::new(settings.exports.clone()));

@@ -20,6 +20,9 @@ use crate::topology::Dial;
 /// The first PING follows the handshake within this time, so that the round trip is known early.
 const FIRST_PING_MAX: Duration = Duration::from_secs(1);
 
+/// Lines that one read may log; further ones are dropped.
+const LOG_LINES_MAX: usize = 16;
+
 /// Why a connection ends.
 #[derive(Debug)]
 pub(crate) struct Failure {
@@ -168,7 +171,7 @@ impl Wire {
     }
 
     pub(crate) fn log(&mut self, line: LogLine) {
-        self.outputs.push_back(SessionOutput::Log(line));
+        if self.outputs.len() < LOG_LINES_MAX { self.outputs.push_back(SessionOutput::Log(line)); }
     }
 
     /// Leaves something to the shell, and takes no bytes until that is done.

@@ -371,7 +371,7 @@ fn cross_traced(
 /// The subject in an exporting account by which other servers reach the destination of a trace.
 fn trace_destination(batch: &Batch, trace: &trace::Trace, exporter: &Arc<AccountState>) -> Box<[u8]> {
     let (importer, destination) = trace.destination();
-    let route = (exporter.interest.remote_len() > 0).then(|| ReplyRoute {
+    let route = exporter.interest.has_remote().then(|| ReplyRoute {
         importer: Arc::clone(importer),
         reply: destination.as_bytes().into(),
         terms: ReplyTerms { response: ResponseKind::Stream, threshold: TRACE_THRESHOLD },
@@ -408,7 +408,7 @@ fn reply_in(
         may_command: from.connection.is_none(),
         measured,
     };
-    let is_tracked = reply_route.measured.is_some() && to.interest.remote_len() > 0;
+    let is_tracked = reply_route.measured.is_some() && to.interest.has_remote();
     to.reply_routes.insert(
         to,
         reply_route,

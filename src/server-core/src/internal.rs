@@ -20,7 +20,7 @@ pub enum OtherReceivers {
     None,
     /// Subscribers, who may also just listen.
     Subscribers,
-    /// A service of another account.
+    /// A service of another account or server.
     Services,
 }
 

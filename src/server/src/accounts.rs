@@ -50,10 +50,9 @@ pub(crate) fn keep_limits(shared: &Shared) {
     if view.accounts.values().all(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_none()) {
         return;
     }
-    let leafnodes =
-        shared.peering.connections().into_iter().filter(|connection| connection.kind == ConnectionKind::Leafnode);
+    
     let mut taken = BTreeMap::new();
-    for connection in shared.registry.open().into_iter().chain(leafnodes) {
+    for connection in shared.account_connections() {
         let Some(entry) = connection.account().and_then(|account| view.accounts.get(&account.name)) else { continue };
         let (is_client, counters) = (connection.kind == ConnectionKind::Client, &entry.state.counters);
         let (max, elsewhere) = if is_client {

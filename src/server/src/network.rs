@@ -173,3 +173,15 @@ pub(crate) async fn run(context: Rc<ThreadContext>, mut accepted: mpsc::Receiver
         connection::begin_handed_over(&context, socket);
     }
 }
+
+impl Shared {
+    /// The connections that belong to accounts, by number: clients and leafnodes.
+    pub(crate) fn account_connections(&self) -> Vec<Arc<server_core::Connection>> {
+        let mut all = self.registry.open();
+        let leafnodes = self.peering.records().into_iter().filter(|record| record.peer.kind.is_leafnode());
+        all.extend(leafnodes.map(|record| Arc::clone(&record.peer.connection)));
+        all.sort_by_key(|connection| connection.id);
+        all
+    }
+}
+

@@ -116,7 +116,10 @@ impl Registry {
         self.closed_total.fetch_add(1, Ordering::Relaxed);
     }
 
-    pub(crate) fn get(&self, id: ConnectionId) -> Option<Arc<Connection>> {
+    /// Remembers a closed leafnode connection, which the table never had.
+pub(crate) fn remember(&self, connection: &Connection, stop: Timestamp, reason: ClosedReason) { self.closed.lock().push(closed_connection(connection, stop, reason, &[])); }
+
+pub(crate) fn get(&self, id: ConnectionId) -> Option<Arc<Connection>> {
         self.shard(id).lock().get(&id).cloned()
     }
 

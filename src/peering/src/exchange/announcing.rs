@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use account::{AccountName, PeerRules};
-use server_core::{AccountState, Batch, Peer};
+use server_core::{AccountState, Batch, Peer, ServerView};
 
 use crate::gateway::{COMMAND_INTEREST_END, COMMAND_INTEREST_START, account_command};
 
@@ -47,10 +47,14 @@ impl Announcing {
         self.proceed(batch);
     }
 
-    /// The accounts that still have subscriptions. One that a reload removes is announced until these have ended.
-    pub(crate) fn in_use(&self) -> Vec<Arc<AccountState>> {
-        self.joined.values().filter(|account| !account.interest.is_empty()).cloned().collect()
+    /// Announces the accounts of a view that the connection carries, and withdraws the interest of those that were removed.
+pub(crate) fn follow(&mut self, batch: &mut Batch, view: &ServerView, is_carried: impl Fn(&str) -> bool) {
+    for account in self.joined.values().filter(|account| !view.accounts.contains_key(&account.name)) {
+        let nothing = PeerRules::default().and(Some(&crate::permission::denying(&[">"]))).expect("the rule is valid");
+        account.interest.set_audience_rules(batch, &self.peer, &nothing);
     }
+    self.set_accounts(batch, view.accounts.values().filter(|entry| is_carried(entry.state.name.as_str())).map(|entry| Arc::clone(&entry.state)));
+}
 
     pub(crate) fn set_rules(&mut self, batch: &mut Batch, rules: PeerRules) {
         if rules != self.rules {

@@ -24,10 +24,10 @@ impl Topology {
 
     pub(super) fn gateway_dial(&self, id: TargetId, target: &Target, name: &str) -> Option<Dial> {
         let gateway = &self.settings.options.gateway;
-        let tls = gateway.gateways.iter().find(|remote| remote.name == name).and_then(|remote| remote.tls.as_ref());
+        
         Some(
             target
-                .dial(id, Purpose::Gateway(name.to_owned()), tls.or(gateway.tls.as_ref()), &target.configured)?
+                .dial(id, Purpose::Gateway(name.to_owned()), gateway.tls_for(name).as_ref(), &target.configured)?
                 .or_login(&gateway.auth),
         )
     }

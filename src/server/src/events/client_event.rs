@@ -69,7 +69,11 @@ impl Events {
         account: &Arc<AccountState>,
     ) {
         let Some(system) = &view.system_account else { return };
-        let subject = server_subject::connect_event(account.name.as_str());
+        if connection.kind == server_core::ConnectionKind::Leafnode && view.gateways.is_some() {
+    let event = monitor::AccountConnectionsRequest { server: self.server_info(batch.now.wall), account: account.name.to_string() };
+    publish_event(batch, published, view, system, &server_subject::leafnode_connect_event(&event.account), &event);
+}
+let subject = server_subject::connect_event(account.name.as_str());
         if !self.is_wanted(system, &subject) {
             return;
         }

@@ -11,6 +11,8 @@ use super::service::Service;
 
 /// Requests that may wait; further ones are dropped, and their senders time out.
 const REQUESTS_MAX: usize = 1024;
+/// Events of other servers that may wait beside them; a server reports all its accounts at once.
+const PEER_EVENTS_MAX: usize = 16 * 1024;
 
 /// Bytes of a request's headers and payload; what servers are asked fits into far less.
 const REQUEST_BYTES_MAX: usize = 64 * 1024;
@@ -23,19 +25,30 @@ pub(crate) struct Request {
 }
 
 /// The end of the queue where requests come out.
-pub(crate) type Requests = mpsc::Receiver<Request>;
+#[derive(Debug)]
+pub(crate) struct Requests { of_clients: mpsc::Receiver<Request>, of_peers: mpsc::Receiver<Request> }
+
+impl Requests {
+    pub(super) async fn recv(&mut self) -> Option<Request> {
+        tokio::select! {
+            request = self.of_clients.recv() => request,
+            event = self.of_peers.recv() => event,
+        }
+    }
+}
 
 /// The end of the queue where requests go in.
 #[derive(Debug)]
 pub(super) struct RequestQueue {
-    sender: mpsc::Sender<Request>,
+    sender: mpsc::Sender<Request>, of_peers: mpsc::Sender<Request>,
     dropped: AtomicU64,
 }
 
 impl RequestQueue {
     pub(super) fn new() -> (Self, Requests) {
         let (sender, requests) = mpsc::channel(REQUESTS_MAX);
-        (Self { sender, dropped: AtomicU64::new(0) }, requests)
+        let (of_peers, events) = mpsc::channel(PEER_EVENTS_MAX);
+(Self { sender, of_peers, dropped: AtomicU64::new(0) }, Requests { of_clients: requests, of_peers: events })
     }
 
     /// Requests that wait.
@@ -45,7 +58,8 @@ impl RequestQueue {
 
     fn push(&self, service: Service, message: &InternalDelivery<'_>) {
         let size = message.headers.len() + message.payload.len();
-        let push = || self.sender.try_send(Request { service, message: message.to_message() }).is_ok();
+        let sender = if matches!(service, Service::Peer(_)) { &self.of_peers } else { &self.sender };
+let push = || sender.try_send(Request { service, message: message.to_message() }).is_ok();
         if size > REQUEST_BYTES_MAX || !push() {
             let dropped = self.dropped.fetch_add(1, Ordering::Relaxed) + 1;
             // Told at 1, 2, 4, 8 ...: a flood of requests is not to become a flood of lines.
@@ -125,9 +139,9 @@ mod tests {
             );
         };
         receive(REQUEST_BYTES_MAX + 1);
-        assert!(requests.try_recv().is_err());
+        assert!(requests.of_clients.try_recv().is_err());
         (0..=REQUESTS_MAX).for_each(|_| receive(0));
         assert_eq!(queue.dropped.load(Ordering::Relaxed), 2);
-        assert_eq!(requests.try_recv().expect("the first one").service, Service::Reload);
+        assert_eq!(requests.of_clients.try_recv().expect("the first one").service, Service::Reload);
     }
 }

@@ -1,6 +1,10 @@
 //! How many clients listen to a subject.
 
-use server_core::{AccountState, Matches, Subscription, SubscriptionRef};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use clock::Moment;
+use server_core::{AccountState, InternalMessage, Matches, Subscription, SubscriptionRef};
 
 /// Counts the subscriptions of clients in an account that `subject` reaches, or, if it has wildcards, that lie within
 /// it; those of one queue group only if it is given.
@@ -27,6 +31,39 @@ pub(super) fn parse_question(payload: &[u8]) -> (String, Option<String>) {
     let text = String::from_utf8_lossy(payload);
     let mut words = text.trim().split(' ');
     (words.next().unwrap_or_default().to_owned(), words.next().map(str::to_owned))
+}
+
+
+/// How long other servers may take to send their counts.
+const COUNT_WAIT: Duration = Duration::from_millis(500);
+/// Requests that may wait for them; further ones get the count of this server.
+const COUNTS_MAX: usize = 256;
+
+/// Requests that wait for the counts of other servers, by the inbox for these.
+#[derive(Debug, Default)]
+pub(super) struct OpenCounts(BTreeMap<String, OpenCount>);
+
+#[derive(Debug)]
+struct OpenCount { asked: InternalMessage, sum: u64, missing: usize, due: Moment }
+
+impl OpenCounts {
+    /// `false` if too many wait.
+    pub(super) fn begin(&mut self, inbox: String, asked: &InternalMessage, sum: u64, missing: usize, now: Moment) -> bool {
+        self.0.len() < COUNTS_MAX && self.0.insert(inbox, OpenCount { asked: asked.clone(), sum, missing, due: now + COUNT_WAIT }).is_none()
+    }
+
+    pub(super) fn add(&mut self, inbox: &str, count: u64, now: Moment) {
+        let Some(open) = self.0.get_mut(inbox) else { return };
+        (open.sum, open.missing) = (open.sum.saturating_add(count), open.missing.saturating_sub(1));
+        if open.missing == 0 { open.due = now; }
+    }
+
+    pub(super) fn due(&self) -> Option<Moment> { self.0.values().map(|open| open.due).min() }
+
+    /// The requests that are complete or overdue, with their sums.
+    pub(super) fn take_due(&mut self, now: Moment) -> Vec<(InternalMessage, u64)> {
+        self.0.extract_if(.., |_, open| open.due <= now).map(|(_, open)| (open.asked, open.sum)).collect()
+    }
 }
 
 #[cfg(test)]

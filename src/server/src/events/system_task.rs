@@ -24,7 +24,7 @@ use tokio::time::{Instant, Interval, MissedTickBehavior};
 use super::queue::{Request, Requests};
 use super::service::Service;
 use super::statsz_timer::StatszTimer;
-use super::subscribers::{count_subscribers, parse_question};
+use super::subscribers::{OpenCounts, count_subscribers, parse_question};
 use super::user_info::user_info;
 use super::{SYSTEM_BATCH, publish_body, publish_event};
 use crate::hub::HubCommand;
@@ -44,13 +44,13 @@ pub(crate) struct SystemTask {
     reports: Arc<Reports>,
     commands: mpsc::Sender<HubCommand>,
     pub(super) batch: Batch,
-    pub(super) statsz: StatszTimer,
+    pub(super) statsz: StatszTimer, pub(super) counts: OpenCounts,
 }
 
 impl SystemTask {
     pub(crate) fn new(shared: Arc<Shared>, reports: Arc<Reports>, commands: mpsc::Sender<HubCommand>) -> Self {
         let statsz = StatszTimer::new(shared.clock.mono());
-        Self { shared, reports, commands, batch: Batch::new(SYSTEM_BATCH, Rng::from_system()), statsz }
+        Self { shared, reports, commands, batch: Batch::new(SYSTEM_BATCH, Rng::from_system()), statsz, counts: OpenCounts::default() }
     }
 
     /// Answers and tells until `running` turns false.
@@ -83,7 +83,8 @@ impl SystemTask {
 
     /// Answers or tells one thing; false when nobody can ask any more.
     async fn serve_next(&mut self, requests: &mut Requests, connections: &mut Interval) -> bool {
-        let due = self.shared.clock.instant(self.statsz.due()).map_or_else(Instant::now, Instant::from_std);
+        let due = self.counts.due().into_iter().fold(self.statsz.due(), Ord::min);
+let due = self.shared.clock.instant(due).map_or_else(Instant::now, Instant::from_std);
         tokio::select! {
             request = requests.recv() => {
                 let Some(request) = request else { return false };
@@ -100,7 +101,8 @@ impl SystemTask {
                 shared.events.tell_all_account_connections(&mut self.batch, &shared.published);
             }
         }
-        self.batch.flush();
+        for (asked, sum) in self.counts.take_due(self.batch.now.mono) { self.send(&asked, &sum); }
+self.batch.flush();
         true
     }
 
@@ -278,7 +280,7 @@ impl SystemTask {
 
     fn heartbeat(&mut self) {
         self.shared.events.other_servers.lock().sweep(self.batch.now.mono);
-        if self.statsz.beat(self.batch.now.mono) {
+        if self.statsz.due() <= self.batch.now.mono && self.statsz.beat(self.batch.now.mono) {
             self.tell_statsz();
         }
     }
@@ -309,7 +311,9 @@ impl SystemTask {
         let Some(name) = asking_account(message) else { return };
         let Some(entry) = view.accounts.get(&account::AccountName::new(&name)) else { return };
         let (subject, queue) = parse_question(&message.payload);
-        self.send(message, &count_subscribers(&entry.state, &subject, queue.as_deref()));
+        let local = count_subscribers(&entry.state, &subject, queue.as_deref());
+let question = SubscriptionCountRequest { account: name, subject, queue: queue.map(|queue| BASE64.encode(queue.as_bytes())) };
+if !self.count_elsewhere(message, &question, local) { self.send(message, &local); }
     }
 
     /// Whoever asks directly in the system account, and not through its import, learns nothing.
@@ -360,14 +364,8 @@ impl SystemTask {
     }
 
     fn kick(&self, id: ConnectionId) -> Result<(), String> {
-        let leafnode = || {
-            self.shared
-                .peering
-                .connections()
-                .into_iter()
-                .find(|other| other.id == id && other.kind == server_core::ConnectionKind::Leafnode)
-        };
-        let connection = self.shared.registry.get(id).or_else(leafnode).ok_or("no such client or leafnode id")?;
+        let leafnode = || self.shared.account_connections().into_iter().find(|other| other.id == id);
+let connection = self.shared.registry.get(id).or_else(leafnode).ok_or("no such client or leafnode id")?;
         connection.send(ConnectionCommand::Close(ClosedReason::Kicked));
         Ok(())
     }

@@ -26,10 +26,10 @@ impl Reports {
         let view = self.shared.published.view();
         let bare = ConnzOptions { subscriptions: false, subscriptions_detail: false, ..options.clone() };
         let (open, closed) = match options.state {
-            ConnectionState::Open => (self.shared.registry.open(), Vec::new()),
+            ConnectionState::Open => (self.shared.account_connections(), Vec::new()),
             ConnectionState::Closed => (Vec::new(), self.shared.registry.closed()),
             ConnectionState::All => {
-                let (open, mut closed) = (self.shared.registry.open(), self.shared.registry.closed());
+                let (open, mut closed) = (self.shared.account_connections(), self.shared.registry.closed());
                 // What closes while this looks is in both.
                 closed.retain(|closed| place_of(closed.record.cid, &open).is_none());
                 (open, closed)

@@ -54,10 +54,10 @@ pub(super) fn peer_listeners(options: &Options) -> [ClientTlsOptions; 3] {
 /// Reads the files of every block with which this server may connect to another.
 pub(super) fn read_soliciting(options: &Options, clock: &Clock) -> Result<Vec<Arc<SolicitingTls>>, TlsError> {
     let own = [PortKind::Route, PortKind::Gateway].map(|kind| kind.listen(options).port.and(kind.tls(options)));
-    let gateways = options.gateway.gateways.iter().map(|remote| remote.tls.as_ref());
+    let gateways: Vec<_> = options.gateway.gateways.iter().map(|remote| options.gateway.tls_for(&remote.name)).collect();
     let hubs = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled).map(|remote| remote.tls.as_ref());
     own.into_iter()
-        .chain(gateways)
+        .chain(gateways.iter().map(Option::as_ref))
         .chain(hubs)
         .flatten()
         .map(|block| SolicitingTls::build(block, options.tls.ocsp_cache.as_ref(), clock).map(Arc::new))
@@ -109,7 +109,7 @@ impl PublishedTls {
         for record in peering
             .records()
             .iter()
-            .filter(|record| !record.is_solicited || record.peer.kind == server_core::PeerKind::Route)
+            .filter(|record| !record.is_solicited || !record.peer.kind.is_leafnode())
         {
             if let Some(tls) = &peers.listeners[record.peer.kind.index()] {
                 close_if_unpinned(tls, &record.peer.connection);
