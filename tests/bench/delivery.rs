@@ -70,7 +70,7 @@ impl Delivery {
         let fan_out = self.fan_out();
         let expected = publishes_each * self.publishers as u64 * fan_out;
         let progress = Progress::new(fan_out, Some(self.lag_publishes * fan_out));
-        let span = Span::begin(round.server)?;
+        let span = Span::begin_all(round.servers())?;
         thread::scope(|scope| {
             let threads: Vec<_> = publishers
                 .iter_mut()
@@ -92,11 +92,13 @@ impl Delivery {
         let queue = if self.routing == Routing::Queue { "q " } else { "" };
         let mut subscribers = Vec::with_capacity(self.subscribers);
         for index in 0..self.subscribers {
-            let mut connection = round.connect()?;
+            let is_local = self.routing == Routing::Queue && index.is_multiple_of(round.servers().count());
+            let mut connection = if is_local { round.connect()? } else { round.connect_subscriber(index)? };
             connection.send(format!("SUB {} {queue}1\r\n", self.subject(index)).as_bytes())?;
             connection.ping()?;
             subscribers.push(connection);
         }
+        round.await_interest()?;
         Ok(subscribers)
     }
 

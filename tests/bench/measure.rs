@@ -92,7 +92,7 @@ impl Memory {
 
 /// A measured span that has begun.
 pub struct Span {
-    process: Process,
+    processes: Vec<Process>,
     server_cpu: Duration,
     own_cpu: Duration,
     busy_seconds: f64,
@@ -105,12 +105,20 @@ impl Span {
     /// # Errors
     /// [`BenchError::Support`] when the server has ended.
     pub fn begin(server: &Server) -> Result<Self, BenchError> {
-        let process = server.process();
+        Self::begin_all([server])
+    }
+
+    /// Begins a span whose CPU time and memory are the sums over several servers.
+    ///
+    /// # Errors
+    /// [`BenchError::Support`] when a server has ended.
+    pub fn begin_all<'a>(servers: impl IntoIterator<Item = &'a Server>) -> Result<Self, BenchError> {
+        let processes: Vec<Process> = servers.into_iter().map(Server::process).collect();
         Ok(Self {
-            process,
             busy_seconds: busy_seconds()?,
             own_cpu: own_cpu_time(),
-            server_cpu: process.cpu_time()?,
+            server_cpu: cpu_time(&processes)?,
+            processes,
             start: Instant::now(),
         })
     }
@@ -121,7 +129,7 @@ impl Span {
     /// [`BenchError::Support`] when the server has ended.
     pub fn end(&self, messages: u64) -> Result<Figures, BenchError> {
         let wall_seconds = self.start.elapsed().as_secs_f64();
-        let cpu_seconds = self.process.cpu_time()?.saturating_sub(self.server_cpu).as_secs_f64();
+        let cpu_seconds = cpu_time(&self.processes)?.saturating_sub(self.server_cpu).as_secs_f64();
         let own_seconds = own_cpu_time().saturating_sub(self.own_cpu).as_secs_f64();
         let others = busy_seconds()? - self.busy_seconds - cpu_seconds - own_seconds;
         Ok(Figures {
@@ -129,13 +137,17 @@ impl Span {
             cpu_seconds,
             wall_seconds,
             client_cpu_seconds: own_seconds,
-            rss_peak_bytes: self.process.resident_bytes_peak()?,
+            rss_peak_bytes: self.processes.iter().map(|process| process.resident_bytes_peak()).sum::<Result<_, _>>()?,
             other_load_cores: (others / wall_seconds).max(0.0),
             latency: None,
             memory: None,
             plain_rate: None,
         })
     }
+}
+
+fn cpu_time(processes: &[Process]) -> support::Result<Duration> {
+    processes.iter().map(|process| process.cpu_time()).sum()
 }
 
 /// Converts a count for a division; counts stay far below 2^53.

@@ -10,9 +10,9 @@ use crate::measure::{Figures, Memory, Span};
 use crate::round::Round;
 
 /// Time between the start (or the connection) and the first look.
-const SETTLE_BEFORE: Duration = Duration::from_millis(300);
+pub const SETTLE_BEFORE: Duration = Duration::from_millis(300);
 /// Time between the last change and the second look.
-const SETTLE_AFTER: Duration = Duration::from_millis(2500);
+pub const SETTLE_AFTER: Duration = Duration::from_millis(2500);
 
 /// Opens idle connections with one subscription each.
 ///

@@ -1,5 +1,6 @@
 //! rr: requesters with one request out each, and one responder.
 
+use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -21,17 +22,27 @@ const LOOP_BOUND: Duration = Duration::from_secs(30);
 /// How often the responder looks whether the round is over.
 const RESPONDER_PATIENCE: Duration = Duration::from_millis(100);
 
+/// Where requesters receive their responses.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Inboxes {
+    /// Each requester has one subscription for all of its requests.
+    Same,
+    /// Each request has its own subscription, which ends with the response.
+    New,
+}
+
 /// Runs the scenario and counts requests; when the bound of 30 s comes first, those that were done.
 ///
 /// # Errors
 /// Any error of a socket or the server.
-pub fn run(round: &Round<'_>, requesters: usize, messages: u64) -> Result<Figures, BenchError> {
-    let mut responder = round.connect()?;
+pub fn run(round: &Round<'_>, requesters: usize, messages: u64, inboxes: Inboxes) -> Result<Figures, BenchError> {
+    let mut responder = round.connect_subscriber(0)?;
     responder.send(b"SUB svc.echo 1\r\n")?;
     responder.ping()?;
+    round.await_interest()?;
     responder.stream.socket().set_read_timeout(Some(RESPONDER_PATIENCE)).map_err(BenchError::io("a timeout"))?;
     let mut requesters: Vec<Requester> =
-        (0..requesters).map(|index| Requester::open(round, index)).collect::<Result<_, _>>()?;
+        (0..requesters).map(|index| Requester::open(round, index, inboxes)).collect::<Result<_, _>>()?;
     let is_over = AtomicBool::new(false);
     thread::scope(|scope| {
         let thread = scope.spawn(|| respond(&mut responder, &is_over));
@@ -49,7 +60,7 @@ fn measure(round: &Round<'_>, requesters: &mut [Requester], messages: u64) -> Re
         }
     }
     let mut nanos = Vec::with_capacity(usize::try_from(messages).unwrap_or(0));
-    let span = Span::begin(round.server)?;
+    let span = Span::begin_all(round.servers())?;
     match requesters {
         [one] => one_by_one(one, messages, &mut nanos)?,
         many => at_once(many, messages, &mut nanos)?,
@@ -106,18 +117,31 @@ struct Requester {
     connection: Connection,
     request: Vec<u8>,
     sent_at: Instant,
+    inboxes: Inboxes,
+    index: usize,
+    sid: u64,
 }
 
 impl Requester {
-    fn open(round: &Round<'_>, index: usize) -> Result<Self, BenchError> {
+    fn open(round: &Round<'_>, index: usize, inboxes: Inboxes) -> Result<Self, BenchError> {
         let mut connection = round.connect()?;
         connection.send(format!("SUB _INBOX.rr{index:04}.* 1\r\n").as_bytes())?;
         connection.ping()?;
         let request = format!("PUB svc.echo _INBOX.rr{index:04}.1 16\r\nxxxxxxxxxxxxxxxx\r\n").into_bytes();
-        Ok(Self { connection, request, sent_at: Instant::now() })
+        Ok(Self { connection, request, sent_at: Instant::now(), inboxes, index, sid: 1 })
     }
 
     fn request(&mut self) -> Result<(), BenchError> {
+        if self.inboxes == Inboxes::New {
+            self.sid += 1;
+            let (sid, inbox) = (self.sid, format!("_INBOX.new{:04}.{}", self.index, self.sid));
+            self.request.clear();
+            write!(
+                self.request,
+                "SUB {inbox} {sid}\r\nUNSUB {sid} 1\r\nPUB svc.echo {inbox} 16\r\nxxxxxxxxxxxxxxxx\r\n"
+            )
+            .expect("writing to memory");
+        }
         self.sent_at = Instant::now();
         self.connection.send(&self.request)
     }

@@ -11,8 +11,9 @@ use crate::connection::Connection;
 use crate::error::BenchError;
 use crate::js::Sync;
 use crate::measure::Figures;
+use crate::requests::Inboxes;
 use crate::scenario::{Scenario, Work};
-use crate::{churn, connecting, delivery, memory, paced, requests, wildcards};
+use crate::{churn, connecting, delivery, linked, memory, paced, requests, wildcards};
 
 /// A folder in memory, for rows that would otherwise measure the disk.
 const TMPFS: &str = "/dev/shm";
@@ -24,6 +25,8 @@ const RECOVERY_MAX: Duration = Duration::from_secs(120);
 pub struct Round<'a> {
     /// The server under test.
     pub server: &'a Server,
+    /// The other servers, if the scenario has several.
+    pub peers: &'a [Server],
     /// TLS settings of the clients, if they use TLS.
     pub tls: Option<Arc<ClientConfig>>,
     /// The number of the round, from 1; seeds the random numbers.
@@ -39,6 +42,28 @@ impl Round<'_> {
     /// Any error of the socket or the server.
     pub fn connect(&self) -> Result<Connection, BenchError> {
         Connection::open(self.server.address(), self.tls.as_ref())
+    }
+
+    /// Opens a connection for a subscriber: to the other servers in turn, or to the only server.
+    ///
+    /// # Errors
+    /// Any error of the socket or the server.
+    pub fn connect_subscriber(&self, index: usize) -> Result<Connection, BenchError> {
+        let server = self.peers.iter().cycle().nth(index).unwrap_or(self.server);
+        Connection::open(server.address(), self.tls.as_ref())
+    }
+
+    /// Waits until the first server knows the subscriptions of the others.
+    ///
+    /// # Errors
+    /// Any error of a socket or a server.
+    pub fn await_interest(&self) -> Result<(), BenchError> {
+        self.peers.iter().try_for_each(|peer| linked::await_interest(self.server, peer))
+    }
+
+    /// Returns all servers.
+    pub fn servers(&self) -> impl Iterator<Item = &Server> {
+        std::iter::once(self.server).chain(self.peers)
     }
 
     /// Returns the count that is used in place of the defined one; at least 1.
@@ -79,6 +104,7 @@ pub fn run(
         tls = Some(unverifying_client(None, rustls::ALL_VERSIONS)?);
     }
     match scenario.work {
+        Work::Linked(topology, task) => return linked::run(implementation, topology, task, number, scale),
         Work::JetStream(work) => {
             launch = launch.config(work.sync.config(implementation));
             if work.sync == Sync::Lazy && work.task.is_on_tmpfs() && Path::new(TMPFS).is_dir() {
@@ -116,8 +142,9 @@ fn perform(
     (tls, number, scale): (Option<Arc<ClientConfig>>, u64, f64),
     work: Work,
 ) -> Result<Figures, BenchError> {
-    let round = &Round { server, tls, number, scale };
+    let round = &Round { server, peers: &[], tls, number, scale };
     match work {
+        Work::Linked(..) => unreachable!("these scenarios start their own servers"),
         Work::Reopen(reopening) => reopening.run(server, scale),
         Work::Recover(recovery) => {
             recovery.load(round)?;
@@ -128,7 +155,7 @@ fn perform(
         }
         Work::Deliver(delivery) => delivery.run(round),
         Work::Wildcards { unique_subjects, messages } => wildcards::run(round, unique_subjects, messages),
-        Work::Requests { requesters, messages } => requests::run(round, requesters, messages),
+        Work::Requests { requesters, messages } => requests::run(round, requesters, messages, Inboxes::Same),
         Work::Paced { messages, per_second } => paced::run(round, messages, per_second),
         Work::Churn { pairs } => churn::run(round, pairs),
         Work::Connect { threads, each } => connecting::run(round, threads, each),

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::delivery::{Delivery, Routing};
 use crate::js::{ApiTask, CrowdTask, Ending, JsWork, Publish, Recovery, Reopening, Storage, Subjects, Sync, Task};
+use crate::linked::{LinkedTask, Topology};
 
 /// One row of the report.
 #[derive(Clone, Debug)]
@@ -65,6 +66,8 @@ pub enum Work {
         /// Connections of each thread, one at a time.
         each: u64,
     },
+    /// Several servers.
+    Linked(Topology, LinkedTask),
     /// Streams, consumers, buckets.
     JetStream(JsWork),
     /// Starting again on a stream that is there.
@@ -117,6 +120,7 @@ pub fn all() -> Vec<Scenario> {
     rows.extend(beside_many());
     rows.extend(recovering());
     rows.extend(memory());
+    rows.extend(linked());
     rows
 }
 
@@ -334,6 +338,29 @@ fn memory() -> Vec<Scenario> {
         plain("mem.sub1M", Work::Subscriptions { count: 1_000_000 }, bytes(250.0)),
         plain("mem.start", Work::JustStarted, bytes(7.0 * 1024.0 * 1024.0)),
     ]
+}
+
+fn linked() -> Vec<Scenario> {
+    use LinkedTask::{Deliver, Interest, Requests};
+    use Topology::{Cluster, Gateway, Leafnode};
+    let small = Delivery::one_to_one(128, 2_000_000);
+    let fan = Delivery { subscribers: 200, block_bytes: 16 * KIB, publishes_each: 20_000, ..small };
+    let queue = Delivery { routing: Routing::Queue, subscribers: 12, ..small };
+    let answer = Goal { p50_ratio: Some(1.0), ..cpu(0.5) };
+    [
+        ("cl.route.128", Cluster, Deliver(small), cpu(0.4)),
+        ("cl.route.1k", Cluster, Deliver(Delivery::one_to_one(1024, 700_000)), cpu(0.65)),
+        ("cl.fan200.128", Cluster, Deliver(fan), cpu(0.3)),
+        ("cl.queue12.128", Cluster, Deliver(queue), cpu(0.4)),
+        ("cl.rr.1", Cluster, Requests { requesters: 1, messages: 20_000 }, answer),
+        ("cl.rr.50", Cluster, Requests { requesters: 50, messages: 150_000 }, answer),
+        ("cl.sub100k", Cluster, Interest { count: 100_000 }, cpu(0.3)),
+        ("cl.mem.sub1M", Cluster, Interest { count: 1_000_000 }, Goal { item_bytes: Some(100.0), ..Goal::default() }),
+        ("cl.leaf.128", Leafnode, Deliver(small), cpu(0.4)),
+        ("cl.gateway.128", Gateway, Deliver(small), cpu(0.4)),
+    ]
+    .map(|(name, topology, task, goal)| plain(name, Work::Linked(topology, task), goal))
+    .into()
 }
 
 fn plain(name: &'static str, work: Work, goal: Goal) -> Scenario {

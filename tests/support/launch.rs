@@ -34,7 +34,8 @@ pub struct Launch {
     arguments: Vec<OsString>,
     environment: Vec<(OsString, OsString)>,
     ready_patience: Duration,
-    ready_check: bool,
+    readiness: Readiness,
+    ports: Option<(u16, u16)>,
     parent: Option<PathBuf>,
     open_files_max: Option<u32>,
     program: Option<PathBuf>,
@@ -50,7 +51,8 @@ impl Launch {
             arguments: Vec::new(),
             environment: Vec::new(),
             ready_patience: Duration::from_secs(10),
-            ready_check: true,
+            readiness: Readiness::Responds,
+            ports: None,
             parent: None,
             open_files_max: None,
             program: None,
@@ -117,7 +119,16 @@ impl Launch {
     /// first, and for tests that count connections.
     #[must_use]
     pub fn ready_when_listening(mut self) -> Self {
-        self.ready_check = false;
+        self.readiness = Readiness::Listens;
+        self
+    }
+
+    /// Uses these ports for clients and monitoring. They must be reserved ([`crate::ReservedPort`]): the server counts
+    /// as ready when it logs so, which is much cheaper than finding out which process listens.
+    #[must_use]
+    pub fn reserved_ports(mut self, port: u16, http_port: u16) -> Self {
+        self.ports = Some((port, http_port));
+        self.readiness = Readiness::Logs;
         self
     }
 
@@ -141,7 +152,7 @@ impl Launch {
             attempt += 1;
             let mut prepared = self.prepare()?;
             prepared.arguments.splice(..0, through_shell.iter().flatten().cloned());
-            match Server::spawn(self.implementation, &program, prepared, self.ready_patience, self.ready_check) {
+            match Server::spawn(self.implementation, &program, prepared, self.ready_patience, self.readiness) {
                 Err(Error::Exited { tail, .. }) if attempt < ATTEMPTS_MAX && is_port_taken(&tail) => {}
                 other => return other,
             }
@@ -154,8 +165,10 @@ impl Launch {
             None => TempDir::with_prefix("nats-"),
         };
         let folder = folder.map_err(Error::io("making a temporary folder"))?;
-        let port = free_port()?;
-        let http_port = free_port()?;
+        let (port, http_port) = match self.ports {
+            Some(ports) => ports,
+            None => (free_port()?, free_port()?),
+        };
         let fill = |text: &str| {
             text.replace("@PORT@", &port.to_string())
                 .replace("@HTTP_PORT@", &http_port.to_string())
@@ -191,6 +204,14 @@ impl Launch {
         text.push('\n');
         text
     }
+}
+
+/// What shows that a server is ready.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Readiness {
+    Responds,
+    Listens,
+    Logs,
 }
 
 /// A folder with everything that a server needs, and the ports that it will use.

@@ -18,7 +18,7 @@
 //! | `tls.rs` | a throw-away certificate authority and client settings |
 //! | `http.rs` | one GET of a monitoring endpoint |
 //! | `wait.rs` | the one polling loop |
-//! | `port.rs` | free ports |
+//! | `port.rs` | free and reserved ports |
 
 mod error;
 mod http;
@@ -43,7 +43,7 @@ pub use launch::Launch;
 pub use message::Message;
 pub use mount::MountedImage;
 pub use peer::{Peer, Received, matches_pattern};
-pub use port::free_port;
+pub use port::{ReservedPort, free_port};
 pub use process::{Process, own_cpu_time, raise_open_files_limit};
 pub use random::Random;
 pub use server::Server;

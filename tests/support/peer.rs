@@ -55,7 +55,8 @@ impl Peer {
         Stream::connect_narrow(address).map(|stream| Self::over(stream, address))
     }
 
-    fn over(stream: Stream, address: SocketAddr) -> Self {
+    /// Uses an existing connection, such as one that the server at `address` has opened.
+    pub fn over(stream: Stream, address: SocketAddr) -> Self {
         Self { stream: Some(stream), address, unread: Vec::new(), is_closed: false, patience: PATIENCE }
     }
 

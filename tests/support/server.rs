@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
-use crate::launch::Prepared;
+use crate::launch::{Prepared, Readiness};
 use crate::{Error, HttpResponse, Implementation, Peer, Process, Result, http_get, wait_until};
 
 /// Time between two attempts to reach a server that starts.
@@ -31,7 +31,9 @@ pub struct Server {
     port: u16,
     http_port: u16,
     ready_patience: Duration,
-    ready_check: bool,
+    readiness: Readiness,
+    /// How often the process has been started.
+    starts: usize,
 }
 
 impl Server {
@@ -41,7 +43,7 @@ impl Server {
         program: &Path,
         prepared: Prepared,
         ready_patience: Duration,
-        ready_check: bool,
+        readiness: Readiness,
     ) -> Result<Self> {
         let child = start_process(
             program,
@@ -60,7 +62,8 @@ impl Server {
             port: prepared.port,
             http_port: prepared.http_port,
             ready_patience,
-            ready_check,
+            readiness,
+            starts: 1,
         };
         server.wait_ready()?;
         Ok(server)
@@ -179,6 +182,7 @@ impl Server {
     pub fn restart(&mut self) -> Result<()> {
         let log = log_path(self.folder(), self.implementation);
         self.child = start_process(&self.program, &self.arguments, &self.environment, &log)?;
+        self.starts += 1;
         self.wait_ready()
     }
 
@@ -204,11 +208,14 @@ impl Server {
 
     /// Another process may have taken the port first; its answers are not this server's.
     fn is_ready(&self) -> bool {
+        if self.readiness == Readiness::Logs {
+            return self.log().matches("Server is ready").count() >= self.starts;
+        }
         if !self.process().listens_on(self.port) {
             return false;
         }
         // No connection to see whether it is accepted: the server would count it, perhaps until after the test has begun.
-        if !self.ready_check {
+        if self.readiness == Readiness::Listens {
             return true;
         }
         let attempt = || -> Result<bool> {
