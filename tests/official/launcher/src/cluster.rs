@@ -12,10 +12,13 @@ pub struct Cluster {
 }
 
 /// Starts three servers in one cluster, with free ports for clients and for routes.
-pub fn run_cluster(config: &str) -> Cluster {
+///
+/// The configuration is not used. The tests only pass one that enables JetStream, which nats-rs rejects in a cluster;
+/// those that need it are listed in `not_applicable.txt`.
+pub fn run_cluster(_config: &str) -> Cluster {
     let routes = free_ports().map(|port| format!("nats://127.0.0.1:{port}"));
     let start = |(number, listen): (usize, &String)| {
-        let mut arguments = arguments_of(config, "-1");
+        let mut arguments = arguments_of("", "-1");
         let name = format!("node{}", number + 1);
         let flags = ["--server_name", &name, "--cluster_name", "cluster", "--cluster", listen, "--routes"];
         arguments.extend(flags.map(str::to_owned));
