@@ -1,0 +1,300 @@
+//! Leafnodes: logins, accounts, permissions, loops, isolation, clusters on both sides, reloads.
+
+use support::Random;
+
+use crate::client::{Client, delivered, exchange, exchange_as, shares, sync};
+use crate::config::{ACCOUNTS, Kind, cluster, hub, remote, remotes, spoke};
+use crate::delivery::NOTHING;
+use crate::network::{MIXES, OLD_MIXES, ROUTES_PER_PEER, column, count, eventually, in_mixes, run};
+use crate::proxy::Proxy;
+use crate::routes::{AUTO, compression};
+
+/// The account ONE with the user `one`, and the user `leaf` who has these permissions.
+pub fn restricted(permissions: &str) -> String {
+    let leaf = format!("{{ user: leaf, password: pw, permissions: {{ {permissions} }} }}");
+    format!("accounts {{ ONE {{ users: [{{ user: one, password: pw }}, {leaf}] }} }}")
+}
+
+#[test]
+fn the_login_decides_the_account_on_the_hub() {
+    let key = nkeys::KeyPair::new_user();
+    let with_nkey = ACCOUNTS.replace("{ user: two,", &format!("{{ nkey: {} }}, {{ user: two,", key.public_key()));
+    let (public, seed) = (key.public_key(), format!("nkey: {}", key.seed().unwrap()));
+    let cases = [
+        ("", "two", ""),
+        ("", "", &*seed),
+        ("authorization { user: edge, password: pw, account: TWO }", "edge", ""),
+        ("authorization { users: [{ user: edge, password: pw, account: TWO }] }", "edge", ""),
+        (&format!("authorization {{ nkey: {public}, account: TWO }}"), "", &seed),
+    ];
+    run(MIXES, &cases, |network, (authorization, user, more)| {
+        let h = network.start("H", &[&with_nkey, &hub(authorization)]);
+        let good = remote(user, "H", &format!("account: ONE\n{more}"));
+        let l = network.start("L", &[ACCOUNTS, &spoke(&[good, remote("", "edge:wr0ng@H", "account: TWO")])]);
+        exchange(&[h.client("two"), l.client("one")]);
+        l.await_log("Authorization Violation");
+        assert_eq!(column(&h.get("/leafz")["leafs"], "account"), ["TWO"]);
+        let shown = format!("{}{}{}", l.server.log(), l.get("/varz"), h.server.log());
+        assert!(!shown.contains("wr0ng") && !shown.contains(&seed[6..]), "a secret is shown");
+    });
+}
+
+#[test]
+fn connection_types_and_account_limits_apply() {
+    in_mixes(|network| {
+        let accounts = "accounts { ONE { limits { max_leafnodes: 1 }, users: [
+            { user: leaf, password: pw, allowed_connection_types: [LEAFNODE] }
+            { user: one, password: pw, allowed_connection_types: [STANDARD] }
+        ] } }";
+        let h = network.start("H", &[accounts, &hub("")]);
+        network.start("L1", &[&spoke(&[remote("one", "H", "")])]).await_log("Authorization Violation");
+        let l = network.start("L2", &[&spoke(&[remote("leaf", "H", "")])]);
+        exchange(&[h.client("one"), l.client("")]);
+        assert!(h.try_client("leaf").is_err());
+        network.start("L3", &[&spoke(&[remote("leaf", "H", "")])]).await_log("maximum account active connections");
+        eventually("leafnodes", ["L2"], || column(&h.get("/leafz")["leafs"], "name"));
+    });
+}
+
+#[test]
+fn compression_in_every_mode() {
+    let cases = [
+        (["s2_better", "s2_fast"], ["s2_better", "s2_fast"]),
+        (["s2_best", "accept"], ["s2_best", "s2_best"]),
+        (["accept", AUTO], ["s2_fast", "s2_uncompressed"]),
+        (["off", "s2_fast"], ["off", "off"]),
+        (["s2_fast", "off"], ["off", "off"]),
+    ];
+    compression(Kind::Leaf, MIXES, &cases);
+}
+
+#[test]
+fn a_leafnode_moves_to_another_server_of_the_hub() {
+    let listed = "{ urls: [\"nats://<H1.leaf>\", \"nats://<H2.leaf>\"], no_randomize: true }";
+    let cases = [("no_advertise: true", listed), ("", &remote("", "H1", ""))];
+    run(MIXES, &cases, |network, (advertising, remote)| {
+        let [h1, h2] = network.cluster("H", ["H1", "H2"], &[&hub(advertising)]);
+        let l = network.start("L", &[&spoke(&[remote.into()])]);
+        let subscriber = l.client("");
+        subscriber.subscribe("t");
+        exchange_as("", &[&l, &h1, &h2]);
+        drop(h1);
+        h2.await_leafnodes(1);
+        assert_eq!(delivered(&h2.client(""), &subscriber, &["t"]), ["t"]);
+    });
+}
+
+#[test]
+fn messages_pass_through_a_chain_and_between_spokes() {
+    in_mixes(|network| {
+        let top = network.start("T", &[&hub("")]);
+        let middle = network.start("M", &[&hub(&remotes(&[remote("", "T", "")]))]);
+        let [l1, l2] = ["L1", "L2"].map(|name| network.start(name, &[&spoke(&[remote("", "M", "")])]));
+        exchange_as("", &[&l1, &l2, &middle, &top]);
+    });
+}
+
+#[test]
+fn a_spoke_of_two_hubs_does_not_connect_them_unless_it_is_the_hub() {
+    run(MIXES, &[false, true], |network, is_hub| {
+        let h1 = network.start("H1", &[&hub("")]);
+        let h2 = network.start("H2", &[&hub("")]);
+        let l = network.start("L", &[&spoke(&["H1", "H2"].map(|it| remote("", it, &format!("hub: {is_hub}"))))]);
+        exchange_as("", &[&h1, &l]);
+        exchange_as("", &[&h2, &l]);
+        assert_eq!(h1.get("/leafz")["leafs"][0]["is_spoke"], is_hub);
+        let [on_h1, on_l, on_h2] = [&h1, &l, &h2].map(|node| node.client(""));
+        on_h2.subscribe("t.far");
+        sync(&on_l, &on_h2);
+        sync(&on_h1, &on_l);
+        assert_eq!(h1.remote_interest("t.").len(), usize::from(is_hub));
+    });
+}
+
+#[test]
+fn clusters_on_both_sides_deliver_one_copy() {
+    run(&[MIXES, &OLD_MIXES[..2]].concat(), &[["H1", "H1"], ["H2", "H1"]], |network, [first, second]| {
+        let [h1, h2] = network.cluster("H", ["H1", "H2"], &[&hub("")]);
+        let l1 = network.start("L1", &[&cluster("L", &[], ""), &spoke(&[remote("", first, "")])]);
+        let l2 = network.start("L2", &[&cluster("L", &["L1"], ""), &spoke(&[remote("", second, "")])]);
+        for node in [&l1, &l2] {
+            node.await_routes(ROUTES_PER_PEER);
+            node.await_leafnodes(1);
+        }
+        // Interest that exists before a leafnode connects is announced by other rules.
+        eventually("leafnodes", 2, || h1.connections(Kind::Leaf).len() + h2.connections(Kind::Leaf).len());
+        exchange_as("", &[&l1, &l2, &h1, &h2]);
+    });
+}
+
+#[test]
+fn a_queue_group_uses_a_leafnode_only_without_nearer_members() {
+    in_mixes(|network| {
+        let [h1, h2] = network.cluster("H", ["H1", "H2"], &[&hub("")]);
+        let l = network.start("L", &[&spoke(&[remote("", "H1", "")])]);
+        let [on_h1, on_h2, on_l] = [&h1, &h2, &l].map(|node| node.client(""));
+        let (near, far) = (on_h2.subscribe("jobs q"), on_l.subscribe("jobs q"));
+        let members = [&on_h2, &on_l];
+        assert_eq!(shares(&on_h1, "jobs", 50, members), [50, 0]);
+        assert_eq!(shares(&on_h2, "jobs", 50, members), [50, 0]);
+        assert_eq!(shares(&on_l, "jobs", 50, members), [0, 50]);
+        on_h2.unsubscribe(&near);
+        assert_eq!(shares(&on_h1, "jobs", 50, members), [0, 50]);
+        assert_eq!(shares(&on_h2, "jobs", 50, members), [0, 50]);
+        on_l.unsubscribe(&far);
+        on_h2.subscribe("jobs q");
+        assert_eq!(shares(&on_l, "jobs", 50, members), [50, 0]);
+    });
+}
+
+/// Whether a subject matches a filter, independent of the server's code.
+pub fn matches(filter: &str, subject: &str) -> bool {
+    let mut tokens = subject.split('.');
+    for wanted in filter.split('.') {
+        match tokens.next() {
+            Some(_) if wanted == ">" => return true,
+            Some(token) if wanted == "*" || wanted == token => {}
+            _ => return false,
+        }
+    }
+    tokens.next().is_none()
+}
+
+pub const SUBJECTS: [&str; 6] = ["t.a", "t.b", "t.a.a", "t.a.b", "t.b.a", "t.b.b"];
+pub const FILTERS: [&str; 10] = ["t.a", "t.b", "t.a.a", "t.b.a", "t.a.*", "t.*.b", "t.b.>", "t.*", "t.*.*", "t.>"];
+
+#[test]
+fn no_wildcard_or_queue_group_evades_a_deny_rule() {
+    let check = |from: &Client, to: &Client, denied: [&str; 2], is_exact: bool| {
+        for (filter, queue) in FILTERS.iter().flat_map(|filter| [(filter, ""), (filter, "q")]) {
+            let sid = to.subscribe(&format!("{filter} {queue}"));
+            let mut expected = SUBJECTS.to_vec();
+            expected.retain(|it| matches(filter, it) && !denied.iter().any(|rule| matches(rule, it)));
+            let got = delivered(from, to, &SUBJECTS);
+            // For queue groups, nats-server also applies rules of the other direction.
+            expected.retain(|it| is_exact || queue.is_empty() || got.iter().any(|subject| subject == it));
+            assert_eq!(got, expected, "{filter} {queue} with {denied:?} denied");
+            to.unsubscribe(&sid);
+        }
+    };
+    for seed in 1..=count(2, 100) {
+        let mut random = Random::new(seed as u64 * 7919);
+        let rules = [(); 4].map(|()| *random.pick(&FILTERS[..7]).unwrap());
+        run(MIXES, &[rules], |network, [publish, subscribe, exports, imports]| {
+            let user = restricted(&format!("publish {{ deny: {publish:?} }}, subscribe {{ deny: {subscribe:?} }}"));
+            let h = network.start("H", &[&user, &hub("")]);
+            let lists = format!("deny_exports: {exports:?}, deny_imports: {imports:?}");
+            let l = network.start("L", &[&spoke(&[remote("leaf", "H", &lists)])]);
+            let (on_h, on_l) = (h.client("one"), l.client(""));
+            check(&on_l, &on_h, [publish, exports], h.is_ours() && l.is_ours());
+            check(&on_h, &on_l, [subscribe, imports], h.is_ours() && l.is_ours());
+        });
+    }
+}
+
+#[test]
+fn allow_lists_of_the_hub_apply_and_a_removed_user_is_disconnected() {
+    run(&[MIXES, &OLD_MIXES[..2]].concat(), &[()], |network, ()| {
+        let user = restricted("publish: [up.1, \"sync.*\"], subscribe: [down.1, \"sync.*\"]");
+        let h = network.start("H", &[&user, &hub("")]);
+        let l = network.start("L", &[&spoke(&[remote("leaf", "H", "")])]);
+        let (on_h, on_l) = (h.client("one"), l.client(""));
+        on_h.send("SUB up.1 1\r\nSUB up.2 2\r\n");
+        on_l.send("SUB down.1 1\r\nSUB down.2 2\r\n");
+        assert_eq!(delivered(&on_l, &on_h, &["up.2", "up.1"]), ["up.1"]);
+        assert_eq!(delivered(&on_h, &on_l, &["down.2", "down.1"]), ["down.1"]);
+        // nats-server applies a reload only to leafnodes that connect afterwards.
+        if h.is_ours() {
+            h.reload(&[&user.replace(".1", ".2"), &hub("")]);
+            eventually("messages", ["down.2"], || delivered(&on_h, &on_l, &["down.2", "down.1"]));
+            eventually("messages", ["up.2"], || delivered(&on_l, &on_h, &["up.2", "up.1"]));
+            h.reload(&[&user.replace("user: leaf", "user: other"), &hub("")]);
+            h.await_leafnodes(0);
+        }
+    });
+}
+
+#[test]
+fn a_ring_is_detected_and_no_message_arrives_twice() {
+    in_mixes(|network| {
+        let a = network.start("A", &[&hub("")]);
+        let b = network.start("B", &[&hub(&remotes(&[remote("", "A", "")]))]);
+        let c = network.start("C", &[&hub(&remotes(&[remote("", "B", "")]))]);
+        exchange_as("", &[&a, &b, &c]);
+        a.reload(&[&hub(&remotes(&[remote("", "C", "")]))]);
+        let nodes = [&a, &b, &c];
+        eventually("a loop is logged", true, || nodes.iter().any(|node| node.logged("loop detected") > 0));
+        // Several servers can detect the loop at the same time, and each closes a connection.
+        let ends = || nodes.iter().map(|node| node.connections(Kind::Leaf).len()).sum::<usize>();
+        eventually("a connection is closed", true, || ends() <= 4);
+        let clients = nodes.map(|node| node.client(""));
+        clients.iter().for_each(|client| drop(client.subscribe("t")));
+        assert_eq!(delivered(&clients[0], &clients[0], &["t"]), ["t"]);
+        for client in &clients {
+            assert!(delivered(client, client, &[]).len() <= 1);
+        }
+    });
+}
+
+#[test]
+fn isolated_leafnodes_do_not_receive_the_interest_of_other_leafnodes() {
+    let cases = [("isolate_leafnode_interest: true", ""), ("", "request_isolation: true")];
+    run(MIXES, &cases, |network, (on_hub, on_remote)| {
+        let [h1, h2] = network.cluster("H", ["H1", "H2"], &[&hub(on_hub)]);
+        let near = network.start("N", &[&spoke(&[remote("", "H1", "")])]);
+        let far = network.start("F", &[&spoke(&[remote("", "H2", "")])]);
+        let clients = [&near, &far, &h2, &h1].map(|node| node.client(""));
+        let subscribe = |time: &str| {
+            for (client, name) in clients.iter().zip(["near", "far", "hub"]) {
+                client.subscribe(&format!("t.{name}.{time}"));
+                sync(&clients[3], client);
+            }
+        };
+        subscribe("early");
+        let isolated = network.start("I", &[&spoke(&[remote("", "H1", on_remote)])]);
+        exchange_as("", &[&isolated, &h2]);
+        subscribe("late");
+        sync(&isolated.client(""), &clients[3]);
+        assert_eq!(isolated.remote_interest("t."), ["t.hub.early", "t.hub.late"]);
+    });
+}
+
+#[test]
+fn a_reload_adds_disables_enables_and_removes_a_remote() {
+    in_mixes(|network| {
+        let h = network.start("H", &[ACCOUNTS, &hub("")]);
+        let kept = remote("two", "H", "account: TWO");
+        let with = |more: &str| spoke(&[kept.clone(), remote("one", "H", &format!("account: ONE\n{more}"))]);
+        let without = spoke(std::slice::from_ref(&kept));
+        let l = network.start("L", &[ACCOUNTS, &without]);
+        h.await_leafnodes(1);
+        let port = h.get("/leafz")["leafs"][0]["port"].clone();
+        let subscriber = l.client("one");
+        subscriber.subscribe("t.1");
+        for off in [with("disabled: true"), without] {
+            l.reload(&[ACCOUNTS, &with("")]);
+            assert_eq!(delivered(&h.client("one"), &subscriber, &["t.1"]), ["t.1"]);
+            l.reload(&[ACCOUNTS, &off]);
+            h.await_leafnodes(1);
+            assert_eq!(h.remote_interest("t."), NOTHING);
+        }
+        assert_eq!(h.get("/leafz")["leafs"][0]["port"], port, "the other remote stays connected");
+    });
+}
+
+#[test]
+fn a_reload_adds_the_first_remote_which_never_stops_trying() {
+    in_mixes(|network| {
+        let h = network.start("H", &[&hub("")]);
+        let proxy = Proxy::start(network, "P.leaf", "H.leaf");
+        proxy.block();
+        let block = |list: &[String]| format!("leafnodes {{ reconnect: \"20ms\", {} }}", remotes(list));
+        let l = network.start("L", &[&block(&[])]);
+        let subscriber = l.client("");
+        subscriber.subscribe("t");
+        l.reload(&[&block(&[remote("", "P", "")])]);
+        proxy.await_attempts(count(10, 200));
+        proxy.heal();
+        assert_eq!(delivered(&h.client(""), &subscriber, &["t"]), ["t"]);
+    });
+}

@@ -1,0 +1,157 @@
+//! The system account across servers: requests, events and account limits.
+
+use rustix::process::Signal;
+use serde_json::Value;
+
+use crate::client::{Client, json_of, sync, sync_all};
+use crate::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
+use crate::network::{MIXES, OLD_MIXES, eventually, in_mixes, run};
+
+/// Sends a request and returns the names of the first `count` servers that respond, sorted.
+#[track_caller]
+fn responders(client: &Client, subject: &str, filter: &str, count: usize) -> Vec<String> {
+    let (inbox, mut names) = (client.begin_request(subject, filter), Vec::new());
+    for _ in 0..count {
+        let response = json_of(&client.next(&inbox));
+        assert!(response["error"].is_null(), "{subject}: {response}");
+        names.push(response["server"]["name"].as_str().unwrap_or_default().to_owned());
+    }
+    names.sort();
+    names
+}
+
+#[test]
+fn requests_reach_all_servers_or_the_chosen_ones() {
+    run(&[MIXES, &OLD_MIXES[..1]].concat(), KINDS, |network, kind| {
+        let [a, b] = network.pair(kind);
+        let clients = [a.client("sys"), b.client("sys")];
+        sync_all(&clients);
+        for (client, other) in clients.iter().zip([&b, &a]) {
+            for endpoint in ["", ".VARZ", ".CONNZ", ".ROUTEZ", ".GATEWAYZ", ".LEAFZ", ".ACCOUNTZ", ".HEALTHZ"] {
+                assert_eq!(responders(client, &format!("$SYS.REQ.SERVER.PING{endpoint}"), "", 2), ["A", "B"]);
+            }
+            assert_eq!(responders(client, "$SYS.REQ.ACCOUNT.ONE.INFO", "", 2), ["A", "B"]);
+            let filter = format!("{{\"server_name\":\"{}\"}}", other.name);
+            assert_eq!(responders(client, "$SYS.REQ.SERVER.PING.VARZ", &filter, 1), [&*other.name]);
+            assert_eq!(responders(client, &format!("$SYS.REQ.SERVER.{}.SUBSZ", other.id()), "", 1), [&*other.name]);
+            if kind == Kind::Gateway {
+                assert_eq!(responders(client, "$SYS.REQ.SERVER.PING.VARZ", r#"{"cluster":"GB"}"#, 1), ["B"]);
+            }
+        }
+        sync_all(&clients);
+        assert_eq!(clients.each_ref().map(Client::take_subjects), [[""; 0]; 2], "each server responds once");
+    });
+}
+
+#[test]
+fn an_account_sees_its_own_connections_on_all_servers() {
+    in_mixes(|network| {
+        let [a, b] = network.pair(Kind::Route);
+        sync_all(&[a.client("sys"), b.client("sys")]);
+        let (client, _same, _other) = (a.client("one"), b.client("one"), b.client("two"));
+        for subject in ["$SYS.REQ.ACCOUNT.PING.CONNZ", "$SYS.REQ.SERVER.PING.CONNZ"] {
+            let inbox = client.begin_request(subject, "");
+            for _ in 0..2 {
+                assert_eq!(json_of(&client.next(&inbox))["data"]["num_connections"], 1);
+            }
+        }
+        assert_eq!(responders(&client, "$SYS.REQ.ACCOUNT.PING.STATZ", "", 2), ["A", "B"]);
+        assert_eq!(json_of(&client.request("$SYS.REQ.USER.INFO", ""))["data"]["user"], "one");
+    });
+}
+
+#[test]
+fn events_reach_other_servers() {
+    run(MIXES, KINDS, |network, kind| {
+        let [a, b] = network.pair(kind);
+        let (observer, remaining) = (a.client("sys"), b.client("sys"));
+        let [connect, disconnect] =
+            ["CONNECT", "DISCONNECT"].map(|event| observer.subscribe(&format!("$SYS.ACCOUNT.ONE.{event}")));
+        let [failed, lame_duck] =
+            ["CLIENT.AUTH.ERR", "LAMEDUCK"].map(|event| observer.subscribe(&format!("$SYS.SERVER.{}.{event}", b.id())));
+        sync(&remaining, &observer);
+        drop(b.client("one"));
+        for sid in [connect, disconnect] {
+            let mut events = std::iter::repeat_with(|| json_of(&observer.next(&sid)));
+            let event = events.find(|event| event["client"]["kind"] == "Client").unwrap();
+            assert!(event["server"]["name"] == "B" && event["client"]["user"] == "one", "{event}");
+        }
+        assert!(b.try_client("nobody").is_err());
+        assert_eq!(json_of(&observer.next(&failed))["reason"], "Authentication Failure");
+        b.signal(Signal::USR2);
+        assert_eq!(json_of(&observer.next(&lame_duck))["name"], "B");
+    });
+}
+
+#[test]
+fn servers_count_each_other_and_announce_their_shutdown() {
+    in_mixes(|network| {
+        let [a, b, mut c] = network.cluster("C", ["A", "B", "C"], &[ACCOUNTS]);
+        let observer = a.client("sys");
+        let shutdown = observer.subscribe("$SYS.SERVER.*.SHUTDOWN");
+        sync(&c.client("sys"), &observer);
+        let await_active = |count: u64| {
+            for subject in [&a, &b].map(|node| format!("$SYS.REQ.SERVER.{}.STATSZ", node.id())) {
+                let statsz = || serde_json::from_slice::<Value>(&observer.request(&subject, "").payload);
+                eventually("active servers", count, || {
+                    statsz().unwrap_or_default()["statsz"]["active_servers"].clone()
+                });
+            }
+        };
+        await_active(3);
+        c.server.stop().unwrap();
+        // nats-server can close its routes before it has sent the event.
+        if c.is_ours() {
+            assert_eq!(json_of(&observer.next(&shutdown))["name"], "C");
+            await_active(2);
+        }
+    });
+}
+
+#[test]
+fn leafnodes_cause_connect_and_disconnect_events() {
+    in_mixes(|network| {
+        let h = network.start("H", &[ACCOUNTS, &hub("")]);
+        let observer = h.client("sys");
+        let events = observer.subscribe("$SYS.ACCOUNT.ONE.*");
+        let mut l = network.start("L", &[&spoke(&[remote("one", "H", "")])]);
+        let connect = observer.next(&events);
+        l.kill();
+        for (event, name) in [(connect, ".CONNECT"), (observer.next(&events), ".DISCONNECT")] {
+            assert!(event.subject.ends_with(name), "{}", event.subject);
+            assert_eq!(json_of(&event)["client"]["kind"], "Leafnode");
+        }
+    });
+}
+
+#[test]
+fn the_connection_limit_of_an_account_covers_all_servers() {
+    run(MIXES, &[Kind::Route, Kind::Gateway], |network, kind| {
+        let [a, b] = network.pair_with(kind, &ACCOUNTS.replace("ONE {", "ONE { limits { max_connections: 2 },"));
+        let system = [a.client("sys"), b.client("sys")];
+        let reports = system[1].subscribe("$SYS.ACCOUNT.ONE.SERVER.CONNS");
+        sync_all(&system);
+        let (_first, second) = (a.client("one"), a.client("one"));
+        while json_of(&system[1].next(&reports))["conns"] != 2 {}
+        // B handles the report in the background. A client that it accepted too early would make A close another one.
+        for _ in 0..3 {
+            sync_all(&system);
+            system[0].request(&format!("$SYS.REQ.SERVER.{}.IDZ", b.id()), "");
+        }
+        let rejection = ["-ERR 'maximum account active connections exceeded'"];
+        eventually("errors", rejection, || b.try_client("one").err().unwrap_or_default());
+        drop(second);
+        eventually("a client is accepted", true, || b.try_client("one").is_ok());
+    });
+}
+
+#[test]
+fn peers_do_not_count_as_clients() {
+    run(MIXES, &[Kind::Route, Kind::Leaf], |network, kind| {
+        let [a, b] = network.pair_with(kind, &format!("{ACCOUNTS}\nmax_connections: 1"));
+        let clients = [a.client("one"), b.client("one")];
+        sync_all(&clients);
+        assert_eq!(a.get("/varz")["connections"], 1);
+        assert_eq!(a.get("/healthz")["status"], "ok");
+    });
+}
