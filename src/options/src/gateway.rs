@@ -156,4 +156,3 @@ impl GatewayOptions {
         Some(block)
     }
 }
-

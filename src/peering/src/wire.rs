@@ -171,7 +171,9 @@ impl Wire {
     }
 
     pub(crate) fn log(&mut self, line: LogLine) {
-        if self.outputs.len() < LOG_LINES_MAX { self.outputs.push_back(SessionOutput::Log(line)); }
+        if self.outputs.len() < LOG_LINES_MAX {
+            self.outputs.push_back(SessionOutput::Log(line));
+        }
     }
 
     /// Leaves something to the shell, and takes no bytes until that is done.

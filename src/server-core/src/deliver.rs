@@ -325,12 +325,13 @@ impl Delivery<'_> {
     #[inline]
     fn others(&self, receiver: &SubscriptionRef) -> OtherReceivers {
         let (plain, queues) = (&self.matches.plain, &self.matches.queues);
-        if self.matches.remote.iter().any(|found| found.is_permitted) { return OtherReceivers::Services; }
+        if self.matches.remote.iter().any(|found| found.is_permitted) {
+            return OtherReceivers::Services;
+        }
         if plain.len() + queues.len() <= 1 {
             return self.from.others;
         }
-        let in_queues =
-            if queues.is_empty()  { OtherReceivers::None } else { OtherReceivers::Subscribers };
+        let in_queues = if queues.is_empty() { OtherReceivers::None } else { OtherReceivers::Subscribers };
         let others = plain.iter().filter(|other| !Arc::ptr_eq(other, receiver)).map(|other| match &other.receiver {
             Receiver::Service(_) => OtherReceivers::Services,
             Receiver::Internal(receiver) if receiver.is_fallback() => OtherReceivers::None,

@@ -50,7 +50,7 @@ pub(crate) fn keep_limits(shared: &Shared) {
     if view.accounts.values().all(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_none()) {
         return;
     }
-    
+
     let mut taken = BTreeMap::new();
     for connection in shared.account_connections() {
         let Some(entry) = connection.account().and_then(|account| view.accounts.get(&account.name)) else { continue };

@@ -691,13 +691,15 @@ impl Driver {
         if !self.has_hung_up {
             self.link.send_close();
         }
-        let stop = self.context.shared.clock.wall(); if self.session.peer().is_none() {
+        let stop = self.context.shared.clock.wall();
+        if self.session.peer().is_none() {
             self.context.shared.registry.remove(&self.connection, stop, reason, subscriptions);
             self.tell(ClientEvent::Disconnected(reason));
             tracing::debug!("{} - Client connection closed: {reason}", self.label());
         } else {
             self.context.shared.peering.remove_connection(self.connection.id);
-            if self.connection.kind == ConnectionKind::Leafnode && self.connection.account().is_some() { self.context.shared.registry.remember(&self.connection, stop, reason);
+            if self.connection.kind == ConnectionKind::Leafnode && self.connection.account().is_some() {
+                self.context.shared.registry.remember(&self.connection, stop, reason);
                 self.tell(ClientEvent::Disconnected(reason));
             }
         }

@@ -184,4 +184,3 @@ impl Shared {
         all
     }
 }
-

@@ -117,9 +117,11 @@ impl Registry {
     }
 
     /// Remembers a closed leafnode connection, which the table never had.
-pub(crate) fn remember(&self, connection: &Connection, stop: Timestamp, reason: ClosedReason) { self.closed.lock().push(closed_connection(connection, stop, reason, &[])); }
+    pub(crate) fn remember(&self, connection: &Connection, stop: Timestamp, reason: ClosedReason) {
+        self.closed.lock().push(closed_connection(connection, stop, reason, &[]));
+    }
 
-pub(crate) fn get(&self, id: ConnectionId) -> Option<Arc<Connection>> {
+    pub(crate) fn get(&self, id: ConnectionId) -> Option<Arc<Connection>> {
         self.shard(id).lock().get(&id).cloned()
     }
 

@@ -48,13 +48,20 @@ impl Announcing {
     }
 
     /// Announces the accounts of a view that the connection carries, and withdraws the interest of those that were removed.
-pub(crate) fn follow(&mut self, batch: &mut Batch, view: &ServerView, is_carried: impl Fn(&str) -> bool) {
-    for account in self.joined.values().filter(|account| !view.accounts.contains_key(&account.name)) {
-        let nothing = PeerRules::default().and(Some(&crate::permission::denying(&[">"]))).expect("the rule is valid");
-        account.interest.set_audience_rules(batch, &self.peer, &nothing);
+    pub(crate) fn follow(&mut self, batch: &mut Batch, view: &ServerView, is_carried: impl Fn(&str) -> bool) {
+        for account in self.joined.values().filter(|account| !view.accounts.contains_key(&account.name)) {
+            let nothing =
+                PeerRules::default().and(Some(&crate::permission::denying(&[">"]))).expect("the rule is valid");
+            account.interest.set_audience_rules(batch, &self.peer, &nothing);
+        }
+        self.set_accounts(
+            batch,
+            view.accounts
+                .values()
+                .filter(|entry| is_carried(entry.state.name.as_str()))
+                .map(|entry| Arc::clone(&entry.state)),
+        );
     }
-    self.set_accounts(batch, view.accounts.values().filter(|entry| is_carried(entry.state.name.as_str())).map(|entry| Arc::clone(&entry.state)));
-}
 
     pub(crate) fn set_rules(&mut self, batch: &mut Batch, rules: PeerRules) {
         if rules != self.rules {

@@ -197,11 +197,17 @@ impl PeerSession {
             },
             PeerOp::Err(text) => {
                 let text = String::from_utf8_lossy(&text[..text.len().min(1024)]);
-                let logged = format!("Error from the other server on the {} connection: {}", wire.kind.name(), with_remedy(&text));
-let retry_delay = leafnode::delay_after(&text);
-// A leafnode or hub also reports single subscriptions that it rejects, and closes the connection itself if it must.
-if wire.kind != PortKind::Leafnode || !wire.is_confirmed || retry_delay.is_some() { return Err(Failure { retry_delay, ..Failure::logged(ClosedReason::ParseError, logged) }); }
-wire.log(LogLine::Error(logged));
+                let logged = format!(
+                    "Error from the other server on the {} connection: {}",
+                    wire.kind.name(),
+                    with_remedy(&text)
+                );
+                let retry_delay = leafnode::delay_after(&text);
+                // A leafnode or hub also reports single subscriptions that it rejects, and closes the connection itself if it must.
+                if wire.kind != PortKind::Leafnode || !wire.is_confirmed || retry_delay.is_some() {
+                    return Err(Failure { retry_delay, ..Failure::logged(ClosedReason::ParseError, logged) });
+                }
+                wire.log(LogLine::Error(logged));
             }
             PeerOp::Interest(interest) => {
                 self.handle_interest(batch, &interest, first_letter.eq_ignore_ascii_case(&b'L'))?

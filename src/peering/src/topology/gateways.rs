@@ -24,7 +24,7 @@ impl Topology {
 
     pub(super) fn gateway_dial(&self, id: TargetId, target: &Target, name: &str) -> Option<Dial> {
         let gateway = &self.settings.options.gateway;
-        
+
         Some(
             target
                 .dial(id, Purpose::Gateway(name.to_owned()), gateway.tls_for(name).as_ref(), &target.configured)?

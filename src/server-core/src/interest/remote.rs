@@ -47,12 +47,10 @@ pub(super) struct RemoteList {
     entries: Sublist<Weighted>,
     /// The shared item of each destination that has entries with weight 1.
     units: HashMap<u64, Weighted>,
-of_gateways: usize,
+    of_gateways: usize,
 }
 
 impl RemoteList {
-    
-
     pub(super) fn has_interest(&self, subject: &[u8]) -> bool {
         self.entries.has_interest(subject)
     }
@@ -88,8 +86,10 @@ impl RemoteList {
             _ => Some(weighted()),
         };
         let is_stored = item.is_some_and(|item| self.entries.insert(key.subject, key.queue, item).is_ok());
-        if destination.peer.kind == crate::PeerKind::Gateway { self.of_gateways = self.of_gateways + usize::from(is_stored) - usize::from(old > 0); }
-if self.units.get(&identity).is_some_and(|unit| Arc::strong_count(&unit.0) == 1) {
+        if destination.peer.kind == crate::PeerKind::Gateway {
+            self.of_gateways = self.of_gateways + usize::from(is_stored) - usize::from(old > 0);
+        }
+        if self.units.get(&identity).is_some_and(|unit| Arc::strong_count(&unit.0) == 1) {
             self.units.remove(&identity);
         }
         (old, if is_stored { new } else { 0 })
@@ -163,9 +163,11 @@ impl Interest {
     }
 
     /// Whether any peer has interest in the account.
-pub(crate) fn has_remote(&self) -> bool { self.lists.read().remote.as_ref().is_some_and(|remote| !remote.entries.is_empty()) }
+    pub(crate) fn has_remote(&self) -> bool {
+        self.lists.read().remote.as_ref().is_some_and(|remote| !remote.entries.is_empty())
+    }
 
-/// The number of entries of routes and leafnodes, which reports count as subscriptions.
+    /// The number of entries of routes and leafnodes, which reports count as subscriptions.
     pub fn remote_len(&self) -> usize {
         self.lists.read().remote.as_ref().map_or(0, |remote| remote.entries.len() - remote.of_gateways)
     }

@@ -70,10 +70,20 @@ impl Events {
     ) {
         let Some(system) = &view.system_account else { return };
         if connection.kind == server_core::ConnectionKind::Leafnode && view.gateways.is_some() {
-    let event = monitor::AccountConnectionsRequest { server: self.server_info(batch.now.wall), account: account.name.to_string() };
-    publish_event(batch, published, view, system, &server_subject::leafnode_connect_event(&event.account), &event);
-}
-let subject = server_subject::connect_event(account.name.as_str());
+            let event = monitor::AccountConnectionsRequest {
+                server: self.server_info(batch.now.wall),
+                account: account.name.to_string(),
+            };
+            publish_event(
+                batch,
+                published,
+                view,
+                system,
+                &server_subject::leafnode_connect_event(&event.account),
+                &event,
+            );
+        }
+        let subject = server_subject::connect_event(account.name.as_str());
         if !self.is_wanted(system, &subject) {
             return;
         }

@@ -103,9 +103,11 @@ impl OtherServers {
     }
 
     /// How many servers have clients in an account.
-pub(super) fn with_clients_of(&self, account: &str) -> usize { self.0.values().filter(|server| server.accounts.get(account).is_some_and(|counted| counted.clients > 0)).count() }
+    pub(super) fn with_clients_of(&self, account: &str) -> usize {
+        self.0.values().filter(|server| server.accounts.get(account).is_some_and(|counted| counted.clients > 0)).count()
+    }
 
-pub(super) fn remove(&mut self, id: &str) {
+    pub(super) fn remove(&mut self, id: &str) {
         self.0.remove(id);
     }
 

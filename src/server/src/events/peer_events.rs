@@ -13,7 +13,10 @@ use super::SystemTask;
 pub(super) enum PeerEvent {
     Heartbeat,
     Shutdown,
-    Connections, Latency, Subscribers }
+    Connections,
+    Latency,
+    Subscribers,
+}
 
 /// The part of a heartbeat that is read.
 #[derive(serde::Deserialize)]
@@ -28,7 +31,7 @@ pub(super) fn peer_events(info: &protocol::Info) -> [(String, PeerEvent); 6] {
         (server_subject::shutdown_event("*"), PeerEvent::Shutdown),
         ("$SYS.SERVER.ACCOUNT.*.CONNS".to_owned(), PeerEvent::Connections),
         (inbox_of(info), PeerEvent::Connections),
-(format!("{}.*", inbox_of(info)), PeerEvent::Subscribers),
+        (format!("{}.*", inbox_of(info)), PeerEvent::Subscribers),
         (server_subject::remote_latency(&jetstream_api::short_hash(&info.server_name)), PeerEvent::Latency),
     ]
 }
@@ -49,8 +52,10 @@ impl SystemTask {
                     self.greet_server();
                 }
             }
-            PeerEvent::Subscribers => self.counts.add(&message.subject, serde_json::from_slice(&message.payload)?, self.batch.now.mono),
-PeerEvent::Shutdown => servers.lock().remove(&serde_json::from_slice::<ServerInfo>(&message.payload)?.id),
+            PeerEvent::Subscribers => {
+                self.counts.add(&message.subject, serde_json::from_slice(&message.payload)?, self.batch.now.mono)
+            }
+            PeerEvent::Shutdown => servers.lock().remove(&serde_json::from_slice::<ServerInfo>(&message.payload)?.id),
             PeerEvent::Connections => {
                 let event: AccountConnectionsEvent = serde_json::from_slice(&message.payload)?;
                 let Some(entry) =
@@ -81,19 +86,31 @@ PeerEvent::Shutdown => servers.lock().remove(&serde_json::from_slice::<ServerInf
     }
 
     /// Asks the other servers with clients of an account for their subscribers; `false` if the local count is the response.
-pub(super) fn count_elsewhere(&mut self, asked: &InternalMessage, question: &SubscriptionCountRequest, local: u64) -> bool {
-    let (published, view) = (&self.shared.published, self.shared.published.view());
-    let servers = self.shared.events.other_servers.lock().with_clients_of(&question.account);
-    let inbox = format!("{}.{}", inbox_of(&view.info), self.batch.rng.alphanumeric(8));
-    let (Some(system), Ok(json)) = (&view.system_account, serde_json::to_string(question)) else { return false };
-    if servers == 0 || !self.counts.begin(inbox.clone(), asked, local, servers, self.batch.now.mono) { return false; }
-    let body = json + "\r\n";
-    let request = Message::new(server_subject::ACCOUNT_SUBSCRIPTION_COUNT.as_bytes(), inbox.as_bytes(), None, body.as_bytes());
-    publish_all(&mut self.batch, &published.counters, &view, system, std::iter::once((request, true)));
-    true
-}
+    pub(super) fn count_elsewhere(
+        &mut self,
+        asked: &InternalMessage,
+        question: &SubscriptionCountRequest,
+        local: u64,
+    ) -> bool {
+        let (published, view) = (&self.shared.published, self.shared.published.view());
+        let servers = self.shared.events.other_servers.lock().with_clients_of(&question.account);
+        let inbox = format!("{}.{}", inbox_of(&view.info), self.batch.rng.alphanumeric(8));
+        let (Some(system), Ok(json)) = (&view.system_account, serde_json::to_string(question)) else { return false };
+        if servers == 0 || !self.counts.begin(inbox.clone(), asked, local, servers, self.batch.now.mono) {
+            return false;
+        }
+        let body = json + "\r\n";
+        let request = Message::new(
+            server_subject::ACCOUNT_SUBSCRIPTION_COUNT.as_bytes(),
+            inbox.as_bytes(),
+            None,
+            body.as_bytes(),
+        );
+        publish_all(&mut self.batch, &published.counters, &view, system, std::iter::once((request, true)));
+        true
+    }
 
-/// Lets a new server learn of this one soon, and exchanges the connections of the accounts that have limits.
+    /// Lets a new server learn of this one soon, and exchanges the connections of the accounts that have limits.
     fn greet_server(&mut self) {
         self.statsz.hurry(self.batch.now.mono);
         let (published, view) = (&self.shared.published, self.shared.published.view());

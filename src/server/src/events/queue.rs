@@ -26,7 +26,10 @@ pub(crate) struct Request {
 
 /// The end of the queue where requests come out.
 #[derive(Debug)]
-pub(crate) struct Requests { of_clients: mpsc::Receiver<Request>, of_peers: mpsc::Receiver<Request> }
+pub(crate) struct Requests {
+    of_clients: mpsc::Receiver<Request>,
+    of_peers: mpsc::Receiver<Request>,
+}
 
 impl Requests {
     pub(super) async fn recv(&mut self) -> Option<Request> {
@@ -40,7 +43,8 @@ impl Requests {
 /// The end of the queue where requests go in.
 #[derive(Debug)]
 pub(super) struct RequestQueue {
-    sender: mpsc::Sender<Request>, of_peers: mpsc::Sender<Request>,
+    sender: mpsc::Sender<Request>,
+    of_peers: mpsc::Sender<Request>,
     dropped: AtomicU64,
 }
 
@@ -48,7 +52,7 @@ impl RequestQueue {
     pub(super) fn new() -> (Self, Requests) {
         let (sender, requests) = mpsc::channel(REQUESTS_MAX);
         let (of_peers, events) = mpsc::channel(PEER_EVENTS_MAX);
-(Self { sender, of_peers, dropped: AtomicU64::new(0) }, Requests { of_clients: requests, of_peers: events })
+        (Self { sender, of_peers, dropped: AtomicU64::new(0) }, Requests { of_clients: requests, of_peers: events })
     }
 
     /// Requests that wait.
@@ -59,7 +63,7 @@ impl RequestQueue {
     fn push(&self, service: Service, message: &InternalDelivery<'_>) {
         let size = message.headers.len() + message.payload.len();
         let sender = if matches!(service, Service::Peer(_)) { &self.of_peers } else { &self.sender };
-let push = || sender.try_send(Request { service, message: message.to_message() }).is_ok();
+        let push = || sender.try_send(Request { service, message: message.to_message() }).is_ok();
         if size > REQUEST_BYTES_MAX || !push() {
             let dropped = self.dropped.fetch_add(1, Ordering::Relaxed) + 1;
             // Told at 1, 2, 4, 8 ...: a flood of requests is not to become a flood of lines.

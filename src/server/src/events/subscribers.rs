@@ -33,7 +33,6 @@ pub(super) fn parse_question(payload: &[u8]) -> (String, Option<String>) {
     (words.next().unwrap_or_default().to_owned(), words.next().map(str::to_owned))
 }
 
-
 /// How long other servers may take to send their counts.
 const COUNT_WAIT: Duration = Duration::from_millis(500);
 /// Requests that may wait for them; further ones get the count of this server.
@@ -44,21 +43,38 @@ const COUNTS_MAX: usize = 256;
 pub(super) struct OpenCounts(BTreeMap<String, OpenCount>);
 
 #[derive(Debug)]
-struct OpenCount { asked: InternalMessage, sum: u64, missing: usize, due: Moment }
+struct OpenCount {
+    asked: InternalMessage,
+    sum: u64,
+    missing: usize,
+    due: Moment,
+}
 
 impl OpenCounts {
     /// `false` if too many wait.
-    pub(super) fn begin(&mut self, inbox: String, asked: &InternalMessage, sum: u64, missing: usize, now: Moment) -> bool {
-        self.0.len() < COUNTS_MAX && self.0.insert(inbox, OpenCount { asked: asked.clone(), sum, missing, due: now + COUNT_WAIT }).is_none()
+    pub(super) fn begin(
+        &mut self,
+        inbox: String,
+        asked: &InternalMessage,
+        sum: u64,
+        missing: usize,
+        now: Moment,
+    ) -> bool {
+        self.0.len() < COUNTS_MAX
+            && self.0.insert(inbox, OpenCount { asked: asked.clone(), sum, missing, due: now + COUNT_WAIT }).is_none()
     }
 
     pub(super) fn add(&mut self, inbox: &str, count: u64, now: Moment) {
         let Some(open) = self.0.get_mut(inbox) else { return };
         (open.sum, open.missing) = (open.sum.saturating_add(count), open.missing.saturating_sub(1));
-        if open.missing == 0 { open.due = now; }
+        if open.missing == 0 {
+            open.due = now;
+        }
     }
 
-    pub(super) fn due(&self) -> Option<Moment> { self.0.values().map(|open| open.due).min() }
+    pub(super) fn due(&self) -> Option<Moment> {
+        self.0.values().map(|open| open.due).min()
+    }
 
     /// The requests that are complete or overdue, with their sums.
     pub(super) fn take_due(&mut self, now: Moment) -> Vec<(InternalMessage, u64)> {

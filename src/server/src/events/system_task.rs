@@ -44,13 +44,21 @@ pub(crate) struct SystemTask {
     reports: Arc<Reports>,
     commands: mpsc::Sender<HubCommand>,
     pub(super) batch: Batch,
-    pub(super) statsz: StatszTimer, pub(super) counts: OpenCounts,
+    pub(super) statsz: StatszTimer,
+    pub(super) counts: OpenCounts,
 }
 
 impl SystemTask {
     pub(crate) fn new(shared: Arc<Shared>, reports: Arc<Reports>, commands: mpsc::Sender<HubCommand>) -> Self {
         let statsz = StatszTimer::new(shared.clock.mono());
-        Self { shared, reports, commands, batch: Batch::new(SYSTEM_BATCH, Rng::from_system()), statsz, counts: OpenCounts::default() }
+        Self {
+            shared,
+            reports,
+            commands,
+            batch: Batch::new(SYSTEM_BATCH, Rng::from_system()),
+            statsz,
+            counts: OpenCounts::default(),
+        }
     }
 
     /// Answers and tells until `running` turns false.
@@ -84,7 +92,7 @@ impl SystemTask {
     /// Answers or tells one thing; false when nobody can ask any more.
     async fn serve_next(&mut self, requests: &mut Requests, connections: &mut Interval) -> bool {
         let due = self.counts.due().into_iter().fold(self.statsz.due(), Ord::min);
-let due = self.shared.clock.instant(due).map_or_else(Instant::now, Instant::from_std);
+        let due = self.shared.clock.instant(due).map_or_else(Instant::now, Instant::from_std);
         tokio::select! {
             request = requests.recv() => {
                 let Some(request) = request else { return false };
@@ -101,8 +109,10 @@ let due = self.shared.clock.instant(due).map_or_else(Instant::now, Instant::from
                 shared.events.tell_all_account_connections(&mut self.batch, &shared.published);
             }
         }
-        for (asked, sum) in self.counts.take_due(self.batch.now.mono) { self.send(&asked, &sum); }
-self.batch.flush();
+        for (asked, sum) in self.counts.take_due(self.batch.now.mono) {
+            self.send(&asked, &sum);
+        }
+        self.batch.flush();
         true
     }
 
@@ -312,8 +322,14 @@ self.batch.flush();
         let Some(entry) = view.accounts.get(&account::AccountName::new(&name)) else { return };
         let (subject, queue) = parse_question(&message.payload);
         let local = count_subscribers(&entry.state, &subject, queue.as_deref());
-let question = SubscriptionCountRequest { account: name, subject, queue: queue.map(|queue| BASE64.encode(queue.as_bytes())) };
-if !self.count_elsewhere(message, &question, local) { self.send(message, &local); }
+        let question = SubscriptionCountRequest {
+            account: name,
+            subject,
+            queue: queue.map(|queue| BASE64.encode(queue.as_bytes())),
+        };
+        if !self.count_elsewhere(message, &question, local) {
+            self.send(message, &local);
+        }
     }
 
     /// Whoever asks directly in the system account, and not through its import, learns nothing.
@@ -365,7 +381,7 @@ if !self.count_elsewhere(message, &question, local) { self.send(message, &local)
 
     fn kick(&self, id: ConnectionId) -> Result<(), String> {
         let leafnode = || self.shared.account_connections().into_iter().find(|other| other.id == id);
-let connection = self.shared.registry.get(id).or_else(leafnode).ok_or("no such client or leafnode id")?;
+        let connection = self.shared.registry.get(id).or_else(leafnode).ok_or("no such client or leafnode id")?;
         connection.send(ConnectionCommand::Close(ClosedReason::Kicked));
         Ok(())
     }

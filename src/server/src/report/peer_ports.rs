@@ -24,7 +24,12 @@ impl Reports {
             options::RoutePool::Size(size) => i64::try_from(size).unwrap_or(i64::MAX),
         };
         ClusterVarz {
-            name: view.cluster().filter(|_| port != 0 || view.gateways.is_some()).or(cluster.name.as_deref()).unwrap_or_default().to_owned(),
+            name: view
+                .cluster()
+                .filter(|_| port != 0 || view.gateways.is_some())
+                .or(cluster.name.as_deref())
+                .unwrap_or_default()
+                .to_owned(),
             urls: cluster.routes.iter().map(ServerUrl::authority).collect(),
             link: self.link_varz(PortKind::Route, cluster.liveness.write_deadline, cluster.liveness.write_timeout),
             host,

@@ -54,7 +54,8 @@ pub(super) fn peer_listeners(options: &Options) -> [ClientTlsOptions; 3] {
 /// Reads the files of every block with which this server may connect to another.
 pub(super) fn read_soliciting(options: &Options, clock: &Clock) -> Result<Vec<Arc<SolicitingTls>>, TlsError> {
     let own = [PortKind::Route, PortKind::Gateway].map(|kind| kind.listen(options).port.and(kind.tls(options)));
-    let gateways: Vec<_> = options.gateway.gateways.iter().map(|remote| options.gateway.tls_for(&remote.name)).collect();
+    let gateways: Vec<_> =
+        options.gateway.gateways.iter().map(|remote| options.gateway.tls_for(&remote.name)).collect();
     let hubs = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled).map(|remote| remote.tls.as_ref());
     own.into_iter()
         .chain(gateways.iter().map(Option::as_ref))
@@ -106,10 +107,7 @@ impl PublishedTls {
     /// Closes the connections to servers whose certificates are no longer pinned for their port.
     pub(crate) fn close_unpinned(&self, peering: &Peering) {
         let peers = self.peers.load();
-        for record in peering
-            .records()
-            .iter()
-            .filter(|record| !record.is_solicited || !record.peer.kind.is_leafnode())
+        for record in peering.records().iter().filter(|record| !record.is_solicited || !record.peer.kind.is_leafnode())
         {
             if let Some(tls) = &peers.listeners[record.peer.kind.index()] {
                 close_if_unpinned(tls, &record.peer.connection);
