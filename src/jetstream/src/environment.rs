@@ -16,6 +16,11 @@ pub trait Environment {
     /// gone is dropped.
     fn has_interest(&self, subject: &[u8]) -> bool;
 
+    /// Whether a request would reach any server. That of another domain is only reachable while a leafnode connects it.
+    fn is_reachable(&self, _subject: &[u8]) -> bool {
+        true
+    }
+
     /// Whether anybody subscribes to precisely this subject, in the queue group `group` unless that is empty, as those do who want
     /// to be served by a push consumer. Subscriptions with wildcards, which only look on, don't count where that is known.
     fn has_listener(&self, subject: &[u8], _group: &[u8]) -> bool {

@@ -9,6 +9,10 @@ use jetstream_api::{ApiError, ErrorCode, StorageType};
 use super::account::JsAccount;
 
 impl Environment for JsAccount {
+    fn is_reachable(&self, subject: &[u8]) -> bool {
+        self.has_interest(subject)
+    }
+
     fn has_interest(&self, subject: &[u8]) -> bool {
         self.state().has_receiver(subject)
     }

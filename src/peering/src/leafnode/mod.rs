@@ -368,10 +368,11 @@ impl Leafnode {
                 wire.send_error(batch, "Invalid Subscription");
             }
         } else if !interest.set(batch, key, weight, keys_max) {
-            return Err(Failure::sent(
-                ClosedReason::MaxSubscriptionsExceeded,
-                ServerError::MaximumSubscriptionsExceeded,
-            ));
+            let error = ServerError::MaximumSubscriptionsExceeded.to_string();
+            wire.send_error(batch, &error);
+            wire.log(LogLine::Error(format!(
+                "{error}; the leafnode misses messages until max_subscriptions is raised"
+            )));
         }
         Ok(())
     }

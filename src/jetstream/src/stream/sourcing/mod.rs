@@ -313,9 +313,11 @@ impl Stream {
         if self.sourcing.next_deadline().is_none_or(|due_at| due_at > turn.now.mono) {
             return;
         }
-        let now = turn.now.mono;
         let mut sourcing = std::mem::take(&mut self.sourcing);
-        for upstream in sourcing.sourcing.iter_mut().filter(|upstream| upstream.deadline() <= now) {
+        for upstream in &mut sourcing.sourcing {
+            if !upstream.is_due(&mut sourcing.subscription_changes, turn) {
+                continue;
+            }
             if !upstream.is_resting() {
                 upstream.give_up(&mut sourcing.subscription_changes, turn);
                 continue;

@@ -34,6 +34,8 @@ const CREATION_WAIT: Duration = Duration::from_secs(30);
 const RESET_WAIT: Duration = Duration::from_secs(5);
 /// A consumer that is silent for longer is given up; it should be heard every second.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
+/// How often a stream whose request has reached no server checks whether that has changed.
+const REACH_CHECK: Duration = Duration::from_secs(1);
 /// What statuses of consumers begin with: heartbeats and flow control.
 const CONTROL: &[u8] = b"NATS/1.0 100 ";
 
@@ -125,6 +127,8 @@ pub(super) struct Upstream {
     state: State,
     flow: Flow,
     requested_at: Option<Moment>,
+    /// The subject of the last request if it has reached no server, and when to check that again.
+    unreached: Option<(String, Moment)>,
     heard_at: Option<Moment>,
     failures: u32,
     error: Option<ApiError>,
@@ -144,6 +148,7 @@ impl Upstream {
             state: State::Resting { due_at: turn.now.mono, probe: None },
             flow: Flow::default(),
             requested_at: None,
+            unreached: None,
             heard_at: None,
             failures: 0,
             error: None,
@@ -154,6 +159,23 @@ impl Upstream {
 
     /// When something is due: a request, or the end of patience.
     pub(super) fn deadline(&self) -> Moment {
+        self.unreached.iter().map(|(_, check_at)| *check_at).fold(self.state_deadline(), Ord::min)
+    }
+
+    /// Whether a request or the end of patience is due. Once the other server is reachable, a request is due at once.
+    pub(super) fn is_due(&mut self, subscription_changes: &mut SubscriptionChanges, turn: &Turn<'_>) -> bool {
+        let now = turn.now.mono;
+        if let Some((subject, check_at)) = self.unreached.as_mut().filter(|(_, check_at)| *check_at <= now) {
+            *check_at = now + REACH_CHECK;
+            if turn.environment.is_reachable(subject.as_bytes()) {
+                self.stop(subscription_changes);
+                (self.state, self.unreached, self.failures) = (State::Resting { due_at: now, probe: None }, None, 0);
+            }
+        }
+        self.state_deadline() <= now
+    }
+
+    fn state_deadline(&self) -> Moment {
         match &self.state {
             State::Resting { due_at, .. } => *due_at,
             State::Asking { until, .. } => *until,
@@ -272,6 +294,8 @@ impl Upstream {
         };
         let answers = subscription_changes.listen(reply.clone());
         turn.outputs.request(subject.as_bytes(), reply.as_bytes(), &headers, &body);
+        self.unreached =
+            (!turn.environment.is_reachable(subject.as_bytes())).then_some((subject, turn.now.mono + REACH_CHECK));
         self.state = State::Asking { answers, until: turn.now.mono + wait, deliver_subject, offer };
     }
 
@@ -285,6 +309,7 @@ impl Upstream {
     ) -> Option<(Accepted, ConsumerInfo)> {
         let State::Asking { offer, .. } = &self.state else { return None };
         let offer = *offer;
+        self.unreached = None;
         let answer = match decode_response::<ConsumerCreated>(input.payload) {
             Ok(answer) => answer,
             // What isn't an answer may be somebody else's; patience decides.
