@@ -79,7 +79,7 @@ impl PortKind {
 
     /// The port that has sent an INFO; `None` for a client port.
     pub(crate) fn of(info: &PeerInfo) -> Option<Self> {
-        match (info.gateway.is_empty(), info.client_id, info.leafnode_urls.is_empty()) {
+        match (info.gateway.is_empty(), info.client_id, info.leafnode_urls.is_none() && !info.info_on_connect) {
             (false, ..) => Some(Self::Gateway),
             (true, 0, _) => Some(Self::Route),
             (true, _, false) => Some(Self::Leafnode),
@@ -334,9 +334,7 @@ fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &O
             gateway_url: listener(PortKind::Gateway).unwrap_or_default().url,
             leafnode_urls: listener(PortKind::Leafnode)
                 .filter(|_| !options.leafnodes.no_advertise)
-                .map(|leafnodes| leafnodes.url)
-                .into_iter()
-                .collect(),
+                .map(|leafnodes| vec![leafnodes.url]),
             ..info
         },
         PortKind::Gateway => PeerInfo {
@@ -352,7 +350,7 @@ fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &O
             compression: compression::offer(&options.leafnodes.compression).to_owned(),
             api_lvl: server.api_lvl,
             info_on_connect: true,
-            leafnode_urls: vec![url.clone()],
+            leafnode_urls: Some(if options.leafnodes.no_advertise { Vec::new() } else { vec![url.clone()] }),
             ip: url,
             ..info
         },

@@ -140,9 +140,9 @@ pub struct PeerInfo {
     /// It announces all its interest from the start.
     #[serde(skip_serializing_if = "is_default")]
     pub gateway_iom: bool,
-    /// Where leafnodes connect.
+    /// Where leafnodes connect. Older nats-servers recognise a leafnode port by this field, so it may be an empty list.
     #[serde(skip_serializing_if = "is_default")]
-    pub leafnode_urls: Vec<String>,
+    pub leafnode_urls: Option<Vec<String>>,
     /// Which implementation this is; nats-server sends none.
     #[serde(skip_serializing_if = "is_default")]
     pub implementation: String,

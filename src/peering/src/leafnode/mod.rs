@@ -89,8 +89,10 @@ impl Leafnode {
             return self.log_in(wire, batch);
         }
         // The first INFO may precede TLS, so only later ones are trusted with URLs.
-        if !remote.ignores_discovered_servers && !info.leafnode_urls.is_empty() {
-            wire.peering.change(|topology| topology.discover_hubs(dial.target, &info.leafnode_urls));
+        if !remote.ignores_discovered_servers
+            && let Some(urls) = &info.leafnode_urls
+        {
+            wire.peering.change(|topology| topology.discover_hubs(dial.target, urls));
         }
         if info.connect_info || info.import.is_some() || info.export.is_some() {
             self.info = Arc::new(PeerInfo {

@@ -119,7 +119,9 @@ impl Topology {
             }
             PortKind::Leafnode => {
                 info.cluster.clone_from(&self.cluster);
-                info.leafnode_urls.extend(others.filter_map(|other| other.leafnode_urls.first().cloned()));
+                info.leafnode_urls
+                    .get_or_insert_default()
+                    .extend(others.filter_map(|other| other.leafnode_urls.as_ref()?.first().cloned()));
             }
         }
         info

@@ -293,7 +293,11 @@ impl Topology {
     /// Connects to a server that another one has named, unless that is under way or done.
     pub(crate) fn handle_route_gossip(&mut self, info: &PeerInfo) {
         let Some(url) = parse_url(&info.ip) else { return };
-        let is_known = self.servers.get(&info.server_id).is_some_and(|server| self.missing_slots(server).is_empty());
+        // A server that has connected here opens its other routes itself, except that nats-server needs gossip for pinned ones.
+        let is_known = self.servers.get(&info.server_id).is_some_and(|server| {
+            !server.info.implementation.is_empty()
+                || !self.missing_slots(server).contains(&Slot::Pinned(info.route_account.clone()))
+        });
         if is_known || info.server_id == self.settings.server_id() {
             return;
         }

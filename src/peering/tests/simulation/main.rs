@@ -71,6 +71,22 @@ fn pools_are_complete_after_connections_break_in_any_order() {
     }
 }
 
+/// Otherwise it would bring back a route that the other server removes by a reload.
+#[test]
+fn gossip_does_not_make_a_server_solicit_one_that_has_connected_to_it() {
+    for seed in seeds() {
+        let mut network = Network::new(seed);
+        for (number, route) in [(0, 1), (1, 0), (2, 0)] {
+            network.start(&format!("cluster {{ name: A, port: 1{number}, routes: [\"nats://127.0.0.1:1{route}\"] }}"));
+            network.run(HEALING);
+        }
+        assert!(
+            network.servers[0].peering.records().iter().all(|route| route.is_configured || !route.is_solicited),
+            "seed {seed}"
+        );
+    }
+}
+
 #[test]
 fn each_subscription_and_queue_group_gets_each_message_once_and_no_interest_stays() {
     for seed in seeds() {
