@@ -40,10 +40,11 @@ impl Driver {
         if tls.is_some() || hides_address || self.session.has_to_log_in() {
             self.note_newcomer(0);
         }
+        // Before INFO, so that no connection counts that the client opens after it has read that.
+        self.check_connections_max();
         if !greeting.is_handshake_first {
             self.greet(greeting);
         }
-        self.check_connections_max();
         self.take_mail().await?;
         let mut ahead = Vec::new();
         if let HandshakeFirst::Fallback(delay) = first
