@@ -1,5 +1,6 @@
 //! Streams that take long to recover: clients are let in meanwhile, and JetStream says that it isn't ready.
 
+use std::fs::File;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use crate::client::Client;
 
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// A named pipe in the place of a file: a program that reads it waits until the file is restored.
+/// A named pipe in the place of a file: a program that opens it waits until the file is restored.
 struct Blocked {
     path: PathBuf,
     pipe: PathBuf,
@@ -29,12 +30,14 @@ impl Blocked {
         Self { path, pipe, content }
     }
 
-    /// Restores the file, and gives its content to the program that waits.
-    fn restore(self) {
+    /// Restores the file, and opens the pipe. While the result lives, the server does not wait, whenever it gets there.
+    ///
+    /// It takes the pipe for an empty file, reads nothing from it, and uses the second copy of the metadata.
+    fn restore(self) -> File {
         let whole = self.pipe.with_extension("whole");
         std::fs::write(&whole, &self.content).expect("the disk works");
         std::fs::rename(whole, &self.path).expect("the disk works");
-        std::fs::write(&self.pipe, &self.content).expect("a program reads it");
+        File::options().read(true).write(true).open(&self.pipe).expect("the pipe exists")
     }
 }
 
@@ -69,7 +72,7 @@ fn clients_are_let_in_while_streams_are_being_recovered() {
     server.signal(Signal::HUP).expect("it runs");
     server.wait_for_log("JetStream is still recovering its streams; reload when").expect("no reload meanwhile");
 
-    blocked.restore();
+    let _pipe = blocked.restore();
     let is_ready = || Ok((status("/readyz") == 200).then_some(()));
     wait_until("the streams to be there", PATIENCE, is_ready)
         .unwrap_or_else(|error| panic!("{error}: {}", server.log()));
@@ -83,7 +86,7 @@ fn a_server_stops_streams_in_order_that_it_has_recovered_in_lame_duck_mode() {
     let mut client = Client::connect(&server);
     server.signal(Signal::USR2).expect("it runs");
     server.wait_for_log("Entering lame duck mode").expect("clients leave gradually");
-    blocked.restore();
+    let _pipe = blocked.restore();
     let is_recovered = |client: &mut Client| client.ask("STREAM.INFO.S", &json!({}))["error"].is_null();
     wait_until("the stream", PATIENCE, || Ok(is_recovered(&mut client).then_some(()))).expect("it is recovered");
     client.pull("S.c", &json!({ "batch": 1000, "expires": 60_000_000_000_u64 }));
