@@ -2,7 +2,7 @@
 //! not look.
 //!
 //! `meta.inf` and `meta.sum` are two files, so a crash between their renames leaves two that do not fit, and the Go
-//! server then leaves the stream out. The copy is one file: it is written first, and it decides when the two do not fit.
+//! server then leaves the stream out. The copy is one file: a change writes it first, and it decides when the two do not fit.
 //! So a change has to sync the copy's bytes only; of the two it is enough that their names are. Nothing is ever removed
 //! because metadata is missing.
 //!
@@ -13,7 +13,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use disk::{Disk, OpenMode};
+use disk::{Disk, Entry, File, OpenMode, work_in_order};
 
 use crate::config::Durability;
 use crate::error::{Error, Result};
@@ -22,6 +22,7 @@ use crate::format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use crate::format::cipher::{AssetKey, Cipher};
 use crate::format::meta::{checksum_text, is_sum, sum_fits, sum_text};
 use crate::key_copy::{is_damaged, key_copy_path};
+use crate::sync_request::staging_path;
 
 const META: &str = "meta.inf";
 const SUM: &str = "meta.sum";
@@ -310,6 +311,73 @@ impl MetaPair {
     /// The disk fails or is full: the old metadata or the new is there. [`Error::Key`] for a key that does not open.
     pub(crate) fn write(&self, json: &[u8]) -> Result<Option<AssetKey>> {
         let is_synced = self.durability == Durability::Synced;
+        let (inf, key) = self.seal(json)?;
+        let before = self.checksum()?;
+        self.write_copy(&inf, before.unwrap_or_default(), is_synced)?;
+        // File systems write out a file that replaces another by themselves, but not a new one, and other servers have no copy.
+        let is_new = is_synced && before.is_none();
+        self.disk.put(&self.path(META), &inf, is_new)?;
+        self.disk.put(&self.path(SUM), sum_text(&self.hasher(), &inf).as_bytes(), is_new)?;
+        if is_synced {
+            self.disk.sync_dir(&self.dir)?;
+        }
+        Ok(key)
+    }
+
+    /// Creates the directory, with `subdirs` in it, and its first metadata. As durable on return as [`MetaPair::durability`]
+    /// says.
+    ///
+    /// It waits for the device twice: for all content and new directories together, then for the final names. A crash
+    /// leaves both files, or what [`is_half_named`] recognises, or staging files only.
+    ///
+    /// # Errors
+    /// As [`MetaPair::write`].
+    pub(crate) fn create(&self, json: &[u8], subdirs: &[&str]) -> Result<Option<AssetKey>> {
+        let disk = &*self.disk;
+        let mut unsynced = vec![Unsynced::Dir(&self.dir)];
+        for dir in [&self.dir, parent(&self.copy)] {
+            if !disk.exists(dir)? {
+                self.create_dir_of(dir)?;
+                disk.create_dir_all(dir)?;
+                unsynced.push(Unsynced::Dir(parent(dir)));
+            }
+        }
+        subdirs.iter().try_for_each(|name| disk.create_dir_all(&self.path(name)))?;
+        if self.durability == Durability::Written {
+            return self.write(json);
+        }
+        let staged = self.stage(json, &mut unsynced);
+        // Also after a failure, because the next attempt takes directories that exist as durable.
+        let sync = |entry: &Unsynced<'_>| match entry {
+            Unsynced::File(file) => file.sync_all(),
+            Unsynced::Dir(dir) => disk.sync_dir(dir),
+        };
+        work_in_order(disk.syncs_at_once(), &unsynced, sync, |synced| synced)?;
+        let (inf, key) = staged?;
+        for path in [META, SUM].map(|name| self.path(name)) {
+            disk.rename(&staging_path(&path), &path)?;
+        }
+        disk.sync_dir(&self.dir)?;
+        // Last, because a copy without its directory is reported as a loss. The next start writes a missing one.
+        match self.write_copy(&inf, Checksum::default(), false) {
+            Err(error) if !error.is_disk_full() => Err(error),
+            Ok(()) | Err(_) => Ok(key),
+        }
+    }
+
+    /// Writes both files under their staging names and adds them to `unsynced`. Returns what [`MetaPair::seal`] does.
+    fn stage(&self, json: &[u8], unsynced: &mut Vec<Unsynced<'_>>) -> Result<(Vec<u8>, Option<AssetKey>)> {
+        let (inf, key) = self.seal(json)?;
+        for (name, bytes) in [(META, inf.as_slice()), (SUM, sum_text(&self.hasher(), &inf).as_bytes())] {
+            let file = self.disk.open(&staging_path(&self.path(name)), OpenMode::CreateOrEmpty)?;
+            file.write_all_at(bytes, 0)?;
+            unsynced.push(Unsynced::File(file));
+        }
+        Ok((inf, key))
+    }
+
+    /// Returns the bytes of `meta.inf` and their key. Writes `meta.key` if the store is encrypted and the file is missing.
+    fn seal(&self, json: &[u8]) -> Result<(Vec<u8>, Option<AssetKey>)> {
         let key = match (self.open_key()?, &self.keys) {
             (Err(_), _) => return Err(Error::Key { file: KEY.to_owned() }),
             (Ok(None), Some(keys)) => {
@@ -326,17 +394,7 @@ impl MetaPair {
         };
         let sealed = key.as_ref().map(|key| key.seal(json)).transpose();
         let sealed = sealed.map_err(|source| Error::Format { file: META.to_owned(), source })?;
-        let inf = sealed.as_deref().unwrap_or(json);
-        let before = self.checksum()?;
-        self.write_copy(inf, before.unwrap_or_default(), is_synced)?;
-        // File systems write out a file that replaces another by themselves, but not a new one, and other servers have no copy.
-        let is_new = is_synced && before.is_none();
-        self.disk.put(&self.path(META), inf, is_new)?;
-        self.disk.put(&self.path(SUM), sum_text(&self.hasher(), inf).as_bytes(), is_new)?;
-        if is_synced {
-            self.disk.sync_dir(&self.dir)?;
-        }
-        Ok(key)
+        Ok((sealed.unwrap_or_else(|| json.to_vec()), key))
     }
 
     fn write_copy(&self, inf: &[u8], follows: Checksum, is_synced: bool) -> Result<()> {
@@ -359,8 +417,30 @@ impl MetaPair {
     }
 
     fn create_dir_of(&self, path: &Path) -> Result<()> {
-        create_dir(&*self.disk, path.parent().unwrap_or(Path::new("")), self.durability)
+        create_dir(&*self.disk, parent(path), self.durability)
     }
+}
+
+/// What a creation has to sync.
+enum Unsynced<'a> {
+    File(Arc<dyn File>),
+    Dir(&'a Path),
+}
+
+/// Whether `name` is one of `meta.inf` and `meta.sum` while the other only has its staging name: a crash interrupted
+/// [`MetaPair::create`]. `entries` lists the directory.
+pub(crate) fn is_half_named(name: &str, entries: &[Entry]) -> bool {
+    let other = match name {
+        META => Path::new(SUM),
+        SUM => Path::new(META),
+        _ => return false,
+    };
+    let exists = |path: &Path| entries.iter().any(|entry| Path::new(&entry.name) == path);
+    !exists(other) && exists(&staging_path(other))
+}
+
+fn parent(path: &Path) -> &Path {
+    path.parent().unwrap_or(Path::new(""))
 }
 
 /// Makes a directory and its parents; those that are new are durable on return if that is wanted.

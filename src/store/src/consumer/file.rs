@@ -27,7 +27,7 @@ use crate::format::cipher::AssetKey;
 use crate::format::consumer::ConsumerState;
 use crate::key_copy::key_copy_path;
 use crate::ledger::{Ledger, Position};
-use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir, create_dir_durably};
+use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir_durably};
 use crate::own_name::own_name;
 use crate::sync_request::{SyncOutcome, SyncRequest, staging_path};
 
@@ -169,11 +169,15 @@ impl FileConsumerStore {
     /// # Errors
     /// The disk fails or is full: the consumer may be there without metadata, which makes it none.
     pub fn create(location: ConsumerLocation, config: ConsumerStoreConfig, meta: &[u8]) -> Result<Self> {
-        create_dir(&*location.disk, &location.dir, config.durability)?;
-        create_dir(&*location.disk, &location.own_dir, config.durability)?;
         // What an earlier consumer of this name has left is none of this one's.
-        remove_if_there(&*location.disk, &location.log_path())?;
-        let key = MetaPair { durability: config.durability, ..location.meta_pair() }.write(meta)?;
+        let pair = MetaPair { durability: config.durability, ..location.meta_pair() };
+        for path in [&location.log_path(), &pair.copy] {
+            if location.disk.exists(path)? {
+                location.disk.remove_file(path)?;
+                location.disk.sync_dir(&location.own_dir)?;
+            }
+        }
+        let key = pair.create(meta, &[])?;
         Ok(Self::with_state(location, config, key, ConsumerState::default()))
     }
 

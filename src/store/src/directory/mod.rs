@@ -236,10 +236,7 @@ impl StoreDirectory {
             return Err(Error::AlreadyThere { name: stream.to_owned() });
         }
         self.clear_own(account, stream)?;
-        create_dir(&*self.disk, &location.dir, self.durability)?;
-        // The sync of the metadata covers its name, too.
-        self.disk.create_dir_all(&location.dir.join(MSGS))?;
-        if let Err(error) = self.stream_meta(account, stream).write(meta) {
+        if let Err(error) = self.stream_meta(account, stream).create(meta, &[MSGS]) {
             // What is half there would take the name.
             let _ = self.delete_stream(account, stream);
             return Err(error);
@@ -459,7 +456,7 @@ pub(crate) fn check_name(name: &str) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use clock::Timestamp;
-    use disk::{CrashOutcome, SimDisk};
+    use disk::{CrashOutcome, Operation, SimDisk};
 
     use super::*;
     use crate::fixtures::Fixture;
@@ -685,6 +682,25 @@ mod tests {
     }
 
     #[test]
+    fn a_creation_waits_for_the_device_twice_and_other_servers_find_it_after_a_power_cut() {
+        let disk = SimDisk::new(1);
+        let live = directory(&disk);
+        fill(&live).expect("there is space");
+        let before = disk.history().len();
+        live.create_stream("A", "T", META).expect("there is space");
+        let config = ConsumerStoreConfig::new(AckPolicy::Explicit);
+        FileConsumerStore::create(live.consumer_location("A", "S", "D"), config, META).expect("there is space");
+        let history = disk.history().split_off(before);
+        let syncs = history.split(|(operation, _)| !matches!(operation, Operation::Sync | Operation::SyncDir));
+        assert_eq!(syncs.filter(|together| !together.is_empty()).count(), 4, "{history:?}");
+        let after = directory(&disk.after_crash(CrashOutcome::Lost));
+        for found in [after.streams("A"), after.consumers("A", "S")] {
+            let found = &found.expect("readable")[1];
+            assert_eq!((&found.meta, found.is_from_copy), (&Ok(META.to_vec()), false));
+        }
+    }
+
+    #[test]
     fn a_crash_leaves_a_whole_stream_or_none() {
         let whole = SimDisk::new(1);
         fill(&directory(&whole)).expect("there is space");
@@ -697,11 +713,14 @@ mod tests {
             let is_filled = fill(&directory(&disk)).is_ok();
             assert_eq!(is_filled, crash_at > filled);
             let _ = directory(&disk).delete_stream("A", "S");
-            for outcome in [CrashOutcome::Lost, CrashOutcome::Kept, CrashOutcome::Mixed(crash_at)] {
+            let mixed = (0..32).map(|seed| CrashOutcome::Mixed(crash_at * 32 + seed));
+            for outcome in [CrashOutcome::Lost, CrashOutcome::Kept].into_iter().chain(mixed) {
                 let after = disk.after_crash(outcome);
                 let directory = directory(&after);
                 assert!(directory.sweep().is_empty(), "the disk works");
                 let streams = directory.streams("A").expect("readable");
+                let lost = [directory.missing_streams("A"), directory.missing_consumers("A", "S")];
+                assert!(lost.into_iter().all(|lost| lost.expect("readable").is_empty()), "{crash_at} {outcome:?}");
                 if streams.is_empty() {
                     assert!(!is_filled || after.files().is_empty(), "{crash_at} {outcome:?}: {:?}", after.files());
                     directory.create_stream("A", "S", META).expect("its name is free");

@@ -8,19 +8,19 @@ use disk::Disk;
 use super::{CONSUMERS, JETSTREAM, OWN, OWN_CONSUMERS, REMOVED, RESTORING, STREAMS, StoreDirectory, hidden_name};
 use crate::consumer::{FileConsumerStore, REMOVED_CONSUMER};
 use crate::error::{Error, Result};
-use crate::meta_pair::{MetaPair, MetaProblem};
+use crate::meta_pair::{MetaPair, MetaProblem, is_half_named};
 
 /// What the files begin with that backups come to before they are restored.
 const UPLOAD: &str = ".upload-";
 
 /// Whether a directory is that of a stream or consumer which a crash has kept from being made: no file is in it but, at the
-/// most, a key for metadata that was never written.
+/// most, a key and metadata that was never completed.
 ///
 /// # Errors
 /// The disk fails.
 pub(crate) fn is_unmade(disk: &dyn Disk, dir: &Path) -> std::result::Result<bool, disk::Error> {
     let entries = disk.list(dir)?;
-    let is_made = |name: &str| name != "meta.key" && !name.ends_with(".tmp");
+    let is_made = |name: &str| name != "meta.key" && !name.ends_with(".tmp") && !is_half_named(name, &entries);
     if entries.iter().any(|entry| !entry.is_dir && is_made(&entry.name)) {
         return Ok(false);
     }
@@ -132,7 +132,15 @@ impl StoreDirectory {
         if !self.is_unmade(dir)? {
             return Ok(false);
         }
-        for entry in self.disk.list(dir)? {
+        let entries = self.disk.list(dir)?;
+        let (half_named, others): (Vec<_>, Vec<_>) =
+            entries.iter().partition(|entry| is_half_named(&entry.name, &entries));
+        // First, because without the staging file beside it, it would look like damaged metadata.
+        for entry in half_named {
+            self.disk.remove_file(&dir.join(&entry.name))?;
+            self.disk.sync_dir(dir)?;
+        }
+        for entry in others {
             let path = dir.join(&entry.name);
             if entry.is_dir { self.disk.remove_tree(&path)? } else { self.disk.remove_file(&path)? }
         }
