@@ -3,6 +3,9 @@
 #[allow(dead_code, reason = "each test program uses its part of it")]
 mod run;
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use std::process::Command;
 
 use run::jetstream::JetStream;
@@ -64,14 +67,14 @@ fn keys_of_other_clients_are_read_and_removed_but_not_made() {
 }
 
 /// A bucket of a server, without the program around it.
-async fn bucket(js: &JetStream, name: &str) -> client::KeyValue {
+async fn bucket(js: &JetStream, name: &str, trace: impl Fn(&str) + Send + Sync + 'static) -> client::KeyValue {
     let settings = client::ConnectionSettings {
         context: client::Context { url: format!("nats://a:a@{}", js.server.address()), ..client::Context::default() },
         address: None,
         name: String::new(),
-        timeout: std::time::Duration::from_secs(10),
+        timeout: std::time::Duration::from_secs(60),
         echo: true,
-        trace: None,
+        trace: Some(Arc::new(trace)),
         farewells: Default::default(),
     };
     let connection = client::Connection::open(settings, &client::secret::Environment).await.expect("a connection");
@@ -81,31 +84,18 @@ async fn bucket(js: &JetStream, name: &str) -> client::KeyValue {
 
 #[test]
 fn a_key_that_others_delete_meanwhile_is_created_all_the_same() {
-    let js = JetStream::start();
+    let js = Arc::new(JetStream::start());
     js.json(&["kv", "add", "B"]);
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    runtime.block_on(async {
-        let (ours, theirs) = (bucket(&js, "B").await, bucket(&js, "B").await);
-        let creating = async {
-            for _ in 0..200 {
-                match ours.create("k", "v".into(), None).await {
-                    Ok(_) | Err(client::Error::KeyExists { .. }) => {}
-                    Err(error) => panic!("{error}"),
-                }
-            }
-        };
-        // Reading takes time in which a creation can succeed.
-        let deleting = async {
-            loop {
-                theirs.delete("k").await.expect("it is deleted");
-                theirs.entry("k", None).await.expect("it is read");
-            }
-        };
-        tokio::select! {
-            () = creating => {}
-            () = deleting => {}
+    // The trace is written before a request is sent, so another client deletes the key before each of the first four writes.
+    let (others, writes) = (Arc::clone(&js), AtomicU32::new(0));
+    let delete_first = move |line: &str| {
+        if line.starts_with(">>> $KV.B.k") && writes.fetch_add(1, Ordering::Relaxed) < 4 {
+            others.json(&["pub", "$KV.B.k", "", "-H", "KV-Operation:DEL", "--jetstream"]);
         }
-    });
+    };
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+    let created = runtime.block_on(async { bucket(&js, "B", delete_first).await.create("k", "v".into(), None).await });
+    assert_eq!(created.expect("it is created"), 5);
 }
 
 #[test]

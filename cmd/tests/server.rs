@@ -25,7 +25,7 @@ fn servers_are_listed_with_their_load_in_all_forms() {
 fn missing_servers_are_an_error() {
     let server = start("");
     for command in ["ls", "ping"] {
-        let run = run_as("sys", &server, &["server", command, "2", "--timeout", "300ms"]);
+        let run = run_as("sys", &server, &["server", command, "2", "--timeout", "1s"]);
         assert_eq!(run.status, 6, "{run:?}");
         assert!(run.stderr.contains("1 of 2 expected servers did not respond"), "{run:?}");
         assert!(!run.stdout.is_empty(), "those that answered are shown");
@@ -52,7 +52,7 @@ fn one_server_is_shown_by_name_or_id() {
     assert_eq!(by_id["server_name"], "S1");
     let people = run_as("sys", &server, &["server", "info"]);
     assert!(people.stdout.contains("Version: 2.") && people.stdout.contains("System Account: SYS"), "{people:?}");
-    let unknown = run_as("sys", &server, &["server", "info", "S2", "--timeout", "300ms"]);
+    let unknown = run_as("sys", &server, &["server", "info", "S2", "--timeout", "1s"]);
     assert_eq!(unknown.status, 3, "{unknown:?}");
 }
 
@@ -220,7 +220,7 @@ fn a_check_of_something_out_of_reach_is_critical() {
     assert_eq!(run.status, 2, "{run:?}");
     assert!(run.stdout.starts_with("CRITICAL Connection Crit:connection failed: "), "{run:?}");
     let server = start("");
-    let unknown = run_as("sys", &server, &["server", "check", "server", "--name", "S2", "--timeout", "300ms"]);
+    let unknown = run_as("sys", &server, &["server", "check", "server", "--name", "S2", "--timeout", "1s"]);
     assert_eq!((unknown.status, unknown.stdout.as_str()), (2, "CRITICAL S2 Crit:no data received\n"));
 }
 

@@ -134,7 +134,8 @@ fn messages_are_exported_imported_searched_and_cloned() {
     let file = text(&folder.path().join("export"));
     js.json(&["stream", "add", "S", "--subjects", "s.>"]);
     js.publish("s.a", "m{{Count}}", "20");
-    let json_body = js.run(&["pub", "s.b", r#"{"n":{"x":5}}"#, "--no-templates", "-H", "Kind: special", "--quiet"]);
+    let json_body =
+        js.run(&["pub", "s.b", r#"{"n":{"x":5}}"#, "--no-templates", "-H", "Kind: special", "-J", "--quiet"]);
     assert_eq!(json_body.status, 0, "{json_body:?}");
 
     assert_eq!(js.run(&["stream", "export", "S", "--file", &file, "--count", "5"]).status, 0);

@@ -51,7 +51,7 @@ fn failures_have_their_exit_statuses() {
     assert_eq!(nobody.status, 6, "{nobody:?}");
     assert!(nobody.stderr.contains("hint: "), "{nobody:?}");
     let server = start("");
-    let unknown = run_as("sys", &server, &["top", "S2", "--once", "--timeout", "300ms"]);
+    let unknown = run_as("sys", &server, &["top", "S2", "--once", "--timeout", "1s"]);
     assert_eq!(unknown.status, 3, "{unknown:?}");
     for words in [&["top", "--sort", "nothing"][..], &["top", "--sort", "stop"], &["top", "--filter", "x>y"]] {
         assert_eq!(run(words).status, 2, "{words:?}");

@@ -1,17 +1,21 @@
 //! Free ports of the loopback interface.
 
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, TcpListener, TcpStream};
 
 use crate::{Error, Result};
 
-/// Returns a TCP port of 127.0.0.1 that nobody listens on.
+/// Returns a TCP port of 127.0.0.1 that is free to listen on.
 ///
-/// Between this call and the server's bind somebody else could take it; the system hands such ports out in turn, so
-/// that is rare, and starting a server is tried again with other ports.
+/// The port is left in the state `TIME_WAIT`. For a minute, Linux then assigns it to no other socket, while a server can still
+/// bind it with `SO_REUSEADDR`.
 ///
 /// # Errors
 /// [`Error::Io`] when the system has no free port.
 pub fn free_port() -> Result<u16> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).map_err(Error::io("binding to a free port"))?;
-    Ok(listener.local_addr().map_err(Error::io("asking for the port"))?.port())
+    let address = listener.local_addr().map_err(Error::io("asking for the port"))?;
+    let _client = TcpStream::connect(address).map_err(Error::io("reserving the port"))?;
+    // The end that closes first enters `TIME_WAIT`.
+    drop(listener.accept().map_err(Error::io("reserving the port"))?);
+    Ok(address.port())
 }

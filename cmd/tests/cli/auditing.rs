@@ -29,7 +29,7 @@ fn tool_with_stream(server: &Server) -> Tool {
         "stream add S --subjects s.> --defaults --metadata io.nats.monitor.enabled:true --metadata io.nats.monitor.msgs-critical:9",
     );
     account("consumer add S C --pull --defaults");
-    account("pub s.a text --count 3");
+    account("pub -J s.a text --count 3");
     tool
 }
 

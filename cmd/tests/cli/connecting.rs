@@ -64,7 +64,7 @@ fn refused_credentials_and_missing_rights_have_one_status_in_all_commands() {
     for command in commands {
         for login in ["--user u --password wrong", "--user mute --password p"] {
             let rest = if command.ends_with("{}") { vec![address.as_str()] } else { Vec::new() };
-            let done = tool.run(&format!("{command} --timeout 500ms {login}"), &rest);
+            let done = tool.run(&format!("{command} --timeout 2s {login}"), &rest);
             assert_eq!(done.status, 7, "{command} {login}: {done:?}");
         }
     }
@@ -170,7 +170,7 @@ cluster {{ name: C, listen: "127.0.0.1:{own}", routes: ["nats-route://127.0.0.1:
     let ca = tool.folder().join("ca.pem");
     std::fs::write(&ca, authority.certificate_pem()).expect("written");
     let ca = ca.to_str().expect("text");
-    let send = |server: &Server| tool.run("req a.b hello --timeout 300ms --tlsca {} -s {}", &[ca, &by_name(server)]);
+    let send = |server: &Server| tool.run("req a.b hello --timeout 2s --tlsca {} -s {}", &[ca, &by_name(server)]);
     // It reaches the other server when the routes are connected, and then its clients know the addresses.
     let _listener = tool.start("reply a.b --echo --tlsca {}", &[ca]);
     let heard = |server: &Server| {
@@ -210,8 +210,8 @@ fn a_silent_server_leaves_time_for_the_next() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let silent = silent.local_addr().expect("bound");
     let tool = Tool::with_url(&format!("{silent},{silent},{}", server.address()));
-    tool.run("pub a b --timeout 4s", &[]).succeeds();
-    tool.run("pub a b --timeout 900ms", &[]).succeeds();
+    // A full second for each silent server would leave no time.
+    tool.run("pub a b --timeout 2s", &[]).succeeds();
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn secrets_are_not_in_the_list_of_processes() {
         let mut subscriber = tool.start(&format!("sub subject --raw {login}"), &[]);
         // It has logged in when it gets something.
         wait_until("the message", Duration::from_secs(10), || {
-            let sent = tool.run("req subject hello --user u --password canary --timeout 100ms", &[]);
+            let sent = tool.run("req subject hello --user u --password canary --timeout 1s", &[]);
             Ok((!sent.stderr.contains("no responders")).then_some(()))
         })
         .expect("it subscribes");

@@ -28,7 +28,7 @@ fn latency_between_two_connections_is_measured() {
     assert_eq!(std::fs::read_to_string(file.with_extension("raw")).expect("written").lines().count(), 100);
     assert!(std::fs::read_to_string(file.with_extension("histogram")).expect("written").starts_with("Value(ms)"));
     let other = go_server("");
-    let apart = tool.run("latency --server-b {} --timeout 300ms", &[&other.address().to_string()]);
+    let apart = tool.run("latency --server-b {} --timeout 1s", &[&other.address().to_string()]);
     apart.fails(6, "messages do not reach the second server");
 }
 

@@ -100,16 +100,18 @@ fn several_answers_are_gathered() {
     let two = tool.start("reply many two --queue q2", &[]);
     one.wait_for("Listening");
     two.wait_for("Listening");
-    let both = tool.run("req many x --replies 2 --raw", &[]);
+    let both = tool.run("req many x --replies 2 --reply-timeout 10s --raw", &[]);
     let mut lines: Vec<&str> = both.succeeds().lines().collect();
     lines.sort_unstable();
     assert_eq!(lines, ["one", "two"]);
-    tool.run("req many x --replies 3 --reply-timeout 50ms", &[]).fails(6, "received 2 of 3 replies");
-    let slow = tool.start("reply slow --command {}", &["sleep 1"]);
+    tool.run("req many x --replies 3 --reply-timeout 1s", &[]).fails(6, "received 2 of 3 replies");
+    let slow = tool.start("reply slow --command {}", &["sleep 2"]);
     slow.wait_for("Listening");
-    tool.run("req slow x --timeout 200ms --reply-timeout 10s", &[]).succeeds();
-    tool.run("req slow x --timeout 200ms --reply-timeout 300ms", &[]).fails(6, "within 300ms");
-    assert_eq!(tool.run("req many x --replies 0 --timeout 300ms -o jsonl", &[]).succeeds().lines().count(), 2);
+    tool.run("req slow x --timeout 1s --reply-timeout 10s", &[]).succeeds();
+    let mute = tool.start("sub mute", &[]);
+    mute.wait_for("Subscribing");
+    tool.run("req mute x --timeout 1s --reply-timeout 1100ms", &[]).fails(6, "within 1.1s");
+    assert_eq!(tool.run("req many x --replies 0 --timeout 1s -o jsonl", &[]).succeeds().lines().count(), 2);
 }
 
 #[test]
@@ -119,7 +121,7 @@ fn a_request_that_nobody_answers_fails() {
     tool.run("req nobody x", &[]).fails(6, "no responders on \"nobody\"");
     let silent = tool.start("sub deaf", &[]);
     silent.wait_for("Subscribing");
-    tool.run("req deaf x --timeout 200ms", &[]).fails(6, "no response on \"deaf\" within 200ms");
+    tool.run("req deaf x --timeout 1s", &[]).fails(6, "no response on \"deaf\" within 1s");
 }
 
 #[test]

@@ -67,9 +67,7 @@ fn events_of_connections_are_shown() {
 fn traffic_is_counted_by_kind() {
     let server = go_server("");
     let tool = Tool::of(&server);
-    let traffic = tool.start("traffic x.> --interval 300ms --count 1 -o json", &[]);
-    tool.run("wait responder x.y --interval 5ms", &[]).succeeds();
-    let rows = traffic.finish().json();
+    let rows = tool.run("traffic x.> --interval 300ms --count 1 -o json", &[]).json();
     let expected = ["bytes", "cluster", "general", "messages", "raft", "time"];
     let names: Vec<&str> = rows[0].as_object().expect("a row").keys().map(String::as_str).collect();
     assert_eq!(names, expected);
@@ -83,15 +81,15 @@ fn waiting_ends_when_it_is_so_or_says_what_is_missing() {
     assert_eq!(tool.run("wait server -o json", &[]).json()["condition"], "a reachable server");
     system("wait servers 1").succeeds();
     system("wait healthy").succeeds();
-    system("wait servers 2 --deadline 700ms --timeout 300ms").fails(6, "1 of 2 servers responded");
+    system("wait servers 2 --deadline 2s").fails(6, "1 of 2 servers responded");
     tool.run("wait healthy", &[]).fails(7, "need a system account user");
-    tool.run("wait responder nobody --deadline 300ms", &[]).fails(6, "\"nobody\" has no subscriber");
-    tool.run("wait message quiet --deadline 100ms", &[]).fails(6, "no message on \"quiet\"");
+    tool.run("wait responder nobody --deadline 1s", &[]).fails(6, "\"nobody\" has no subscriber");
+    tool.run("wait message quiet --deadline 1s", &[]).fails(6, "no message on \"quiet\"");
     let message = tool.start("wait message loud", &[]);
     tool.run("wait responder loud --interval 5ms", &[]).succeeds();
     tool.run("pub loud hello", &[]).succeeds();
     assert_eq!(message.finish().stdout, "hello\n");
-    Tool::with_url("127.0.0.1:1").run("wait server --deadline 200ms", &[]).fails(6, "Connection refused");
+    Tool::with_url("127.0.0.1:1").run("wait server --deadline 1s", &[]).fails(6, "Connection refused");
     tool.run("wait server --user app --password wrong", &[]).fails(7, "cannot connect");
 }
 

@@ -140,7 +140,7 @@ fn json_has_the_keys_of_the_official_tool() {
     nats.succeed("stream add N --subjects count.> --allow-counter --defaults");
     nats.succeed("counter incr count.a 2");
     nats.succeed("consumer add S C --pull --defaults");
-    nats.succeed("pub s.a text -H name:value --count 3 -q");
+    nats.succeed("pub -J s.a text -H name:value --count 3 -q");
     nats.succeed("stream rmm S 2 -f");
     nats.succeed("context add x --server nats://u:p@nowhere --description text");
     std::fs::write(nats.home.path().join("wrong.json"), r#"{"nam": 1}"#).expect("written");
@@ -164,7 +164,7 @@ fn json_has_the_keys_of_the_official_tool() {
 fn scripts_are_asked_and_answered_as_there() {
     let nats = Nats::start();
     nats.succeed("stream add S --subjects s.> --defaults");
-    nats.succeed("pub s.a text");
+    nats.succeed("pub -J s.a text");
     // Without a terminal no question is possible; --force is needed where the official tool needs it, and only there.
     assert_eq!(nats.run("stream purge S").status, 1);
     assert_eq!(nats.run("stream rm S").status, 1);

@@ -45,9 +45,9 @@ accounts {{ A {{ jetstream: enabled, users: [{{user: a, password: a}}] }}, B {{ 
         run.json()
     }
 
-    /// Publishes messages.
+    /// Publishes messages, and waits until a stream has stored them.
     pub(crate) fn publish(&self, subject: &str, body: &str, count: &str) {
-        let run = self.run(&["pub", subject, body, "--count", count, "--quiet"]);
+        let run = self.run(&["pub", subject, body, "--count", count, "--jetstream", "--quiet"]);
         assert_eq!(run.status, 0, "{run:?}");
     }
 
