@@ -1,4 +1,4 @@
-//! The columns of the lists of streams and consumers, for the screens and for snapshots.
+//! The columns of the lists of streams, consumers and servers, for the screens and for snapshots.
 
 use std::time::Duration;
 
@@ -8,7 +8,8 @@ use crate::format::{bytes, count, span, whole};
 use crate::state::app::App;
 use crate::state::asset_sort::{ConsumerKey, StreamKey};
 use crate::state::assets::{ConsumerRow, StreamRow};
-use crate::view::Column;
+use crate::state::servers::{ServerKey, ServerRow};
+use crate::view::{Column, round_trip};
 
 /// One kind of column: its title and weight, the order it shows, and the text of a row.
 struct Kind<R, K> {
@@ -97,6 +98,51 @@ const CONSUMERS: [Kind<ConsumerRow, ConsumerKey>; 11] = [
     number("IDLE", 6, Some(ConsumerKey::Idle), |shown, row| age(shown.now, row.consumer.info.delivered.last_active)),
     text("STATE", 1, None, |_, row| row.consumer.state().to_owned()),
 ];
+
+/// Characters that are shown of the ID of a server without a name.
+const ID_CHARS: usize = 10;
+
+const SERVER_STATE: Kind<ServerRow, ServerKey> =
+    text("STATE", 0, None, |_, row| if row.is_silent { "no response" } else { "" }.to_owned());
+
+/// The columns that every list of servers has.
+const SERVERS: [Kind<ServerRow, ServerKey>; 17] = [
+    text("SERVER", 0, Some(ServerKey::Name), |shown, row| {
+        let is_shortened = row.name() == row.report.server.identity.id && !shown.is_raw;
+        if is_shortened { row.name().chars().take(ID_CHARS).chain(['…']).collect() } else { row.name().to_owned() }
+    }),
+    text("CLUSTER", 1, Some(ServerKey::Cluster), |_, row| row.cluster().to_owned()),
+    text("VERSION", 6, None, |_, row| row.report.server.identity.version.clone()),
+    number("CONNS", 0, Some(ServerKey::Connections), |shown, row| {
+        count(row.report.server.load.connections, shown.is_raw)
+    }),
+    number("SUBS", 5, Some(ServerKey::Subscriptions), |shown, row| {
+        count(row.report.server.load.subscriptions, shown.is_raw)
+    }),
+    number("PEERS", 3, None, |_, row| {
+        row.report.links.as_ref().map_or_else(String::new, |links| links.peers.len().to_string())
+    }),
+    number("GWS", 4, None, |_, row| {
+        row.report.links.as_ref().map_or_else(String::new, |links| links.gateways.len().to_string())
+    }),
+    number("LEAFS", 4, None, |_, row| row.report.server.load.leafnodes.to_string()),
+    number("IN/S", 1, Some(ServerKey::In), |shown, row| rate(row.rates.map(|rates| rates.in_msgs), shown)),
+    number("OUT/S", 1, Some(ServerKey::Out), |shown, row| rate(row.rates.map(|rates| rates.out_msgs), shown)),
+    number("BYTES_IN/S", 9, None, |shown, row| growth(row.rates.map(|rates| rates.in_bytes), shown)),
+    number("BYTES_OUT/S", 9, None, |shown, row| growth(row.rates.map(|rates| rates.out_bytes), shown)),
+    number("CPU", 2, Some(ServerKey::Cpu), |_, row| format!("{:.0}%", row.report.server.load.cpu_percent)),
+    number("MEM", 2, Some(ServerKey::Memory), |shown, row| bytes(row.report.server.load.memory_bytes, shown.is_raw)),
+    number("SLOW", 5, Some(ServerKey::Slow), |_, row| row.report.server.load.slow_consumers.to_string()),
+    number("UPTIME", 7, Some(ServerKey::Uptime), |_, row| row.report.server.identity.uptime.clone()),
+    number("RTT", 8, Some(ServerKey::Rtt), |_, row| round_trip(row.report.rtt)),
+];
+
+/// The columns of `rows`, which belong to the list of servers; their state only if one does not respond.
+pub(crate) fn server_columns(app: &App, rows: &[&ServerRow]) -> Vec<Column> {
+    let mut kinds: Vec<&Kind<ServerRow, ServerKey>> = SERVERS.iter().collect();
+    kinds.extend(app.board().servers.rows.iter().any(|row| row.is_silent).then_some(&SERVER_STATE));
+    fill(app, &kinds, rows, |key| key == app.lists().server_sort)
+}
 
 /// The columns of `rows`, which belong to the list of streams; rare ones only where they say something.
 pub(crate) fn stream_columns(app: &App, rows: &[&StreamRow]) -> Vec<Column> {

@@ -17,6 +17,7 @@ use crate::options::Options;
 use crate::state::assets::Assets;
 use crate::state::connection::{ConnectionState, Connections};
 use crate::state::server::Server;
+use crate::state::servers::{ServerReport, ServersSample};
 use crate::state::sort::SortKey;
 use crate::system::SystemSource;
 
@@ -64,8 +65,12 @@ impl AssetDepth {
 }
 
 /// What to ask a server for.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Query {
+    /// The name of the server that the user chose instead of the source's own. Only the system account can reach it.
+    pub server: Option<String>,
+    /// Whether the list of all servers is wanted instead of one server.
+    pub is_for_all_servers: bool,
     /// The most connections in the answer.
     pub limit: u32,
     /// The order that decides which ones these are.
@@ -83,6 +88,8 @@ pub struct Query {
 impl Query {
     pub(crate) const fn from_options(options: &Options) -> Self {
         Self {
+            server: None,
+            is_for_all_servers: false,
             limit: options.limit,
             sort: options.sort,
             state: options.state,
@@ -104,6 +111,15 @@ pub struct Sample {
     pub assets: Option<Assets>,
     /// Arrival of the answer, by this machine's monotonic clock.
     pub at: Moment,
+}
+
+/// What [`collect`] passes on.
+#[derive(Debug)]
+pub enum Update {
+    /// A sample of one server, and the name of its source.
+    Server(Box<Sample>, String),
+    /// A sample of all servers.
+    Servers(ServersSample),
 }
 
 /// The answers that a sample is made of.
@@ -130,8 +146,8 @@ impl Source {
     /// When the server cannot be reached, refuses, or answers with something else.
     pub async fn sample(&self, query: Query, clock: &Clock) -> Result<Sample, Error> {
         let readings = match self {
-            Self::Http(source) => source.readings(query).await?,
-            Self::System(source) => source.readings(query).await?,
+            Self::Http(source) => source.readings(&query).await?,
+            Self::System(source) => source.readings(&query).await?,
         };
         let assets = readings.jsz.as_ref().map(Assets::try_from).transpose();
         let assets =
@@ -142,6 +158,34 @@ impl Source {
             assets,
             at: clock.mono(),
         })
+    }
+
+    /// Takes a sample of all servers. A monitoring port reports only its own server.
+    ///
+    /// # Errors
+    /// When no server responds.
+    pub async fn sample_servers(&self, clock: &Clock) -> Result<ServersSample, Error> {
+        let reports = match self {
+            Self::Http(source) => {
+                let start = clock.mono();
+                let varz: Varz = source.get("/varz").await?;
+                vec![ServerReport { server: Server::from(&varz), links: None, rtt: clock.mono().since(start) }]
+            }
+            Self::System(source) => source.server_reports().await?,
+        };
+        Ok(ServersSample { reports, is_local: matches!(self, Self::Http(_)), at: clock.mono() })
+    }
+
+    async fn update(&self, query: Query, clock: &Clock) -> Result<Update, Error> {
+        if query.is_for_all_servers {
+            return self.sample_servers(clock).await.map(Update::Servers);
+        }
+        let sample = self.sample(query, clock).await?;
+        let name = match self {
+            Self::Http(_) => self.name(),
+            Self::System(_) => SystemSource::name_for(&sample.server.identity.name),
+        };
+        Ok(Update::Server(Box::new(sample), name))
     }
 
     /// Where the samples come from, for a title.
@@ -160,7 +204,7 @@ pub async fn collect(
     clock: Clock,
     interval: Duration,
     mut queries: watch::Receiver<Query>,
-    results: mpsc::Sender<Result<Sample, Error>>,
+    results: mpsc::Sender<Result<Update, Error>>,
 ) {
     let interval = interval.clamp(INTERVAL_MIN, INTERVAL_MAX);
     let mut due = Instant::now() + interval;
@@ -172,7 +216,7 @@ pub async fn collect(
             return;
         }
         due = Instant::now() + interval;
-        let mut query = *queries.borrow_and_update();
+        let mut query = queries.borrow_and_update().clone();
         if query.assets != AssetDepth::Warnings {
             warned_at = None;
         } else if warned_at.is_some_and(|at| at.elapsed() < WARNINGS_INTERVAL) {
@@ -180,8 +224,15 @@ pub async fn collect(
         } else {
             warned_at = Some(Instant::now());
         }
-        let result = source.sample(query, &clock).await;
-        if results.send(result).await.is_err() {
+        let is_for_warnings = query.assets == AssetDepth::Warnings;
+        if results.send(source.update(query, &clock).await).await.is_err() {
+            return;
+        }
+        if is_for_warnings
+            && matches!(source, Source::System(_))
+            && let Ok(servers) = source.sample_servers(&clock).await
+            && results.send(Ok(Update::Servers(servers))).await.is_err()
+        {
             return;
         }
     }

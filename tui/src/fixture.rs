@@ -13,6 +13,7 @@ use crate::state::app::App;
 use crate::state::assets::{Assets, Consumer, ConsumerId, Stream, StreamId, Totals};
 use crate::state::connection::{Client, Connection, Connections};
 use crate::state::server::{Identity, Load, Server};
+use crate::state::servers::{ServerLinks, ServerReport, ServersSample};
 use crate::state::traffic::Traffic;
 
 pub(crate) const START_NANOS: i64 = 1_700_000_000_000_000_000;
@@ -54,6 +55,31 @@ pub(crate) fn sample(second: u64) -> Sample {
         assets: Some(assets(second)),
         at: moment(second),
     }
+}
+
+/// A cluster of two servers, and a cluster of one.
+pub(crate) fn servers(second: u64) -> ServersSample {
+    let report = |number: u64, name: &str, cluster: &str, peer: Option<&str>, gateway: &str| {
+        let mut server = sample(60).server;
+        server.identity.now = server.identity.start.map(|start| start + Duration::from_secs(second));
+        server.identity.uptime = format!("{second}s");
+        server.identity = Identity {
+            id: format!("N{number}"),
+            name: name.to_owned(),
+            cluster: cluster.to_owned(),
+            ..server.identity
+        };
+        server.traffic = traffic(second, number * 1_000);
+        let peers = peer.into_iter().map(str::to_owned).collect();
+        let links = ServerLinks { peers, gateways: [gateway.to_owned()].into(), pending_bytes: 0 };
+        ServerReport { server, links: Some(links), rtt: Duration::from_millis(number) }
+    };
+    let reports = vec![
+        report(1, "east-1", "east", Some("east-2"), "west"),
+        report(2, "east-2", "east", Some("east-1"), "west"),
+        report(3, "west-1", "west", None, "east"),
+    ];
+    ServersSample { reports, is_local: false, at: moment(second) }
 }
 
 fn traffic(second: u64, step: u64) -> Traffic {

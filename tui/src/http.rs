@@ -86,7 +86,7 @@ impl HttpSource {
     }
 
     /// Asks for the server, its connections and what is wanted of JetStream, one after the other.
-    pub(crate) async fn readings(&self, query: Query) -> Result<Readings, Error> {
+    pub(crate) async fn readings(&self, query: &Query) -> Result<Readings, Error> {
         let varz: Varz = self.get("/varz").await?;
         let connz: Connz = self.get(&connz_path(query)).await?;
         let jsz = match query.assets.options() {
@@ -188,7 +188,7 @@ fn split_authority(authority: &str, default_port: u16) -> Option<(&str, u16)> {
 }
 
 /// The path that asks for the connections of `query`, with their users and accounts.
-fn connz_path(query: Query) -> String {
+fn connz_path(query: &Query) -> String {
     let subs = if query.has_subscriptions { "&subs=1" } else { "" };
     format!("/connz?auth=1&limit={}&sort={}&state={}{subs}", query.limit, query.sort.server_name(), query.state.name())
 }
@@ -250,9 +250,9 @@ mod tests {
             state: ConnectionState::All,
             has_subscriptions: true,
             assets: AssetDepth::Consumers,
-            serial: 1,
+            ..Query::default()
         };
-        assert_eq!(connz_path(query), "/connz?auth=1&limit=5&sort=cid&state=all&subs=1");
+        assert_eq!(connz_path(&query), "/connz?auth=1&limit=5&sort=cid&state=all&subs=1");
         let path = query.assets.options().map(|options| jsz_path(&options));
         assert_eq!(path.as_deref(), Some("/jsz?accounts=1&streams=1&consumers=1&config=1&limit=65536"));
     }

@@ -24,6 +24,8 @@ pub enum Action {
     Streams,
     /// Show the consumers.
     Consumers,
+    /// Show all servers.
+    Servers,
     /// Ask for a sort key.
     Sort,
     /// Turn the order round.
@@ -89,7 +91,7 @@ const fn binding(keys: &'static str, short: &'static str, what: &'static str) ->
 pub(crate) const BINDINGS: [Binding; 20] = [
     binding("q, Ctrl-C", "quit", "quit"),
     binding("?, h", "help", "this help; any key closes it"),
-    binding("1-4, Tab", "view", "overview, connections, streams, consumers, the next view"),
+    binding("1-5, Tab", "view", "overview, connections, streams, consumers, servers; next"),
     binding("o", "sort", "sort by a field: type its name or the beginning of it, then Enter"),
     binding("S", "", "reverse the order"),
     binding("/", "filter", "filter: words, !word, field=text, field>number; Esc clears it"),
@@ -101,7 +103,7 @@ pub(crate) const BINDINGS: [Binding; 20] = [
     binding("x", "", "open, closed or all connections"),
     binding("p, f", "pause", "freeze the screen (sampling continues)"),
     binding("r", "", "refresh now"),
-    binding("Enter", "", "streams: show the consumers of the selected one; elsewhere like i"),
+    binding("Enter", "", "open a stream's consumers or a server; elsewhere like i"),
     binding("i", "", "details of the selected row; Esc closes them"),
     binding("Up, Down, k, j", "", "move the selection"),
     binding("PgUp, PgDn", "", "move it by a page"),
@@ -128,6 +130,7 @@ fn letter_action(letter: char) -> Option<Action> {
         '2' => Action::Connections,
         '3' => Action::Streams,
         '4' => Action::Consumers,
+        '5' => Action::Servers,
         'i' => Action::Detail,
         'o' => Action::Sort,
         'S' => Action::Reverse,

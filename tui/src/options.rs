@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::state::app::Screen;
 use crate::state::asset_sort::{ConsumerKey, StreamKey};
 use crate::state::connection::ConnectionState;
+use crate::state::servers::ServerKey;
 use crate::state::sort::SortKey;
 use crate::style::ColorChoice;
 
@@ -22,6 +23,8 @@ pub struct Options {
     pub stream_sort: StreamKey,
     /// The order in which consumers are shown.
     pub consumer_sort: ConsumerKey,
+    /// The order in which servers are shown.
+    pub server_sort: ServerKey,
     /// Whether the order of the first screen is turned round.
     pub is_reversed: bool,
     /// Open, closed or all connections.
@@ -51,6 +54,7 @@ impl Default for Options {
             sort: SortKey::default(),
             stream_sort: StreamKey::default(),
             consumer_sort: ConsumerKey::default(),
+            server_sort: ServerKey::default(),
             is_reversed: false,
             state: ConnectionState::Open,
             interval: Duration::from_secs(1),
@@ -77,6 +81,8 @@ pub enum StartView {
     Streams,
     /// Their consumers.
     Consumers,
+    /// All servers that share the system account.
+    Servers,
 }
 
 impl StartView {
@@ -86,6 +92,7 @@ impl StartView {
             Self::Connections => Screen::Connections,
             Self::Streams => Screen::Streams,
             Self::Consumers => Screen::Consumers,
+            Self::Servers => Screen::Servers,
         }
     }
 }

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use clock::{Timestamp, parse_duration};
 use jetstream_api::{ConsumerInfo, StreamConfig, StreamSourceInfo};
-use monitor::{ConnectionInfo, Connz, Jsz, OrderedJson, StreamDetail, Varz};
+use monitor::{ConnectionInfo, Connz, Jsz, OrderedJson, ServerStats, StreamDetail, Varz};
 use serde::de::DeserializeOwned;
 
 use crate::state::assets::{Assets, Consumer, ConsumerId, Stream, StreamId, Totals};
 use crate::state::connection::{Client, Connection, Connections};
 use crate::state::server::{Identity, Load, Server};
+use crate::state::servers::ServerLinks;
 use crate::state::traffic::Traffic;
 
 impl From<&Varz> for Server {
@@ -25,6 +26,17 @@ impl From<&Varz> for Server {
                 out_bytes: messages.out_bytes,
             },
             certificate_end: varz.statistics.tls_cert_not_after,
+        }
+    }
+}
+
+impl From<ServerStats> for ServerLinks {
+    fn from(stats: ServerStats) -> Self {
+        let (routes, gateways) = (stats.topology.routes, stats.topology.gateways);
+        Self {
+            pending_bytes: routes.iter().map(|route| route.pending_bytes).fold(0, u64::saturating_add),
+            peers: routes.into_iter().map(|route| route.name).filter(|name| !name.is_empty()).collect(),
+            gateways: gateways.into_iter().map(|gateway| gateway.name).collect(),
         }
     }
 }

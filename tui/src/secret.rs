@@ -32,10 +32,11 @@ impl Drop for RawMode {
 /// When there is no terminal.
 pub fn read_secret(question: &str) -> io::Result<Option<String>> {
     let mut stderr = io::stderr();
-    write!(stderr, "{question}")?;
-    stderr.flush()?;
     let answer = {
+        // Echo is off before the question appears, so that a pasted secret is never shown.
         let _raw = RawMode::enter()?;
+        write!(stderr, "{question}")?;
+        stderr.flush()?;
         read_line()?
     };
     writeln!(stderr)?;

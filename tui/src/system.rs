@@ -1,13 +1,17 @@
 //! Asking a server over the system account: requests to `$SYS.REQ.SERVER.<id>.*`.
 
+use std::collections::HashMap;
+
 use client::{ServerAnswer, ServerSelection, ask_servers};
 use monitor::server_subject::ServerRequest;
-use monitor::{Connz, ConnzOptions, Jsz, NoOptions, Varz};
+use monitor::{Connz, ConnzOptions, Jsz, NoOptions, ServerFilter, ServerStats, Varz};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::conn::{Query, Readings};
 use crate::error::Error;
+use crate::state::server::Server;
+use crate::state::servers::{ServerLinks, ServerReport};
 
 /// One server, asked over a connection whose user belongs to the system account.
 ///
@@ -49,10 +53,35 @@ impl SystemSource {
     }
 
     pub(crate) fn name(&self) -> String {
-        format!("{} over $SYS", self.server_name)
+        Self::name_for(&self.server_name)
     }
 
-    pub(crate) async fn readings(&self, query: Query) -> Result<Readings, Error> {
+    pub(crate) fn name_for(server_name: &str) -> String {
+        format!("{server_name} over $SYS")
+    }
+
+    /// Queries all servers. It waits for a pause in the responses, so that a hung server does not delay the others.
+    pub(crate) async fn server_reports(&self) -> Result<Vec<ServerReport>, Error> {
+        let all = ServerSelection::Matching(ServerFilter::default());
+        let (varz, statsz) = tokio::try_join!(
+            ask_servers::<Varz>(&self.connection, ServerRequest::Varz, &NoOptions {}, &all, None),
+            ask_servers::<ServerStats>(&self.connection, ServerRequest::Statsz, &NoOptions {}, &all, None),
+        )?;
+        if varz.is_empty() {
+            let millis = self.connection.timeout().as_millis();
+            return Err(Error::TimedOut { address: ServerRequest::Varz.ping_subject(), millis });
+        }
+        let mut links: HashMap<String, ServerLinks> =
+            statsz.into_iter().filter_map(|answer| Some((answer.server.id, answer.report.ok()?.into()))).collect();
+        let report = |answer: ServerAnswer<Varz>| {
+            let server = Server::from(&answer.report.ok()?);
+            Some(ServerReport { server, links: links.remove(&answer.server.id), rtt: answer.rtt })
+        };
+        Ok(varz.into_iter().filter_map(report).collect())
+    }
+
+    pub(crate) async fn readings(&self, query: &Query) -> Result<Readings, Error> {
+        let target = query.server.clone().unwrap_or_else(|| self.target());
         let options = ConnzOptions {
             sort: query.sort.server_name().to_owned(),
             auth: true,
@@ -61,22 +90,26 @@ impl SystemSource {
             state: query.state.into(),
             ..ConnzOptions::default()
         };
-        let varz: Varz = self.report(ServerRequest::Varz, &NoOptions {}).await?;
-        let connz: Connz = self.report(ServerRequest::Connz, &options).await?;
+        let varz: Varz = self.report(&target, ServerRequest::Varz, &NoOptions {}).await?;
+        let connz: Connz = self.report(&target, ServerRequest::Connz, &options).await?;
         let jsz = match query.assets.options() {
-            Some(options) => query.assets.needed(self.report::<Jsz>(ServerRequest::Jsz, &options).await)?,
+            Some(options) => query.assets.needed(self.report::<Jsz>(&target, ServerRequest::Jsz, &options).await)?,
             None => None,
         };
         Ok(Readings { varz, connz, jsz })
     }
 
-    async fn report<T: DeserializeOwned>(&self, request: ServerRequest, options: &impl Serialize) -> Result<T, Error> {
-        let target = self.target();
-        let servers = ServerSelection::One(target.clone());
+    async fn report<T: DeserializeOwned>(
+        &self,
+        target: &str,
+        request: ServerRequest,
+        options: &impl Serialize,
+    ) -> Result<T, Error> {
+        let servers = ServerSelection::One(target.to_owned());
         let answers = ask_servers(&self.connection, request, options, &servers, Some(1)).await?;
         let timed_out =
-            || Error::TimedOut { address: request.subject(&target), millis: self.connection.timeout().as_millis() };
+            || Error::TimedOut { address: request.subject(target), millis: self.connection.timeout().as_millis() };
         let answer: ServerAnswer<T> = answers.into_iter().next().ok_or_else(timed_out)?;
-        answer.report.map_err(|error| Error::Declined { subject: request.subject(&target), reason: error.description })
+        answer.report.map_err(|error| Error::Declined { subject: request.subject(target), reason: error.description })
     }
 }

@@ -12,7 +12,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{MissedTickBehavior, interval};
 
-use crate::conn::{Query, Sample, Source, collect};
+use crate::conn::{Query, Source, Update, collect};
 use crate::dns;
 use crate::error::Error;
 use crate::options::Options;
@@ -49,6 +49,9 @@ pub async fn run(source: Source, options: &Options, ending: impl Future<Output =
     let mut app = App::new(options, source.name()).map_err(|reason| Error::Filter { reason })?;
     let first = source.sample(app.query(), &clock).await?;
     app.handle_sample(first);
+    if app.query().is_for_all_servers {
+        app.handle_servers(source.sample_servers(&clock).await?);
+    }
     let mut screen = Screen::open()?;
     tokio::select! {
         result = show(&mut screen.terminal, &mut app, source, options, clock) => result?,
@@ -92,7 +95,7 @@ impl Drop for Background {
 /// The ends of the channels that the loop holds.
 struct Inbox {
     events: mpsc::Receiver<Event>,
-    results: mpsc::Receiver<Result<Sample, Error>>,
+    results: mpsc::Receiver<Result<Update, Error>>,
     hosts: mpsc::Receiver<(String, Option<String>)>,
     queries: watch::Sender<Query>,
     lookups: mpsc::Sender<String>,
@@ -119,13 +122,13 @@ async fn show(
                 None => return Ok(()),
             },
             Some(result) = inbox.results.recv() => match result {
-                Ok(sample) => app.handle_sample(sample),
+                Ok(update) => app.handle_update(update),
                 Err(error) => app.handle_failure(error.to_string()),
             },
             Some((ip, name)) = inbox.hosts.recv() => app.handle_host(ip, name),
             _ = tick.tick() => {}
         }
-        inbox.send_subscription_changes(app);
+        inbox.send_requests(app);
     }
     Ok(())
 }
@@ -140,7 +143,7 @@ fn handle_event(app: &mut App, event: &Event) {
 
 impl Inbox {
     /// Passes on what the state asks for: another query, names of hosts.
-    fn send_subscription_changes(&self, app: &mut App) {
+    fn send_requests(&self, app: &mut App) {
         self.queries.send_if_modified(|query| std::mem::replace(query, app.query()) != app.query());
         for ip in app.take_lookups(self.lookups.capacity()) {
             // There is room: only this loop sends.

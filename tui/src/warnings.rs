@@ -9,6 +9,7 @@ use crate::format::{bytes, clean, span};
 use crate::state::app::Link;
 use crate::state::assets::AssetBoard;
 use crate::state::board::Board;
+use crate::state::servers::ServerBoard;
 
 /// Warnings beyond this number are left out; the worst come first.
 const WARNINGS_MAX: usize = 50;
@@ -16,6 +17,8 @@ const WARNINGS_MAX: usize = 50;
 const STALE_INTERVALS: u32 = 3;
 /// Samples are never called stale before this age.
 const STALE_AGE_MIN: Duration = Duration::from_secs(3);
+/// Screens that do not sample all servers repeat warnings about them for this long.
+const SERVERS_AGE_MAX: Duration = Duration::from_secs(30);
 /// A restart is mentioned for this long.
 const RESTART_SHOWN: Duration = Duration::from_secs(60);
 /// Shares of the pending limit of a connection, in percent.
@@ -90,7 +93,26 @@ pub(crate) fn find(board: &Board, link: &Link, interval: Duration, now: Moment) 
     if let Some(assets) = &board.assets {
         find_assets(assets, &mut found);
     }
+    if board.servers.taken.is_some_and(|taken| now.since(taken) < SERVERS_AGE_MAX) {
+        find_servers(&board.servers, &mut found);
+    }
     find_notices(board, now, &mut found);
+    worst_first(found)
+}
+
+/// Like [`find`], for the list of servers: the details of one server are not sampled while it is shown.
+pub(crate) fn find_for_servers(board: &Board, link: &Link, interval: Duration, now: Moment) -> Vec<Warning> {
+    let mut found = Vec::new();
+    find_link(link, interval, now, &mut found);
+    find_servers(&board.servers, &mut found);
+    if board.servers.is_local {
+        let text = "to list all servers, use -s nats://HOST with a system account user".to_owned();
+        found.push(Warning { severity: Severity::Notice, text });
+    }
+    worst_first(found)
+}
+
+fn worst_first(mut found: Vec<Warning>) -> Vec<Warning> {
     found.sort_by_key(|warning| warning.severity);
     found.truncate(WARNINGS_MAX);
     found
@@ -107,6 +129,18 @@ fn find_link(link: &Link, interval: Duration, now: Moment, found: &mut Vec<Warni
     }
     if let Some(taken) = link.last_sample.filter(|_| is_stale(link, interval, now)) {
         found.push(critical(format!("stale data: the last response is {} old", span(now.since(taken)))));
+    }
+}
+
+fn find_servers(servers: &ServerBoard, found: &mut Vec<Warning>) {
+    for name in servers.silent_names() {
+        found.push(critical(format!("server {} does not respond", clean(name))));
+    }
+    for row in servers.responding() {
+        let missing = servers.missing_routes(row).join(", ");
+        if !missing.is_empty() {
+            found.push(warning(format!("server {} has no route to {}", clean(row.name()), clean(&missing))));
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! `nats-rs top`: the dashboard, or one look at a server for scripts.
+//! `nats-rs top`: the dashboard, or a snapshot of a server for scripts.
 //!
 //! The flags are those of nats-top. Where they meet flags that all commands have, a value decides: `-s` is a host for
 //! the monitoring port unless it is the URL of a NATS server, `-o` a file for one snapshot unless it is a form of output.
@@ -16,7 +16,7 @@ use cli_base::output::{self, OutputFormat};
 use client::TlsFiles;
 use tui::snapshot::{self, Snapshot};
 use tui::{
-    ColorChoice, ConnectionState, ConsumerKey, HttpSource, Options, SortKey, Source, StartView, StreamKey,
+    ColorChoice, ConnectionState, ConsumerKey, HttpSource, Options, ServerKey, SortKey, Source, StartView, StreamKey,
     SystemSource, UnknownAssetKey, UnknownSortKey,
 };
 
@@ -29,7 +29,7 @@ const LONG_ABOUT: &str = "Monitor a server in the terminal, like nats-top
 
 Reads the monitoring port of the host given with -s, at -m; default: http://127.0.0.1:8222. Uses the system account instead if a server name or --context is given, or if -s or NATS_URL is the URL of a NATS server and no port is given.
 
-In the dashboard, press ? for a list of keys: 3 shows the streams, Enter opens the consumers of one. If standard output is not a terminal, the command prints one snapshot.";
+In the dashboard, press ? for a list of keys: 3 shows the streams, Enter opens the consumers of one; 5 shows all servers, Enter switches to one. If standard output is not a terminal, the command prints one snapshot.";
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -141,6 +141,8 @@ enum View {
     Streams,
     /// The consumers of all streams
     Consumers,
+    /// All servers that share the system account
+    Servers,
 }
 
 /// The order of each list; `--sort` is that of the first screen.
@@ -149,6 +151,7 @@ struct Orders {
     connections: SortKey,
     streams: StreamKey,
     consumers: ConsumerKey,
+    servers: ServerKey,
 }
 
 impl Orders {
@@ -159,6 +162,9 @@ impl Orders {
         match look.view {
             View::Overview | View::Connections => {
                 orders.connections = text.parse().map_err(|error: UnknownSortKey| refused(error.to_string()))?;
+            }
+            View::Servers => {
+                orders.servers = text.parse().map_err(|error: UnknownAssetKey| refused(error.to_string()))?;
             }
             View::Streams => {
                 orders.streams = text.parse().map_err(|error: UnknownAssetKey| refused(error.to_string()))?;
@@ -281,6 +287,7 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
         sort: orders.connections,
         stream_sort: orders.streams,
         consumer_sort: orders.consumers,
+        server_sort: orders.servers,
         is_reversed: look.reverse,
         state,
         interval: look.delay,
@@ -295,6 +302,7 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
             View::Connections => StartView::Connections,
             View::Streams => StartView::Streams,
             View::Consumers => StartView::Consumers,
+            View::Servers => StartView::Servers,
         },
         color: match invocation.color() {
             output::ColorChoice::Auto => ColorChoice::Auto,

@@ -1,9 +1,10 @@
-//! One look at a server as text or JSON, for scripts and for output that is no terminal.
+//! A snapshot of a server as text or JSON, for scripts and for output that is not a terminal.
 //!
 //! The text and the delimited form have the lines and columns of nats-top's `-o`, so that its readers still work.
 
 mod assets;
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use tokio::time::{sleep, timeout};
 
 pub use assets::AssetSnapshot;
 
-use crate::asset_columns::{consumer_columns, stream_columns};
+use crate::asset_columns::{consumer_columns, server_columns, stream_columns};
 use crate::conn::Source;
 use crate::dns;
 use crate::error::Error;
@@ -22,6 +23,8 @@ use crate::format::{bytes, clean, count, whole};
 use crate::options::Options;
 use crate::state::app::{App, Screen};
 use crate::state::board::Row;
+use crate::state::server::Server;
+use crate::state::servers::ServerRow;
 use crate::state::traffic::{Rates, Traffic};
 use crate::view::Column;
 
@@ -55,10 +58,14 @@ const HOST_WIDTH_MIN: usize = 15;
 pub async fn take(source: &Source, options: &Options) -> Result<App, Error> {
     let clock = Clock::real();
     let mut app = App::new(options, source.name()).map_err(|reason| Error::Filter { reason })?;
-    app.handle_sample(source.sample(app.query(), &clock).await?);
-    for _ in 1..options.refreshes_max.unwrap_or(1) {
-        sleep(options.interval).await;
+    for round in 0..options.refreshes_max.unwrap_or(1).max(1) {
+        if round > 0 {
+            sleep(options.interval).await;
+        }
         app.handle_sample(source.sample(app.query(), &clock).await?);
+        if app.query().is_for_all_servers {
+            app.handle_servers(source.sample_servers(&clock).await?);
+        }
     }
     app.handle_tick(clock.mono());
     // Hosts whose names take longer keep their addresses.
@@ -122,11 +129,14 @@ pub fn to_text(app: &App) -> String {
     text
 }
 
-/// What the list of streams or consumers is called, how many there are, and its columns; none on other screens.
+/// What the list of streams, consumers or servers is called, how many there are, and its columns; none on other screens.
 fn asset_table(app: &App) -> Option<(&'static str, usize, Vec<Column>)> {
     let assets = app.board().assets.as_ref();
     match app.screen() {
         Screen::Overview | Screen::Connections => None,
+        Screen::Servers => {
+            Some(("Servers", app.board().servers.rows.len(), server_columns(app, &app.visible_servers())))
+        }
         Screen::Streams => {
             let total = assets.map_or(0, |assets| assets.streams.len());
             Some(("Streams", total, stream_columns(app, &app.visible_streams())))
@@ -312,7 +322,22 @@ pub struct Snapshot {
     /// Streams and consumers, when the first screen is one of theirs.
     #[serde(skip_serializing_if = "Option::is_none")]
     jetstream: Option<AssetSnapshot>,
+    /// All servers, when the first screen lists them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    servers: Option<Vec<ListedServerSnapshot>>,
     warnings: Vec<WarningSnapshot>,
+}
+
+#[derive(Debug, Serialize)]
+struct ListedServerSnapshot {
+    #[serde(flatten)]
+    server: ServerSnapshot,
+    cluster: String,
+    responding: bool,
+    peers: Option<BTreeSet<String>>,
+    gateways: Option<BTreeSet<String>>,
+    leafnodes: u64,
+    rtt_ns: u64,
 }
 
 #[derive(Debug, Serialize)]
@@ -406,10 +431,12 @@ impl Snapshot {
         Self {
             schema_version: SCHEMA_VERSION,
             source: app.link().source.clone(),
-            server: server_snapshot(app),
+            server: server_snapshot(&board.server, board.rates),
             connections_total: board.total,
             connections: app.visible_rows().into_iter().map(|row| connection_snapshot(app, row)).collect(),
             jetstream: AssetSnapshot::of(app),
+            servers: (app.screen() == Screen::Servers)
+                .then(|| app.visible_servers().into_iter().map(listed_server_snapshot).collect()),
             warnings: warnings
                 .map(|warning| WarningSnapshot { severity: warning.severity.name(), text: warning.text })
                 .collect(),
@@ -417,9 +444,21 @@ impl Snapshot {
     }
 }
 
-fn server_snapshot(app: &App) -> ServerSnapshot {
-    let board = app.board();
-    let (identity, load) = (&board.server.identity, &board.server.load);
+fn listed_server_snapshot(row: &ServerRow) -> ListedServerSnapshot {
+    let report = &row.report;
+    ListedServerSnapshot {
+        server: server_snapshot(&report.server, row.rates),
+        cluster: row.cluster().to_owned(),
+        responding: !row.is_silent,
+        peers: report.links.as_ref().map(|links| links.peers.clone()),
+        gateways: report.links.as_ref().map(|links| links.gateways.clone()),
+        leafnodes: report.server.load.leafnodes,
+        rtt_ns: u64::try_from(report.rtt.as_nanos()).unwrap_or(u64::MAX),
+    }
+}
+
+fn server_snapshot(server: &Server, rates: Option<Rates>) -> ServerSnapshot {
+    let (identity, load) = (&server.identity, &server.load);
     ServerSnapshot {
         server_id: identity.id.clone(),
         server_name: identity.name.clone(),
@@ -433,8 +472,8 @@ fn server_snapshot(app: &App) -> ServerSnapshot {
         total_connections: load.connections_total,
         subscriptions: load.subscriptions,
         slow_consumers: load.slow_consumers,
-        traffic: board.server.traffic.into(),
-        rates: board.rates.map(Into::into),
+        traffic: server.traffic.into(),
+        rates: rates.map(Into::into),
     }
 }
 

@@ -10,6 +10,7 @@ use super::connection::Connection;
 use super::history::History;
 use super::list::Keyed;
 use super::server::Server;
+use super::servers::ServerBoard;
 use super::traffic::{Rates, Traffic};
 use crate::conn::Sample;
 use crate::format::whole;
@@ -70,6 +71,8 @@ pub(crate) struct Board {
     pub(crate) growth: Growth,
     /// Streams and consumers; none when the newest sample has none.
     pub(crate) assets: Option<AssetBoard>,
+    /// All servers; they are sampled separately.
+    pub(crate) servers: ServerBoard,
     /// When the newest sample arrived.
     pub(crate) taken: Option<Moment>,
     /// When a sample first came from another run of the server than the one before.
@@ -83,6 +86,9 @@ impl Board {
     /// counters began at zero.
     pub(crate) fn apply(&mut self, sample: Sample) {
         let Sample { server, connections, assets, at } = sample;
+        if server.identity.is_other_server(&self.server.identity) {
+            self.start_over(Server::default());
+        }
         let passed = self.taken.map(|before| at.since(before));
         let is_same_run = self.taken.is_some() && server.identity.is_same_run(&self.server.identity);
         if self.taken.is_some() && !is_same_run {
@@ -98,6 +104,11 @@ impl Board {
         self.total = connections.total;
         self.server = server;
         self.taken = Some(at);
+    }
+
+    /// Forgets what is known about the monitored server, and shows `server` until the next sample.
+    pub(crate) fn start_over(&mut self, server: Server) {
+        *self = Self { server, servers: std::mem::take(&mut self.servers), ..Self::default() };
     }
 
     fn remember_rates(&mut self) {
@@ -171,6 +182,17 @@ mod tests {
         assert_eq!(board.restarted, Some(Moment::from_nanos(2_000_000_000)));
         board.apply(sample("B", 3, 501));
         assert_eq!(board.rates.map(|rates| rates.in_msgs), Some(1.0));
+    }
+
+    #[test]
+    fn a_failover_is_not_a_restart() {
+        let mut board = Board::default();
+        for (second, id, name) in [(1, "A", "east-1"), (2, "B", "east-2")] {
+            let mut sample = sample(id, second, 100);
+            sample.server.identity.name = name.to_owned();
+            board.apply(sample);
+        }
+        assert_eq!((board.restarted, board.rates), (None, None));
     }
 
     #[test]

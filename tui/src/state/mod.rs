@@ -10,5 +10,6 @@ pub(crate) mod history;
 pub(crate) mod list;
 pub(crate) mod prompt;
 pub(crate) mod server;
+pub(crate) mod servers;
 pub(crate) mod sort;
 pub(crate) mod traffic;

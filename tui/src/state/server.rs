@@ -44,6 +44,12 @@ impl Identity {
     pub fn is_same_run(&self, earlier: &Self) -> bool {
         self.id == earlier.id && self.start == earlier.start
     }
+
+    /// Whether `earlier` has another configured name, as after a failover to another server of the cluster.
+    #[must_use]
+    pub fn is_other_server(&self, earlier: &Self) -> bool {
+        self.name != earlier.name && self.name != self.id
+    }
 }
 
 /// What a server carries at the time of the reading.

@@ -44,20 +44,29 @@ pub(super) fn draw_consumers(frame: &mut Frame<'_>, area: Rect, app: &App, theme
     draw_page(frame, table, (app, theme), (&rows, selected), columns);
 }
 
-/// Draws what stands above the table; gives the area of the table.
 fn draw_top(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme, title: Line<'_>) -> Rect {
+    let totals = app.board().assets.as_ref().map(|assets| totals_line(app, assets, theme));
+    draw_above_table(frame, area, app, theme, [totals.unwrap_or_default(), title])
+}
+
+/// Draws totals, warnings and the title of a list; returns the area that is left for its table.
+pub(super) fn draw_above_table(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    app: &App,
+    theme: Theme,
+    [totals, title]: [Line<'_>; 2],
+) -> Rect {
     let spare = area.height.saturating_sub(TABLE_ROWS_MIN + TITLE_ROWS);
     let wanted = u16::try_from(app.warnings().len()).unwrap_or(u16::MAX).min(WARNING_ROWS_MAX);
-    let [totals, warnings, list, table] = Layout::vertical([
+    let [top, warnings, list, table] = Layout::vertical([
         Constraint::Length(1),
         Constraint::Length(wanted.min(spare)),
         Constraint::Length(1),
         Constraint::Min(1),
     ])
     .areas(area);
-    if let Some(assets) = &app.board().assets {
-        frame.render_widget(Paragraph::new(totals_line(app, assets, theme)), totals);
-    }
+    frame.render_widget(Paragraph::new(totals), top);
     draw_warnings(frame, warnings, app, theme);
     frame.render_widget(Paragraph::new(title), list);
     table
@@ -79,7 +88,7 @@ fn totals_line(app: &App, assets: &AssetBoard, theme: Theme) -> Line<'static> {
 }
 
 /// How many there are and which of them are shown, in which order.
-fn list_line(app: &App, theme: Theme, (label, total, shown): (&'static str, usize, usize)) -> Line<'static> {
+pub(super) fn list_line(app: &App, theme: Theme, (label, total, shown): (&'static str, usize, usize)) -> Line<'static> {
     let direction = if app.is_reversed() { " reversed" } else { "" };
     let mut pairs = vec![(label, total.to_string())];
     if shown != total {

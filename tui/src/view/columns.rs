@@ -191,7 +191,7 @@ impl Column {
 }
 
 /// A round trip with one unit: `350µs`, `2.1ms`, `1.20s`.
-pub(super) fn round_trip(time: Duration) -> String {
+pub(crate) fn round_trip(time: Duration) -> String {
     let micros = time.as_micros();
     match micros {
         0..1_000 => format!("{micros}µs"),

@@ -8,6 +8,7 @@ use ratatui::widgets::{Block, Paragraph, Wrap};
 use super::asset_detail::{consumer_lines, stream_lines};
 use super::columns::round_trip;
 use super::header::labelled;
+use super::servers;
 use crate::format::{bytes, clean, count};
 use crate::state::app::{App, Screen};
 use crate::state::board::Row;
@@ -36,6 +37,10 @@ fn content(app: &App, theme: Theme) -> Option<(String, Vec<Line<'static>>)> {
             let rows = app.visible_rows();
             let row = app.selected_index(&rows).and_then(|index| rows.get(index))?;
             Some((format!("connection {}", row.connection.cid), lines(app, row, theme)))
+        }
+        Screen::Servers => {
+            let row = app.selected_server()?;
+            Some((format!("server {}", clean(row.name())), servers::detail_lines(app, row, theme)))
         }
         Screen::Streams => {
             let row = app.selected_stream()?;

@@ -15,6 +15,8 @@ use crate::style::Theme;
 
 /// Lines that [`draw_server`] fills.
 pub(super) const SERVER_ROWS: u16 = 5;
+/// Narrower terminals get shorter tabs, which leave room for the source.
+const FULL_TITLE_COLUMNS: u16 = 90;
 
 /// Tabs on the left; the source and the state of the data after them.
 pub(super) fn draw_title(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
@@ -24,13 +26,11 @@ pub(super) fn draw_title(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Th
     };
     let mut spans = vec![
         tab(Screen::Overview, " 1 Overview "),
-        Span::raw(" "),
-        tab(Screen::Connections, " 2 Connections "),
-        Span::raw(" "),
+        tab(Screen::Connections, if area.width < FULL_TITLE_COLUMNS { " 2 Conns " } else { " 2 Connections " }),
         tab(Screen::Streams, " 3 Streams "),
-        Span::raw(" "),
         tab(Screen::Consumers, " 4 Consumers "),
-        Span::raw("  "),
+        tab(Screen::Servers, " 5 Servers "),
+        Span::raw(" "),
     ];
     if app.is_paused() {
         spans.push(Span::styled("PAUSED ", theme.title()));

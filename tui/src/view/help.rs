@@ -7,13 +7,17 @@ use ratatui::widgets::{Paragraph, Wrap};
 
 use crate::input::BINDINGS;
 use crate::state::asset_sort::{ConsumerKey, StreamKey};
+use crate::state::servers::ServerKey;
 use crate::state::sort::SortKey;
 use crate::style::Theme;
 
 const KEYS_COLUMNS: usize = 20;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, theme: Theme) {
-    let mut lines = vec![Line::styled("Keys", theme.title())];
+    let mut lines = vec![Line::from(vec![
+        Span::styled("Keys", theme.title()),
+        Span::styled("  Press any key to return.", theme.label()),
+    ])];
     for binding in &BINDINGS {
         let keys = format!("  {:KEYS_COLUMNS$}", binding.keys);
         lines.push(Line::from(vec![Span::styled(keys, theme.key()), Span::raw(binding.what)]));
@@ -22,6 +26,6 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, theme: Theme) {
     lines.push(Line::from(format!("  connections: {}", SortKey::ALL.map(SortKey::name).join(" "))));
     lines.push(Line::from(format!("  streams: {}", StreamKey::ALL.map(StreamKey::name).join(" "))));
     lines.push(Line::from(format!("  consumers: {}", ConsumerKey::ALL.map(ConsumerKey::name).join(" "))));
-    lines.push(Line::styled("Press any key to return.", theme.label()));
+    lines.push(Line::from(format!("  servers: {}", ServerKey::ALL.map(ServerKey::name).join(" "))));
     frame.render_widget(Paragraph::new(lines).wrap(Wrap { trim: false }), area);
 }

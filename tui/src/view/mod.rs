@@ -12,6 +12,7 @@ mod footer;
 mod header;
 mod help;
 mod overview;
+mod servers;
 mod table;
 
 use ratatui::Frame;
@@ -22,6 +23,7 @@ use ratatui::widgets::Paragraph;
 use crate::state::app::{App, Overlay, Screen};
 use crate::style::Theme;
 
+pub(crate) use columns::round_trip;
 pub(crate) use table::Column;
 
 /// Below this size only a note is shown.
@@ -48,6 +50,7 @@ pub fn draw(frame: &mut Frame<'_>, app: &App, theme: Theme) {
         Screen::Connections => connections::draw(frame, body, app, theme),
         Screen::Streams => assets::draw_streams(frame, body, app, theme),
         Screen::Consumers => assets::draw_consumers(frame, body, app, theme),
+        Screen::Servers => servers::draw(frame, body, app, theme),
     }
     footer::draw(frame, bottom, app, theme);
 }

@@ -5,7 +5,8 @@ use ratatui::buffer::Buffer;
 use ratatui::style::Color;
 
 use super::*;
-use crate::fixture::{app, moment, press, sample};
+use crate::conn::Update;
+use crate::fixture::{app, moment, press, sample, servers};
 use crate::options::{Options, StartView};
 use crate::state::app::App;
 
@@ -124,6 +125,26 @@ fn a_server_without_jetstream_says_so() {
 }
 
 #[test]
+fn servers_are_listed_sorted_filtered_and_opened() {
+    let mut app = app(&Options::default());
+    press(&mut app, "5");
+    app.handle_servers(servers(64));
+    app.handle_servers(servers(65));
+    insta::assert_snapshot!("servers_80x10", text(&app, 80, 10));
+    let mut fewer = servers(66);
+    fewer.reports.pop();
+    app.handle_servers(fewer);
+    press(&mut app, "oin\n/!east-1\ni");
+    insta::assert_snapshot!("servers_detail", text(&app, 160, 22));
+    press(&mut app, "\n");
+    assert_eq!((app.query().server.as_deref(), app.query().is_for_all_servers), (Some("east-2"), false));
+    app.handle_update(Update::Server(Box::new(sample(67)), "hub over $SYS".to_owned()));
+    let overview = text(&app, 100, 30);
+    assert!(!overview.contains("hub"), "a late sample of the previous server is dropped:\n{overview}");
+    assert!(overview.contains("server west-1 does not respond"), "{overview}");
+}
+
+#[test]
 fn stale_data_and_a_restart() {
     let mut app = app(&connections());
     let mut after = sample(3);
@@ -202,9 +223,10 @@ fn ten_thousand_connections_are_drawn_a_page_at_a_time() {
 proptest! {
     #[test]
     fn no_size_and_no_key_breaks_a_frame(
-        columns in 0u16..250, rows in 0u16..80, keys in "[qo?hsn/dbxSpf1234i \\n\u{1b}\u{8}jkgGa>=1-9]{0,24}",
+        columns in 0u16..250, rows in 0u16..80, keys in "[qo?hsn/dbxSpf12345i \\n\u{1b}\u{8}jkgGa>=1-9]{0,24}",
     ) {
         let mut app = app(&Options::default());
+app.handle_servers(servers(63));
         press(&mut app, &keys);
         app.handle_resize(rows);
         let _ = drawn(&app, columns, rows, true);

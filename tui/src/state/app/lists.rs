@@ -8,6 +8,7 @@ use crate::state::assets::{ConsumerId, ConsumerRow, StreamId, StreamRow};
 use crate::state::board::Row;
 use crate::state::filter::{Filter, FilterOf, Place};
 use crate::state::list::{Keyed, List, moved};
+use crate::state::servers::{ServerKey, ServerRow};
 use crate::state::sort::SortKey;
 
 /// Rows of a frame that are not rows of the table, roughly; only the length of a page depends on it.
@@ -19,6 +20,8 @@ pub(crate) struct Lists {
     pub(crate) connections: List<u64, FilterOf<Place<'static>>>,
     pub(crate) streams: List<StreamId, FilterOf<StreamRow>>,
     pub(crate) consumers: List<ConsumerId, FilterOf<ConsumerRow>>,
+    pub(crate) servers: List<String, FilterOf<ServerRow>>,
+    pub(crate) server_sort: ServerKey,
     pub(crate) stream_sort: StreamKey,
     pub(crate) consumer_sort: ConsumerKey,
     /// The stream whose consumers alone are shown.
@@ -28,12 +31,17 @@ pub(crate) struct Lists {
 impl Lists {
     /// The filter and the direction of `options` are those of its first screen.
     pub(super) fn new(options: &Options) -> Result<Self, String> {
-        let mut lists =
-            Self { stream_sort: options.stream_sort, consumer_sort: options.consumer_sort, ..Self::default() };
+        let mut lists = Self {
+            stream_sort: options.stream_sort,
+            consumer_sort: options.consumer_sort,
+            server_sort: options.server_sort,
+            ..Self::default()
+        };
         lists.set_filter(options.view.screen(), &options.filter)?;
         match options.view {
             StartView::Overview | StartView::Connections => lists.connections.is_reversed = options.is_reversed,
             StartView::Streams => lists.streams.is_reversed = options.is_reversed,
+            StartView::Servers => lists.servers.is_reversed = options.is_reversed,
             StartView::Consumers => lists.consumers.is_reversed = options.is_reversed,
         }
         Ok(lists)
@@ -43,6 +51,7 @@ impl Lists {
         match screen {
             Screen::Overview | Screen::Connections => self.connections.filter = Filter::parse::<Place<'_>>(text)?,
             Screen::Streams => self.streams.filter = Filter::parse::<StreamRow>(text)?,
+            Screen::Servers => self.servers.filter = Filter::parse::<ServerRow>(text)?,
             Screen::Consumers => self.consumers.filter = Filter::parse::<ConsumerRow>(text)?,
         }
         Ok(())
@@ -59,6 +68,7 @@ impl App {
         match self.screen {
             Screen::Overview | Screen::Connections => self.lists.connections.filter.text(),
             Screen::Streams => self.lists.streams.filter.text(),
+            Screen::Servers => self.lists.servers.filter.text(),
             Screen::Consumers => self.lists.consumers.filter.text(),
         }
     }
@@ -68,6 +78,7 @@ impl App {
         match self.screen {
             Screen::Overview | Screen::Connections => self.query.sort.name(),
             Screen::Streams => self.lists.stream_sort.name(),
+            Screen::Servers => self.lists.server_sort.name(),
             Screen::Consumers => self.lists.consumer_sort.name(),
         }
     }
@@ -77,6 +88,7 @@ impl App {
         match self.screen {
             Screen::Overview | Screen::Connections => self.lists.connections.is_reversed,
             Screen::Streams => self.lists.streams.is_reversed,
+            Screen::Servers => self.lists.servers.is_reversed,
             Screen::Consumers => self.lists.consumers.is_reversed,
         }
     }
@@ -106,6 +118,12 @@ impl App {
         list.arrange(rows, passes, |a, b| self.lists.consumer_sort.compare(a, b))
     }
 
+    /// The servers that pass the filter, in the chosen order.
+    pub(crate) fn visible_servers(&self) -> Vec<&ServerRow> {
+        let (list, rows) = (&self.lists.servers, &self.board().servers.rows);
+        list.arrange(rows, |row| list.filter.matches(row), |a, b| self.lists.server_sort.compare(a, b))
+    }
+
     /// Position of the selected connection among `rows`; the place where it was when it is gone.
     pub(crate) fn selected_index(&self, rows: &[&Row]) -> Option<usize> {
         self.lists.connections.position(rows)
@@ -115,6 +133,12 @@ impl App {
     pub(crate) fn selected_stream(&self) -> Option<&StreamRow> {
         let rows = self.visible_streams();
         self.lists.streams.position(&rows).and_then(|index| rows.get(index).copied())
+    }
+
+    /// The selected server.
+    pub(crate) fn selected_server(&self) -> Option<&ServerRow> {
+        let rows = self.visible_servers();
+        self.lists.servers.position(&rows).and_then(|index| rows.get(index).copied())
     }
 
     /// The selected consumer.
@@ -127,6 +151,7 @@ impl App {
         let is_reversed = match self.screen {
             Screen::Overview | Screen::Connections => &mut self.lists.connections.is_reversed,
             Screen::Streams => &mut self.lists.streams.is_reversed,
+            Screen::Servers => &mut self.lists.servers.is_reversed,
             Screen::Consumers => &mut self.lists.consumers.is_reversed,
         };
         *is_reversed = !*is_reversed;
@@ -140,6 +165,7 @@ impl App {
         match self.screen {
             Screen::Overview | Screen::Connections => self.lists.connections.filter = Filter::default(),
             Screen::Streams => self.lists.streams.filter = Filter::default(),
+            Screen::Servers => self.lists.servers.filter = Filter::default(),
             Screen::Consumers => self.lists.consumers.filter = Filter::default(),
         }
     }
@@ -152,6 +178,7 @@ impl App {
                 self.set_sort(text.parse::<SortKey>().map_err(|error| told(&error))?)?
             }
             Screen::Streams => self.lists.stream_sort = text.parse::<StreamKey>().map_err(|error| told(&error))?,
+            Screen::Servers => self.lists.server_sort = text.parse::<ServerKey>().map_err(|error| told(&error))?,
             Screen::Consumers => {
                 self.lists.consumer_sort = text.parse::<ConsumerKey>().map_err(|error| told(&error))?
             }
@@ -163,6 +190,7 @@ impl App {
         match self.screen {
             Screen::Overview | Screen::Connections => self.lists.connections.has_selection(),
             Screen::Streams => self.lists.streams.has_selection(),
+            Screen::Servers => self.lists.servers.has_selection(),
             Screen::Consumers => self.lists.consumers.has_selection(),
         }
     }
@@ -189,6 +217,11 @@ impl App {
                 let rows = self.visible_streams();
                 let (key, index) = chosen(&rows, self.lists.streams.position(&rows), target);
                 self.lists.streams.select(key, index);
+            }
+            Screen::Servers => {
+                let rows = self.visible_servers();
+                let (key, index) = chosen(&rows, self.lists.servers.position(&rows), target);
+                self.lists.servers.select(key, index);
             }
             Screen::Consumers => {
                 let rows = self.visible_consumers();

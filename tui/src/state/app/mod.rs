@@ -7,13 +7,15 @@ use std::time::Duration;
 
 use clock::Moment;
 
-use crate::conn::{AssetDepth, Query, Sample};
+use crate::conn::{AssetDepth, Query, Sample, Update};
 use crate::input::{self, Action, Key};
 use crate::options::{LIMIT_MAX, Options};
 use crate::state::board::{Board, Row};
 use crate::state::connection::ConnectionState;
 use crate::state::prompt::{Prompt, PromptEvent, PromptKind};
+use crate::state::servers::ServersSample;
 use crate::state::sort::SortKey;
+use crate::system::SystemSource;
 use crate::warnings::{self, Warning};
 
 pub(crate) use lists::Lists;
@@ -29,6 +31,7 @@ pub(crate) enum Screen {
     Connections,
     Streams,
     Consumers,
+    Servers,
 }
 
 impl Screen {
@@ -37,7 +40,8 @@ impl Screen {
             Self::Overview => Self::Connections,
             Self::Connections => Self::Streams,
             Self::Streams => Self::Consumers,
-            Self::Consumers => Self::Overview,
+            Self::Consumers => Self::Servers,
+            Self::Servers => Self::Overview,
         }
     }
 
@@ -45,7 +49,7 @@ impl Screen {
     const fn depth(self) -> AssetDepth {
         match self {
             Self::Overview => AssetDepth::Warnings,
-            Self::Connections => AssetDepth::None,
+            Self::Connections | Self::Servers => AssetDepth::None,
             Self::Streams => AssetDepth::Streams,
             Self::Consumers => AssetDepth::Consumers,
         }
@@ -122,7 +126,11 @@ impl App {
             live: Board::default(),
             frozen: None,
             link: Link { source, ..Link::default() },
-            query: Query { assets: screen.depth(), ..Query::from_options(options) },
+            query: Query {
+                assets: screen.depth(),
+                is_for_all_servers: screen == Screen::Servers,
+                ..Query::from_options(options)
+            },
             settings: Settings {
                 is_raw: options.is_raw,
                 has_lookup: options.has_lookup,
@@ -142,12 +150,32 @@ impl App {
         })
     }
 
+    /// Takes in what was collected, unless it is about a server that the user has left since.
+    pub fn handle_update(&mut self, update: Update) {
+        match update {
+            Update::Servers(sample) => self.handle_servers(sample),
+            Update::Server(sample, source) => {
+                if self.query.server.as_ref().is_none_or(|name| *name == sample.server.identity.name) {
+                    self.link.source = source;
+                    self.handle_sample(*sample);
+                }
+            }
+        }
+    }
+
+    /// Takes in a new sample of all servers.
+    pub fn handle_servers(&mut self, sample: ServersSample) {
+        if self.screen == Screen::Servers {
+            self.count_refresh(sample.at);
+        }
+        self.live.servers.apply(sample);
+    }
+
     /// Takes in a new sample. While the screen is frozen it is remembered but not shown.
     pub fn handle_sample(&mut self, sample: Sample) {
-        self.now = self.now.max(sample.at);
-        self.link.last_sample = Some(sample.at);
-        self.link.failure = None;
-        self.link.refreshes = self.link.refreshes.saturating_add(1);
+        if self.screen != Screen::Servers {
+            self.count_refresh(sample.at);
+        }
         // The overview gets them only now and then.
         let is_kept = sample.assets.is_none() && self.query.assets == AssetDepth::Warnings;
         let kept = self.live.assets.take_if(|_| is_kept);
@@ -156,6 +184,13 @@ impl App {
             self.live.assets = kept;
         }
         self.want_hosts();
+    }
+
+    fn count_refresh(&mut self, at: Moment) {
+        self.now = self.now.max(at);
+        self.link.last_sample = Some(at);
+        self.link.failure = None;
+        self.link.refreshes = self.link.refreshes.saturating_add(1);
         if self.refreshes_max.is_some_and(|max| self.link.refreshes >= max) {
             self.is_finished = true;
         }
@@ -214,8 +249,8 @@ impl App {
 
     /// What to ask the server for.
     #[must_use]
-    pub const fn query(&self) -> Query {
-        self.query
+    pub fn query(&self) -> Query {
+        self.query.clone()
     }
 
     /// Whether the user or the number of refreshes ended the run.
@@ -233,7 +268,8 @@ impl App {
     /// What deserves attention now, worst first.
     #[must_use]
     pub fn warnings(&self) -> Vec<Warning> {
-        warnings::find(self.board(), &self.link, self.settings.interval, self.now)
+        let find = if self.screen == Screen::Servers { warnings::find_for_servers } else { warnings::find };
+        find(self.board(), &self.link, self.settings.interval, self.now)
     }
 
     pub(crate) fn board(&self) -> &Board {
@@ -306,6 +342,7 @@ impl App {
             Action::Connections => self.leave_for(Screen::Connections),
             Action::Streams => self.leave_for(Screen::Streams),
             Action::Consumers => self.leave_for(Screen::Consumers),
+            Action::Servers => self.leave_for(Screen::Servers),
             Action::Sort => self.open_prompt(PromptKind::Sort, String::new()),
             Action::Limit => self.open_prompt(PromptKind::Limit, String::new()),
             Action::Filter => self.open_prompt(PromptKind::Filter, self.filter_text().to_owned()),
@@ -357,11 +394,14 @@ impl App {
     fn show(&mut self, screen: Screen) {
         self.screen = screen;
         self.query.assets = screen.depth();
+        self.query.is_for_all_servers = screen == Screen::Servers;
     }
 
-    /// The consumers of a stream, or all about any other row.
+    /// Shows the overview of a server, the consumers of a stream, or the details of any other row.
     fn enter(&mut self) {
-        if self.screen != Screen::Streams {
+        if self.screen == Screen::Servers {
+            self.open_server();
+        } else if self.screen != Screen::Streams {
             self.open_detail();
         } else if let Some(stream) = self.selected_stream().map(|row| row.stream.id.clone()) {
             self.select_current();
@@ -369,6 +409,19 @@ impl App {
             self.lists.scope = Some(stream);
             self.show(Screen::Consumers);
         }
+    }
+
+    /// Makes the selected server the one that the other screens show.
+    fn open_server(&mut self) {
+        let Some(server) = self.selected_server().map(|row| row.report.server.clone()) else { return };
+        self.select_current();
+        if !self.live.servers.is_local {
+            self.link.source = SystemSource::name_for(&server.identity.name);
+            self.query.server = Some(server.identity.name.clone());
+            self.live.start_over(server);
+        }
+        (self.frozen, self.overlay) = (None, Overlay::None);
+        self.leave_for(Screen::Overview);
     }
 
     fn open_detail(&mut self) {
@@ -428,7 +481,8 @@ impl App {
     }
 
     fn set_limit(&mut self, text: &str) -> Result<(), String> {
-        let limit = text.trim().parse::<u32>().ok().filter(|limit| (1..=LIMIT_MAX).contains(limit));
+        let limit = ::input::count(text).ok().and_then(|limit| u32::try_from(limit).ok());
+        let limit = limit.filter(|limit| (1..=LIMIT_MAX).contains(limit));
         self.query.limit = limit.ok_or_else(|| format!("the limit must be a number from 1 to {LIMIT_MAX}"))?;
         Ok(())
     }

@@ -6,6 +6,7 @@
 
 mod connections;
 mod consumers;
+mod servers;
 mod streams;
 
 use std::borrow::Cow;
@@ -121,16 +122,11 @@ fn unknown<F>(kind: &str, name: &str, fields: &[(&'static str, F)]) -> String {
     format!("unknown {kind} field `{name}`; use one of {}", names.join(", "))
 }
 
-/// A number with an optional `k`, `m` or `g` (1024).
+/// A plain number, a percentage, or a size or count with a unit (powers of 1024).
+#[allow(clippy::cast_precision_loss, reason = "typed by a person")]
 fn parse_number(text: &str) -> Option<f64> {
-    let lower = text.to_lowercase();
-    let (digits, factor) = match lower.chars().last()? {
-        'k' => (lower.trim_end_matches('k'), 1024.0),
-        'm' => (lower.trim_end_matches('m'), 1024.0 * 1024.0),
-        'g' => (lower.trim_end_matches('g'), 1024.0 * 1024.0 * 1024.0),
-        _ => (lower.as_str(), 1.0),
-    };
-    digits.parse::<f64>().ok().filter(|number| number.is_finite()).map(|number| number * factor)
+    let plain = text.trim_end_matches('%').parse::<f64>().ok().filter(|number| number.is_finite());
+    plain.or_else(|| input::size(text).ok().map(|size| size as f64))
 }
 
 #[cfg(test)]
@@ -170,6 +166,7 @@ mod tests {
     #[test]
     fn fields_are_compared() {
         assert!(matches("name=billing subject=orders pending>1k cid<8"));
+        assert!(matches("pending>1.5k pending>1KB pending<2.5KiB pending>2,000 cid<7.5 cid<25%"));
         assert!(!matches("pending>2k"));
         assert!(!matches("name!=billing"));
         assert!(matches("lang!=rust"));

@@ -1,0 +1,267 @@
+//! All servers that share a system account: their latest reports, their rates, and which ones no longer respond.
+
+use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
+use std::str::FromStr;
+use std::time::Duration;
+
+use clock::Moment;
+
+use super::asset_sort::UnknownAssetKey;
+use super::list::Keyed;
+use super::server::Server;
+use super::sort::named;
+use super::traffic::Rates;
+
+/// A server that no longer responds stays in the list for this long.
+const SILENCE_MAX: Duration = Duration::from_secs(300);
+
+/// The responses to one request to all servers.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ServersSample {
+    /// One report per server that responded.
+    pub reports: Vec<ServerReport>,
+    /// Whether other servers could not be queried, because the source is a monitoring port.
+    pub is_local: bool,
+    /// When the last response arrived.
+    pub at: Moment,
+}
+
+/// What one server reports about itself.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ServerReport {
+    /// Its identity, load and traffic.
+    pub server: Server,
+    /// Its routes and gateways, if it reported them.
+    pub links: Option<ServerLinks>,
+    /// How long its response took.
+    pub rtt: Duration,
+}
+
+/// The connections of a server to other servers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ServerLinks {
+    /// Names of the servers that it has routes to.
+    pub peers: BTreeSet<String>,
+    /// Names of the clusters that it has gateways to.
+    pub gateways: BTreeSet<String>,
+    /// Bytes that wait to be sent on its routes.
+    pub pending_bytes: u64,
+}
+
+/// One server in the list.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct ServerRow {
+    pub(crate) report: ServerReport,
+    pub(crate) rates: Option<Rates>,
+    /// Whether it did not respond to the latest request; `report` is then an earlier one.
+    pub(crate) is_silent: bool,
+    seen: Moment,
+}
+
+impl ServerRow {
+    pub(crate) fn name(&self) -> &str {
+        &self.report.server.identity.name
+    }
+
+    pub(crate) fn cluster(&self) -> &str {
+        &self.report.server.identity.cluster
+    }
+}
+
+impl Keyed for ServerRow {
+    type Key = String;
+
+    fn key(&self) -> String {
+        self.report.server.identity.id.clone()
+    }
+}
+
+/// The list of servers.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct ServerBoard {
+    pub(crate) rows: Vec<ServerRow>,
+    pub(crate) is_local: bool,
+    /// When the newest sample arrived.
+    pub(crate) taken: Option<Moment>,
+}
+
+impl ServerBoard {
+    /// Takes in a newer sample. Rates use each server's own clock, so that a delayed response does not distort them.
+    pub(crate) fn apply(&mut self, sample: ServersSample) {
+        let mut before: BTreeMap<String, ServerRow> = self.rows.drain(..).map(|row| (row.key(), row)).collect();
+        let mut started = BTreeSet::new();
+        for report in sample.reports {
+            let server = &report.server;
+            let earlier = before.remove(&server.identity.id).map(|row| row.report.server);
+            if earlier.is_none() {
+                started.insert(server.identity.name.clone());
+            }
+            let rates = earlier.and_then(|earlier| {
+                server.traffic.rates_since(&earlier.traffic, server.identity.now?.since(earlier.identity.now?))
+            });
+            self.rows.push(ServerRow { report, rates, is_silent: false, seen: sample.at });
+        }
+        // A server that restarts keeps its name and gets a new ID.
+        let is_missed = |row: &ServerRow| {
+            !sample.is_local && !started.contains(row.name()) && sample.at.since(row.seen) < SILENCE_MAX
+        };
+        let missed = before.into_values().filter(is_missed);
+        self.rows.extend(missed.map(|row| ServerRow { rates: None, is_silent: true, ..row }));
+        self.rows.sort_by(|a, b| ServerKey::Cluster.compare(a, b));
+        self.is_local = sample.is_local;
+        self.taken = Some(sample.at);
+    }
+
+    pub(crate) fn responding(&self) -> impl Iterator<Item = &ServerRow> {
+        self.rows.iter().filter(|row| !row.is_silent)
+    }
+
+    /// Names of the servers that did not respond, although they did before or another server has a route to them.
+    pub(crate) fn silent_names(&self) -> BTreeSet<&str> {
+        let responding: BTreeSet<&str> = self.responding().map(ServerRow::name).collect();
+        let peers = self.responding().filter_map(|row| row.report.links.as_ref()).flat_map(|links| &links.peers);
+        let unseen = peers.map(String::as_str).filter(|peer| !responding.contains(peer));
+        self.rows.iter().filter(|row| row.is_silent).map(ServerRow::name).chain(unseen).collect()
+    }
+
+    /// Names of the responding servers of its cluster that a server has no route to.
+    pub(crate) fn missing_routes(&self, row: &ServerRow) -> Vec<&str> {
+        let Some(links) = row.report.links.as_ref().filter(|_| !row.cluster().is_empty()) else { return Vec::new() };
+        let names = self.responding().filter(|other| other.cluster() == row.cluster()).map(ServerRow::name);
+        names.filter(|name| *name != row.name() && !links.peers.contains(*name)).collect()
+    }
+}
+
+/// A field that servers are ordered by: numbers largest first, texts from A to Z.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ServerKey {
+    /// Cluster.
+    #[default]
+    Cluster,
+    /// Name.
+    Name,
+    /// Client connections.
+    Connections,
+    /// Subscriptions.
+    Subscriptions,
+    /// Messages received per second.
+    In,
+    /// Messages sent per second.
+    Out,
+    /// CPU use.
+    Cpu,
+    /// Memory use.
+    Memory,
+    /// Slow consumers.
+    Slow,
+    /// Time since the start.
+    Uptime,
+    /// Response time.
+    Rtt,
+}
+
+impl ServerKey {
+    /// Every key, in the order in which help lists them.
+    pub const ALL: [Self; 11] = [
+        Self::Cluster,
+        Self::Name,
+        Self::Connections,
+        Self::Subscriptions,
+        Self::In,
+        Self::Out,
+        Self::Cpu,
+        Self::Memory,
+        Self::Slow,
+        Self::Uptime,
+        Self::Rtt,
+    ];
+
+    /// The name in flags and prompts.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Cluster => "cluster",
+            Self::Name => "name",
+            Self::Connections => "conns",
+            Self::Subscriptions => "subs",
+            Self::In => "in",
+            Self::Out => "out",
+            Self::Cpu => "cpu",
+            Self::Memory => "mem",
+            Self::Slow => "slow",
+            Self::Uptime => "uptime",
+            Self::Rtt => "rtt",
+        }
+    }
+
+    /// Compares two servers; equal ones keep the order of their names.
+    pub(crate) fn compare(self, a: &ServerRow, b: &ServerRow) -> Ordering {
+        let (x, y) = (&a.report.server, &b.report.server);
+        let (rates_a, rates_b) = (a.rates.unwrap_or_default(), b.rates.unwrap_or_default());
+        let order = match self {
+            Self::Cluster => a.cluster().cmp(b.cluster()),
+            Self::Name => Ordering::Equal,
+            Self::Connections => y.load.connections.cmp(&x.load.connections),
+            Self::Subscriptions => y.load.subscriptions.cmp(&x.load.subscriptions),
+            Self::In => rates_b.in_msgs.total_cmp(&rates_a.in_msgs),
+            Self::Out => rates_b.out_msgs.total_cmp(&rates_a.out_msgs),
+            Self::Cpu => y.load.cpu_percent.total_cmp(&x.load.cpu_percent),
+            Self::Memory => y.load.memory_bytes.cmp(&x.load.memory_bytes),
+            Self::Slow => y.load.slow_consumers.cmp(&x.load.slow_consumers),
+            Self::Uptime => x.identity.start.cmp(&y.identity.start),
+            Self::Rtt => b.report.rtt.cmp(&a.report.rtt),
+        };
+        order.then_with(|| (a.name(), &x.identity.id).cmp(&(b.name(), &y.identity.id)))
+    }
+}
+
+impl FromStr for ServerKey {
+    type Err = UnknownAssetKey;
+
+    /// Reads a name, or the beginning of exactly one name.
+    fn from_str(text: &str) -> Result<Self, UnknownAssetKey> {
+        named(text, &Self::ALL, Self::name)
+            .ok_or_else(|| UnknownAssetKey { given: text.to_owned(), known: Self::ALL.map(Self::name).join(", ") })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::servers;
+
+    fn without_the_last(second: u64) -> ServersSample {
+        let mut sample = servers(second);
+        sample.reports.pop();
+        sample
+    }
+
+    #[test]
+    fn a_silent_server_is_listed_until_it_returns_or_five_minutes_have_passed() {
+        let mut board = ServerBoard::default();
+        board.apply(servers(1));
+        board.apply(without_the_last(2));
+        assert_eq!(board.silent_names(), ["west-1"].into());
+        let mut restarted = servers(3);
+        restarted.reports[2].server.identity.id = "NOTHER".to_owned();
+        board.apply(restarted);
+        let rates: Vec<_> = board.rows.iter().map(|row| row.rates.map(|rates| rates.in_msgs)).collect();
+        assert_eq!(rates, [Some(1_000.0), Some(2_000.0), None]);
+        board.apply(without_the_last(302));
+        assert_eq!(board.rows.len(), 3);
+        board.apply(without_the_last(303));
+        assert_eq!(board.rows.len(), 2);
+    }
+
+    #[test]
+    fn routes_reveal_hung_servers_and_incomplete_clusters() {
+        let mut sample = servers(1);
+        sample.reports[0].links = Some(ServerLinks { peers: ["east-3".to_owned()].into(), ..ServerLinks::default() });
+        let mut board = ServerBoard::default();
+        board.apply(sample);
+        assert_eq!(board.silent_names(), ["east-3"].into());
+        let missing: Vec<_> = board.rows.iter().map(|row| board.missing_routes(row)).collect();
+        assert_eq!(missing, [vec!["east-2"], vec![], vec![]]);
+    }
+}
