@@ -146,3 +146,9 @@ fn shells_complete_streams_and_consumers() {
     assert!(complete(&["stream", "info", ""]).starts_with("EVENTS\nORDERS"));
     assert_eq!(complete(&["consumer", "next", "ORDERS", "b"]), "billing");
 }
+
+#[test]
+fn long_names_are_not_broken_at_80_columns() {
+    let terminal = Terminal::of_size(&["schema", "search", "response"], (80, 200));
+    terminal.wait_for(&["io.nats.jetstream.api.v1.account_info_response"]);
+}

@@ -210,3 +210,11 @@ fn contexts() {
     let wide = run_at(home.path(), &["stream", "ls"]);
     assert!(wide.status != 0 && wide.stderr.contains("save it as UTF-8"), "{wide:?}");
 }
+
+#[test]
+fn a_comma_in_a_number_of_a_configuration_is_named() {
+    with_each_form("max_connections: 250,000\n", |path| {
+        let checked = run::run(&["config", "check", path]);
+        assert!(checked.status == 4 && checked.stdout.contains("a comma ends a value"), "{checked:?}");
+    });
+}

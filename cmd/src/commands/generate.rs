@@ -1,4 +1,4 @@
-//! `nats-rs generate`: rewrites the folders `completions` and `man` of the source tree.
+//! `nats-rs generate`: rewrites the directories `completions` and `man` of the source tree.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! The commands: one file each, one folder per noun. A command is its arguments and a function.
+//! The commands: one file each, one directory per noun. A command is its arguments and a function.
 
 mod account;
 mod auth;

@@ -139,6 +139,7 @@ async fn measure_times(
 fn view(results: &[RoundTrip]) -> Vec<Block> {
     let mut table = Table::new()
         .text("Server")
+        .minor()
         .text("Address")
         .text("Name")
         .number("Min")
@@ -146,7 +147,7 @@ fn view(results: &[RoundTrip]) -> Vec<Block> {
         .number("Max")
         .text("Error");
     for result in results {
-        let time = |nanos: Option<u64>| nanos.map(|nanos| clock::format_duration(Duration::from_nanos(nanos)));
+        let time = |nanos: Option<u64>| nanos.map(|nanos| cli_base::quantity::span(Duration::from_nanos(nanos)));
         table.push([
             result.url.clone(),
             result.address.clone(),

@@ -96,7 +96,7 @@ pub(crate) fn run(arguments: &[OsString]) -> ExitCode {
 /// Refuses flags of the tools in front of `serve`, where they would have no effect.
 pub(crate) fn run_after_flags(_arguments: &[OsString]) -> Result<(), CommandError> {
     Err(CommandError::usage("'serve' takes no global flags")
-        .hint("put the server's own flags behind it: nats-rs serve -p 4222"))
+        .hint("put the server's own flags after it: nats-rs serve -p 4222"))
 }
 
 fn dispatch(invocation: Invocation) -> ExitCode {

@@ -1,4 +1,4 @@
-//! `nats-rs signal`: tells a running server to reload, stop, and so on, by the signals of the operating system.
+//! `nats-rs signal`: sends a signal to a running server, for example to reload or stop it.
 
 use std::ffi::OsStr;
 use std::path::Path;

@@ -1,9 +1,9 @@
-//! `nats-rs trace`: the way of a message through servers, accounts and streams.
+//! `nats-rs trace`: the path of a message through servers, accounts and streams.
 
 use std::collections::BTreeMap;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use async_nats::HeaderMap;
+use async_nats::{HeaderMap, Subscriber};
 use bytes::Bytes;
 use cli_base::argument::{self, Header};
 use cli_base::error::{CommandError, CommandErrorKind};
@@ -18,6 +18,9 @@ use monitor::message_trace::{
     TraceServiceImport, TraceStreamExport, TraceSubjectMapping,
 };
 use serde::Serialize;
+
+/// How long the reports about the first, undelivered message may take before the message is traced again.
+const PROBE_WAIT: Duration = Duration::from_millis(500);
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -94,27 +97,49 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 /// Whether a message goes into another account and nothing is told of it there: traces end at accounts without
 /// `allow_trace`, whoever listens in them.
 pub(super) fn ends_at_import(report: &MessageTraceEvent) -> bool {
-    let is_crossing = |step: &TraceEvent| matches!(step, TraceEvent::ServiceImport(_) | TraceEvent::StreamExport(_));
+    let is_import = |step: &TraceEvent| matches!(step, TraceEvent::ServiceImport(_) | TraceEvent::StreamExport(_));
     let is_arrival = |step: &TraceEvent| matches!(step, TraceEvent::Egress(_) | TraceEvent::JetStream(_));
-    report.events.iter().any(is_crossing) && !report.events.iter().any(is_arrival)
+    report.events.iter().any(is_import) && !report.events.iter().any(is_arrival)
 }
 
 /// Sends a traced message and gathers reports until all have come or the timeout has passed.
+///
+/// A gateway carries subscriptions and messages on different connections. The message can therefore overtake the subscription
+/// to its reports, and the other cluster drops them. So an undelivered probe goes first, while a second subscription spreads.
 pub(super) async fn collect(
+    connection: &Connection,
+    subject: &str,
+    headers: HeaderMap,
+    payload: Bytes,
+    deliver: bool,
+) -> Result<TraceCollector, CommandError> {
+    let (inbox, probe_inbox) = (subscribe(connection).await?, subscribe(connection).await?);
+    let mut undelivered = headers.clone();
+    undelivered.insert(TRACE_ONLY, "true");
+    let probe = send(connection, subject, undelivered.clone(), payload.clone(), probe_inbox, PROBE_WAIT).await?;
+    if probe.is_complete() && !deliver {
+        return Ok(probe);
+    }
+    send(connection, subject, if deliver { headers } else { undelivered }, payload, inbox, connection.timeout()).await
+}
+
+async fn subscribe(connection: &Connection) -> Result<(String, Subscriber), client::Error> {
+    let inbox = connection.client().new_inbox();
+    let reports = connection.subscribe(&inbox, None).await?;
+    Ok((inbox, reports))
+}
+
+async fn send(
     connection: &Connection,
     subject: &str,
     mut headers: HeaderMap,
     payload: Bytes,
-    deliver: bool,
+    (inbox, mut reports): (String, Subscriber),
+    patience: Duration,
 ) -> Result<TraceCollector, CommandError> {
-    let inbox = connection.client().new_inbox();
-    let mut reports = connection.subscribe(&inbox, None).await?;
     headers.insert(TRACE_DESTINATION, inbox.as_str());
-    if !deliver {
-        headers.insert(TRACE_ONLY, "true");
-    }
     connection.publish(subject, None, Some(headers), payload).await?;
-    let deadline = Instant::now() + connection.timeout();
+    let deadline = Instant::now() + patience;
     let mut collector = TraceCollector::default();
     while !collector.is_complete() {
         let left = deadline.saturating_duration_since(Instant::now());
@@ -239,7 +264,7 @@ impl TreeText {
             && !report.events.iter().any(|step| matches!(step, TraceEvent::JetStream(_)));
         if reaches_nobody && report.ingress().is_some_and(is_lost) {
             let line = if ends_at_import(report) {
-                "--? No listener seen behind the import; accounts without 'allow_trace' show none"
+                "--? No subscriber is visible after the import; accounts without 'allow_trace' show none"
             } else {
                 "--X No active interest"
             };

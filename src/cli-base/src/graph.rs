@@ -20,14 +20,21 @@ pub struct Charts {
 
 struct Series {
     label: String,
+    is_size: bool,
     samples: VecDeque<f64>,
 }
 
 impl Charts {
-    /// Empty charts.
+    /// Empty charts. Those with the word "bytes" in their label show their figures as sizes.
     pub fn new(title: impl Into<String>, labels: &[&str]) -> Self {
-        let series =
-            labels.iter().map(|label| Series { label: (*label).to_owned(), samples: VecDeque::new() }).collect();
+        let series = labels
+            .iter()
+            .map(|label| Series {
+                label: (*label).to_owned(),
+                is_size: label.to_lowercase().contains("bytes"),
+                samples: VecDeque::new(),
+            })
+            .collect();
         Self { title: title.into(), series }
     }
 
@@ -59,6 +66,7 @@ impl Series {
         let shown: Vec<f64> = self.samples.iter().rev().take(columns).rev().copied().collect();
         let highest = shown.iter().copied().fold(0.0_f64, f64::max);
         let latest = shown.last().copied().unwrap_or(0.0);
+        let figure = |value: f64| if self.is_size { crate::quantity::bytes(value as u64) } else { figure(value) };
         writeln!(text, "\n  {}: {} (highest {})", self.label, figure(latest), figure(highest))
             .expect("writing to a string cannot fail");
         for row in (0..rows).rev() {
@@ -91,5 +99,8 @@ mod tests {
         }
         assert_eq!(charts.render(20, 5), "T\n\n  rate: 10 (highest 10)\n    █\n   ██\n");
         assert!(Charts::new("T", &["a", "b"]).render(0, 0).contains("  b: 0"));
+        let mut sizes = Charts::new("T", &["Bytes/s"]);
+        sizes.push(&[1_572_864.0]);
+        assert!(sizes.render(20, 5).contains("Bytes/s: 1.5 MiB"));
     }
 }

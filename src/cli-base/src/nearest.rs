@@ -1,4 +1,4 @@
-//! What somebody who mistyped a name may have meant.
+//! Suggestions for mistyped names.
 
 /// The known name with the fewest changed letters, if they are few.
 pub fn nearest<'a>(known: impl Iterator<Item = &'a str>, name: &str) -> Option<&'a str> {

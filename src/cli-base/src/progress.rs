@@ -1,4 +1,4 @@
-//! Progress on standard error, only where somebody watches.
+//! Progress on standard error, only if that is a terminal.
 
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
 
@@ -20,22 +20,18 @@ impl Progress {
     /// Adds a bar that counts up to a total.
     pub fn bar(&self, label: &str, total: u64) -> ProgressBar {
         let style =
-            ProgressStyle::with_template("{prefix:>12} [{bar:40}] {percent:>3}% {pos}/{len} {per_sec} ETA {eta}");
-        let bar = self.bars.add(ProgressBar::new(total));
-        bar.set_prefix(label.to_owned());
-        bar.set_style(style.expect("the template is well formed").progress_chars("=> "));
-        bar
+            ProgressStyle::with_template("{prefix:>12} [{wide_bar}] {percent:>3}% {pos}/{len} {per_sec} ETA {eta}");
+        let style = style.expect("the template is well formed").progress_chars("=> ");
+        self.bars.add(ProgressBar::new(total).with_style(style).with_prefix(label.to_owned()))
     }
 
     /// Adds a bar that counts bytes up to a total, with rate and time left.
     pub fn byte_bar(&self, label: &str, total: u64) -> ProgressBar {
         let style = ProgressStyle::with_template(
-            "{prefix:>12} [{bar:40}] {percent:>3}% {bytes}/{total_bytes} {bytes_per_sec} ETA {eta}",
+            "{prefix:>12} [{wide_bar}] {percent:>3}% {bytes}/{total_bytes} {bytes_per_sec} ETA {eta}",
         );
-        let bar = self.bars.add(ProgressBar::new(total));
-        bar.set_prefix(label.to_owned());
-        bar.set_style(style.expect("the template is well formed").progress_chars("=> "));
-        bar
+        let style = style.expect("the template is well formed").progress_chars("=> ");
+        self.bars.add(ProgressBar::new(total).with_style(style).with_prefix(label.to_owned()))
     }
 
     /// Removes all bars.

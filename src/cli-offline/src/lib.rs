@@ -1,4 +1,4 @@
-//! Commands that look into stores and backups on disk, repair and convert them, without a server.
+//! Commands that inspect, repair and convert stores and backups on disk, without a server.
 //!
 //! Everything reads only, but for the commands that plan what they change first and keep what they replace.
 

@@ -364,7 +364,12 @@ impl Connection {
         }
     }
 
-    /// Shows an answer to whoever asked for a trace; requests are shown when they are sent.
+    /// Adds a notice of kind [`NoticeKind::Client`].
+    pub(crate) fn add_notice(&self, text: String) {
+        self.notices.add(Notice { kind: NoticeKind::Client, text });
+    }
+
+    /// Shows a response if tracing is on; requests are shown when they are sent.
     pub fn show_answer(&self, answer: &Message) {
         if let (Some(trace), Some(status)) = (&self.trace, answer.status) {
             let description = answer.description.as_deref().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The folder of saved contexts and the two files that name the selected and the previous one.
+//! The directory of saved contexts, and the two files that name the selected and the previous one.
 //!
 //! ```text
 //! <root>/nats/context/<name>.json    one context, mode 0600 (folders 0700)

@@ -15,9 +15,9 @@ const ANSWERS_MAX: usize = 100_000;
 /// When to stop waiting for further answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Patience {
-    /// So many answers are enough; unknown when `None`.
+    /// The number of responses to wait for, up to the timeout; unknown when `None`.
     pub expected: Option<usize>,
-    /// No further answer for this long means that all have come. Does not apply when a number is expected.
+    /// After those, or after the first, further responses are collected until there is a pause of this length.
     pub quiet: Duration,
 }
 
@@ -45,15 +45,26 @@ pub async fn gather(
     payload: Bytes,
     patience: Patience,
 ) -> Result<Vec<(Message, Duration)>, Error> {
+    gather_matching(connection, subject, payload, patience, |_| true).await
+}
+
+/// Like [`gather`], but ignores the responses that `is_wanted` rejects.
+pub(crate) async fn gather_matching(
+    connection: &Connection,
+    subject: &str,
+    payload: Bytes,
+    patience: Patience,
+    is_wanted: impl Fn(&Message) -> bool,
+) -> Result<Vec<(Message, Duration)>, Error> {
     let inbox = connection.client().new_inbox();
     let mut answers = connection.subscribe(&inbox, None).await?;
     let start = Instant::now();
     connection.publish(subject, Some(&inbox), None, payload).await?;
     let mut collected = Vec::new();
-    let enough = patience.expected.unwrap_or(ANSWERS_MAX).min(ANSWERS_MAX);
+    let enough = patience.expected.filter(|_| patience.quiet.is_zero()).unwrap_or(ANSWERS_MAX).min(ANSWERS_MAX);
     while collected.len() < enough {
         let left = connection.timeout().saturating_sub(start.elapsed());
-        let may_be_quiet = patience.expected.is_none() && !collected.is_empty();
+        let may_be_quiet = collected.len() >= patience.expected.unwrap_or(1);
         let wait = if may_be_quiet { left.min(patience.quiet) } else { left };
         let answering = tokio::time::timeout(wait, answers.next());
         let Ok(Some(answer)) = connection.unless_denied(subject, answering).await? else { break };
@@ -61,7 +72,9 @@ pub async fn gather(
         if answer.status == Some(StatusCode::NO_RESPONDERS) {
             return Err(Error::NoResponders { subject: subject.to_owned() });
         }
-        collected.push((answer, start.elapsed()));
+        if is_wanted(&answer) {
+            collected.push((answer, start.elapsed()));
+        }
     }
     if collected.is_empty() {
         connection.denied(subject)?;

@@ -180,7 +180,7 @@ impl KeyValue {
     ///
     /// # Errors
     /// [`Error::Key`], and [`Error::Api`] with what the server would say.
-    pub fn foresee_delete(&self, key: &str) -> Result<(), Error> {
+    pub fn check_delete(&self, key: &str) -> Result<(), Error> {
         existing_key(key)?;
         if self.info.config.sealed { Err(Error::Api { error: ErrorCode::StreamSealed.error() }) } else { Ok(()) }
     }

@@ -2,23 +2,26 @@
 //!
 //! Source: NATS documentation, "System events": `$SYS.REQ.SERVER.*` and `$SYS.REQ.ACCOUNT.*`.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_nats::Message;
 use bytes::Bytes;
 use monitor::server_subject::ServerRequest;
-use monitor::{ServerApiError, ServerFilter, ServerId, ServerInfo};
-use serde::de::DeserializeOwned;
+use monitor::{ServerApiError, ServerFilter, ServerId, ServerInfo, ServerStats};
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::archive::Archive;
 use crate::connection::Connection;
 use crate::error::Error;
-use crate::gather::{Patience, gather};
+use crate::gather::{Patience, gather, gather_matching};
 
 /// Server ids are public nkeys of this length that begin with `N`.
 const SERVER_ID_CHARS: usize = 56;
+/// How long to wait for servers that the first one does not know yet: it counts them by their heartbeats.
+const NEWCOMER_WAIT: Duration = Duration::from_millis(100);
 
 /// Which servers are meant.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -84,13 +87,6 @@ struct Envelope<T> {
     error: Option<ServerApiError>,
 }
 
-/// The part of a heartbeat that counts servers.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-struct ActiveServers {
-    active_servers: usize,
-}
-
 /// Whether a text is the id of a server rather than its name.
 #[must_use]
 pub fn is_server_id(text: &str) -> bool {
@@ -102,7 +98,7 @@ pub fn is_server_id(text: &str) -> bool {
 ///
 /// `options` is the report's own request, an object. Answers come in the order of their arrival. How many are waited
 /// for is `expected`; where that is unknown, it is one for one server, the number of servers that the first one knows
-/// for all, and else until no further answer comes.
+/// for all, and else until no further answer comes. If servers are missing, the connection gets a notice.
 ///
 /// # Errors
 /// [`Error::NoResponders`] when the user is not one of the system account, [`Error::Answer`] when an answer is not the
@@ -122,11 +118,25 @@ pub async fn ask_servers<T: DeserializeOwned>(
         (None, ServerSelection::All) => all_servers(connection).await?,
     };
     let payload = payload(options, &filter)?;
-    if request == ServerRequest::Idz {
-        let answers = gather(connection, &subject, payload, patience).await?;
-        return answers.into_iter().map(|(message, rtt)| bare_answer(&subject, &message, rtt)).collect();
+    let answers =
+        gather_matching(connection, &subject, payload, patience, |answer| is_selected(answer, &filter)).await?;
+    if answers.is_empty() {
+        connection.add_notice("no server responded".to_owned());
+    } else if let Some(known) = patience.expected.filter(|known| expected.is_none() && answers.len() < *known) {
+        connection.add_notice(format!("only {} of {known} known servers responded", answers.len()));
     }
-    ask(connection, &subject, payload, patience).await
+    let read = if request == ServerRequest::Idz { bare_answer } else { answer };
+    answers.into_iter().map(|(message, rtt)| read(&subject, &message, rtt)).collect()
+}
+
+/// Whether a response is from a selected server. nats-server 2.10 ignores `exact_match`, so `n10` also responds for `n1`.
+fn is_selected(answer: &Message, filter: &ServerFilter) -> bool {
+    if !filter.exact_match {
+        return true;
+    }
+    let Ok(Envelope::<IgnoredAny> { server, .. }) = serde_json::from_slice(&answer.payload) else { return true };
+    let pairs = [(&filter.server_name, &server.name), (&filter.cluster, &server.cluster), (&filter.host, &server.host)];
+    pairs.iter().all(|(wanted, actual)| wanted.is_empty() || actual.is_empty() || wanted == actual)
 }
 
 /// Asks every server for something about accounts, on a subject of its own.
@@ -210,10 +220,15 @@ fn payload(options: &impl Serialize, filter: &ServerFilter) -> Result<Bytes, Err
 
 async fn all_servers(connection: &Connection) -> Result<Patience, Error> {
     let subject = ServerRequest::Statsz.ping_subject();
-    let first: Vec<ServerAnswer<ActiveServers>> =
+    let first: Vec<ServerAnswer<ServerStats>> =
         ask(connection, &subject, Bytes::new(), Patience::for_answers(1)).await?;
-    let known = first.into_iter().next().and_then(|answer| answer.report.ok()).unwrap_or_default().active_servers;
-    Ok(if known == 0 { Patience::UNTIL_QUIET } else { Patience::for_answers(known) })
+    let topology = first.into_iter().next().and_then(|answer| answer.report.ok()).unwrap_or_default().topology;
+    let peers: BTreeSet<&str> = topology.routes.iter().map(|route| route.name.as_str()).collect();
+    Ok(match usize::try_from(topology.active_servers).unwrap_or(usize::MAX) {
+        0 => Patience::UNTIL_QUIET,
+        1 if peers.is_empty() && topology.gateways.is_empty() => Patience::for_answers(1),
+        known => Patience { expected: Some(known.max(peers.len() + 1)), quiet: NEWCOMER_WAIT },
+    })
 }
 
 async fn ask<T: DeserializeOwned>(

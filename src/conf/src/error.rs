@@ -135,6 +135,9 @@ impl ErrorKind {
             Self::UnexpectedCharacter { .. } => {
                 Some("quote text that contains spaces, commas, brackets, quotes or comment signs")
             }
+            Self::MissingValue { key } if key.starts_with(|first: char| first.is_ascii_digit()) => {
+                Some("a comma ends a value; write numbers without commas, or quote them")
+            }
             Self::MissingValue { .. } => Some("a value must start on the line of its key"),
             Self::BadEscape { .. } => Some(r#"only \xXX, \t, \n, \r, \" and \\ are escapes; single quotes have none"#),
             Self::BadNumber => Some("quote text that starts with '-' or '.'"),

@@ -19,7 +19,7 @@ pub(crate) enum Command {
     Pub(publish::Args),
     /// Receive messages
     Sub(subscribe::Args),
-    /// Send and answer requests
+    /// Send requests, or respond to them
     #[command(subcommand)]
     Service(ServiceCommand),
     /// Streams and consumers

@@ -36,7 +36,7 @@ fn view(found: &[Listed]) -> Vec<Block> {
     if found.is_empty() {
         return vec![Block::sentence("No matches.")];
     }
-    let mut table = Table::new().text("Schema").text("Shape of");
+    let mut table = Table::new().text("Schema").text("Shape of").minor();
     for listed in found {
         table.push([listed.schema.clone(), listed.about.to_owned()]);
     }

@@ -29,7 +29,7 @@ pub(crate) enum Command {
 pub(crate) struct InfoArgs {
     /// Name of the account
     account: String,
-    /// The server to ask, by name; the first one that answers unless given
+    /// Name of the server to query; default: the first one that responds
     #[arg(long, value_name = "SERVER")]
     host: Option<String>,
     #[command(flatten)]

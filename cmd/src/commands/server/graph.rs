@@ -51,9 +51,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let name = args.name.clone().unwrap_or_else(|| connection.client().server_info().server_id);
     let mut before = stats(&connection, &name).await?;
     let labels: &[&str] = if args.jetstream {
-        &["CPU %", "Memory of streams", "Storage of streams", "API requests per second"]
+        &["CPU %", "Stream bytes in memory", "Stream bytes on disk", "API requests per second"]
     } else {
-        &["CPU %", "Memory", "Connections", "Subscriptions", "Messages per second", "Bytes per second"]
+        &["CPU %", "Bytes of memory", "Connections", "Subscriptions", "Messages per second", "Bytes per second"]
     };
     let charts = Charts::new(format!("Statistics of the server {name}"), labels);
     follow(args.live, charts, invocation, async |span| {

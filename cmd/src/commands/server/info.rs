@@ -68,9 +68,7 @@ impl View for Information {
         }
         blocks.push(Block::Fields(limits(varz)));
         blocks.push(Block::Fields(statistics(varz)));
-        if !varz.cluster.name.is_empty() {
-            blocks.push(Block::Fields(Fields::titled("Cluster").row("Name", &varz.cluster.name)));
-        }
+        blocks.extend([cluster(varz), gateways(varz), leafnodes(varz)].into_iter().flatten().map(Block::Fields));
         blocks
     }
 }
@@ -148,4 +146,43 @@ fn statistics(varz: &Varz) -> Fields {
         .row("Messages", both(quantity::count(messages.out_msgs), quantity::count(messages.in_msgs)))
         .row("Bytes", both(quantity::bytes(messages.out_bytes), quantity::bytes(messages.in_bytes)))
         .row("Slow Consumers", quantity::count(traffic.slow_consumers))
+}
+
+fn cluster(varz: &Varz) -> Option<Fields> {
+    let (cluster, connections) = (&varz.cluster, &varz.traffic.connections);
+    let fields = Fields::titled("Cluster")
+        .row("Name", &cluster.name)
+        .row_if("Host", listen_address(&cluster.host, cluster.port))
+        .row_if("Configured Routes", cluster.urls.join(", "))
+        .row("Connected Servers", connections.remotes)
+        .row("Route Connections", connections.routes);
+    (!cluster.name.is_empty()).then_some(fields)
+}
+
+fn gateways(varz: &Varz) -> Option<Fields> {
+    let gateway = &varz.gateway;
+    let mut fields = Fields::titled("Super Cluster")
+        .row("Name", &gateway.name)
+        .row_if("Host", listen_address(&gateway.port.host, gateway.port.port));
+    for remote in gateway.gateways.iter().filter(|remote| remote.name != gateway.name) {
+        fields = fields.row(&format!("Gateway {}", remote.name), remote.urls.join(", "));
+    }
+    (!gateway.name.is_empty()).then_some(fields)
+}
+
+fn leafnodes(varz: &Varz) -> Option<Fields> {
+    let leaf = &varz.leaf;
+    let mut fields = Fields::titled("Leafnodes")
+        .row_if("Host", listen_address(&leaf.port.host, leaf.port.port))
+        .row("Leafnode Connections", varz.traffic.connections.leafnodes);
+    for remote in &leaf.remotes {
+        let account = if remote.local_account.is_empty() { "$G" } else { &remote.local_account };
+        fields = fields.row(&format!("Remote of {account}"), remote.urls.join(", "));
+    }
+    (leaf.port.port != 0 || !leaf.remotes.is_empty()).then_some(fields)
+}
+
+/// Empty if the server does not listen.
+fn listen_address(host: &str, port: i32) -> String {
+    if port == 0 { String::new() } else { format!("{host}:{port}") }
 }

@@ -14,7 +14,7 @@ use monitor::NoOptions;
 use monitor::server_subject::ServerRequest;
 
 use super::source::SourceArgs;
-use super::{CompactFlags, expect_servers, no_answer, system_error};
+use super::{CompactFlags, expect_servers, no_answer, system_error, warn_of_missing_servers};
 use crate::official;
 
 /// Arguments of the command.
@@ -74,6 +74,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if rows.is_empty() {
         return Err(no_answer());
     }
+    warn_of_missing_servers(&source, invocation);
     sort(&mut rows, args.sort, args.reverse);
     invocation.output.show_list_as(&rows, view, || official::server::servers(&rows))?;
     expect_servers(args.expected, rows.len())
@@ -103,11 +104,11 @@ fn view(rows: &[ServerRow]) -> Vec<Block> {
     let mut table = Table::titled("Server Overview")
         .text("Name")
         .text("Cluster")
-        .minor()
         .text("Host")
         .minor()
         .text("Version")
         .text("JS")
+        .minor()
         .number("Conns")
         .number("Subs")
         .number("Routes")
@@ -116,12 +117,14 @@ fn view(rows: &[ServerRow]) -> Vec<Block> {
         .minor()
         .number("Mem")
         .number("CPU %")
+        .minor()
         .number("Cores")
         .minor()
         .number("Slow")
         .minor()
         .number("Uptime")
-        .number("RTT");
+        .number("RTT")
+        .minor();
     for row in rows {
         table.push(cells(row));
     }

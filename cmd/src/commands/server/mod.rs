@@ -103,6 +103,15 @@ fn system_error(error: client::Error) -> CommandError {
     if is_unheard { made.hint(SYSTEM_HINT) } else { made }
 }
 
+/// Warns if the latest requests missed servers, so that a partial report is not taken for a complete one.
+fn warn_of_missing_servers(source: &client::ServerSource, invocation: &Invocation) {
+    let client::ServerSource::Connection(connection) = source else { return };
+    let notices = std::iter::from_fn(|| connection.take_notice());
+    if let Some(notice) = notices.filter(|notice| notice.kind == client::NoticeKind::Client).last() {
+        invocation.remark(&format!("warning: {}", notice.text));
+    }
+}
+
 /// No server answered at all.
 fn no_answer() -> CommandError {
     CommandError::message(CommandErrorKind::Timeout, "no server responded").hint(SYSTEM_HINT)

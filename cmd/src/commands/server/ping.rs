@@ -5,12 +5,12 @@ use std::time::Duration;
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::Block;
-use client::{ServerAnswer, ServerSelection, ask_servers};
+use client::{ServerAnswer, ServerSelection, ServerSource};
 use monitor::server_subject::ServerRequest;
 use monitor::{NoOptions, OrderedJson};
 use serde::Serialize;
 
-use super::{expect_servers, no_answer, system_error};
+use super::{expect_servers, no_answer, system_error, warn_of_missing_servers};
 
 /// Columns of the bar of the slowest answer.
 const BAR_WIDTH: u64 = 40;
@@ -39,9 +39,9 @@ struct Pong {
 
 /// Pings all servers.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let connection = invocation.connect().await?;
+    let source = ServerSource::Connection(invocation.connect().await?);
     let answers: Result<Vec<ServerAnswer<OrderedJson>>, client::Error> =
-        ask_servers(&connection, ServerRequest::Statsz, &NoOptions {}, &ServerSelection::All, args.expected).await;
+        source.ask(ServerRequest::Statsz, &NoOptions {}, &ServerSelection::All, args.expected).await;
     let pong = |answer: ServerAnswer<OrderedJson>| Pong {
         server: answer.server.name,
         server_id: answer.server.id,
@@ -52,19 +52,22 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if pongs.is_empty() {
         return Err(no_answer());
     }
+    warn_of_missing_servers(&source, invocation);
     invocation.output.show_list(&pongs, |pongs| vec![Block::sentence(lines(pongs, args))])?;
     expect_servers(args.expected, pongs.len())
 }
 
 fn lines(pongs: &[Pong], args: &Args) -> String {
     let slowest = pongs.iter().map(|pong| pong.rtt_ns).max().unwrap_or(0).max(1);
+    // Bars need the room that the official tool leaves empty.
+    let names = if args.graph { pongs.iter().map(|pong| pong.server.len()).max().unwrap_or(0) } else { 60 };
     let mut text = String::new();
     for pong in pongs {
         let rtt = clock::format_duration(Duration::from_nanos(pong.rtt_ns));
         let id = if args.id { format!("{} ", pong.server_id) } else { String::new() };
         let width = usize::try_from(pong.rtt_ns.saturating_mul(BAR_WIDTH) / slowest).unwrap_or(0);
-        let bar = if args.graph { format!(" {}", "█".repeat(width.max(1))) } else { String::new() };
-        text += &format!("{id}{:<60} rtt={rtt}{bar}\n", pong.server);
+        let time = if args.graph { format!("{rtt:<12} {}", "█".repeat(width.max(1))) } else { rtt };
+        text += &format!("{id}{:<names$} rtt={time}\n", pong.server);
     }
     text + &statistics(pongs)
 }

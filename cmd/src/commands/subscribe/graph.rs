@@ -1,4 +1,4 @@
-//! How many messages come each second, drawn on a terminal and told elsewhere.
+//! Messages per second, as a chart on a terminal and as lines elsewhere.
 
 use std::collections::BTreeMap;
 

@@ -360,7 +360,7 @@ impl Serialize for AuditCheck {
 
 /// The checks with their thresholds.
 pub(crate) fn view(checks: &[AuditCheck]) -> Vec<Block> {
-    let mut table = Table::titled("Audit Checks").text("Code").text("Description").text("Thresholds");
+    let mut table = Table::titled("Audit Checks").text("Code").text("Description").text("Thresholds").minor();
     for check in checks {
         let threshold = |threshold: &Threshold| {
             let unit = if threshold.unit == "%" { "%" } else { "" };

@@ -19,6 +19,8 @@ const ROUNDED: TableStyle = TableStyle::new()
 const PADDING: usize = 2;
 /// Words that need more than this share of the terminal may be broken.
 const WORD_SHARE: usize = 2;
+/// Characters that remain of a server ID in a table that is too wide. Servers without a name use their ID as one.
+const SERVER_ID_CHARS: usize = 8;
 
 /// One piece of output for people.
 #[derive(Clone, Debug)]
@@ -127,6 +129,13 @@ impl Table {
         let Some(room) = style.width.map(usize::from).filter(|width| width_of(&spans) > *width) else {
             return self.draw(style, Vec::new());
         };
+        if self.rows.iter().flatten().any(|cell| client::is_server_id(cell)) {
+            let mut shortened = self.clone();
+            for id in shortened.rows.iter_mut().flatten().filter(|cell| client::is_server_id(cell)) {
+                id.replace_range(SERVER_ID_CHARS.., "…");
+            }
+            return shortened.render(style) + "Server IDs are shortened; -o json has them in full\n";
+        }
         let filled: Vec<usize> = (0..self.columns.len()).filter(|index| !self.is_empty_column(*index)).collect();
         let spans_of = |kept: &[usize]| -> Vec<Span> { kept.iter().filter_map(|at| spans.get(*at).copied()).collect() };
         let mut kept = filled.clone();
@@ -335,6 +344,16 @@ mod tests {
             "{one}"
         );
         assert!(render(30).ends_with("Not shown for lack of room: Created, Cluster\n"), "{}", render(30));
+    }
+
+    #[test]
+    fn server_ids_are_shortened_where_room_is_short() {
+        let id = "NBECXU5ZFXTCTMNPNDWDMVVOUG6S7IVDN5Q2HD4Q7RN7S6NLWKY6NBUI";
+        let mut table = Table::new().text("Server").text("Peer");
+        table.push([id.to_owned(), id.to_owned()]);
+        let render = |width| Block::Table(table.clone()).render(Style { width, ..Style::default() });
+        assert!(render(Some(80)).contains("│ NBECXU5Z… │ NBECXU5Z… │"), "{}", render(Some(80)));
+        assert!(render(Some(120)).contains(id) && render(None).contains(id));
     }
 
     #[test]

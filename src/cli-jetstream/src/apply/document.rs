@@ -1,4 +1,4 @@
-//! The file: what there shall be.
+//! The file that describes the desired state.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -29,7 +29,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         config.durable_name.clone_from(&args.destination);
     }
     config.name.clone_from(&args.destination);
-    // What the server notes about its own consumer is not part of the wish.
+    // What the server notes about its own consumer is not copied.
     config.metadata.retain(|key, _| !key.starts_with("_nats."));
     args.flags.apply(&mut config)?;
     let info = jetstream.create_consumer(&args.stream, &config, ConsumerAction::Create).await?;

@@ -114,7 +114,7 @@ fn state_block(info: &ConsumerInfo) -> Block {
         fields = fields.row("Paused for", quantity::span(info.pause_remaining.to_duration()));
     }
     for group in &info.priority_groups {
-        let client = if group.pinned_client_id.is_empty() { "nobody" } else { &group.pinned_client_id };
+        let client = if group.pinned_client_id.is_empty() { "no client" } else { &group.pinned_client_id };
         fields = fields.row("Pinned", format!("{}: {client}", group.group));
     }
     Block::Fields(fields)

@@ -24,7 +24,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let is_dry = args.guard.is_dry();
     let change_report = match &args.key {
         Some(key) => {
-            bucket.foresee_delete(key)?;
+            bucket.check_delete(key)?;
             if args.guard.allows(invocation, &format!("Delete the key {} > {key}?", args.bucket)).await? {
                 bucket.delete(key).await?;
             }

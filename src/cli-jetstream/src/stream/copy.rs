@@ -23,7 +23,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let mut config = jetstream.stream(&args.source).await?.config;
     config.name.clone_from(&args.destination);
-    // What the server notes about its own stream is not part of the wish.
+    // What the server notes about its own stream is not copied.
     config.metadata.retain(|key, _| !key.starts_with("_nats."));
     args.flags.apply(&mut config)?;
     let (info, _) = jetstream.create_stream(&config).await?;

@@ -24,7 +24,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         Err(error) => return Err(error.into()),
     };
     let losses = state.as_ref().map_or_else(
-        || "everything in it, which can't be told because it is offline".to_owned(),
+        || "all its content, which is unknown because the stream is offline".to_owned(),
         |state| format!("{} and {}", counted(state.messages, "message"), counted(state.consumer_count, "consumer")),
     );
     let question = format!("Delete the stream {} with {losses}?", args.name);

@@ -1,4 +1,4 @@
-//! Refusing a store that somebody else has open.
+//! Rejects a store that another process has open.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Conditions on what servers tell, as in `state.messages > 10 && "orders.new" in config.subjects`.
+//! Conditions on what servers report, such as `state.messages > 10 && "orders.new" in config.subjects`.
 //!
 //! Owns the part of the expr language that asks questions: literals, fields, comparisons, arithmetic, functions and
 //! predicates over lists. Variables, ranges, slices and maps are absent. Knows nothing of streams: the caller gives the names

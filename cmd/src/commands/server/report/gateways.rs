@@ -53,11 +53,11 @@ fn view(rows: &[GatewayRow]) -> Vec<Block> {
         .text("Name")
         .text("Kind")
         .text("Connection")
+        .minor()
         .number("ID")
         .minor()
         .text("Uptime")
         .text("RTT")
-        .minor()
         .number("Bytes")
         .number("Accounts")
         .minor();

@@ -24,6 +24,7 @@ use monitor::ServerFilter;
 use serde::Serialize;
 
 use super::source::SourceArgs;
+use super::warn_of_missing_servers;
 
 /// The reports.
 #[derive(Debug, Subcommand)]
@@ -154,7 +155,7 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
 }
 
 async fn once(command: &Command, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
-    match command {
+    let outcome = match command {
         Command::Accounts(args) => accounts::run(args, source, invocation).await,
         Command::Connections(args) => connections::run(args, source, invocation).await,
         Command::Cpu(args) => usage::run(args, usage::Resource::Cpu, source, invocation).await,
@@ -165,7 +166,9 @@ async fn once(command: &Command, source: &ServerSource, invocation: &mut Invocat
         Command::Routes(args) => routes::run(args, source, invocation).await,
         Command::Gateways(args) => gateways::run(args, source, invocation).await,
         Command::Leafnodes(args) => leafnodes::run(args, source, invocation).await,
-    }
+    };
+    warn_of_missing_servers(source, invocation);
+    outcome
 }
 
 #[cfg(test)]

@@ -28,7 +28,9 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     let servers = args.common.selection();
     let answers = source.ask(ServerRequest::Routez, &RoutezOptions::default(), &servers, None).await;
     let mut rows = route_rows(answers.map_err(system_error)?);
-    let key = |row: &RouteRow| (row.at.cluster.clone(), row.at.server.clone(), row.route.identity.rid);
+    let key = |row: &RouteRow| {
+        (row.at.cluster.clone(), row.at.server.clone(), row.route.identity.remote_name.clone(), row.route.identity.rid)
+    };
     rows.sort_by_key(key);
     ReportArgs::sort(&mut rows, &args.sort);
     args.common.arrange(&mut rows, usize::MAX);
@@ -45,13 +47,13 @@ fn view(rows: &[RouteRow]) -> Vec<Block> {
         .minor()
         .text("Name")
         .text("Account")
-        .minor()
         .text("Address")
+        .minor()
         .number("ID")
         .minor()
         .text("Uptime")
-        .text("RTT")
         .minor()
+        .text("RTT")
         .number("Subs")
         .minor()
         .number("Bytes In")
