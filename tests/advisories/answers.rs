@@ -1,4 +1,4 @@
-//! What comes back to clients that ask in other accounts: every answer, and none that says nobody is there while somebody is.
+//! Requests to other accounts: clients receive every response, and "no responders" only if there is no subscriber.
 
 use serde_json::json;
 

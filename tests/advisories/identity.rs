@@ -1,4 +1,4 @@
-//! Who somebody is: decided by the configuration, never by what a client asks for.
+//! The configuration decides a client's identity; the client's own claims never do.
 
 use rustix::process::Signal;
 

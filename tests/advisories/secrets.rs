@@ -1,4 +1,4 @@
-//! Secrets are told to nobody: not in the log, however talkative, not to the system account, not to monitoring.
+//! Secrets do not appear in the log at any level, in the system account, or in monitoring.
 
 use std::time::Duration;
 

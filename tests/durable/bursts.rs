@@ -1,4 +1,4 @@
-//! Short bursts from several connections on a busy machine: nobody's message may lie in an inbox that nobody looks into.
+//! Short bursts from several connections on a busy machine: no message may remain unprocessed in an inbox.
 //!
 //! Each operation is awaited, for 2 s at most where nothing is synced; how many there are can be raised by `BURST_ROUNDS`.
 

@@ -1,4 +1,4 @@
-//! Stores that nats-server or an earlier nats-rs wrote, in a folder of their own.
+//! Stores that nats-server or an earlier nats-rs wrote, in their own directory.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! What monitoring tells of JetStream, over HTTP and in the system account.
+//! What monitoring reports about JetStream, over HTTP and in the system account.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! No endpoint tells a secret.
+//! No endpoint reveals a secret.
 
 use support::{Implementation, Launch};
 

@@ -1,4 +1,4 @@
-//! A running server: its address, folder, log and end.
+//! A running server: its address, directory, log and end.
 
 use std::ffi::OsString;
 use std::fs::{self, File};

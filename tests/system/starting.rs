@@ -1,4 +1,4 @@
-//! What comes while a server starts, and what is told when it stops.
+//! What arrives while a server starts, and what it reports when it stops.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};

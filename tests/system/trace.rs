@@ -1,4 +1,4 @@
-//! Traced messages: what each of both servers tells of their way.
+//! Traced messages: what both servers report about their path.
 
 use serde_json::Value;
 use support::{Result, Server};

@@ -1,4 +1,4 @@
-//! What the scripts can prove about themselves: an nkey and certificates, made anew for each run.
+//! Credentials of the scripts: an nkey and certificates, created for each run.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! TLS and the PROXY protocol on a running server: certificates that change, clients that dawdle, what monitoring tells.
+//! TLS and the PROXY protocol on a running server: certificates that change, slow clients, what monitoring reports.
 //!
 //! What both servers must do alike runs against Go's as well.
 

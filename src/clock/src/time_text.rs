@@ -1,4 +1,4 @@
-//! [`TimeText`]: a time as people and clients are told it.
+//! [`TimeText`]: a time as text for people and clients.
 
 use crate::timestamp::Timestamp;
 

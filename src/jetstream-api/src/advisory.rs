@@ -1,4 +1,4 @@
-//! Advisories and metrics: what the server tells about streams and consumers without being asked.
+//! Advisories and metrics that the server publishes about streams and consumers.
 //!
 //! Each has a subject below `$JS.EVENT` and a type; the fields stand in the Go server's order.
 

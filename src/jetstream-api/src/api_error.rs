@@ -1,4 +1,4 @@
-//! [`ApiError`]: what a client is told when a request fails.
+//! [`ApiError`]: the error that a client receives when a request fails.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! What can go wrong inside this crate. What a client is told is an [`crate::ApiError`].
+//! Errors inside this crate. Clients receive an [`crate::ApiError`].
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! What a publisher is told.
+//! The acknowledgement that a publisher receives.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! [`Process`]: what `/proc` tells of a process, and where it keeps its store if it is a NATS server.
+//! [`Process`]: what `/proc` shows of a process, and where it keeps its store if it is a NATS server.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt;

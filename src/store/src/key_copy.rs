@@ -1,4 +1,4 @@
-//! The second copy of a `meta.key`, where other servers do not look. Nobody could read what that key has sealed without it.
+//! The second copy of a `meta.key`, which other servers ignore. Without that key, encrypted data cannot be read.
 //!
 //! It holds the bytes of the file, which are sealed: a key that opens them has found them whole. What the key can't tell is
 //! whether a `meta.key` that it doesn't open is damaged, or was sealed with another key since. Whoever comes with an old key

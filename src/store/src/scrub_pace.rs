@@ -1,4 +1,4 @@
-//! [`ScrubPace`]: when stores are scrubbed, so that every byte is looked at in time and nobody notices.
+//! [`ScrubPace`]: when stores are scrubbed, so that every byte is verified in time without slowing clients.
 
 use std::time::Duration;
 

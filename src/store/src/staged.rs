@@ -1,4 +1,4 @@
-//! [`Staged`]: what a sync writes aside, brought into its final form by whoever runs the sync while the store goes on.
+//! [`Staged`]: data that a sync writes aside; the syncing thread gives it its final form while the store continues.
 
 use std::borrow::Cow;
 

@@ -1,4 +1,4 @@
-//! [`SyncRequest`]: what has to reach the device, to be carried out by whoever runs syncs.
+//! [`SyncRequest`]: what must reach the device, for the thread that runs syncs.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! [`Usage`]: what a store tells its owner about what came and went.
+//! [`Usage`]: additions and removals that a store reports to its owner.
 
 use std::collections::VecDeque;
 

@@ -1,4 +1,4 @@
-//! What the files beside a stream's blocks prove: how far it had come, where blocks and index tell of less.
+//! The last sequence that the files beside a stream's blocks prove, if blocks and index show a lower one.
 //!
 //! A consumer was delivered nothing that had no sequence, and expiries and schedules are stamped with the last one. None of these
 //! files has a checksum, so what they say counts only as far as it is plausible: a flipped bit must not make a stream jump.

@@ -1,4 +1,4 @@
-//! Generations of interest, by which connections tell whether a match that they cached still holds.
+//! Generations of interest, by which connections detect whether a cached match is still valid.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

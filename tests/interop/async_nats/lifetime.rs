@@ -1,4 +1,4 @@
-//! What happens to clients when the server restarts, leaves or is told something new.
+//! What happens to clients when the server restarts, stops or reloads.
 
 use std::collections::BTreeSet;
 

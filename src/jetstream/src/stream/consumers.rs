@@ -1,4 +1,4 @@
-//! The consumers of a stream: who hears of what became durable, and what stays because somebody needs it.
+//! The consumers of a stream: which ones are notified of durable messages, and which messages they retain.
 
 use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};

@@ -1,4 +1,4 @@
-//! Direct gets: messages sent straight to whoever asks, with where they come from in headers, and statuses for the rest.
+//! Direct gets: the requester receives messages with their origin in headers, or a status.
 //!
 //! Source: ADR-31, direct get of JetStream messages; NATS documentation, "JetStream wire API reference".
 

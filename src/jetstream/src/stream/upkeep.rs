@@ -1,4 +1,4 @@
-//! What a stream's owner does now and then: work on the stores that nobody waits for, and accounting.
+//! Periodic work of a stream's owner: background work on the stores, and accounting.
 
 use clock::Timestamp;
 use store::{Lost, Position, Purge, ScrubStep, SyncRequest, UsageChange};

@@ -1,4 +1,4 @@
-//! The log between two writes of `o.dat`: `NAME.log` in a folder of ours.
+//! The log between two writes of `o.dat`: `NAME.log` in our own directory.
 //!
 //! | part | content |
 //! |---|---|

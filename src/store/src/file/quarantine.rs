@@ -1,4 +1,4 @@
-//! Where damaged blocks are kept as they were, before they are written anew without the damage.
+//! Keeps unchanged copies of damaged blocks before they are rewritten without the damage.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! [`BlockSurvey`]: what one block tells by itself, made for several blocks at once where the disk allows.
+//! [`BlockSurvey`]: the findings in one block; several blocks are read at once where the disk allows.
 
 use std::hash::BuildHasher;
 

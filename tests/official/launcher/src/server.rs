@@ -1,4 +1,4 @@
-//! One server: its process, its folder, and where it listens.
+//! One server: its process, its directory, and where it listens.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! The last sequence of a damaged stream stays used: for its server, in what `verify` tells, and after a repair.
+//! The last sequence of a damaged stream stays used: for its server, in the report of `verify`, and after a repair.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Metadata of a stream or consumer written anew: from our second copy, or from a configuration.
+//! Rewrites the metadata of a stream or consumer from our second copy, or from a configuration.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Blocks written anew: the valid records only, or the live messages only.
+//! Rewrites blocks with only the valid records, or only the live messages.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! Plans on stores that servers wrote: repaired, compacted, sealed anew, and put back byte for byte; and stores that
+//! Plans on stores that servers wrote: repaired, compacted, encrypted again, and restored byte for byte; and stores that
 //! were mutilated at random, of which everything must be saved that a search byte by byte finds.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,4 @@
-//! Backups of both forms with flipped bits, holes and missing ends: what can be had is, and what is missing is told.
+//! Backups of both forms with flipped bits, holes and missing ends: intact data is recovered, and losses are reported.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
