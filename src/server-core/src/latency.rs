@@ -1,4 +1,4 @@
-//! Latency of exported services: which requests are measured, and what is told of them.
+//! Latency of exported services: which requests are measured, and the published results.
 //!
 //! A measured request carries a [`Measured`] on its reply route. However the route ends, one measurement is published in
 //! the exporting account. What the server itself publishes is never measured: measurements would breed measurements.

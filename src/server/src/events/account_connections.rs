@@ -1,4 +1,4 @@
-//! How many connections an account has: told whenever that changes, and now and then.
+//! The number of connections of an account, published on each change and periodically.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Connections. Their subscriptions are looked up for the page that is told, not for all.
+//! Connections. Their subscriptions are looked up only for the reported page.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Answers about the certificates of peers, in memory and in a folder.
+//! OCSP responses for the certificates of peers, in memory and in a directory.
 
 use std::collections::HashMap;
 use std::fs;
