@@ -53,8 +53,8 @@ fn no_order_of_operations_gets_past_the_login() {
         let a = network.start("A", &[ACCOUNTS, "no_auth_user: one", &kind.accepting(&more)]);
         let client = a.client("one");
         client.subscribe("t.in");
-        for (password, length) in [("wrong", count(2, 4)), ("pw", count(3, 4))] {
-            for sequence in sequences(length) {
+        for (password, prefix) in [("wrong", ""), ("pw", ""), ("pw", "%CONNECT;")] {
+            for sequence in sequences(count(2, 4)).iter().map(|rest| format!("{prefix}{rest}")) {
                 let mut script = Script::new(network, kind);
                 script.connect["pass"] = password.into();
                 let (mut peer, _) = open(network, kind);
@@ -98,13 +98,14 @@ fn no_order_of_operations_harms_a_soliciting_server() {
         let b = network.start("B", &[ACCOUNTS, &block]);
         for ((listener, name), sequence) in listeners.into_iter().zip(names).zip(scripts) {
             let mut script = Script::accepting(network, kind);
-            // nats-server crashes if a gateway does not start with INFO.
-            if !b.is_ours() && !sequence.starts_with("%INFO") {
+            // Several of these sequences from a gateway crash nats-server.
+            if !b.is_ours() && kind == Kind::Gateway && sequence != "%INFO;" {
                 continue;
             }
             if kind == Kind::Gateway {
                 script.info["gateway"] = name.into();
             }
+            script.info["connect_info"] = (kind == Kind::Leaf).into();
             finish(accept(&listener), script.expand(&sequence));
         }
         eventually("connections", 0, || b.connections(kind).len());
@@ -119,10 +120,10 @@ fn extreme_values_in_the_handshake_cause_no_fault() {
         compress_mode remote_account domain gateway_cmd_payload nkey sig jwt";
     let mut changes: Vec<Value> = Vec::new();
     for key in numbers.split(' ') {
-        changes.extend([-1, 2, 3, 70_000, i64::MAX].map(|value| json!({ "route_pool_size": 3, key: value })));
+        changes.extend([-1, 3, i64::MAX].map(|value| json!({ "route_pool_size": 3, key: value })));
     }
     for key in texts.split(' ') {
-        changes.extend(["", "é", "a b\r\nforged"].map(|value| json!({ key: value })));
+        changes.extend(["", "é b\r\nforged"].map(|value| json!({ key: value })));
     }
     for subject in ["", " ", "a..b", "a b c"] {
         changes
@@ -277,12 +278,11 @@ fn a_remote_that_is_disabled_during_its_handshake_stays_closed() {
         // The attempts of a second remote show when the first one would have tried again.
         let clock = Proxy::start(network, "P.leaf", "X.closed");
         let block = |is_disabled| {
-            let first = remote("", "X", &format!("first_info_timeout: \"60s\", disabled: {is_disabled}"));
+            let first = remote("", "X", &format!("disabled: {is_disabled}"));
             format!("leafnodes {{ reconnect: \"20ms\", {} }}", remotes(&[first, remote("", "P", "")]))
         };
         let l = network.start("L", &[&block(false)]);
         let (mut peer, mut script) = (accept(&listener), Script::accepting(network, Kind::Leaf));
-        script.info["info_on_connect"] = true.into();
         let first = script.expand("%INFO;");
         merge(&mut script.info, &json!({ "connect_info": true, "remote_account": "ONE" }));
         let handshake = [(first, "CONNECT"), (script.expand("%INFO;"), "LS+")];

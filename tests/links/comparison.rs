@@ -11,7 +11,7 @@ use support::matches_pattern;
 use crate::network::{Network, run};
 
 /// Keys whose values differ from run to run. Only their presence is compared.
-const MASKED: &str = "server_id remote_id id cid rid client_id now time ts start last_activity uptime idle port \
+const MASKED: &str = "server_id remote_id id cid rid gwid client_id now time ts start last_activity uptime idle port \
     cluster_port nonce xkey go seq mem cpu update_time pending pending_size pending_bytes sid";
 
 /// Keys that depend on timing or on the build.

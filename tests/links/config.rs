@@ -76,6 +76,12 @@ pub fn gateway(name: &str, others: &[(&str, &str)], more: &str) -> String {
 
 /// A `leafnodes` block that accepts connections.
 pub fn hub(more: &str) -> String {
+    // The default timeouts are too short for a busy machine.
+    let more = match more.contains("authorization") {
+        true if more.contains("authorization { timeout") => more.into(),
+        true => more.replace("authorization {", "authorization { timeout: 60,"),
+        false => format!("authorization {{ timeout: 60 }}\n{more}"),
+    };
     format!("leafnodes {{\nlisten: \"<leaf>\"\n{more}\n}}")
 }
 
@@ -91,7 +97,7 @@ pub fn remotes(list: &[String]) -> String {
 /// A leafnode remote that logs in to `server` as `user`, which may be empty.
 pub fn remote(user: &str, server: &str, more: &str) -> String {
     let server = if user.is_empty() { server.into() } else { format!("{user}:pw@{server}") };
-    format!("{{\nurl: {}\n{more}\n}}", url(&server, "leaf"))
+    format!("{{\nurl: {}\nfirst_info_timeout: \"60s\"\n{more}\n}}", url(&server, "leaf"))
 }
 
 /// `server` is a name, with or without `user:password@` before it.

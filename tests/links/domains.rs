@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::client::{Client, delivered, is_no_responders, json_of, sync, sync_all, text};
-use crate::config::{ACCOUNTS, hub, remote, spoke};
+use crate::config::{ACCOUNTS, Kind, hub, remote, spoke};
 use crate::delivery::NOTHING;
 use crate::network::{MIXES, Network, Node, OLD_MIXES, eventually, in_mixes, run};
 use crate::proxy::Proxy;
@@ -17,7 +17,7 @@ fn jetstream(domain: &str) -> String {
 
 /// Starts the domains H and L. The leafnode connects to the server or proxy `through`.
 fn domains<'a>(network: &'a Network, through: &str) -> ([Node<'a>; 2], [Client; 2]) {
-    let h = network.start("H", &[&jetstream("H"), &hub("no_advertise: true")]);
+    let h = network.start("H", &[&jetstream("H"), &hub(&format!("advertise: \"<{through}.leaf>\""))]);
     let remotes = [remote("one", through, "account: ONE"), remote("sys", through, "account: SYS")];
     let l = network.start("L", &[&jetstream("L"), &spoke(&remotes)]);
     let clients = [h.client("one"), l.client("one")];
@@ -195,5 +195,25 @@ fn two_leafnodes_reach_their_domains_through_a_cluster_without_jetstream() {
         fill(&clients[0], &clients[1], "Y");
         follow(&clients[0], "X", "Y");
         await_followers(&clients[0], "X", 3, "Y.3");
+    });
+}
+
+#[test]
+fn a_consumer_of_a_leafnode_works_across_a_gateway() {
+    in_mixes(|network| {
+        let [_a, b] = network.pair_with(Kind::Gateway, &format!("{ACCOUNTS}\n{}", hub("")));
+        let l = network.start("L", &[&jetstream("L"), &spoke(&[remote("one", "A", "account: ONE")])]);
+        let clients = [b.client("one"), l.client("one")];
+        sync_all(&clients);
+        let [far, near] = &clients;
+        fill(far, near, "L");
+        let config = json!({ "durable_name": "C", "ack_policy": "explicit" });
+        call(far, "L", "CONSUMER.CREATE.S.C", &json!({ "stream_name": "S", "config": config }));
+        let inbox = far.subscribe("inbox");
+        sync_all(&clients);
+        far.publish("$JS.L.API.CONSUMER.MSG.NEXT.S.C inbox", "1");
+        let message = far.next(&inbox);
+        assert_eq!(message.subject, "L.1");
+        assert!(!is_no_responders(&far.request(&message.reply, "+ACK")));
     });
 }

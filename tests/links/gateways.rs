@@ -133,7 +133,7 @@ fn requests_without_a_response_leave_nothing_in_memory() {
         let (requester, service) = (a.client("one"), b.client("one"));
         service.subscribe("silent");
         sync(&requester, &service);
-        let padding = "x".repeat(count(3_000, 100));
+        let padding = "x".repeat(100);
         let load = |rounds: std::ops::Range<usize>| {
             for round in rounds {
                 let sid = requester.subscribe(&format!("r.{round}.>"));
@@ -145,9 +145,9 @@ fn requests_without_a_response_leave_nothing_in_memory() {
             }
             b.server.process().resident_bytes().unwrap()
         };
-        let (before, after) = (load(0..9), load(9..count(21, 2_000)));
-        // The reply subjects of the second load take at least 18 MB.
-        assert!(!b.is_ours() || after < before + 15_000_000, "{before} bytes became {after}");
+        let (before, after) = (load(0..count(1, 100)), load(100..count(109, 2_100)));
+        // In a full run, the reply subjects of the second load take more than 100 MB.
+        assert!(!b.is_ours() || after < before + 30_000_000, "{before} bytes became {after}");
     });
 }
 

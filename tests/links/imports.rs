@@ -33,7 +33,9 @@ pub const SHARING: &str = r#"
     system_account: SYS"#;
 
 /// Uses the imports of [`SHARING`]. `place` keeps the subjects of several calls apart.
-fn use_imports(exporter: &Client, importer: &Client, place: &str) {
+///
+/// Returns the account of the requester, as the service sees it.
+fn use_imports(exporter: &Client, importer: &Client, place: &str) -> Value {
     for (name, queue) in [("plain", ""), ("queue", "q")] {
         let subject = format!("news.{place}.{name}");
         let sid = importer.subscribe(&format!("one.{subject}.* {queue}"));
@@ -52,12 +54,12 @@ fn use_imports(exporter: &Client, importer: &Client, place: &str) {
     let inbox = importer.begin_request("list", "");
     let request = exporter.next(&list);
     let info: Value = serde_json::from_str(request.header("Nats-Request-Info")).expect("the header is JSON");
-    assert_eq!(info["acc"], "TWO");
     for part in ["1", "2", "3"] {
         exporter.publish(&request.reply, part);
         assert_eq!(text(&importer.next(&inbox)), part);
     }
     exporter.unsubscribe(&list);
+    info["acc"].clone()
 }
 
 #[test]
@@ -65,7 +67,7 @@ fn streams_and_services_cross_routes_and_gateways() {
     run(&[MIXES, &OLD_MIXES[..2]].concat(), &[Kind::Route, Kind::Gateway], |network, kind| {
         let [a, b] = network.pair_with(kind, SHARING);
         for (near, far) in [(&a, &b), (&b, &a)] {
-            use_imports(&near.client("one"), &far.client("two"), &near.name);
+            assert_eq!(use_imports(&near.client("one"), &far.client("two"), &near.name), "TWO");
         }
         // With importers on both servers, only one of the servers may apply the import for each of them.
         let (exporter, importers) = (a.client("one"), [a.client("two"), b.client("two")]);
@@ -91,10 +93,10 @@ fn leafnodes_use_the_imports_of_their_hub() {
         let [h1, h2] = network.cluster("H", ["H1", "H2"], &[SHARING, &hub("")]);
         let importing = network.start("I", &[&spoke(&[remote("two", "H2", "")])]);
         let exporting = network.start("E", &[&spoke(&[remote("one", "H1", "")])]);
-        use_imports(&h2.client("one"), &importing.client(""), "hub");
-        use_imports(&h1.client("one"), &importing.client(""), "route");
-        use_imports(&exporting.client(""), &h1.client("two"), "leaf");
-        use_imports(&exporting.client(""), &importing.client(""), "both");
+        assert_eq!(use_imports(&h2.client("one"), &importing.client(""), "hub"), "TWO");
+        assert_eq!(use_imports(&h1.client("one"), &importing.client(""), "route"), "TWO");
+        assert_eq!(use_imports(&exporting.client(""), &h1.client("two"), "leaf"), "TWO");
+        assert_eq!(use_imports(&exporting.client(""), &importing.client(""), "both"), "TWO");
     });
 }
 
@@ -104,8 +106,11 @@ fn a_hub_uses_the_imports_of_its_leafnode() {
         let h = network.start("H", &[&hub("")]);
         let l = network.start("L", &[SHARING, &spoke(&[remote("", "H", &format!("account: {account}"))])]);
         match account {
-            "ONE" => use_imports(&h.client(""), &l.client("two"), "hub"),
-            _ => use_imports(&l.client("one"), &h.client(""), "leaf"),
+            // Our hub does not trust what a spoke says about a requester.
+            "ONE" => {
+                assert_eq!(use_imports(&h.client(""), &l.client("two"), "hub"), if h.is_ours() { "$G" } else { "TWO" })
+            }
+            _ => assert_eq!(use_imports(&l.client("one"), &h.client(""), "leaf"), "TWO"),
         }
     });
 }
@@ -119,7 +124,7 @@ fn a_reload_adds_an_import_for_existing_subscriptions() {
         a.reload(&[SHARING, &Kind::Route.accepting("")]);
         b.reload(&[SHARING, &Kind::Route.soliciting("A", "")]);
         exporter.reach(&importer, "news.early");
-        use_imports(&exporter, &importer, "late");
+        assert_eq!(use_imports(&exporter, &importer, "late"), "TWO");
     });
 }
 

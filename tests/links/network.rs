@@ -105,7 +105,11 @@ impl Network {
 
     pub fn start_with_flags(&self, name: &str, blocks: &[&str], flags: &str) -> Node<'_> {
         let program = &self.programs[self.started.replace(self.started.get() + 1) % self.programs.len()];
-        let launch = match program.as_str() {
+        self.start_program(program, name, blocks, flags)
+    }
+
+    pub fn start_program<'a>(&'a self, program: &'a str, name: &str, blocks: &[&str], flags: &str) -> Node<'a> {
+        let launch = match program {
             "ours" => Launch::new(Implementation::NatsRs),
             "go" => Launch::new(Implementation::NatsServer),
             version => Launch::new(Implementation::NatsServer).program(released_server(version).expect("a release")),
@@ -145,7 +149,7 @@ impl Network {
 
     fn config(&self, name: &str, blocks: &[&str]) -> String {
         let blocks = blocks.join("\n");
-        let mut text = String::from("listen: \"127.0.0.1:@PORT@\"\nhttp: \"<http>\"\n");
+        let mut text = String::from("listen: \"127.0.0.1:@PORT@\"\nhttp: \"<http>\"\nauthorization { timeout: 60 }\n");
         if !blocks.contains("server_name") {
             text += &format!("server_name: {name}\n");
         }

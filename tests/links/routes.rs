@@ -274,9 +274,7 @@ fn an_account_that_a_reload_adds_has_the_interest_of_peers() {
         a.await_peer(kind);
         // nats-server discards the interest of a route in an account that it does not have.
         let keeps_interest = a.is_ours() || kind == Kind::Gateway;
-        if keeps_interest {
-            eventually("interest", ["t.early"], || a.remote_interest("t."));
-        }
+        sync(&a.client("one"), &b.client("one"));
         a.reload(&[ACCOUNTS, &kind.accepting("")]);
         if keeps_interest {
             a.client("two").reach(&subscriber, "t.early");

@@ -41,7 +41,10 @@ impl Script {
         match kind {
             Kind::Route => {}
             Kind::Gateway => script.info["gateway"] = "GA".into(),
-            Kind::Leaf => merge(&mut script.info, &json!({ "client_id": 5, "leafnode_urls": [], "nonce": "n" })),
+            Kind::Leaf => {
+                let urls = [network.address("X.leaf").to_string()];
+                merge(&mut script.info, &json!({ "client_id": 5, "leafnode_urls": urls, "info_on_connect": true }));
+            }
         }
         script
     }

@@ -102,20 +102,28 @@ fn soliciting_servers_send_the_same_handshake_and_messages() {
         let listener = listen(network, "X", kind);
         let block = match kind {
             Kind::Route => kind.soliciting("one:pw@X", "pool_size: -1"),
-            Kind::Leaf => {
-                spoke(&[remote("one", "X", "account: ONE, deny_imports: no.in, first_info_timeout: \"60s\"")])
-            }
+            Kind::Leaf => spoke(&[remote("one", "X", "account: ONE, deny_imports: no.in")]),
             Kind::Gateway => kind.soliciting("one:pw@X", ""),
         };
         let b = network.start("B", &[ACCOUNTS, &block]);
         let (mut peer, mut script) = (accept(&listener), Script::accepting(network, kind));
         script.info["headers"] = has_headers.into();
+        script.info["compression"] = "off".into();
         peer.send(script.expand("%INFO;")).unwrap();
         let mut seen = Observations::default();
         for verb in if kind == Kind::Leaf { &["CONNECT "][..] } else { &["CONNECT ", "INFO "] } {
             let json = serde_json::from_str(&line_with(&mut peer, verb)[verb.len()..]).unwrap();
             seen.add_json(network, &format!("{} soliciting {}", kind.port(), verb.trim()), &json, "");
         }
+        let rest = match kind {
+            Kind::Route => "",
+            Kind::Leaf => r#"INFO {"connect_info":true,"remote_account":"ONE"};"#,
+            Kind::Gateway => concat!(
+                r#"INFO {"gateway":"GA","gateway_cmd":2,"gateway_cmd_payload":"T05F"};"#,
+                r#"INFO {"gateway":"GA","gateway_cmd":3,"gateway_cmd_payload":"T05F"};"#
+            ),
+        };
+        peer.send(script.expand(rest)).unwrap();
         let client = b.client("one");
         for step in ["%+ out.*;", "%+ out.a q 1;", "%- out.*;", "%- out.a q;"] {
             converse(&mut peer, &script.expand(step));

@@ -319,13 +319,10 @@ impl Peer {
             return Ok(false);
         }
         stream.socket().set_read_timeout(Some(left)).map_err(Error::io("setting a timeout"))?;
-        let start = self.unread.len();
-        self.unread.resize(start + READ_BYTES, 0);
-        let outcome = stream.read(&mut self.unread[start..]);
-        self.unread.truncate(start + outcome.as_ref().copied().unwrap_or(0));
-        match outcome {
+        let mut buffer = [0; READ_BYTES];
+        match stream.read(&mut buffer) {
             Ok(0) => self.is_closed = true,
-            Ok(_) => {}
+            Ok(count) => self.unread.extend_from_slice(&buffer[..count]),
             Err(error) => match error.kind() {
                 ErrorKind::WouldBlock | ErrorKind::TimedOut => return Ok(false),
                 ErrorKind::Interrupted => {}
