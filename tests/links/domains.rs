@@ -217,3 +217,25 @@ fn a_consumer_of_a_leafnode_works_across_a_gateway() {
         assert!(!is_no_responders(&far.request(&message.reply, "+ACK")));
     });
 }
+
+#[test]
+fn mirrors_and_sources_that_exist_first_start_when_the_leafnode_connects() {
+    run(&["ours", "go,ours"], &[()], |network, ()| {
+        let proxy = Proxy::start(network, "P.leaf", "H.leaf");
+        proxy.block();
+        let h = network.start("H", &[&jetstream("H"), &hub("advertise: \"<P.leaf>\"")]);
+        let l = network.start("L", &[&jetstream("L"), &spoke(&[remote("one", "P", "account: ONE")])]);
+        let (on_h, on_l) = (h.client("one"), l.client("one"));
+        fill(&on_h, &on_h, "H");
+        follow(&on_l, "L", "H");
+        proxy.heal();
+        h.await_leafnodes(1);
+        // nats-server waits until its first request has timed out.
+        if l.is_ours() {
+            // So would ours, for 40 s, if it did not notice the connection.
+            let start = std::time::Instant::now();
+            await_followers(&on_l, "L", 3, "H.3");
+            assert!(start.elapsed().as_secs() < 30, "the mirror has waited for a timeout");
+        }
+    });
+}
