@@ -10,7 +10,7 @@ use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remote
 use crate::delivery::NOTHING;
 use crate::imports::SHARING;
 use crate::leafnodes::restricted;
-use crate::network::{OURS, count, eventually, run};
+use crate::network::{OURS, column, count, eventually, run};
 use crate::proxy::Proxy;
 use crate::scripted::{Script, accept, converse, line_with, listen, merge, open};
 use crate::wire::login;
@@ -246,7 +246,7 @@ fn words_of_clients_and_leafnodes_cannot_break_other_connections() {
         far.subscribe("t.>");
         far.subscribe("t.> q");
         sync(&near, &far);
-        let starts = || crate::network::column(&b.connections(kind).into(), "start");
+        let starts = || column(&b.connections(kind).into(), "start");
         let before = starts();
         // Some of these break the connections of nats-server.
         for word in

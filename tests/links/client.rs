@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use support::Message;
 
-use crate::network::{Node, eventually, patience};
+use crate::network::{Node, count, eventually, patience};
 
 /// A payload with this prefix only shows that a path works. Tests do not see such messages.
 const PROBE: &str = "probe ";
@@ -327,7 +327,7 @@ pub fn exchange(clients: &[Client]) {
     let sids: Vec<_> = clients.iter().map(|it| ["*", ">", "* everywhere"].map(|key| subscribe(it, key))).collect();
     subscribe(&clients[0], "> first");
     sync_all(clients);
-    let large = "0123456789".repeat(7_000);
+    let large = "0123456789".repeat(count(700, 7_000));
     let header = "NATS/1.0\r\nKey: value\r\n\r\n";
     let forms = [("", "", "plain"), ("", "", ""), ("r.1", "", "a\r\nb"), ("", header, ""), ("r.2", header, &large)];
     for (index, client) in clients.iter().enumerate() {

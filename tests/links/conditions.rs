@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::client::exchange_as;
 use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
-use crate::network::{MIXES, Node, OURS, eventually, run};
+use crate::network::{MIXES, Node, OURS, count, eventually, run};
 use crate::proxy::Proxy;
 use crate::scripted::{Script, converse, merge, open};
 
@@ -63,7 +63,7 @@ fn a_mistake_in_the_configuration_is_logged_once() {
         ("route", "route", "name", &same_name),
     ];
     let indexes: Vec<usize> = (0..cases.len()).collect();
-    run(&["ours", "go,ours"], &indexes, |network, index| {
+    run(&["ours", "go,ours"][..count(1, 2)], &indexes, |network, index| {
         let (expected, reached, cause, block) = cases[index];
         let a = network.start("A", &[ACCOUNTS, &cluster("GA", &[], ""), &hub(""), &gateway("GA", &[], "")]);
         let proxy = Proxy::start(network, &format!("P.{expected}"), &format!("A.{reached}"));

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::client::{Client, delivered, is_no_responders, json_of, sync, sync_all, text};
 use crate::config::{ACCOUNTS, Kind, hub, remote, spoke};
 use crate::delivery::NOTHING;
-use crate::network::{MIXES, Network, Node, OLD_MIXES, eventually, in_mixes, run};
+use crate::network::{MIXES, Network, Node, eventually, in_mixes, run, wide_mixes};
 use crate::proxy::Proxy;
 
 /// JetStream for the account ONE.
@@ -35,7 +35,7 @@ fn call(client: &Client, domain: &str, operation: &str, request: &Value) -> Valu
 
 /// Runs `scenario` with a client on each side. It receives that client, one on the other side, and the other domain.
 fn in_both_directions(scenario: impl Fn(&Client, &Client, &str) + Sync) {
-    run(&[MIXES, &OLD_MIXES[..2]].concat(), &[()], |network, ()| {
+    run(&wide_mixes(), &[()], |network, ()| {
         let (_nodes, [on_h, on_l]) = domains(network, "H");
         scenario(&on_l, &on_h, "H");
         scenario(&on_h, &on_l, "L");

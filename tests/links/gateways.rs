@@ -3,13 +3,13 @@
 use std::time::Instant;
 
 use crate::client::{Client, exchange_as, publication, request_many, shares, sync, text};
-use crate::config::{ACCOUNTS, Kind, gateway};
-use crate::network::{MIXES, OLD_MIXES, OURS, count, eventually, in_mixes, run};
+use crate::config::{ACCOUNTS, Kind, cluster, gateway};
+use crate::network::{MIXES, OURS, count, eventually, in_mixes, run, wide_mixes};
 use crate::proxy::Proxy;
 
 #[test]
 fn gossip_connects_three_clusters_and_queue_groups_prefer_their_own() {
-    run(&[MIXES, &OLD_MIXES[..2]].concat(), &[()], |network, ()| {
+    run(&wide_mixes(), &[()], |network, ()| {
         let [a1, a2] = network.cluster("GA", ["A1", "A2"], &[&gateway("GA", &[], "")]);
         let b = network.start("B", &[&gateway("GB", &[("GA", "A1")], "")]);
         [&a1, &a2, &b].iter().for_each(|node| node.await_gateways(1));
@@ -90,8 +90,7 @@ fn replies_find_the_requesting_server_and_clients_see_no_prefix() {
 #[test]
 fn a_gateway_moves_to_a_server_that_joined_later() {
     in_mixes(|network| {
-        let member =
-            |name, routes| network.start(name, &[&crate::config::cluster("GA", routes, ""), &gateway("GA", &[], "")]);
+        let member = |name, routes| network.start(name, &[&cluster("GA", routes, ""), &gateway("GA", &[], "")]);
         let a1 = member("A1", &[]);
         let b = network.start("B", &[&gateway("GB", &[("GA", "A1")], "")]);
         exchange_as("", &[&a1, &b]);

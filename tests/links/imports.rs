@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::client::{Client, delivered, json_of, request_many, sync, text};
 use crate::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
 use crate::delivery::NOTHING;
-use crate::network::{MIXES, OLD_MIXES, count, eventually, in_mixes, run};
+use crate::network::{MIXES, count, eventually, in_mixes, run, wide_mixes};
 
 /// ONE exports, TWO imports.
 pub const SHARING: &str = r#"
@@ -64,7 +64,7 @@ fn use_imports(exporter: &Client, importer: &Client, place: &str) -> Value {
 
 #[test]
 fn streams_and_services_cross_routes_and_gateways() {
-    run(&[MIXES, &OLD_MIXES[..2]].concat(), &[Kind::Route, Kind::Gateway], |network, kind| {
+    run(&wide_mixes(), &[Kind::Route, Kind::Gateway], |network, kind| {
         let [a, b] = network.pair_with(kind, SHARING);
         for (near, far) in [(&a, &b), (&b, &a)] {
             assert_eq!(use_imports(&near.client("one"), &far.client("two"), &near.name), "TWO");

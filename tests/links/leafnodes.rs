@@ -8,7 +8,7 @@ use support::Random;
 use crate::client::{Client, delivered, exchange, exchange_as, shares, sync};
 use crate::config::{ACCOUNTS, Kind, cluster, hub, remote, remotes, spoke};
 use crate::delivery::NOTHING;
-use crate::network::{MIXES, OLD_MIXES, OURS, ROUTES_PER_PEER, column, count, eventually, in_mixes, run};
+use crate::network::{MIXES, OURS, ROUTES_PER_PEER, column, count, eventually, in_mixes, run, wide_mixes};
 use crate::proxy::Proxy;
 use crate::routes::{AUTO, compression};
 
@@ -116,7 +116,7 @@ fn a_spoke_of_two_hubs_does_not_connect_them_unless_it_is_the_hub() {
 
 #[test]
 fn clusters_on_both_sides_deliver_one_copy() {
-    run(&[MIXES, &OLD_MIXES[..2]].concat(), &[["H1", "H1"], ["H2", "H1"]], |network, [first, second]| {
+    run(&wide_mixes(), &[["H1", "H1"], ["H2", "H1"]], |network, [first, second]| {
         let [h1, h2] = network.cluster("H", ["H1", "H2"], &[&hub("")]);
         let l1 = network.start("L1", &[&cluster("L", &[], ""), &spoke(&[remote("", first, "")])]);
         let l2 = network.start("L2", &[&cluster("L", &["L1"], ""), &spoke(&[remote("", second, "")])]);
@@ -197,7 +197,7 @@ fn no_wildcard_or_queue_group_evades_a_deny_rule() {
 
 #[test]
 fn allow_lists_of_the_hub_apply_and_a_removed_user_is_disconnected() {
-    run(&[MIXES, &OLD_MIXES[..2]].concat(), &[()], |network, ()| {
+    run(&wide_mixes(), &[()], |network, ()| {
         let user = restricted("publish: [up.1, \"sync.*\"], subscribe: [down.1, \"sync.*\"]");
         let h = network.start("H", &[&user, &hub("")]);
         let l = network.start("L", &[&spoke(&[remote("leaf", "H", "")])]);

@@ -6,7 +6,7 @@
 //! | Variable | Effect |
 //! |---|---|
 //! | `LINKS_MIX` | runs one mix only, such as `ours,2.10.26`. `go` checks the tests themselves, with nats-server in every role |
-//! | `LINKS_FULL` | uses large counts of messages, subscriptions and accounts |
+//! | `LINKS_FULL` | uses large counts of messages, subscriptions and accounts, and more mixes |
 //! | `LINKS_PATIENCE` | seconds to wait for a condition (60) |
 //! | `LINKS_LOG` | lines of each server's log that a failed test prints (15) |
 //! | `MESH_SECONDS`, `MESH_SEED` | duration and seed of the mesh test |

@@ -34,7 +34,8 @@ struct Mesh<'a> {
 #[test]
 fn each_message_arrives_once_after_connections_break_and_heal() {
     let duration = Duration::from_secs(setting("MESH_SECONDS").unwrap_or(3));
-    let mixes = ["ours", "ours,go,2.12.8,ours,2.10.26", "go,ours"];
+    // 2.10 is a leafnode: as a gateway, it can lose queue groups after a reconnect, also among nats-servers alone.
+    let mixes = ["ours", "ours,go,2.12.8,ours,go,ours,2.10.26", "go,ours"];
     run(&mixes, &[setting("MESH_SEED").unwrap_or(1)], |network, seed| {
         let mut mesh = Mesh::start(network, seed);
         let start = Instant::now();

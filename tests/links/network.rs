@@ -22,17 +22,29 @@ pub const OURS: &[&str] = &["ours"];
 /// Connections between two servers of a cluster: the default pool, and one for the system account.
 pub const ROUTES_PER_PEER: usize = 4;
 
+/// Returns [`MIXES`], and in a full run also the mixes with 2.10.
+pub fn wide_mixes() -> Vec<&'static str> {
+    [MIXES, &OLD_MIXES[..count(0, 2)]].concat()
+}
+
 /// Runs a scenario with our servers only and in both mixes.
 pub fn in_mixes(scenario: impl Fn(&Network) + Sync) {
     run(MIXES, &[()], |network, ()| scenario(network));
 }
 
 /// Runs a scenario for each mix and each case, all at the same time.
+///
+/// Of more than three cases, a normal run tries only the first one with our servers alone, since the two mixes have ours
+/// in both roles.
 pub fn run<C: Copy + Debug + Sync>(mixes: &[&str], cases: &[C], scenario: impl Fn(&Network, C) + Sync) {
     let chosen = env::var("LINKS_MIX").ok();
     let mixes = chosen.as_deref().map_or(mixes.to_vec(), |mix| vec![mix]);
+    let cases_of = |mix: &str| {
+        let is_covered = mix == "ours" && mixes == MIXES && cases.len() > 3;
+        cases.iter().take(if is_covered { count(1, cases.len()) } else { cases.len() })
+    };
     thread::scope(|scope| {
-        for (mix, case) in mixes.iter().flat_map(|mix| cases.iter().map(move |case| (mix, case))) {
+        for (mix, case) in mixes.iter().flat_map(|mix| cases_of(mix).map(move |case| (mix, case))) {
             let named = thread::Builder::new().name(format!("{mix} {case:?}"));
             named.spawn_scoped(scope, || scenario(&Network::new(mix), *case)).expect("a thread starts");
         }

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use futures_util::StreamExt;
 use rustix::process::Signal;
 
-use crate::client::{Client, delivered, exchange_as, publication, shares, sync, sync_all, text};
+use crate::client::{Client, delivered, exchange, exchange_as, publication, shares, sync, sync_all, text};
 use crate::config::{ACCOUNTS, Kind, cluster};
 use crate::delivery::NOTHING;
 use crate::network::{
-    MIXES, Node, OLD_MIXES, ROUTES_PER_PEER, column, count, eventually, in_mixes, items, patience, run,
+    MIXES, Network, Node, OLD_MIXES, ROUTES_PER_PEER, column, count, eventually, in_mixes, items, patience, run,
 };
 use crate::proxy::Proxy;
 
@@ -78,7 +78,7 @@ fn a_server_that_restarts_joins_again_through_gossip() {
     });
 }
 
-fn pools(network: &crate::network::Network, (first, second, routes): (&str, &str, usize)) {
+fn pools(network: &Network, (first, second, routes): (&str, &str, usize)) {
     let a = network.start("A", &[ACCOUNTS, &cluster("C", &[], first)]);
     let b = network.start("B", &[ACCOUNTS, &cluster("C", &["A"], second)]);
     await_mesh("one", &[&a, &b], routes);
@@ -125,7 +125,7 @@ pub fn compression(kind: Kind, mixes: &[&str], cases: &[([&str; 2], [&str; 2])])
             let (publisher, subscriber) = (near.client("one"), far.client("one"));
             let sid = subscriber.subscribe(&far.name);
             sync(&publisher, &subscriber);
-            let (before, payload) = (proxy.bytes(), "abcd".repeat(40_000));
+            let (before, payload) = (proxy.bytes(), "abcd".repeat(25_000));
             publisher.publish(&far.name, &payload);
             assert!(text(&subscriber.next(&sid)) == payload);
             let is_compressed = proxy.bytes() - before < payload.len();
@@ -347,7 +347,7 @@ fn a_server_in_lame_duck_mode_is_not_advertised_but_still_routes() {
         for client in &clients {
             eventually("URLs", addresses(&[&a]), || connect_urls(client));
         }
-        crate::client::exchange(&clients);
+        exchange(&clients);
     });
 }
 

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::client::{Client, json_of, sync, sync_all};
 use crate::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
-use crate::network::{MIXES, OLD_MIXES, eventually, in_mixes, run};
+use crate::network::{MIXES, eventually, in_mixes, run, wide_mixes};
 
 /// Sends a request and returns the names of the first `count` servers that respond, sorted.
 #[track_caller]
@@ -22,7 +22,7 @@ fn responders(client: &Client, subject: &str, filter: &str, count: usize) -> Vec
 
 #[test]
 fn requests_reach_all_servers_or_the_chosen_ones() {
-    run(&[MIXES, &OLD_MIXES[..1]].concat(), KINDS, |network, kind| {
+    run(&wide_mixes(), KINDS, |network, kind| {
         let [a, b] = network.pair(kind);
         let clients = [a.client("sys"), b.client("sys")];
         sync_all(&clients);

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::client::{exchange, exchange_as};
 use crate::config::{ACCOUNTS, KINDS, Kind, cluster, hub, remote, spoke};
-use crate::network::{MIXES, OLD_MIXES, ROUTES_PER_PEER, eventually, in_mixes, run};
+use crate::network::{MIXES, ROUTES_PER_PEER, eventually, in_mixes, run, wide_mixes};
 use crate::routes::await_mesh;
 
 /// The certificate, key and trusted authority of one server.
@@ -56,7 +56,7 @@ fn authority(name: &str) -> TestAuthority {
 fn servers_verify_and_pin_each_other() {
     let authority = authority("trusted");
     let (first, second) = (Identity::of(&authority), Identity::of(&authority));
-    run(&[MIXES, &OLD_MIXES[..1]].concat(), KINDS, |network, kind| {
+    run(&wide_mixes(), KINDS, |network, kind| {
         let more = if kind == Kind::Gateway { "" } else { "\ncompression: s2_fast" };
         let accepting = first.block(&format!("verify: true, {}", second.pin())) + more;
         let a = network.start("A", &[ACCOUNTS, &kind.accepting(&accepting)]);
