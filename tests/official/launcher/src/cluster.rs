@@ -19,6 +19,8 @@ pub fn run_cluster(_config: &str) -> Cluster {
     let routes = free_ports().map(|port| format!("nats://127.0.0.1:{port}"));
     let start = |(number, listen): (usize, &String)| {
         let mut arguments = arguments_of("", "-1");
+        // On all interfaces, nats-server advertises no address if the machine only has the loopback interface.
+        arguments.extend(["--addr", "127.0.0.1"].map(str::to_owned));
         let name = format!("node{}", number + 1);
         let flags = ["--server_name", &name, "--cluster_name", "cluster", "--cluster", listen, "--routes"];
         arguments.extend(flags.map(str::to_owned));
