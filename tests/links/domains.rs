@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use crate::client::{Client, delivered, is_no_responders, json_of, sync, sync_all, text};
-use crate::config::{ACCOUNTS, hub, remote, spoke};
+use crate::config::{ACCOUNTS, Kind, hub, remote, spoke};
 use crate::delivery::NOTHING;
-use crate::network::{MIXES, Network, Node, OLD_MIXES, eventually, in_mixes, run};
+use crate::network::{MIXES, Network, Node, eventually, in_mixes, run, wide_mixes};
 use crate::proxy::Proxy;
 
 /// JetStream for the account ONE.
@@ -17,7 +17,7 @@ fn jetstream(domain: &str) -> String {
 
 /// Starts the domains H and L. The leafnode connects to the server or proxy `through`.
 fn domains<'a>(network: &'a Network, through: &str) -> ([Node<'a>; 2], [Client; 2]) {
-    let h = network.start("H", &[&jetstream("H"), &hub("no_advertise: true")]);
+    let h = network.start("H", &[&jetstream("H"), &hub(&format!("advertise: \"<{through}.leaf>\""))]);
     let remotes = [remote("one", through, "account: ONE"), remote("sys", through, "account: SYS")];
     let l = network.start("L", &[&jetstream("L"), &spoke(&remotes)]);
     let clients = [h.client("one"), l.client("one")];
@@ -35,7 +35,7 @@ fn call(client: &Client, domain: &str, operation: &str, request: &Value) -> Valu
 
 /// Runs `scenario` with a client on each side. It receives that client, one on the other side, and the other domain.
 fn in_both_directions(scenario: impl Fn(&Client, &Client, &str) + Sync) {
-    run(&[MIXES, &OLD_MIXES[..2]].concat(), &[()], |network, ()| {
+    run(&wide_mixes(), &[()], |network, ()| {
         let (_nodes, [on_h, on_l]) = domains(network, "H");
         scenario(&on_l, &on_h, "H");
         scenario(&on_h, &on_l, "L");
@@ -195,5 +195,47 @@ fn two_leafnodes_reach_their_domains_through_a_cluster_without_jetstream() {
         fill(&clients[0], &clients[1], "Y");
         follow(&clients[0], "X", "Y");
         await_followers(&clients[0], "X", 3, "Y.3");
+    });
+}
+
+#[test]
+fn a_consumer_of_a_leafnode_works_across_a_gateway() {
+    in_mixes(|network| {
+        let [_a, b] = network.pair_with(Kind::Gateway, &format!("{ACCOUNTS}\n{}", hub("")));
+        let l = network.start("L", &[&jetstream("L"), &spoke(&[remote("one", "A", "account: ONE")])]);
+        let clients = [b.client("one"), l.client("one")];
+        sync_all(&clients);
+        let [far, near] = &clients;
+        fill(far, near, "L");
+        let config = json!({ "durable_name": "C", "ack_policy": "explicit" });
+        call(far, "L", "CONSUMER.CREATE.S.C", &json!({ "stream_name": "S", "config": config }));
+        let inbox = far.subscribe("inbox");
+        sync_all(&clients);
+        far.publish("$JS.L.API.CONSUMER.MSG.NEXT.S.C inbox", "1");
+        let message = far.next(&inbox);
+        assert_eq!(message.subject, "L.1");
+        assert!(!is_no_responders(&far.request(&message.reply, "+ACK")));
+    });
+}
+
+#[test]
+fn mirrors_and_sources_that_exist_first_start_when_the_leafnode_connects() {
+    run(&["ours", "go,ours"], &[()], |network, ()| {
+        let proxy = Proxy::start(network, "P.leaf", "H.leaf");
+        proxy.block();
+        let h = network.start("H", &[&jetstream("H"), &hub("advertise: \"<P.leaf>\"")]);
+        let l = network.start("L", &[&jetstream("L"), &spoke(&[remote("one", "P", "account: ONE")])]);
+        let (on_h, on_l) = (h.client("one"), l.client("one"));
+        fill(&on_h, &on_h, "H");
+        follow(&on_l, "L", "H");
+        proxy.heal();
+        h.await_leafnodes(1);
+        // nats-server waits until its first request has timed out.
+        if l.is_ours() {
+            // So would ours, for 40 s, if it did not notice the connection.
+            let start = std::time::Instant::now();
+            await_followers(&on_l, "L", 3, "H.3");
+            assert!(start.elapsed().as_secs() < 30, "the mirror has waited for a timeout");
+        }
     });
 }

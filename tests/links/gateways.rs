@@ -3,13 +3,13 @@
 use std::time::Instant;
 
 use crate::client::{Client, exchange_as, publication, request_many, shares, sync, text};
-use crate::config::{ACCOUNTS, Kind, gateway};
-use crate::network::{MIXES, OLD_MIXES, OURS, count, eventually, in_mixes, run};
+use crate::config::{ACCOUNTS, Kind, cluster, gateway};
+use crate::network::{MIXES, OURS, count, eventually, in_mixes, run, wide_mixes};
 use crate::proxy::Proxy;
 
 #[test]
 fn gossip_connects_three_clusters_and_queue_groups_prefer_their_own() {
-    run(&[MIXES, &OLD_MIXES[..2]].concat(), &[()], |network, ()| {
+    run(&wide_mixes(), &[()], |network, ()| {
         let [a1, a2] = network.cluster("GA", ["A1", "A2"], &[&gateway("GA", &[], "")]);
         let b = network.start("B", &[&gateway("GB", &[("GA", "A1")], "")]);
         [&a1, &a2, &b].iter().for_each(|node| node.await_gateways(1));
@@ -90,8 +90,7 @@ fn replies_find_the_requesting_server_and_clients_see_no_prefix() {
 #[test]
 fn a_gateway_moves_to_a_server_that_joined_later() {
     in_mixes(|network| {
-        let member =
-            |name, routes| network.start(name, &[&crate::config::cluster("GA", routes, ""), &gateway("GA", &[], "")]);
+        let member = |name, routes| network.start(name, &[&cluster("GA", routes, ""), &gateway("GA", &[], "")]);
         let a1 = member("A1", &[]);
         let b = network.start("B", &[&gateway("GB", &[("GA", "A1")], "")]);
         exchange_as("", &[&a1, &b]);
@@ -133,7 +132,7 @@ fn requests_without_a_response_leave_nothing_in_memory() {
         let (requester, service) = (a.client("one"), b.client("one"));
         service.subscribe("silent");
         sync(&requester, &service);
-        let padding = "x".repeat(count(3_000, 100));
+        let padding = "x".repeat(100);
         let load = |rounds: std::ops::Range<usize>| {
             for round in rounds {
                 let sid = requester.subscribe(&format!("r.{round}.>"));
@@ -145,9 +144,9 @@ fn requests_without_a_response_leave_nothing_in_memory() {
             }
             b.server.process().resident_bytes().unwrap()
         };
-        let (before, after) = (load(0..9), load(9..count(21, 2_000)));
-        // The reply subjects of the second load take at least 18 MB.
-        assert!(!b.is_ours() || after < before + 15_000_000, "{before} bytes became {after}");
+        let (before, after) = (load(0..count(1, 100)), load(100..count(109, 2_100)));
+        // In a full run, the reply subjects of the second load take more than 100 MB.
+        assert!(!b.is_ours() || after < before + 30_000_000, "{before} bytes became {after}");
     });
 }
 

@@ -22,17 +22,29 @@ pub const OURS: &[&str] = &["ours"];
 /// Connections between two servers of a cluster: the default pool, and one for the system account.
 pub const ROUTES_PER_PEER: usize = 4;
 
+/// Returns [`MIXES`], and in a full run also the mixes with 2.10.
+pub fn wide_mixes() -> Vec<&'static str> {
+    [MIXES, &OLD_MIXES[..count(0, 2)]].concat()
+}
+
 /// Runs a scenario with our servers only and in both mixes.
 pub fn in_mixes(scenario: impl Fn(&Network) + Sync) {
     run(MIXES, &[()], |network, ()| scenario(network));
 }
 
 /// Runs a scenario for each mix and each case, all at the same time.
+///
+/// Of more than three cases, a normal run tries only the first one with our servers alone, since the two mixes have ours
+/// in both roles.
 pub fn run<C: Copy + Debug + Sync>(mixes: &[&str], cases: &[C], scenario: impl Fn(&Network, C) + Sync) {
     let chosen = env::var("LINKS_MIX").ok();
     let mixes = chosen.as_deref().map_or(mixes.to_vec(), |mix| vec![mix]);
+    let cases_of = |mix: &str| {
+        let is_covered = mix == "ours" && mixes == MIXES && cases.len() > 3;
+        cases.iter().take(if is_covered { count(1, cases.len()) } else { cases.len() })
+    };
     thread::scope(|scope| {
-        for (mix, case) in mixes.iter().flat_map(|mix| cases.iter().map(move |case| (mix, case))) {
+        for (mix, case) in mixes.iter().flat_map(|mix| cases_of(mix).map(move |case| (mix, case))) {
             let named = thread::Builder::new().name(format!("{mix} {case:?}"));
             named.spawn_scoped(scope, || scenario(&Network::new(mix), *case)).expect("a thread starts");
         }
@@ -105,7 +117,11 @@ impl Network {
 
     pub fn start_with_flags(&self, name: &str, blocks: &[&str], flags: &str) -> Node<'_> {
         let program = &self.programs[self.started.replace(self.started.get() + 1) % self.programs.len()];
-        let launch = match program.as_str() {
+        self.start_program(program, name, blocks, flags)
+    }
+
+    pub fn start_program<'a>(&'a self, program: &'a str, name: &str, blocks: &[&str], flags: &str) -> Node<'a> {
+        let launch = match program {
             "ours" => Launch::new(Implementation::NatsRs),
             "go" => Launch::new(Implementation::NatsServer),
             version => Launch::new(Implementation::NatsServer).program(released_server(version).expect("a release")),
@@ -145,7 +161,7 @@ impl Network {
 
     fn config(&self, name: &str, blocks: &[&str]) -> String {
         let blocks = blocks.join("\n");
-        let mut text = String::from("listen: \"127.0.0.1:@PORT@\"\nhttp: \"<http>\"\n");
+        let mut text = String::from("listen: \"127.0.0.1:@PORT@\"\nhttp: \"<http>\"\nauthorization { timeout: 60 }\n");
         if !blocks.contains("server_name") {
             text += &format!("server_name: {name}\n");
         }
