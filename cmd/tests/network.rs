@@ -15,7 +15,7 @@ use support::{Implementation, Launch, Server, free_port, wait_until};
 use terminal::Terminal;
 
 /// The servers that each test runs on.
-const IMPLEMENTATIONS: &[Implementation] = &[Implementation::NatsServer];
+const IMPLEMENTATIONS: &[Implementation] = &[Implementation::NatsServer, Implementation::NatsRs];
 
 const NAMES: [&str; 4] = ["east-1", "east-2", "leaf", "west-1"];
 

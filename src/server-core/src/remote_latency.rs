@@ -35,9 +35,12 @@ enum Waiting {
     OtherHalf(Box<ServiceLatency>),
 }
 
+/// A part of a measurement, and when it is given up.
+type WaitingUntil = (Moment, Waiting);
+
 /// What an account waits for, by reply subject. The lock is a leaf.
 #[derive(Debug, Default)]
-pub(crate) struct RemoteLatencies(Mutex<HashMap<Box<[u8]>, (Moment, Waiting)>>);
+pub(crate) struct RemoteLatencies(Mutex<HashMap<Box<[u8]>, WaitingUntil>>);
 
 impl RemoteLatencies {
     /// Starts measuring a request from another server, if that server measures it.

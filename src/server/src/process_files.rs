@@ -90,7 +90,7 @@ mod tests {
     #[test]
     fn the_ports_file_lists_urls_by_service() {
         let address: SocketAddr = "127.0.0.1:4222".parse().expect("valid");
-        let ports = Ports { nats: urls_of("nats", address), monitoring: Vec::new() };
+        let ports = Ports { nats: urls_of("nats", address), ..Ports::default() };
         assert_eq!(ports.to_json(), r#"{"nats":["nats://127.0.0.1:4222"]}"#);
     }
 

@@ -1,5 +1,6 @@
 //! Faults in a running server.
 
+use std::cell::Cell;
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::pin::pin;
@@ -8,7 +9,7 @@ use std::time::Duration;
 use options::ConfigInputs;
 
 use crate::{HubCommand, Server, Start};
-use threads::fault::{catch, contain, reported, tell_faults_in_log};
+use threads::fault::{contain, reported};
 
 /// What a test's client says to break the task of its connection.
 const TRIGGER: &[u8] = b"PUB break.this.connection 0\r\n";
@@ -16,14 +17,6 @@ const TRIGGER: &[u8] = b"PUB break.this.connection 0\r\n";
 /// Called with what every connection reads, in tests only.
 pub(crate) fn break_on_trigger(bytes: &[u8]) {
     assert!(bytes != TRIGGER, "a fault that a test asked for, with a secret in its text");
-}
-
-#[test]
-fn a_panic_becomes_a_value_with_its_place() {
-    tell_faults_in_log();
-    let fault = catch(|| panic!("secret {}", 7)).expect_err("it panicked");
-    assert!(fault.place.contains("fault/tests.rs") && !fault.place.contains("secret"), "{}", fault.place);
-    assert_eq!(catch(|| 5).expect("no panic"), 5);
 }
 
 #[tokio::test]

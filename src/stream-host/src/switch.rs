@@ -18,7 +18,7 @@ impl JetStreamSwitch {
     /// Starts JetStream if the options say so; reports know it from then on, while it recovers its streams.
     ///
     /// # Errors
-    /// As [`JetStream::open`] and [`JetStream::recover`]; then it is off.
+    /// As `JetStream::open` and [`JetStream::recover`]; then it is off.
     fn start(&self, options: &Options, published: &Arc<Published>, clock: &Clock) -> Result<(), JetStreamError> {
         if !options.jetstream.is_enabled {
             return Ok(());
@@ -41,7 +41,7 @@ impl JetStreamSwitch {
     /// there at the end.
     ///
     /// # Errors
-    /// As [`JetStream::open`]; then it is off.
+    /// As `JetStream::open`; then it is off.
     pub fn start_aside(
         self: &Arc<Self>,
         options: &Arc<Options>,

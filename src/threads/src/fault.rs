@@ -77,3 +77,16 @@ pub async fn contain<F: Future>(mut future: Pin<&mut F>) -> Result<F::Output, Fa
     })
     .await
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_panic_becomes_a_value_with_its_place() {
+        tell_faults_in_log();
+        let fault = catch(|| panic!("secret {}", 7)).expect_err("it panicked");
+        assert!(fault.place.contains("src/fault.rs") && !fault.place.contains("secret"), "{}", fault.place);
+        assert_eq!(catch(|| 5).expect("no panic"), 5);
+    }
+}

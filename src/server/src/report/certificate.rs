@@ -31,12 +31,12 @@ mod tests {
         let file = std::env::temp_dir().join(format!("nats-rs-expiry-{}.pem", std::process::id()));
         std::fs::write(&file, pem).expect("written");
         let mut options = loaded("").options;
-        assert_eq!(super::expiry(&options), None);
+        assert_eq!(super::expiry(options.tls.block.as_ref()), None);
         let cert_file = file.to_string_lossy().into_owned();
         let pair = options::CertificatePair { cert_file, key_file: String::new() };
         options.tls.block = Some(options::TlsOptions { certificates: vec![pair], ..options::TlsOptions::default() });
-        assert_eq!(super::expiry(&options), clock::Timestamp::parse("2031-02-03T00:00:00Z"));
+        assert_eq!(super::expiry(options.tls.block.as_ref()), clock::Timestamp::parse("2031-02-03T00:00:00Z"));
         std::fs::remove_file(&file).expect("removed");
-        assert_eq!(super::expiry(&options), None);
+        assert_eq!(super::expiry(options.tls.block.as_ref()), None);
     }
 }

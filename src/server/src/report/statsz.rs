@@ -35,7 +35,6 @@ impl Reports {
                 implementation: IMPLEMENTATION.to_owned(),
                 implementation_version: IMPLEMENTATION_VERSION.to_owned(),
                 git_commit: GIT_COMMIT.to_owned(),
-                ..ServerTopology::default()
             },
         };
         StatszMessage { server, statsz }

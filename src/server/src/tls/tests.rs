@@ -316,8 +316,8 @@ fn clients_are_told_apart_by_their_certificates() {
     assert_eq!(peer.certificates[0].subject, "CN=client,O=Acme");
     assert_eq!(peer.identity.expect("a certificate").subject(), "CN=client,O=Acme");
     assert!(listener.checks.is_pinned(&peer.certificates), "none are pinned");
-    listener.pinned = [peer.certificates[0].spki_sha256.clone()].into();
-    assert!(listener.checks.is_pinned(&peer.certificates) && !listener.is_pinned(&[]));
+    listener.checks.pinned = [peer.certificates[0].spki_sha256.clone()].into();
+    assert!(listener.checks.is_pinned(&peer.certificates) && !listener.checks.is_pinned(&[]));
 
     let elsewhere = Workshop::new();
     let stranger = elsewhere.issue("stranger", &["stranger.example"]);
