@@ -10,6 +10,7 @@ mod import_export;
 mod limits;
 mod mapping;
 mod matching;
+mod operator;
 mod peer_rules;
 mod permissions;
 mod reply_permits;
@@ -19,8 +20,9 @@ mod user;
 
 pub use account::{AccountConfig, AccountName, MessageTraceConfig};
 pub use authenticate::{
-    AuthContext, Authenticator, CertificateAttribute, Decision, DenyReason, Evidence, Grant, Login, PasswordCheck,
-    PeerIdentity, ProxyEvidence, Renewal, TrustedProxies, is_bcrypt,
+    AuthContext, Authenticator, CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply,
+    CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, Login, OperatorMode,
+    PasswordCheck, PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, is_bcrypt,
 };
 pub use error::{AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, Place, TranslationError};
 pub use graph::{AccountGraph, AccountView, ExportedService, ImportedService, ImportedStream, ShadowSubscription};
@@ -30,6 +32,7 @@ pub use import_export::{
 };
 pub use limits::{AccountLimits, ConnectionLimits};
 pub use mapping::{Mapped, Mapping, MappingDestination, Mappings};
+pub use operator::{ClaimsError, TrustedAccount, TrustedAccounts, TrustedOperators, check_rights, unix_seconds};
 pub use peer_rules::PeerRules;
 pub use permissions::{
     Permissions, PermissionsConfig, ResponsePermission, SubjectPermission, SubjectRule, SubscribeVerdict,

@@ -14,6 +14,15 @@ pub struct AccountLimits {
 }
 
 impl AccountLimits {
+    /// These limits, narrowed by those of a user.
+    #[must_use]
+    pub fn for_user(self, user: Option<&crate::JwtUser>) -> Self {
+        let Some(user) = user else { return self };
+        let ConnectionLimits { subscriptions_max, payload_max } =
+            ConnectionLimits::resolve(ConnectionLimits::default(), &self, user.limits);
+        Self { subscriptions_max, payload_max, ..self }
+    }
+
     /// Whether an account that has this many clients takes one more.
     #[must_use]
     pub fn takes_connection(&self, connections: u64) -> bool {

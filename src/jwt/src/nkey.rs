@@ -244,6 +244,18 @@ impl CurveKeyPair {
     pub fn public_key(&self) -> String {
         self.0.public_key()
     }
+
+    /// Encrypts a message for a public curve key; `None` if that is not one. `nonce` must be random.
+    #[must_use]
+    pub fn seal(&self, message: &[u8], recipient: &str, nonce: [u8; 24]) -> Option<Vec<u8>> {
+        self.0.seal_with_nonce(message, &nkeys::XKey::from_public_key(recipient).ok()?, nonce.into()).ok()
+    }
+
+    /// Decrypts a message; `None` unless `sender` has encrypted it for this key.
+    #[must_use]
+    pub fn open(&self, sealed: &[u8], sender: &str) -> Option<Vec<u8>> {
+        self.0.open(sealed, &nkeys::XKey::from_public_key(sender).ok()?).ok()
+    }
 }
 
 impl fmt::Debug for CurveKeyPair {

@@ -450,6 +450,8 @@ pub struct AccountJetStreamOptions {
     pub ack_pending_max: Option<u64>,
     /// `cluster_traffic: owner`: replication runs in the account instead of the system account.
     pub replicates_in_account: bool,
+    /// Limits by number of replicas, which only JWTs have. The other fields then repeat those of `R1`.
+    pub tiers: std::collections::BTreeMap<String, Self>,
 }
 
 pub(crate) const ACCOUNT: &[Field<AccountJetStreamOptions>] = &[

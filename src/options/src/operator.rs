@@ -5,6 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use conf::{Entry, Map, ValueKind};
+use jwt::{Claims, claims};
 
 use crate::field::{Field, FieldKind};
 use crate::gateway::read_url;
@@ -54,6 +55,8 @@ pub struct FolderResolverOptions {
 pub struct OperatorOptions {
     /// `operator`: files with operator JWTs, or the JWTs themselves.
     pub operators: Vec<String>,
+    /// The JWTs of `operators`.
+    pub tokens: Vec<String>,
     /// `resolver`.
     pub resolver: Option<ResolverOptions>,
     /// `resolver_tls`.
@@ -66,6 +69,14 @@ pub struct OperatorOptions {
     pub trusted_keys: Vec<String>,
     /// `default_sentinel`: user JWT of clients that bring none.
     pub default_sentinel: Option<String>,
+}
+
+impl OperatorOptions {
+    /// Whether the server is in operator mode.
+    #[must_use]
+    pub fn is_enabled(&self) -> bool {
+        !self.operators.is_empty()
+    }
 }
 
 /// JWTs never show: a sentinel lets its bearer in.
@@ -121,13 +132,61 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
 /// The first characters of every JWT: `{"` in base64.
 const JWT_PREFIX: &str = "eyJ";
 
+/// The version of nats-server that `assert_server_version` is compared with.
+const SERVER_VERSION: [u64; 3] = [2, 15, 1];
+
+/// Takes the system account from the first operator, unless one is configured.
+pub(crate) fn default_system_account(options: &mut Options) {
+    let first = options.operator.tokens.first().and_then(|token| Claims::<claims::Operator>::decode(token).ok());
+    if let Some(key) = first.map(|operator| operator.nats.system_account).filter(|key| !key.is_empty()) {
+        options.accounts.system_account.get_or_insert_with(|| account::AccountName::new(&key));
+    }
+}
+
+/// Checks the JWTs of operator mode; returns the key and the text of the first problem.
+pub(crate) fn check_tokens(options: &Options) -> Result<(), (&'static str, String)> {
+    let mut system_accounts = Vec::new();
+    for token in &options.operator.tokens {
+        let operator = Claims::<claims::Operator>::decode(token)
+            .map_err(|error| ("operator", format!("error parsing operator JWT: {error}")))?;
+        let version = &operator.nats.assert_server_version;
+        let parts: Option<Vec<u64>> = version.split('.').map(|part| part.parse().ok()).collect();
+        if !version.is_empty() && parts.is_none_or(|parts| parts.len() != 3 || parts[..] > SERVER_VERSION[..]) {
+            return Err(("operator", format!("operator {} requires server version {version:?}", operator.subject)));
+        }
+        system_accounts.extend(Some(operator.nats.system_account).filter(|key| !key.is_empty()));
+    }
+    let system = options.accounts.system_account.as_ref().filter(|_| !options.accounts.has_no_system_account);
+    if system.is_some_and(|key| !system_accounts.is_empty() && !system_accounts.contains(&key.to_string())) {
+        return Err(("system_account", "system_account in config and operator JWT must be identical".to_owned()));
+    }
+    if system.is_none() && matches!(options.operator.resolver, Some(ResolverOptions::Folder(_))) {
+        return Err(("resolver", "this resolver needs a system account; set system_account".to_owned()));
+    }
+    for (key, token) in &options.operator.preload {
+        jwt::decode_token(token)
+            .map_err(|error| ("resolver_preload", format!("invalid account JWT for {key:?}: {error}")))?;
+    }
+    if let Some(token) = &options.operator.default_sentinel {
+        // The template of a signing key may make it a bearer token.
+        let is_bearer =
+            |user: Claims<claims::User>| user.nats.rights.bearer_token || !user.nats.issuer_account.is_empty();
+        if !Claims::decode(token).is_ok_and(is_bearer) {
+            return Err(("default_sentinel", "default sentinel must be a bearer token".to_owned()));
+        }
+    }
+    Ok(())
+}
+
 fn read_operators(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
     for (text, position) in reader.texts(entry).unwrap_or_default() {
-        if !text.starts_with(JWT_PREFIX) {
+        if text.starts_with(JWT_PREFIX) {
+            options.operator.tokens.push(text.trim().to_owned());
+        } else {
             let content = reader.read_file(std::path::Path::new(&text));
-            match content {
-                Ok(bytes) if String::from_utf8_lossy(&bytes).contains(JWT_PREFIX) => {}
-                Ok(_) => reader.contradiction(&position, format!("error parsing operator JWT: {text} holds no JWT")),
+            match content.map(|bytes| jwt::find_token(&String::from_utf8_lossy(&bytes)).map(str::to_owned)) {
+                Ok(Some(token)) => options.operator.tokens.push(token),
+                Ok(None) => reader.contradiction(&position, format!("error parsing operator JWT: {text} holds no JWT")),
                 Err(error) => reader.contradiction(&position, format!("error parsing operator JWT: {text}: {error}")),
             }
         }
@@ -153,7 +212,7 @@ fn read_resolver(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) 
 /// `MEM`, `MEMORY` or `URL(…)`, with or without quotes round the URL.
 fn read_resolver_text(text: &str, entry: &Entry, reader: &mut Reader<'_>) -> Option<ResolverOptions> {
     let upper = text.trim().to_ascii_uppercase();
-    if upper.contains("MEM") {
+    if upper.contains("MEM") && !upper.contains("URL(") {
         return Some(ResolverOptions::Memory);
     }
     if let Some(start) = upper.find("URL(")

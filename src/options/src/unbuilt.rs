@@ -23,10 +23,10 @@ pub enum Subsystem {
     Websocket,
     /// The MQTT listener.
     Mqtt,
-    /// Operators, trusted keys and account resolvers.
-    Operator,
-    /// A service that decides who may connect.
-    AuthCallout,
+    /// Trusted keys instead of operator JWTs.
+    TrustedKeys,
+    /// An account resolver without an operator.
+    ResolverAlone,
     /// The profiling port.
     Profiling,
     /// The profile of what blocks.
@@ -42,8 +42,8 @@ impl Subsystem {
         Self::Tpm,
         Self::Websocket,
         Self::Mqtt,
-        Self::Operator,
-        Self::AuthCallout,
+        Self::TrustedKeys,
+        Self::ResolverAlone,
         Self::Profiling,
         Self::BlockProfile,
     ];
@@ -58,8 +58,8 @@ impl Subsystem {
             Self::Tpm => "jetstream.tpm",
             Self::Websocket => "websocket",
             Self::Mqtt => "mqtt",
-            Self::Operator => "operator",
-            Self::AuthCallout => "auth_callout",
+            Self::TrustedKeys => "trusted",
+            Self::ResolverAlone => "resolver",
             Self::Profiling => "prof_port",
             Self::BlockProfile => "prof_block_rate",
         }
@@ -72,6 +72,8 @@ impl Subsystem {
             " together with \"jetstream\""
         } else if self == Self::WebsocketRemote {
             " over WebSocket"
+        } else if self == Self::ResolverAlone {
+            " without \"operator\""
         } else {
             ""
         };
@@ -87,8 +89,8 @@ impl Subsystem {
             Self::Tpm => &["jetstream.tpm"],
             Self::Websocket => &["websocket"],
             Self::Mqtt => &["mqtt"],
-            Self::Operator => &["operator", "trusted", "resolver"],
-            Self::AuthCallout => &["authorization.auth_callout"],
+            Self::TrustedKeys => &["trusted"],
+            Self::ResolverAlone => &["resolver"],
             Self::Profiling => &["prof_port"],
             Self::BlockProfile => &["prof_block_rate"],
         }
@@ -108,13 +110,12 @@ impl Subsystem {
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
             Self::Websocket => options.websocket.listen.port.is_some(),
             Self::Mqtt => options.mqtt.listen.port.is_some(),
-            Self::Operator => {
-                !options.operator.operators.is_empty()
-                    || !options.operator.trusted_keys.is_empty()
+            Self::TrustedKeys => !options.operator.trusted_keys.is_empty(),
+            Self::ResolverAlone => {
+                options.operator.operators.is_empty()
                     // Without an operator there is nothing that a resolver in memory could be asked for.
-                    || options.operator.resolver.as_ref().is_some_and(|resolver| *resolver != ResolverOptions::Memory)
+                    && options.operator.resolver.as_ref().is_some_and(|resolver| *resolver != ResolverOptions::Memory)
             }
-            Self::AuthCallout => options.auth.config.callout.is_some(),
             Self::Profiling => options.process.profile_port.is_some(),
             Self::BlockProfile => options.process.profile_block_rate > 0,
         }

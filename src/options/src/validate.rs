@@ -168,6 +168,9 @@ impl Check<'_> {
             &["resolver_preload"],
             "resolver preloads only available for writeable resolver types MEM/DIR/CACHE_DIR",
         );
+        if let Err((path, text)) = crate::operator::check_tokens(self.options) {
+            self.fail(&[path], text);
+        }
         if let Some(key) = bad_pin {
             let text = format!("pinned account key {key:?} is not a valid public account nkey");
             self.fail(&["resolver_pinned_accounts"], text);

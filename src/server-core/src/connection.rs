@@ -91,6 +91,8 @@ pub struct ConnectionCounters {
     pub last_activity: AtomicU64,
     /// The last measured round trip, in nanoseconds; 0 for none yet.
     pub rtt: AtomicU64,
+    /// Of another server: the generation of the last view whose accounts have been announced to it.
+    pub announced_view: AtomicU64,
 }
 
 /// What the owner of a connection is asked to do by others.
@@ -140,6 +142,8 @@ pub struct ConnectionDetails {
     pub nkey: String,
     /// The key of the trusted proxy that has signed the connection; empty without one.
     pub proxy_key: String,
+    /// The user, if a JWT describes it.
+    pub jwt_user: Option<Arc<account::JwtUser>>,
 }
 
 /// A certificate as monitoring shows it.
@@ -151,6 +155,8 @@ pub struct PeerCertificate {
     pub spki_sha256: String,
     /// SHA-256 of the certificate, in hexadecimal.
     pub certificate_sha256: String,
+    /// The certificate itself, if an auth callout may need it.
+    pub der: Vec<u8>,
 }
 
 /// Where a peer connects from. A proxy in front of it may say so later than the socket does.

@@ -583,6 +583,12 @@ impl Driver {
                 SessionOutput::AuthenticationFailed(reason, denied) => {
                     self.tell(ClientEvent::Refused(reason, denied));
                 }
+                SessionOutput::FinishLogin(decision) => {
+                    // Boxed, so that the task of every other connection stays small.
+                    let decision = Box::pin(crate::login::finish(&self.context, &self.connection, *decision)).await;
+                    self.with_batch(|session, batch| session.handle_password_checked(batch, decision));
+                    self.flush_now();
+                }
                 SessionOutput::CheckPassword(check) => {
                     let Some(decision) = threads::tasks::run_blocking(move || check.run()).await else {
                         return Some(ClosedReason::InternalClient);

@@ -18,15 +18,18 @@ use crate::events::{Events, Requests, SystemTask};
 use crate::identity::Identity;
 use crate::listen::ClosedPort;
 use crate::log::LogError;
+use crate::login::Logins;
 use crate::monitor_http::{MonitorError, MonitorHttp};
 use crate::network::{NetworkThread, Shared, ThreadContext};
 use crate::newcomers::Newcomers;
+use crate::operator::OperatorAccounts;
 use crate::peers::{self, PeerPorts};
 use crate::process_files::{self, Ports};
 use crate::publish_view::{ClientAddress, ViewError, build_view};
 use crate::readiness::Readiness;
 use crate::registry::Registry;
 use crate::report::Reports;
+use crate::resolver::{self, AccountRequest, AccountStore, Resolver, ResolverError};
 use crate::session::ConnectionSetup;
 use crate::tls::{PreparedTls, PublishedTls, TlsError};
 use stream_host::{JetStreamError, JetStreamSwitch, Recovery};
@@ -89,6 +92,9 @@ pub enum StartError {
     /// Accounts or users don't fit together.
     #[error("{0}")]
     View(#[from] ViewError),
+    /// The account resolver cannot be started.
+    #[error("Could not start resolver: {0}")]
+    Resolver(#[from] ResolverError),
     /// TLS can't be set up.
     #[error("{0}")]
     Tls(#[from] TlsError),
@@ -133,6 +139,8 @@ pub enum HubCommand {
     Reload(oneshot::Sender<Result<(), String>>),
     /// Open the log file again.
     ReopenLog,
+    /// Replace the accounts of operator mode, and respond when they are in effect.
+    Accounts(Arc<account::TrustedAccounts>, oneshot::Sender<()>),
     /// The recovery that clients did not wait for has ended, successfully or not.
     Recovered,
 }
@@ -171,6 +179,7 @@ impl Server {
         hub.start_jetstream()?;
         #[cfg(target_os = "linux")]
         crate::program_pages::give_back();
+        hub.start_resolver()?;
         let listeners = port.open(thread_count()).map_err(|source| listen_error(&hub.options, source))?;
         let peer_listeners = hub.peer_ports.open()?;
         hub.readiness.send_replace(Readiness::Accepting);
@@ -215,6 +224,9 @@ pub(crate) struct Hub {
     pub(crate) reload: Option<Reload>,
     pub(crate) identity: Identity,
     pub(crate) accounts: Accounts,
+    pub(crate) operator: OperatorAccounts,
+    /// What the resolver owns, until its thread starts.
+    resolver: Option<(AccountStore, mpsc::Receiver<AccountRequest>)>,
     pub(crate) address: SocketAddr,
     pub(crate) peer_ports: PeerPorts,
     /// Wakes the task that connects to other servers.
@@ -262,7 +274,11 @@ impl Hub {
         let address = port.address();
         let mut accounts = Accounts::default();
         let told = client_address(&options, address);
-        let view = build_view(&options, &identity, &told, &mut accounts)?;
+        let (store, now) = (AccountStore::open(&options, &clock)?, clock.wall());
+        let loaded = Arc::new(store.as_ref().map(|store| store.loaded.clone()).unwrap_or_default());
+        let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now)?;
+        let (account_requests, resolver_inbox) = store.as_ref().map(|_| mpsc::channel(resolver::BATCH_MAX)).unzip();
+        let logins = Logins { identity: identity.clone(), resolver: account_requests };
         let (peer_ports, topology_changed) = (PeerPorts::take(&options)?, Arc::new(Notify::new()));
         let settings =
             PeerSettings::new(&options, &view, peer_ports.addresses(&options, address)).map_err(ViewError::from)?;
@@ -285,7 +301,8 @@ impl Hub {
         }
         let proxy_protocol = options.server.proxy_protocol;
         let newcomers = Newcomers::default();
-        let shared = Arc::new(Shared { published, registry, newcomers, clock, tls, proxy_protocol, events, peering });
+        let shared =
+            Arc::new(Shared { published, registry, newcomers, clock, tls, proxy_protocol, events, logins, peering });
         let readiness = watch::Sender::new(Readiness::Starting);
         let jetstream = Arc::new(JetStreamSwitch::default());
         let reports = Reports::new(
@@ -297,6 +314,8 @@ impl Hub {
             Arc::clone(&jetstream),
         );
         let hub = Self {
+            operator: OperatorAccounts::new(loaded, &options, now),
+            resolver: store.zip(resolver_inbox),
             options,
             reload,
             identity,
@@ -326,7 +345,7 @@ impl Hub {
         // A hub that is gone needs to know no more.
         let ended = move || drop(commands.blocking_send(HubCommand::Recovered));
         let (published, clock) = (&self.shared.published, &self.shared.clock);
-        let Some(recovery) = self.jetstream.start_aside(&self.options, published, clock, ended)? else {
+        let Some(recovery) = self.jetstream.start_aside(&self.jetstream_options(), published, clock, ended)? else {
             return Ok(());
         };
         let wait = self.options.jetstream.recovery_wait;
@@ -352,6 +371,7 @@ impl Hub {
         self.recovery = None;
         match outcome {
             Ok(()) => {
+                self.configure_jetstream();
                 tracing::info!("JetStream is ready");
                 true
             }
@@ -420,6 +440,19 @@ impl Hub {
         self.start_part("monitor".to_owned(), move || monitor.serve(reports, running))
     }
 
+    fn start_resolver(&mut self) -> Result<(), StartError> {
+        let Some((store, inbox)) = self.resolver.take() else { return Ok(()) };
+        let resolver = Resolver::new(store, Arc::clone(&self.shared));
+        let (reloads, commands, mut running) =
+            (self.operator.reloads.subscribe(), self.commands.clone(), self.running.subscribe());
+        self.start_part("resolver".to_owned(), move || async move {
+            tokio::select! {
+                () = resolver.run(inbox, reloads, commands) => {}
+                _ = running.wait_for(|running| !running) => {}
+            }
+        })
+    }
+
     fn start_system(&mut self) -> Result<(), StartError> {
         let Some(requests) = self.requests.take() else { return Ok(()) };
         let (shared, reports) = (Arc::clone(&self.shared), Arc::clone(&self.reports));
@@ -470,6 +503,10 @@ impl Hub {
                 Some(HubCommand::Reload(answer)) => {
                     let _ = answer.send(self.reload());
                 }
+                Some(HubCommand::Accounts(accounts, done)) => match self.publish_accounts(accounts).await {
+                    Ok(()) => done.send(()).unwrap_or_default(),
+                    Err(error) => tracing::error!("Cannot update the accounts: {error}"),
+                },
                 Some(HubCommand::ReopenLog) => crate::log::reopen(),
                 Some(HubCommand::Recovered) => {
                     if !self.note_recovery() {
@@ -538,6 +575,7 @@ impl Hub {
         }
         batch.flush();
         self.accounts.drop_unused();
+        self.sweep_operator_accounts();
     }
 
     /// Tells launchers who and where the server is. A file that can't be written is no reason not to serve.
@@ -641,7 +679,7 @@ async fn stop_asked(inbox: &mut mpsc::Receiver<HubCommand>) {
                 let _ = answer.send(Err("the server is in lame duck mode".to_owned()));
             }
             HubCommand::ReopenLog => crate::log::reopen(),
-            HubCommand::Recovered => {}
+            HubCommand::Recovered | HubCommand::Accounts(..) => {}
         }
     }
 }

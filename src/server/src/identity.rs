@@ -1,5 +1,7 @@
 //! Who this server is: its key, its name and the versions it speaks of.
 
+use std::sync::Arc;
+
 use clock::{Rng, Timestamp};
 use jwt::{CurveKeyPair, KeyKind, KeyPair};
 
@@ -30,6 +32,10 @@ pub(crate) struct Identity {
     pub(crate) id: String,
     /// Its public curve key, new with every start, for those who encrypt what they send to the server.
     pub(crate) curve_key: String,
+    /// The secret of `id`.
+    pub(crate) key: Arc<KeyPair>,
+    /// The secret of `curve_key`.
+    pub(crate) curve_pair: Arc<CurveKeyPair>,
     /// Its configured name, or the id.
     pub(crate) name: String,
     /// When it was started.
@@ -45,7 +51,7 @@ impl Identity {
         let id = key.public_key();
         let name = name.map_or_else(|| id.clone(), str::to_owned);
         Rng::secret_bytes(&mut secret);
-        let curve_key = CurveKeyPair::from_random(secret).public_key();
-        Self { id, curve_key, name, start }
+        let curve_pair = Arc::new(CurveKeyPair::from_random(secret));
+        Self { id, curve_key: curve_pair.public_key(), key: Arc::new(key), curve_pair, name, start }
     }
 }

@@ -46,6 +46,8 @@ pub(crate) struct Shared {
     pub(crate) proxy_protocol: bool,
     /// What is said in the system account.
     pub(crate) events: Events,
+    /// What logins with JWTs use.
+    pub(crate) logins: crate::login::Logins,
     /// The other servers.
     pub(crate) peering: Arc<peering::Peering>,
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use account::{
     AccountConfig, AccountGraph, AccountName, AuthContext, AuthError, Authenticator, ConnectionType, GraphError,
-    Mapping, MappingDestination, TrustedProxies,
+    Mapping, MappingDestination, OperatorMode, TrustedAccounts, TrustedProxies,
 };
 use jetstream_api::api_subjects::{API_PREFIX, domain_mappings};
 use options::{LogLevelOptions, Options, WriteTimeoutPolicy};
@@ -46,7 +46,7 @@ pub(crate) struct ClientAddress {
     pub(crate) port: u16,
 }
 
-/// Makes the view of `options`, and adds new accounts to `accounts`.
+/// Makes the view of `options`, and adds new accounts to `accounts`. In operator mode, it has the accounts of `loaded`.
 ///
 /// # Errors
 /// Users, permissions, exports or imports that are not valid.
@@ -55,16 +55,21 @@ pub(crate) fn build_view(
     identity: &Identity,
     address: &ClientAddress,
     accounts: &mut Accounts,
+    loaded: &Arc<TrustedAccounts>,
+    now: clock::Timestamp,
 ) -> Result<ServerView, ViewError> {
     let system = options.system_account();
-    let graph = AccountGraph::build(&account_configs(options, system.as_ref()), system.as_ref())
-        .map_err(ViewError::Accounts)?;
-    let context = AuthContext {
-        system_account: options.accounts.system_account.clone(),
-        is_authorization_defined: options.auth.has_block,
-        certificate_mapped: certificate_mapped(options),
+    let graph = if options.operator.is_enabled() {
+        let configs: Vec<_> = loaded.values().map(|account| account.resolve(loaded, now)).collect();
+        let (graph, errors) =
+            AccountGraph::build_usable(&account_configs(options, &configs, system.as_ref()), system.as_ref());
+        errors.iter().for_each(|error| tracing::debug!("Account {}: {error}", error.account));
+        graph
+    } else {
+        AccountGraph::build(&account_configs(options, &options.accounts.accounts, system.as_ref()), system.as_ref())
+            .map_err(ViewError::Accounts)?
     };
-    let authenticator = Authenticator::compile(&options.auth.config, &options.accounts.accounts, &context)?;
+    let authenticator = authenticator(options, loaded)?;
     let trusted = options.server.trusted_proxies.as_deref().unwrap_or_default();
     let entries: BTreeMap<_, _> = graph
         .accounts()
@@ -92,10 +97,34 @@ pub(crate) fn build_view(
     })
 }
 
+/// Accepts the configured users, or in operator mode those of `loaded`.
+pub(crate) fn authenticator(options: &Options, loaded: &Arc<TrustedAccounts>) -> Result<Authenticator, AuthError> {
+    let context = AuthContext {
+        system_account: options.accounts.system_account.clone(),
+        is_authorization_defined: options.auth.has_block,
+        certificate_mapped: certificate_mapped(options),
+    };
+    let operator = options.operator.is_enabled().then(|| {
+        let mut pinned_accounts = options.operator.pinned_accounts.clone();
+        if !pinned_accounts.is_empty() {
+            pinned_accounts.extend(context.system_account.iter().map(ToString::to_string));
+        }
+        OperatorMode {
+            accounts: Arc::clone(loaded),
+            pinned_accounts,
+            default_sentinel: options.operator.default_sentinel.clone(),
+        }
+    });
+    Ok(Authenticator::compile(&options.auth.config, &options.accounts.accounts, &context)?.with_operator(operator))
+}
+
 /// The accounts as configured, with what JetStream adds to each: its API under the name of the domain. A mapping does that, so
 /// that permissions on the API hold under either name.
-fn account_configs<'a>(options: &'a Options, system: Option<&AccountName>) -> Cow<'a, [AccountConfig]> {
-    let configured = options.accounts.accounts.as_slice();
+fn account_configs<'a>(
+    options: &Options,
+    configured: &'a [AccountConfig],
+    system: Option<&AccountName>,
+) -> Cow<'a, [AccountConfig]> {
     let domain = options.jetstream.domain.as_deref().filter(|_| options.jetstream.is_enabled);
     let default_domains = &options.accounts.default_js_domains;
     if domain.is_none() && default_domains.is_empty() {

@@ -24,7 +24,15 @@ impl Hub {
         let plan = ReloadPlan::between(&self.options, &options).map_err(|refused| refused.to_string())?;
         let told = client_address(&options, self.address);
         let mut accounts = self.accounts.clone();
-        let view = build_view(&options, &self.identity, &told, &mut accounts).map_err(|error| error.to_string())?;
+        let view = build_view(
+            &options,
+            &self.identity,
+            &told,
+            &mut accounts,
+            &self.operator.accounts,
+            self.shared.clock.wall(),
+        )
+        .map_err(|error| error.to_string())?;
         let mut view = crate::peers::with_facts(view, self.shared.peering.facts());
         view.gateways.clone_from(&self.shared.published.view().gateways);
         let addresses = self.peer_ports.addresses(&options, self.address);
@@ -40,7 +48,8 @@ impl Hub {
         install_services(&view);
         self.shared.events.configure(&view, &self.options);
         self.shared.published.publish(view);
-        self.jetstream.reload(&self.options, &self.shared.published, &self.shared.clock);
+        self.operator.reloads.send_replace(Arc::clone(&self.options));
+        self.jetstream.reload(&self.jetstream_options(), &self.shared.published, &self.shared.clock);
         self.shared.tls.publish(tls, &self.shared.registry);
         self.shared.tls.close_unpinned(&self.shared.peering);
         self.shared.peering.configure(peers);

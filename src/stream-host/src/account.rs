@@ -43,6 +43,8 @@ pub(crate) struct JsAccount {
     state: Arc<AccountState>,
     context: Arc<JetStreamContext>,
     limits: ArcSwap<AccountLimits>,
+    /// Limits by number of replicas; if there are any, `limits` are those of `R1`.
+    pub(super) tiers: Mutex<BTreeMap<String, AccountLimits>>,
     usage: AccountUsage,
     api: ApiCounters,
     /// The lock is a leaf: nothing is run while it is held.
@@ -78,6 +80,7 @@ impl JsAccount {
             name: state.name.to_string(),
             state,
             limits: ArcSwap::from_pointee(limits),
+            tiers: Mutex::default(),
             usage: AccountUsage::new(Arc::clone(&context.usage)),
             api: ApiCounters::default(),
             context,
@@ -117,8 +120,11 @@ impl JsAccount {
     }
 
     /// Takes over other limits.
-    pub(super) fn set_limits(&self, limits: AccountLimits) {
-        self.limits.store(Arc::new(limits));
+    pub(super) fn set_limits(&self, limits: AccountLimits, tiers: BTreeMap<String, AccountLimits>) {
+        *self.tiers.lock() = tiers;
+        if **self.limits.load() != limits {
+            self.limits.store(Arc::new(limits));
+        }
     }
 
     /// The mirrors that answer for other streams.

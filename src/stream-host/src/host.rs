@@ -268,10 +268,10 @@ impl JetStream {
 
     /// Takes over which accounts have JetStream and what they may use; those that are new to it are opened, those that have
     /// it no longer are closed, and what they hold stays on disk.
-    fn configure(&self, options: &Options) {
+    pub fn configure(&self, options: &Options) {
         let view = self.context.published.view();
-        let wanted = enabled_accounts(options);
-        self.close(|name| !wanted.iter().any(|(wanted, _)| wanted.as_str() == name));
+        let wanted: BTreeMap<_, _> = enabled_accounts(options).into_iter().collect();
+        self.close(|name| !wanted.contains_key(name));
         let mut new = Vec::new();
         for (name, limits) in wanted {
             let state: Option<&Arc<AccountState>> = view
@@ -281,10 +281,11 @@ impl JetStream {
                 .or_else(|| (name.to_string() == ::account::AccountName::GLOBAL).then_some(&view.global_account));
             let Some(state) = state else { continue };
             let known = self.accounts.read().get(&name.to_string()).cloned();
-            match known {
-                Some(account) => account.set_limits(limits),
-                None => new.push(JsAccount::new(Arc::clone(state), limits, Arc::clone(&self.context))),
-            }
+            let account =
+                known.clone().unwrap_or_else(|| JsAccount::new(Arc::clone(state), limits, Arc::clone(&self.context)));
+            let tiers = options.accounts.jetstream.get(&name).into_iter().flat_map(|options| &options.tiers);
+            account.set_limits(limits, tiers.map(|(tier, options)| (tier.clone(), account_limits(options))).collect());
+            new.extend(known.is_none().then_some(account));
         }
         crate::recover::recover(&self.context, &new);
         for account in &new {
@@ -403,6 +404,10 @@ fn check_accounts(options: &Options, settings: &Settings) -> Result<(), JetStrea
     if let Some(system) = system.filter(|system| options.accounts.jetstream.iter().any(|(name, _)| name == system)) {
         return Err(JetStreamError::SystemAccount { account: system.to_string() });
     }
+    // An account JWT must not prevent the start; the server's limits still apply to its streams.
+    if options.operator.is_enabled() {
+        return Ok(());
+    }
     for (name, limits) in enabled_accounts(options) {
         let account = name.to_string();
         let promises = [
@@ -425,7 +430,7 @@ fn enabled_accounts(options: &Options) -> Vec<(::account::AccountName, AccountLi
         let name = account.name.to_string();
         name == ::account::AccountName::GLOBAL || Some(&account.name) == options.system_account().as_ref()
     });
-    if is_single {
+    if is_single && !options.operator.is_enabled() {
         return vec![(::account::AccountName::new(::account::AccountName::GLOBAL), AccountLimits::UNLIMITED)];
     }
     configured.iter().map(|(name, options)| (name.clone(), account_limits(options))).collect()

@@ -2,16 +2,29 @@
 
 use std::sync::atomic::Ordering;
 
-use jetstream_api::{API_LEVEL, AccountInfo, ApiError, ApiStats, ErrorCode, StorageType, StreamConfig};
+use jetstream_api::{
+    API_LEVEL, AccountInfo, AccountLimits, ApiError, ApiStats, ErrorCode, StorageType, StreamConfig, TierUsage,
+};
 
 use super::account::JsAccount;
 
 impl JsAccount {
+    /// Whether the account has limits for a stream's number of replicas.
+    ///
+    /// # Errors
+    /// 10120 if it has tiers, but not this one.
+    pub(super) fn check_tier(&self, config: &StreamConfig) -> Result<(), ApiError> {
+        let tiers = self.tiers.lock();
+        let has_limits = tiers.is_empty() || tiers.contains_key(&format!("R{}", config.num_replicas.max(1)));
+        if has_limits { Ok(()) } else { Err(ErrorCode::NoLimits.error()) }
+    }
+
     /// Whether the account may have another stream, whatever that one takes.
     ///
     /// # Errors
     /// 10027 for too many streams, 10026 if it allows more consumers than the account.
     pub(super) fn check_counts(&self, config: &StreamConfig) -> Result<(), ApiError> {
+        self.check_tier(config)?;
         let max = self.limits().max_streams;
         if max > 0 && self.count_beside(&config.name) >= max.unsigned_abs() {
             return Err(ErrorCode::MaximumStreamsLimit.error());
@@ -39,6 +52,7 @@ impl JsAccount {
     /// # Errors
     /// 10026 if it allows more consumers than the account, 10028 and 10047 if account or server can't promise the bytes.
     pub(super) fn check_reservation(&self, config: &StreamConfig, bytes: i64, kept: i64) -> Result<(), ApiError> {
+        self.check_tier(config)?;
         self.check_consumers_max(config)?;
         let limits = self.limits();
         let (storage, room) = (config.storage, self.context().settings().room);
@@ -60,7 +74,7 @@ impl JsAccount {
     /// The answer to who asks for the account's limits and use.
     pub(super) fn info(&self, consumers: u64) -> AccountInfo {
         let (usage, counters) = (self.usage(), self.api_counters());
-        AccountInfo {
+        let mut info = AccountInfo {
             memory: usage.bytes(StorageType::Memory),
             storage: usage.bytes(StorageType::File),
             reserved_memory: usage.reserved(StorageType::Memory),
@@ -76,6 +90,27 @@ impl JsAccount {
                 inflight: 0,
             },
             ..AccountInfo::default()
+        };
+        for (name, limits) in self.tiers.lock().iter() {
+            let AccountInfo { memory, storage, reserved_memory, reserved_storage, streams, .. } = info;
+            let all =
+                TierUsage { memory, storage, reserved_memory, reserved_storage, streams, consumers, limits: *limits };
+            // Every stream of a single server has one replica.
+            info.tiers.insert(
+                name.clone(),
+                if name == "R1" { all } else { TierUsage { limits: *limits, ..TierUsage::default() } },
+            );
+            info.limits = AccountLimits {
+                max_memory: 0,
+                max_storage: 0,
+                max_streams: 0,
+                max_consumers: 0,
+                max_ack_pending: 0,
+                memory_max_stream_bytes: 0,
+                storage_max_stream_bytes: 0,
+                max_bytes_required: false,
+            };
         }
+        info
     }
 }

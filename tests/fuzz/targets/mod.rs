@@ -14,6 +14,7 @@ mod peers;
 mod proxy;
 mod state_files;
 mod subjects;
+mod tokens;
 mod transform;
 
 /// A function to be fuzzed.
@@ -39,6 +40,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "transform", run: transform::run, words: transform::WORDS },
     Target { name: "proxy", run: proxy::run, words: proxy::WORDS },
     Target { name: "nkeys", run: nkeys::run, words: nkeys::WORDS },
+    Target { name: "jwt", run: tokens::run, words: tokens::WORDS },
     Target { name: "value", run: documents::run_value, words: documents::VALUE_WORDS },
     Target { name: "document", run: documents::run_document, words: documents::DOCUMENT_WORDS },
     Target { name: "block", run: blocks::run_block, words: &[] },

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::table::UserEntry;
+use super::{Callout, JwtUser, PendingLogin};
 use crate::account::AccountName;
 use crate::permissions::Permissions;
 use crate::user::ConnectionType;
@@ -47,6 +48,42 @@ pub enum DenyReason {
     /// CONNECT names an account, which no client may.
     #[error("account designation not allowed")]
     AccountDesignated,
+    /// The user JWT is not valid.
+    #[error("the user JWT is not valid")]
+    JwtInvalid,
+    /// The user JWT has expired or is not valid yet.
+    #[error("the user JWT has expired or is not valid yet")]
+    UserExpired,
+    /// The user is revoked.
+    #[error("the user is revoked")]
+    UserRevoked,
+    /// The account was not found.
+    #[error("the account was not found")]
+    AccountUnknown,
+    /// The account JWT has expired or is not valid yet.
+    #[error("the account JWT has expired or is not valid yet")]
+    AccountExpired,
+    /// The account is not one of the pinned accounts.
+    #[error("the account is not one of the pinned accounts")]
+    AccountNotPinned,
+    /// The issuer of the user JWT may not sign for the account.
+    #[error("the issuer of the user JWT may not sign for the account")]
+    IssuerUnknown,
+    /// The user of a scoped signing key has its own permissions or limits, or the template cannot be applied.
+    #[error("the user of a scoped signing key has its own permissions or limits, or the template cannot be applied")]
+    ScopeViolated,
+    /// The account does not allow bearer tokens.
+    #[error("the account does not allow bearer tokens")]
+    BearerNotAllowed,
+    /// The user may not connect from this address.
+    #[error("the user may not connect from this address")]
+    AddressNotAllowed,
+    /// The user may not connect at this time of day.
+    #[error("the user may not connect at this time of day")]
+    TimeNotAllowed,
+    /// The auth callout has not accepted the client.
+    #[error("the auth callout has not accepted the client")]
+    CalloutFailed,
 }
 
 /// The outcome of an authentication.
@@ -58,6 +95,10 @@ pub enum Decision {
     Denied(DenyReason),
     /// To be decided by [`PasswordCheck::run`], which takes long: not on a network thread.
     NeedsPasswordCheck(PasswordCheck),
+    /// To be decided after an account has been fetched.
+    NeedsAccount(Box<PendingLogin>),
+    /// To be decided by a service.
+    NeedsCallout(Box<Callout>),
 }
 
 /// How a client has made itself known.
@@ -79,6 +120,8 @@ pub enum Login {
     Certificate(Arc<str>),
     /// The user or nkey of `no_auth_user`, without credentials.
     NoAuthUser(Arc<str>),
+    /// A user JWT: its key, or the name that a callout service gave it.
+    Jwt(Arc<str>),
 }
 
 impl Login {
@@ -91,6 +134,7 @@ impl Login {
             Self::SingleUser(name)
             | Self::User(name)
             | Self::Nkey(name)
+            | Self::Jwt(name)
             | Self::Certificate(name)
             | Self::NoAuthUser(name) => Some(name),
         }
@@ -106,12 +150,23 @@ pub struct Grant {
     pub account: AccountName,
     /// What it may publish and subscribe to.
     pub permissions: Arc<Permissions>,
+    /// The user, if a JWT describes it.
+    pub jwt_user: Option<Arc<JwtUser>>,
     /// How it is connected.
     pub(super) connection_type: ConnectionType,
     /// Whether it came through a trusted proxy.
     pub(super) came_by_proxy: bool,
     /// The user as configured when the client was let in.
     pub(super) entry: Option<Arc<UserEntry>>,
+}
+
+impl Grant {
+    /// When the grant must be renewed because the user or its account expires.
+    #[must_use]
+    pub fn expires_at(&self, now: clock::Now) -> Option<clock::Moment> {
+        // At least once an hour, because the wall clock may be set.
+        Some(now.mono + self.jwt_user.as_ref()?.valid_until()?.since(now.wall).min(std::time::Duration::from_hours(1)))
+    }
 }
 
 /// What a new configuration means for a connected client.
@@ -135,6 +190,8 @@ pub struct PasswordCheck {
     /// `None` denies whatever the comparison says.
     pub(super) grant: Option<Grant>,
     pub(super) reason: DenyReason,
+    /// Follows a wrong password.
+    pub(super) callout: Option<Box<Callout>>,
 }
 
 impl PasswordCheck {
@@ -146,7 +203,7 @@ impl PasswordCheck {
         let is_match = bcrypt::verify(self.password.as_bytes(), &self.hash).unwrap_or(false);
         match self.grant {
             Some(grant) if is_match => Decision::Allowed(grant),
-            Some(_) | None => Decision::Denied(self.reason),
+            Some(_) | None => self.callout.map_or(Decision::Denied(self.reason), Decision::NeedsCallout),
         }
     }
 }

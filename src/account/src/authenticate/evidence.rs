@@ -38,6 +38,27 @@ pub struct Evidence<'a> {
     pub certificate: Option<&'a PeerIdentity>,
     /// What a proxy has signed.
     pub proxy: ProxyEvidence,
+    /// What JWTs and callouts need; without it, neither is tried.
+    pub connect: Option<ConnectEvidence<'a>>,
+}
+
+/// The parts of CONNECT that only JWTs and callouts use, and its circumstances.
+#[derive(Clone, Copy)]
+pub struct ConnectEvidence<'a> {
+    /// A user JWT.
+    pub jwt: &'a str,
+    /// The client's name.
+    pub name: &'a str,
+    /// The language of its library.
+    pub lang: &'a str,
+    /// The version of its library.
+    pub version: &'a str,
+    /// The protocol version.
+    pub protocol: i64,
+    /// Where the client connects from.
+    pub address: std::net::IpAddr,
+    /// The time.
+    pub now: clock::Timestamp,
 }
 
 impl Evidence<'_> {
@@ -55,6 +76,7 @@ impl Evidence<'_> {
             designates_account: false,
             certificate: None,
             proxy: ProxyEvidence::None,
+            connect: None,
         }
     }
 

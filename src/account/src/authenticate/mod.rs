@@ -3,29 +3,34 @@
 //! There is one way in. The first verb of a client that sends no CONNECT is judged by the same function, with
 //! [`Evidence::nothing`].
 
+mod callout;
 mod decision;
 mod distinguished_name;
 mod evidence;
 mod proxy;
 mod secret;
 mod table;
+mod user_jwt;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use jwt::decode_signature;
 
+pub use callout::{CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply};
 pub use decision::{Decision, DenyReason, Grant, Login, PasswordCheck, Renewal};
 pub use distinguished_name::CertificateAttribute;
-pub use evidence::{Evidence, PeerIdentity, ProxyEvidence};
+pub use evidence::{ConnectEvidence, Evidence, PeerIdentity, ProxyEvidence};
 pub use proxy::TrustedProxies;
 pub use secret::is_bcrypt;
 use secret::{Secret, decoy_hash, equal_in_constant_time};
 use table::{Proof, UserEntry, UserTable};
+pub use user_jwt::{JwtUser, OperatorMode, PendingLogin};
 
 use crate::account::{AccountConfig, AccountName};
 use crate::error::AuthError;
-use crate::permissions::Permissions;
-use crate::user::{AuthConfig, ConnectionType, Credential};
+use crate::permissions::{Permissions, PermissionsConfig};
+use crate::user::{AuthCalloutConfig, AuthConfig, ConnectionType, Credential};
 
 /// What the authenticator has to know beside users and accounts.
 #[derive(Clone, Debug, Default)]
@@ -59,6 +64,10 @@ pub struct Authenticator {
     /// A hash to spend time on where there are real ones.
     decoy: Option<Arc<str>>,
     unrestricted: Arc<Permissions>,
+    operator: Option<OperatorMode>,
+    callout: Option<AuthCalloutConfig>,
+    /// The configured accounts that a callout may assign, with their default permissions.
+    callout_accounts: BTreeMap<AccountName, Option<PermissionsConfig>>,
 }
 
 impl Authenticator {
@@ -90,7 +99,12 @@ impl Authenticator {
             (_, Some((user, password))) if !user.is_empty() => Simple::User(simple_entry(user, password)),
             (_, _) => Simple::None,
         };
+        let built_in = [AccountName::GLOBAL, AccountName::SYSTEM].map(|name| (AccountName::new(name), None));
+        let configured = accounts.iter().map(|account| (account.name.clone(), account.default_permissions.clone()));
         Ok(Self {
+            operator: None,
+            callout: config.callout.clone(),
+            callout_accounts: built_in.into_iter().chain(configured).take_while(|_| config.callout.is_some()).collect(),
             is_system_account_only: is_system_account_only(config, accounts, context),
             decoy: decoy_of(config),
             table,
@@ -102,11 +116,21 @@ impl Authenticator {
         })
     }
 
+    /// Switches to operator mode, in which only JWTs are accepted.
+    #[must_use]
+    pub fn with_operator(self, operator: Option<OperatorMode>) -> Self {
+        Self { operator, ..self }
+    }
+
     /// Whether clients have to make themselves known at all.
     #[must_use]
     pub fn is_required(&self) -> bool {
         let is_simple = !matches!(self.simple, Simple::None);
-        is_simple || self.is_system_account_only || self.table.has_users() || self.table.has_nkeys()
+        is_simple
+            || self.takes_jwts()
+            || self.is_system_account_only
+            || self.table.has_users()
+            || self.table.has_nkeys()
     }
 
     /// `auth_required` of INFO: false too where clients without credentials become the `no_auth_user`.
@@ -120,7 +144,7 @@ impl Authenticator {
     /// Whether connections need a nonce to sign for the users. Trusted proxies need one too.
     #[must_use]
     pub fn needs_nonce(&self) -> bool {
-        self.table.has_nkeys()
+        self.table.has_nkeys() || self.operator.is_some()
     }
 
     /// Decides about a client.
@@ -136,6 +160,14 @@ impl Authenticator {
         if evidence.proxy == ProxyEvidence::Untrusted {
             return Decision::Denied(DenyReason::ProxyNotTrusted);
         }
+        match (&self.operator, &self.callout) {
+            (Some(operator), _) => self.by_jwt(operator, evidence),
+            (None, Some(callout)) => self.delegate(callout, evidence, self.by_configuration(evidence)),
+            (None, None) => self.by_configuration(evidence),
+        }
+    }
+
+    fn by_configuration(&self, evidence: &Evidence<'_>) -> Decision {
         if !self.is_required() {
             return self.grant_global(evidence, Login::Open);
         }
@@ -170,7 +202,7 @@ impl Authenticator {
         }
         match check_entry(new, &evidence) {
             Some(reason) => Renewal::Denied(reason),
-            None => Renewal::Stays(grant_entry(new, &evidence, grant.login.clone())),
+            None => Renewal::Stays(self.protect_service(grant_entry(new, &evidence, grant.login.clone()))),
         }
     }
 
@@ -180,7 +212,9 @@ impl Authenticator {
             Decision::Allowed(new) if new.account == grant.account => Renewal::Stays(new),
             Decision::Allowed(_) => Renewal::Moved,
             Decision::Denied(reason) => Renewal::Denied(reason),
-            Decision::NeedsPasswordCheck(_) => Renewal::Denied(DenyReason::CredentialsMissing),
+            Decision::NeedsPasswordCheck(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+                Renewal::Denied(DenyReason::CredentialsMissing)
+            }
         }
     }
 
@@ -194,7 +228,12 @@ impl Authenticator {
                 self.table.nkey(name).or_else(|| self.table.user(name))
             }
             (
-                Login::Open | Login::SystemAccountOnly | Login::Token | Login::SingleUser(_) | Login::NoAuthUser(_),
+                Login::Jwt(_)
+                | Login::Open
+                | Login::SystemAccountOnly
+                | Login::Token
+                | Login::SingleUser(_)
+                | Login::NoAuthUser(_),
                 _,
             ) => None,
         }
@@ -293,6 +332,7 @@ impl Authenticator {
                 hash: Arc::clone(hash),
                 password: given.into(),
                 grant: Some(grant),
+                callout: None,
                 reason,
             }),
             Proof::Nkey(_) => Decision::Denied(DenyReason::SignatureMissing),
@@ -307,6 +347,7 @@ impl Authenticator {
                 hash: Arc::clone(hash),
                 password: given.into(),
                 grant: None,
+                callout: None,
                 reason,
             }),
         }
@@ -324,6 +365,7 @@ impl Authenticator {
             connection_type: evidence.connection_type,
             came_by_proxy: evidence.proxy == ProxyEvidence::Trusted,
             entry: None,
+            jwt_user: None,
         })
     }
 
@@ -420,6 +462,7 @@ fn grant_entry(entry: &Arc<UserEntry>, evidence: &Evidence<'_>, login: Login) ->
         connection_type: evidence.connection_type,
         came_by_proxy: evidence.proxy == ProxyEvidence::Trusted,
         entry: Some(Arc::clone(entry)),
+        jwt_user: None,
     }
 }
 

@@ -57,12 +57,17 @@ fn by_password<'a>(user: &'a str, password: &'a str) -> Evidence<'a> {
 fn decide(authenticator: &Authenticator, evidence: &Evidence<'_>) -> Result<Grant, DenyReason> {
     let decision = match authenticator.authenticate(evidence) {
         Decision::NeedsPasswordCheck(check) => check.run(),
-        decision @ (Decision::Allowed(_) | Decision::Denied(_)) => decision,
+        decision @ (Decision::Allowed(_)
+        | Decision::Denied(_)
+        | Decision::NeedsAccount(_)
+        | Decision::NeedsCallout(_)) => decision,
     };
     match decision {
         Decision::Allowed(grant) => Ok(grant),
         Decision::Denied(reason) => Err(reason),
-        Decision::NeedsPasswordCheck(_) => unreachable!("a check decides"),
+        Decision::NeedsPasswordCheck(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+            unreachable!("a check decides")
+        }
     }
 }
 

@@ -29,7 +29,7 @@ impl Builder {
     pub(super) fn build(
         configs: &[AccountConfig],
         system_account: Option<&AccountName>,
-    ) -> Result<AccountGraph, Vec<GraphError>> {
+    ) -> (AccountGraph, Vec<GraphError>) {
         let mut accounts: BTreeMap<AccountName, AccountConfig> = BTreeMap::new();
         for name in [Some(&AccountName::new(AccountName::GLOBAL)), system_account].into_iter().flatten() {
             accounts.insert(name.clone(), AccountConfig::empty(name.clone()));
@@ -91,10 +91,7 @@ impl Builder {
         }
     }
 
-    fn finish(mut self, accounts: BTreeMap<AccountName, AccountConfig>) -> Result<AccountGraph, Vec<GraphError>> {
-        if !self.errors.is_empty() {
-            return Err(self.errors);
-        }
+    fn finish(mut self, accounts: BTreeMap<AccountName, AccountConfig>) -> (AccountGraph, Vec<GraphError>) {
         let mut views = BTreeMap::new();
         for (name, config) in accounts {
             let exports = self.exports.remove(&name).expect("exports were compiled for every account");
@@ -103,7 +100,7 @@ impl Builder {
             let mappings = self.mappings.remove(&name).unwrap_or_default();
             views.insert(name, Arc::new(AccountView::new(config, exports, (streams, services), mappings)));
         }
-        Ok(AccountGraph::new(views))
+        (AccountGraph::new(views), self.errors)
     }
 
     /// The service imports of an account so far.

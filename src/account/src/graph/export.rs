@@ -96,6 +96,9 @@ impl Exports {
         }
         for (index, export) in config.exports.iter().enumerate() {
             if let Err(kind) = exports.check_latency(export) {
+                for offer in exports.services.iter_mut().filter(|offer| offer.subject == export.subject) {
+                    Arc::make_mut(&mut offer.what).latency = None;
+                }
                 let place = Place::ServiceExport(index);
                 errors.push(GraphError { account: config.name.clone(), place, subject: export.subject.clone(), kind });
             }

@@ -42,6 +42,13 @@ impl AccountGraph {
     ///
     /// Source: NATS documentation, "Accounts".
     pub fn build(configs: &[AccountConfig], system_account: Option<&AccountName>) -> Result<Self, Vec<GraphError>> {
+        let (graph, errors) = Self::build_usable(configs, system_account);
+        if errors.is_empty() { Ok(graph) } else { Err(errors) }
+    }
+
+    /// As [`AccountGraph::build`], but leaves out what cannot be used, so that one account does not affect the others.
+    #[must_use]
+    pub fn build_usable(configs: &[AccountConfig], system_account: Option<&AccountName>) -> (Self, Vec<GraphError>) {
         Builder::build(configs, system_account)
     }
 

@@ -78,6 +78,7 @@ fn load_map(name: &str, map: &Map, inputs: ConfigInputs<'_>) -> Result<Loaded, E
         reader.warn(Some(Position::start_of(name)), "config has no values or is empty", true);
     }
     reader.map(&mut options, map, TABLES);
+    operator::default_system_account(&mut options);
     account_checks::check(&options, &mut reader);
     slips::warn(map, &mut reader);
     if !reader.problems.is_empty() {

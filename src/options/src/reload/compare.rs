@@ -474,6 +474,11 @@ impl<'a> Comparison<'a> {
         if old.resolver.is_some() != new.resolver.is_some() {
             let text = "config reload does not support moving to or from an account resolver";
             self.refuse_with("AccountResolver", text.to_owned());
+        } else if !old.tokens.is_empty() && (old.resolver != new.resolver || old.resolver_tls != new.resolver_tls) {
+            self.refuse_with("AccountResolver", "a change of resolver or resolver_tls needs a restart".to_owned());
+        }
+        if old.operators == new.operators && old.tokens != new.tokens {
+            self.refuse_with("TrustedOperators", "a change of an operator JWT needs a restart".to_owned());
         }
         let is_changed = old.resolver != new.resolver
             || old.preload != new.preload

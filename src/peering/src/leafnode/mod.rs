@@ -292,6 +292,7 @@ impl Leafnode {
     pub(crate) fn refresh(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
         let Some(account) = wire.exchange.as_ref().and_then(|exchange| exchange.account.clone()) else { return Ok(()) };
         self.limits = wire.view.accounts.get(&account.name).ok_or_else(|| missing_account(&account.name))?.limits;
+        self.limits = self.limits.for_user(wire.connection.details().jwt_user.as_deref());
         let (rules, announced) = self.rules(wire, &account).map_err(Failure::violation)?;
         let (Some(exchange), Some(interest)) = (&mut wire.exchange, &mut self.interest) else { return Ok(()) };
         if **exchange.peer.may_receive.load() != rules.to_peer {

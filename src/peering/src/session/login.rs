@@ -1,10 +1,11 @@
 //! Who the server on an accepted connection is. All three ports decide it here.
 
-use account::{ConnectionType, Decision, DenyReason, Evidence, Grant, PeerIdentity};
-use protocol::PeerConnect;
+use account::{ConnectEvidence, ConnectionType, Decision, DenyReason, Evidence, Grant, PeerIdentity, Renewal};
+use clock::{Moment, Now, Timestamp};
+use protocol::{ClosedReason, PeerConnect};
 
 use crate::settings::PortKind;
-use crate::wire::Wire;
+use crate::wire::{Failure, Handled, Wire};
 
 /// What a server has shown; it is judged again after each reload.
 #[derive(Debug, Default)]
@@ -12,13 +13,20 @@ pub(super) struct Login {
     pub(super) certificate: Option<PeerIdentity>,
     pub(super) connect: Option<PeerConnect>,
     pub(super) grant: Option<Grant>,
+    /// When the user of a leafnode, or its account, expires.
+    pub(super) expires_at: Option<Moment>,
 }
 
 impl Login {
-    /// The decision of the port's authenticator; `None` before CONNECT.
-    pub(super) fn judge(&self, wire: &Wire) -> Option<Decision> {
+    /// The decision of the port's authenticator; `None` before CONNECT, and where [`Self::renew_jwt`] decides.
+    pub(super) fn judge(&self, wire: &Wire, now: Timestamp) -> Option<Decision> {
+        if self.grant.as_ref().is_some_and(|grant| grant.jwt_user.is_some()) {
+            return None;
+        }
         let connect = self.connect.as_ref()?;
         let authenticator = &wire.port().authenticator;
+        // Accounts with JWTs change without a reload.
+        let authenticator = if authenticator.takes_jwts() { &wire.view.authenticator } else { authenticator };
         if let Some(tls) = wire.kind.tls(&wire.settings.options).filter(|_| wire.kind != PortKind::Leafnode) {
             // `verify_and_map` without a user matches no certificate.
             let checks = &tls.verification;
@@ -41,7 +49,37 @@ impl Login {
             designates_account: false,
             certificate: self.certificate.as_ref(),
             proxy,
+            connect: Some(ConnectEvidence {
+                jwt: &connect.jwt,
+                name: &connect.name,
+                lang: &connect.lang,
+                version: &connect.version,
+                protocol: connect.protocol,
+                address: wire.connection.remote.ip(),
+                now,
+            }),
         }))
+    }
+
+    /// Checks a leafnode with a user JWT against the current accounts and the time.
+    pub(super) fn renew_jwt(&mut self, wire: &Wire, now: Now) -> Handled {
+        let Some(old) = &self.grant else { return Ok(()) };
+        let Some(renewal) = wire.view.authenticator.renew_jwt(old, now.wall) else { return Ok(()) };
+        let proxy = wire.connection.details().proxy_key;
+        if !proxy.is_empty() && !wire.view.trusted_proxies.contains(&proxy) {
+            return Err(Failure::unauthorized(DenyReason::ProxyNotTrusted));
+        }
+        match renewal {
+            // A leafnode learns its permissions when it connects.
+            Renewal::Stays(new) if new.permissions.config() == old.permissions.config() => {
+                self.expires_at = new.expires_at(now);
+                self.grant = Some(new);
+                Ok(())
+            }
+            Renewal::Stays(_) | Renewal::Moved => Err(Failure::quiet(ClosedReason::AuthenticationFailure)),
+            Renewal::Denied(reason) => Err(server_core::expiry_error(reason)
+                .map_or_else(|| Failure::unauthorized(reason), |(error, closed)| Failure::sent(closed, error))),
+        }
     }
 
     /// Whether the certificate names the host of a configured route or gateway.

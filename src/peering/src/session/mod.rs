@@ -235,15 +235,23 @@ impl PeerSession {
         }
         self.login.connect = Some(connect);
         self.wire.timers.handshake_until = Some(batch.now.mono + HANDSHAKE_TIMEOUT);
-        self.login.judge(&self.wire).map_or(Ok(()), |decision| self.decided(batch, decision))
+        self.login.judge(&self.wire, batch.now.wall).map_or(Ok(()), |decision| self.decided(batch, decision))
     }
 
     /// Continues with the result of [`SessionOutput::CheckPassword`].
     pub fn handle_password_checked(&mut self, batch: &mut Batch, decision: Decision) {
         if self.failure.is_none() {
+            // The account may be new, or may have changed since the decision.
+            let has_jwt = matches!(&decision, Decision::Allowed(grant) if grant.jwt_user.is_some());
+            if has_jwt {
+                self.wire.view = self.published.view();
+            }
             self.wire.is_paused = false;
             let handled = self.decided(batch, decision);
             self.settle(batch, handled);
+            if has_jwt {
+                self.refresh(batch);
+            }
             self.take_held_input(batch);
         }
     }
@@ -254,6 +262,10 @@ impl PeerSession {
             Decision::Allowed(grant) => grant,
             Decision::NeedsPasswordCheck(check) => {
                 wire.pause_for(SessionOutput::CheckPassword(check));
+                return Ok(());
+            }
+            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+                wire.pause_for(SessionOutput::FinishLogin(Box::new(decision)));
                 return Ok(());
             }
             Decision::Denied(reason) => {
@@ -267,9 +279,13 @@ impl PeerSession {
         };
         if let Some(old) = &self.login.grant {
             // A leafnode learns its account and its permissions when it connects.
-            let is_same = old.account == grant.account && old.permissions.config() == grant.permissions.config();
+            let is_same = grant.jwt_user.is_none()
+                && old.account == grant.account
+                && old.permissions.config() == grant.permissions.config();
             return if is_same { Ok(()) } else { Err(Failure::quiet(ClosedReason::AuthenticationFailure)) };
         }
+        self.login.expires_at = grant.expires_at(batch.now);
+        wire.connection.update_details(|details| details.jwt_user.clone_from(&grant.jwt_user));
         let (grant, Some(connect)) = (self.login.grant.insert(grant), &self.login.connect) else { return Ok(()) };
         match &mut self.role {
             Role::Route(_) => Route::handle_connect(wire, connect),
@@ -327,6 +343,13 @@ impl PeerSession {
         if self.failure.is_none() {
             let handled = self.try_refresh(batch);
             self.settle(batch, handled);
+            self.note_announced();
+        }
+    }
+
+    fn note_announced(&self) {
+        if self.wire.exchange.as_ref().is_none_or(|exchange| exchange.announcing.is_complete()) {
+            self.wire.connection.counters.announced_view.store(self.view_generation, Ordering::Release);
         }
     }
 
@@ -336,6 +359,7 @@ impl PeerSession {
         (self.view_generation, wire.view) = (self.published.generation(), self.published.view());
         let old = std::mem::replace(&mut wire.settings, wire.peering.settings());
         wire.connection.traced.store(wire.view.settings.wire_trace.is_on, Ordering::Relaxed);
+        self.login.renew_jwt(wire, batch.now)?;
         wire.exchange.iter_mut().for_each(|exchange| exchange.publishers.clear());
         match &mut self.role {
             Role::Route(route) => route.refresh(wire, batch)?,
@@ -350,7 +374,7 @@ impl PeerSession {
             return Err(Failure::quiet(ClosedReason::ClientClosed).retry_after(Duration::ZERO));
         }
         self.follow_compression()?;
-        self.login.judge(&self.wire).map_or(Ok(()), |decision| self.decided(batch, decision))
+        self.login.judge(&self.wire, batch.now.wall).map_or(Ok(()), |decision| self.decided(batch, decision))
     }
 
     /// When the session wants [`PeerSession::handle_deadline`].
@@ -358,7 +382,7 @@ impl PeerSession {
     pub fn next_deadline(&self) -> Option<Moment> {
         let announce_at =
             self.wire.exchange.as_ref().filter(|exchange| !exchange.announcing.is_complete()).map(|_| self.announce_at);
-        [self.wire.timers.handshake_until, self.wire.timers.ping_at, announce_at]
+        [self.wire.timers.handshake_until, self.wire.timers.ping_at, announce_at, self.login.expires_at]
             .into_iter()
             .flatten()
             .min()
@@ -368,6 +392,9 @@ impl PeerSession {
     /// Does what is due by now.
     pub fn handle_deadline(&mut self, batch: &mut Batch) {
         let now = batch.now.mono;
+        if self.login.expires_at.is_some_and(|at| at <= now) {
+            self.refresh(batch);
+        }
         if self.wire.timers.handshake_until.is_some_and(|until| until <= now) {
             let failure = if self.has_to_log_in() {
                 Failure {
@@ -384,6 +411,9 @@ impl PeerSession {
         }
         let Some(exchange) = self.wire.exchange.as_mut().filter(|_| self.failure.is_none()) else { return };
         exchange.announcing.proceed(batch);
+        if exchange.announcing.is_complete() {
+            self.wire.connection.counters.announced_view.store(self.view_generation, Ordering::Release);
+        }
         self.announce_at = now + ANNOUNCE_PAUSE;
         if self.wire.timers.ping_at.is_none_or(|at| now < at) {
             return;

@@ -3,7 +3,11 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use account::{ConnectionType, Decision, DenyReason, Evidence, Grant, PeerIdentity, ProxyEvidence, ReplyPermits};
+use account::{
+    ConnectEvidence, ConnectionType, Decision, DenyReason, Evidence, Grant, JwtUser, PeerIdentity, ProxyEvidence,
+    ReplyPermits,
+};
+use clock::Now;
 use protocol::{ClosedReason, ConnectOptions, ServerError};
 
 use super::{ClientSession, LogLine, Phase, SessionOutput};
@@ -31,7 +35,9 @@ impl ClientSession {
                 self.connect_received(batch);
                 self.accept(batch, grant);
             }
-            Decision::NeedsPasswordCheck(_) => self.deny(batch, DenyReason::CredentialsMissing),
+            Decision::NeedsPasswordCheck(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+                self.deny(batch, DenyReason::CredentialsMissing)
+            }
             Decision::Denied(reason) => self.deny(batch, reason),
         }
         self.phase == Phase::Closed
@@ -57,6 +63,15 @@ impl ClientSession {
             designates_account: options.new_account || !options.account.is_empty(),
             certificate: self.identity.certificate.as_deref(),
             proxy,
+            connect: Some(ConnectEvidence {
+                jwt: &options.jwt,
+                name: &options.name,
+                lang: &options.lang,
+                version: &options.version,
+                protocol: options.protocol,
+                address: self.connection.remote.ip(),
+                now: batch.now.wall,
+            }),
         };
         let decision = self.view.authenticator.authenticate(&evidence);
         self.decided(batch, decision);
@@ -69,6 +84,10 @@ impl ClientSession {
             Decision::NeedsPasswordCheck(check) => {
                 self.phase = Phase::CheckingPassword;
                 self.outputs.push_back(SessionOutput::CheckPassword(check));
+            }
+            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+                self.phase = Phase::CheckingPassword;
+                self.outputs.push_back(SessionOutput::FinishLogin(Box::new(decision)));
             }
         }
     }
@@ -97,6 +116,10 @@ impl ClientSession {
             self.judged_anew(batch, decision);
         } else {
             self.phase = Phase::AwaitingConnect;
+            if matches!(&decision, Decision::Allowed(grant) if grant.jwt_user.is_some()) {
+                // The account may be new. The generation stays, so the grant is checked again before the next operation.
+                self.view = self.published.view();
+            }
             self.decided(batch, decision);
             if self.phase == Phase::Active {
                 self.finish_connect(batch);
@@ -109,19 +132,12 @@ impl ClientSession {
     }
 
     pub(super) fn deny(&mut self, batch: &mut Batch, reason: DenyReason) {
-        let closed = match reason {
-            DenyReason::ProxyNotTrusted => ClosedReason::ProxyNotTrusted,
-            DenyReason::ProxyRequired => ClosedReason::ProxyRequired,
-            DenyReason::CredentialsMissing
-            | DenyReason::UserUnknown
-            | DenyReason::PasswordWrong
-            | DenyReason::TokenWrong
-            | DenyReason::SignatureMissing
-            | DenyReason::SignatureRejected
-            | DenyReason::ConnectionTypeNotAllowed
-            | DenyReason::CertificateUnknown
-            | DenyReason::CertificateRequired
-            | DenyReason::AccountDesignated => ClosedReason::AuthenticationFailure,
+        let closed = if reason == DenyReason::ProxyNotTrusted {
+            ClosedReason::ProxyNotTrusted
+        } else if reason == DenyReason::ProxyRequired {
+            ClosedReason::ProxyRequired
+        } else {
+            ClosedReason::AuthenticationFailure
         };
         let user = match (self.options.nkey.as_str(), self.options.user.as_str()) {
             // Seeds, which somebody may give by mistake, begin with S.
@@ -153,7 +169,7 @@ impl ClientSession {
         }
         self.identity.has_account_place = true;
         self.identity.account = Some(state);
-        self.apply_grant(grant);
+        self.apply_grant(grant, batch.now);
         self.apply_limits();
         self.phase = Phase::Active;
         self.note_details();
@@ -169,7 +185,9 @@ impl ClientSession {
     }
 
     /// Takes over a grant's permissions.
-    pub(super) fn apply_grant(&mut self, grant: Grant) {
+    pub(super) fn apply_grant(&mut self, grant: Grant, now: Now) {
+        self.timers.expires_at = grant.expires_at(now);
+        self.connection.update_details(|details| details.jwt_user.clone_from(&grant.jwt_user));
         let permissions = &grant.permissions;
         self.identity.permissions = Some(Arc::clone(permissions));
         self.connection.permissions.store(Some(Arc::clone(permissions)));
@@ -203,9 +221,17 @@ impl ClientSession {
             entry.filter(|entry| !entry.view.mappings().is_empty()).map(|entry| Arc::clone(&entry.view));
     }
 
+    pub(super) fn jwt_user(&self) -> Option<&JwtUser> {
+        self.identity.grant.as_ref()?.jwt_user.as_deref()
+    }
+
+    /// The limits of the account, narrowed by those of the user.
     pub(super) fn account_limits(&self) -> account::AccountLimits {
         let account = self.identity.account.as_ref();
-        account.and_then(|account| self.view.accounts.get(&account.name)).map(|entry| entry.limits).unwrap_or_default()
+        account
+            .and_then(|account| self.view.accounts.get(&account.name))
+            .map(|entry| entry.limits.for_user(self.jwt_user()))
+            .unwrap_or_default()
     }
 
     /// Lets monitoring know what the client says of itself, before anything of it is checked.
@@ -229,6 +255,10 @@ impl ClientSession {
         self.connection.update_details(|details| {
             if let Some(user) = user {
                 user.clone_into(&mut details.user);
+            }
+            if details.jwt_user.is_some() {
+                // The client has not proven the key that it named.
+                details.nkey.clear();
             }
             details.account.clone_from(&identity.account);
         });

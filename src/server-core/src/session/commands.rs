@@ -7,6 +7,19 @@ use super::{ClientSession, Phase, SessionOutput};
 use crate::batch::Batch;
 use crate::connection::ConnectionCommand;
 
+/// What a connected user receives when its JWT or account is no longer valid; `None` for an authorization violation.
+#[must_use]
+pub fn expiry_error(reason: DenyReason) -> Option<(ServerError, ClosedReason)> {
+    if reason == DenyReason::UserRevoked {
+        Some((ServerError::UserAuthenticationRevoked, ClosedReason::Revocation))
+    } else if reason == DenyReason::UserExpired {
+        Some((ServerError::UserAuthenticationExpired, ClosedReason::AuthenticationExpired))
+    } else {
+        matches!(reason, DenyReason::AccountExpired | DenyReason::AccountUnknown)
+            .then_some((ServerError::AccountAuthenticationExpired, ClosedReason::AuthenticationExpired))
+    }
+}
+
 impl ClientSession {
     /// Carries out what waits in the connection's mailbox.
     pub fn handle_mail(&mut self, batch: &mut Batch) {
@@ -71,9 +84,11 @@ impl ClientSession {
             self.deny(batch, DenyReason::ProxyNotTrusted);
             return;
         }
-        let renewal = self.view.authenticator.renew(grant);
+        let authenticator = &self.view.authenticator;
+        let renewal = authenticator.renew_jwt(grant, batch.now.wall).unwrap_or_else(|| authenticator.renew(grant));
         // Where the way in has changed, the client may know the new one, too.
         if !matches!(renewal, Renewal::Stays(_))
+            && grant.jwt_user.is_none()
             && let Some(decision) = self.judge_anew()
         {
             self.judged_anew(batch, decision);
@@ -82,7 +97,10 @@ impl ClientSession {
         match renewal {
             Renewal::Stays(grant) => self.take_over_grant(batch, grant),
             Renewal::Moved => self.close(ClosedReason::AuthenticationFailure),
-            Renewal::Denied(reason) => self.deny(batch, reason),
+            Renewal::Denied(reason) => match expiry_error(reason) {
+                Some((error, closed)) => self.fail(batch, Some(error), closed),
+                None => self.deny(batch, reason),
+            },
         }
     }
 
@@ -92,7 +110,9 @@ impl ClientSession {
         match decision {
             Decision::Allowed(grant) if old == Some(&grant.account) => self.take_over_grant(batch, grant),
             // It is to connect anew.
-            Decision::Allowed(_) => self.close(ClosedReason::AuthenticationFailure),
+            Decision::Allowed(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+                self.close(ClosedReason::AuthenticationFailure)
+            }
             Decision::Denied(reason) => self.deny(batch, reason),
             Decision::NeedsPasswordCheck(check) => {
                 self.identity.is_judged_anew = true;
@@ -107,7 +127,7 @@ impl ClientSession {
             self.close(ClosedReason::MissingAccount);
             return;
         }
-        self.apply_grant(grant);
+        self.apply_grant(grant, batch.now);
         self.recheck_subscriptions(batch);
         self.renew_shadows(batch);
     }

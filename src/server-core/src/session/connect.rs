@@ -87,7 +87,9 @@ impl ClientSession {
         self.connection.note_activity(batch.now.wall);
         self.note_description();
         // Without trusted operators a JWT proves nothing.
-        self.options.jwt = String::new();
+        if !self.view.authenticator.takes_jwts() {
+            self.options.jwt = String::new();
+        }
         let headers = self.options.headers && self.view.settings.headers;
         self.limits.headers = headers;
         self.connection.headers.store(headers, Ordering::Relaxed);
@@ -112,7 +114,8 @@ impl ClientSession {
     /// that only changes other options leaves the client who it is.
     fn brings_evidence(&self) -> bool {
         let options = &self.options;
-        let texts = [&options.pass, &options.auth_token, &options.sig, &options.proxy_sig, &options.account];
+        let texts =
+            [&options.jwt, &options.pass, &options.auth_token, &options.sig, &options.proxy_sig, &options.account];
         options.new_account || texts.into_iter().any(|text| !text.is_empty())
     }
 
@@ -132,9 +135,10 @@ impl ClientSession {
         // Secrets have done their duty, unless a new configuration asks for them.
         let password = std::mem::take(&mut self.options.pass);
         let token = std::mem::take(&mut self.options.auth_token);
-        if !password.is_empty() || !token.is_empty() {
+        if self.jwt_user().is_none() && (!password.is_empty() || !token.is_empty()) {
             self.identity.secrets = Some(Box::new(Secrets { password, token }));
         }
+        self.options.jwt = String::new();
         self.options.sig = String::new();
         self.options.proxy_sig = String::new();
     }

@@ -32,6 +32,7 @@ use crate::match_cache::MatchCache;
 use subscription_table::SubscriptionTable;
 use timers::Timers;
 
+pub use commands::expiry_error;
 pub use connect::Greeting;
 
 /// What only the shell can do for a session.
@@ -39,6 +40,8 @@ pub use connect::Greeting;
 pub enum SessionOutput {
     /// Run this off the network threads, then call [`ClientSession::handle_password_checked`] with its decision.
     CheckPassword(PasswordCheck),
+    /// Fetch the account or send the callout, then call [`ClientSession::handle_password_checked`] with the decision.
+    FinishLogin(Box<account::Decision>),
     /// Begin TLS as the client, on a connection that this server has opened.
     StartTls,
     /// The client is known now.
@@ -211,7 +214,8 @@ impl ClientSession {
 
     /// Takes what was read.
     pub fn handle_bytes(&mut self, batch: &mut Batch, input: &[u8]) {
-        if self.published.generation() != self.view_generation {
+        // A client that always has bytes never waits for its timer.
+        if self.published.generation() != self.view_generation || self.timers.has_expired(batch.now.mono) {
             self.refresh_view(batch);
         }
         self.timers.note_input(batch.now.mono);

@@ -22,6 +22,8 @@ const CACHE_CHECK_INTERVAL: Duration = Duration::from_secs(20);
 #[derive(Debug)]
 pub(super) struct Timers {
     auth_until: Option<Moment>,
+    /// When the user or its account expires.
+    pub(super) expires_at: Option<Moment>,
     ping_at: Moment,
     pings_out: u32,
     last_input: Moment,
@@ -35,6 +37,7 @@ impl Timers {
     pub(super) fn new(auth_timeout: Option<Duration>, now: Moment) -> Self {
         Self {
             auth_until: auth_timeout.map(|timeout| now + timeout),
+            expires_at: None,
             ping_at: now + FIRST_PING_MAX,
             pings_out: 0,
             last_input: now,
@@ -49,6 +52,11 @@ impl Timers {
         self.last_input = now;
     }
 
+    #[inline]
+    pub(super) fn has_expired(&self, now: Moment) -> bool {
+        self.expires_at.is_some_and(|at| at <= now)
+    }
+
     pub(super) fn next(&self) -> (Moment, &'static str) {
         let ping = (self.ping_at, "ping");
         let authentication = self.auth_until.map(|until| (until, "authentication"));
@@ -56,6 +64,7 @@ impl Timers {
         authentication
             .into_iter()
             .chain(cache_check)
+            .chain(self.expires_at.map(|at| (at, "expiry")))
             .fold(ping, |first, next| if next.0 <= first.0 { next } else { first })
     }
 
@@ -84,6 +93,9 @@ impl ClientSession {
     /// Whatever was due by now.
     pub fn handle_deadline(&mut self, batch: &mut Batch) {
         let now = batch.now.mono;
+        if self.timers.has_expired(now) {
+            self.refresh_view(batch);
+        }
         if self.phase == Phase::Closed {
             return;
         }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use account::DenyReason;
+use account::{AccountName, CalloutError, DenyReason};
 use clock::Timestamp;
 use monitor::{
     ClientConnection, ClientCredentials, ClientInfo, ConnectEvent, DataStats, DisconnectEvent, EventHeader, event_type,
@@ -14,6 +14,7 @@ use protocol::ClosedReason;
 use server_core::{AccountState, Batch, Connection, Published, ServerView};
 
 use super::{Events, event_id, publish_event};
+use crate::network::Shared;
 
 /// What happened to a client's connection.
 #[derive(Debug, Clone, Copy)]
@@ -52,12 +53,34 @@ impl Events {
                 self.tell_end(batch, published, &view, (connection, account), &subject, reason);
                 let subject = server_subject::ACCOUNT_AUTH_ERROR;
                 // Who names an account of its own choice is no business of the one that it would have been in.
-                if denied != DenyReason::AccountDesignated && self.is_wanted(account, subject) {
+                if !matches!(denied, DenyReason::AccountDesignated | DenyReason::CalloutFailed)
+                    && self.is_wanted(account, subject)
+                {
                     let event = self.end_event(batch, connection, account, reason);
                     publish_event(batch, published, &view, account, subject, &event);
                 }
             }
         }
+    }
+
+    /// Publishes a failed callout in the account of the service.
+    pub(crate) fn callout_failed(
+        &self,
+        batch: &mut Batch,
+        shared: &Shared,
+        connection: &Connection,
+        account: &AccountName,
+        error: &CalloutError,
+    ) {
+        let (view, subject) = (shared.published.view(), server_subject::ACCOUNT_AUTH_ERROR);
+        let Some(entry) = view.accounts.get(account).filter(|entry| self.is_wanted(&entry.state, subject)) else {
+            return;
+        };
+        batch.begin(shared.clock.now());
+        let mut event = self.end_event(batch, connection, &entry.state, ClosedReason::AuthenticationFailure);
+        event.reason = format!("Auth callout: {error}");
+        publish_event(batch, &shared.published, &view, &entry.state, subject, &event);
+        batch.flush();
     }
 
     fn tell_connected(
@@ -136,13 +159,14 @@ impl Events {
 fn client_info(connection: &Connection, account: &AccountState, stop: Option<Timestamp>) -> ClientInfo {
     let details = connection.details();
     let account = account.name.as_str().to_owned();
+    let claims = crate::report::user_claims(&details, &account);
     let rtt = if stop.is_some() { connection.counters.rtt.load(Ordering::Relaxed) } else { 0 };
     ClientInfo {
         connection: ClientConnection {
             start: Some(connection.start),
             host: connection.remote.ip().to_string(),
             id: connection.id.0,
-            account: account.clone(),
+            account,
             user: if details.nkey.is_empty() { details.user } else { details.nkey },
             name: details.name,
             lang: details.lang,
@@ -152,10 +176,9 @@ fn client_info(connection: &Connection, account: &AccountState, stop: Option<Tim
             ..ClientConnection::default()
         },
         credentials: ClientCredentials {
-            name_tag: account,
             kind: connection.kind.name().to_owned(),
             client_type: connection.kind.client_type().to_owned(),
-            ..ClientCredentials::default()
+            ..claims
         },
     }
 }

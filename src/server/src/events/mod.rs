@@ -109,10 +109,11 @@ impl Events {
             flags: if info.jetstream { JETSTREAM_FLAGS } else { 0 },
             ..ServerInfo::default()
         });
-        self.install(view, options.has_peers());
+        self.install(view, options);
     }
 
-    fn install(&self, view: &ServerView, has_peers: bool) {
+    fn install(&self, view: &ServerView, options: &Options) {
+        let has_peers = options.has_peers();
         let mut installed = self.installed.lock();
         let is_same = match (&installed.account, &view.system_account) {
             (Some(old), Some(new)) => Arc::ptr_eq(old, new),
@@ -136,6 +137,10 @@ impl Events {
             .filter(|_| has_peers)
             .map(|(subject, event)| (subject, service::Service::Peer(event)));
         for (number, (subject, service)) in services(&view.info.server_id).into_iter().chain(of_peers).enumerate() {
+            // The resolver responds instead.
+            if service == service::Service::ClaimsUpdate && options.operator.is_enabled() {
+                continue;
+            }
             let receiver = ServiceReceiver::new(service, Arc::clone(&self.queue));
             let sid = (number + 1).to_string();
             let subscription =

@@ -335,7 +335,11 @@ impl SystemTask {
     /// Whoever asks directly in the system account, and not through its import, learns nothing.
     fn answer_user_info(&mut self, message: &InternalMessage) {
         let is_imported = HeaderBlock::new(&message.headers).get(REQUEST_INFO).is_some();
-        let info = message.from.as_ref().filter(|_| is_imported).map_or_else(UserInfo::default, |from| user_info(from));
+        let info = message
+            .from
+            .as_ref()
+            .filter(|_| is_imported)
+            .map_or_else(UserInfo::default, |from| user_info(from, self.batch.now.wall));
         let server = self.shared.events.server_info(self.batch.now.wall);
         self.send(message, &ServerApiResponse::report(server, info));
     }

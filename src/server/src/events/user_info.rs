@@ -5,15 +5,20 @@ use monitor::{ResponsePermission, SubjectPermission, UserInfo, UserPermissions};
 use server_core::Connection;
 
 /// Describes the client that asks.
-pub(super) fn user_info(connection: &Connection) -> UserInfo {
+pub(super) fn user_info(connection: &Connection, now: clock::Timestamp) -> UserInfo {
     let details = connection.details();
     let account = details.account.as_ref().map(|account| account.name.as_str().to_owned()).unwrap_or_default();
+    let jwt_user = details.jwt_user.as_ref();
     UserInfo {
+        account_name: crate::report::user_claims(&details, &account).name_tag,
+        user_name: jwt_user
+            .map(|user| user.claims().name.clone())
+            .filter(|name| *name != details.user)
+            .unwrap_or_default(),
+        expires: jwt_user.and_then(|user| user.expires).map(|at| at.since(now)).unwrap_or_default(),
         user: if details.nkey.is_empty() { details.user } else { details.nkey },
-        account: account.clone(),
-        account_name: account,
+        account,
         permissions: connection.permissions.load().as_deref().and_then(permissions),
-        ..UserInfo::default()
     }
 }
 

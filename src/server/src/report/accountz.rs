@@ -51,12 +51,28 @@ impl Reports {
 
     fn info_of(&self, view: &ServerView, entry: &AccountEntry) -> AccountInfo {
         let name = entry.state.name.as_str().to_owned();
+        let trusted = view.authenticator.trusted_account(&name);
+        let (streams, services) = (entry.view.stream_imports(), entry.view.service_imports());
+        let has_imports = |claimed: usize| {
+            let config = entry.view.config();
+            claimed
+                == streams.len()
+                    + config
+                        .service_imports
+                        .iter()
+                        .filter(|import| {
+                            services
+                                .iter()
+                                .any(|service| service.account == import.account && service.remote == import.subject)
+                        })
+                        .count()
+        };
         let status = AccountStatus {
             account_name: name.clone(),
             update_time: Some(self.configured.load().loaded_at),
             is_system: view.is_system_account(&entry.state),
-            expired: false,
-            complete: true,
+            expired: trusted.is_some_and(|account| !account.is_valid_at(self.shared.clock.wall())),
+            complete: trusted.is_none_or(|account| has_imports(account.claims.nats.imports.len())),
             jetstream_enabled: self.has_jetstream(entry.state.name.as_str()),
             leafnode_connections: entry.state.counters.leafnodes.load(Ordering::Relaxed),
             client_connections: entry.state.counters.connections.load(Ordering::Relaxed),
@@ -67,7 +83,10 @@ impl Reports {
             mappings: mappings(&entry.view.config().mappings),
             exports: exports(&entry.view),
             imports: imports(&entry.view),
-            claims: AccountClaims { name_tag: name, ..AccountClaims::default() },
+            claims: trusted.map_or_else(
+                || AccountClaims { name_tag: name, ..AccountClaims::default() },
+                |account| super::claims::account_claims(account),
+            ),
             sublist_stats: Some(sublist_counts(&entry.state).stats()),
             ..AccountInfo::default()
         }

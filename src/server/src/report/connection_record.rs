@@ -17,10 +17,13 @@ use server_core::{AccountState, Connection, ConnectionDetails, Subscription};
 pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRecord>) -> ConnectionRecord {
     let details = connection.details();
     let account = details.account.as_deref().map_or(AccountName::GLOBAL, |account| account.name.as_str());
+    let claims = super::user_claims(&details, account);
     let owner = ConnectionOwner {
         user: details.user.clone(),
         account: account.to_owned(),
-        name_tag: account.to_owned(),
+        name_tag: claims.name_tag,
+        issuer_key: claims.issuer_key,
+        tags: claims.tags,
         is_global_account: account == AccountName::GLOBAL,
         proxy_key: details.proxy_key.clone(),
         ..ConnectionOwner::default()

@@ -5,6 +5,7 @@
 
 mod accountz;
 mod certificate;
+mod claims;
 mod connection_record;
 mod connz;
 mod mappings;
@@ -35,6 +36,7 @@ use crate::readiness::Readiness;
 use stream_host::JetStreamSwitch;
 
 pub(crate) use accountz::account_stat;
+pub(crate) use claims::user_claims;
 pub(crate) use connection_record::{connection_record, sid_order, subscription_info};
 pub(crate) use varz::feature_flags;
 

@@ -57,7 +57,8 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let clock = Clock::real();
     let identity = Identity::new(Some("unit"), clock.wall());
     let address = ClientAddress { host: "127.0.0.1".to_owned(), port: 4222 };
-    let view = build_view(&options, &identity, &address, &mut Accounts::default()).expect("accounts that fit together");
+    let view = build_view(&options, &identity, &address, &mut Accounts::default(), &Arc::default(), clock.wall())
+        .expect("accounts that fit together");
     install_services(&view);
     let settings = peering::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
     let shared = Arc::new(Shared {
@@ -68,6 +69,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
         clock,
         tls: crate::tls::PublishedTls::default(),
         proxy_protocol: false,
+        logins: crate::login::Logins { identity: identity.clone(), resolver: None },
         events: crate::events::Events::new(Arc::default()).0,
     });
     let readiness = watch::Sender::new(Readiness::Accepting);

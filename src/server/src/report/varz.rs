@@ -128,6 +128,14 @@ impl Reports {
             metadata: server.metadata.clone(),
             feature_flags: feature_flags(&configured.options),
             system_account: system_account(view),
+            trusted_operators_jwt: configured.options.operator.tokens.clone(),
+            trusted_operators_claim: configured
+                .options
+                .operator
+                .tokens
+                .iter()
+                .filter_map(|token| super::claims::decoded(token))
+                .collect(),
             ..VarzConfiguration::default()
         }
     }

@@ -26,10 +26,11 @@ use rustls::pki_types::CertificateDer;
 use server_core::PeerCertificate;
 
 use self::certificates::Certificates;
+pub(crate) use ocsp::http_body;
 use ocsp::{PeerCheck, Staple, StapleContext, StapleError};
 use provider::Offer;
 use rate::HandshakeRate;
-use soliciting::SolicitingTls;
+pub(crate) use soliciting::SolicitingTls;
 
 pub(crate) use published::{PreparedTls, PublishedTls};
 pub(crate) use stream::{Agreement, INCOMING_MAX, Progress, TlsStream};

@@ -27,6 +27,7 @@ pub(super) fn describe(chain: &[CertificateDer<'_>]) -> Vec<PeerCertificate> {
             subject: identity_of(&parsed).subject().to_owned(),
             spki_sha256: sha256(parsed.public_key().raw),
             certificate_sha256: sha256(certificate),
+            der: certificate.to_vec(),
         })
     };
     chain.iter().take(SHOWN_MAX).filter_map(describe).collect()

@@ -28,7 +28,7 @@ pub(crate) struct SolicitingTls {
 }
 
 impl SolicitingTls {
-    pub(super) fn build(block: &TlsOptions, cache: Option<&OcspCacheOptions>, clock: &Clock) -> Result<Self, TlsError> {
+    pub(crate) fn build(block: &TlsOptions, cache: Option<&OcspCacheOptions>, clock: &Clock) -> Result<Self, TlsError> {
         let offer = provider::offer(&block.protocol)?;
         let trust = if block.verification.is_insecure {
             None
@@ -53,9 +53,17 @@ impl SolicitingTls {
         let name = |host: &String| {
             ServerName::try_from(host.clone()).map_err(|_| Error::General(format!("{host:?} is not a valid host name")))
         };
+        TlsStream::connect(
+            self.client_config(name(&dial.url.host)?)?,
+            name(dial.tls_name.as_ref().unwrap_or(&dial.url.host))?,
+        )
+    }
+
+    /// The settings of a connection to `host`.
+    pub(crate) fn client_config(&self, host: ServerName<'static>) -> Result<Arc<ClientConfig>, Error> {
         let verifier = Verifier {
             trust: self.trust.clone(),
-            host: name(&dial.url.host)?,
+            host,
             algorithms: self.offer.provider.signature_verification_algorithms,
         };
         let mut config = ClientConfig::builder_with_provider(Arc::clone(&self.offer.provider))
@@ -64,7 +72,7 @@ impl SolicitingTls {
             .with_custom_certificate_verifier(Arc::new(verifier))
             .with_client_cert_resolver(Arc::<Certificates>::clone(&self.certificates));
         config.resumption = Resumption::disabled();
-        TlsStream::connect(Arc::new(config), name(dial.tls_name.as_ref().unwrap_or(&dial.url.host))?)
+        Ok(Arc::new(config))
     }
 }
 

@@ -38,6 +38,7 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
     let stream = owner.config();
+    account.check_tier(&stream)?;
     adapt_to_sourcing(call, &mut request, &stream);
     let headers = check_identity(call, &owner, &request.config)?;
     let limits = (account.context().settings().limits, *account.limits());

@@ -8,6 +8,8 @@ mod peer;
 mod responder;
 mod staple;
 
+pub(crate) use responder::body as http_body;
+
 use std::sync::Arc;
 
 use clock::Clock;

@@ -57,7 +57,7 @@ pub(super) fn ask(url: &str, request: &[u8], timeout: Duration, clock: &Clock) -
 }
 
 /// The body of an HTTP answer; `None` while it is not complete. Without a length it ends with the connection.
-fn body(answer: &[u8], has_ended: bool) -> Option<Result<Vec<u8>, String>> {
+pub(crate) fn body(answer: &[u8], has_ended: bool) -> Option<Result<Vec<u8>, String>> {
     let end = answer.windows(4).position(|window| window == b"\r\n\r\n")?;
     let head = String::from_utf8_lossy(answer.get(..end)?).into_owned();
     let body = answer.get(end + 4..)?;

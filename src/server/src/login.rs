@@ -1,0 +1,147 @@
+//! Logins that wait for an account or for an auth callout service. The authenticator makes all decisions.
+
+use std::sync::Arc;
+
+use account::{CALLOUT_SUBJECT, Callout, CalloutError, CalloutReply, Decision, DenyReason, unix_seconds};
+use data_encoding::BASE64;
+use jwt::{KeyKind, KeyPair, TOKEN_BYTES_MAX, TOKEN_PREFIX};
+use serde_json::{Value, json};
+use server_core::Connection;
+use tokio::sync::{mpsc, oneshot};
+
+use crate::client_label::ClientLabel;
+use crate::identity::Identity;
+use crate::network::{Shared, ThreadContext};
+use crate::own_subscription::{OwnMessage, OwnSubscription, new_inbox, secret};
+use crate::resolver::AccountRequest;
+
+/// What such logins use of the server.
+#[derive(Debug)]
+pub(crate) struct Logins {
+    /// Signs and encrypts callout requests.
+    pub(crate) identity: Identity,
+    /// `None` without an operator.
+    pub(crate) resolver: Option<mpsc::Sender<AccountRequest>>,
+}
+
+/// Continues until the client is accepted or rejected: at most an account, a callout and a second account.
+pub(crate) async fn finish(context: &ThreadContext, connection: &Connection, mut decision: Decision) -> Decision {
+    let shared = &context.shared;
+    loop {
+        decision = match decision {
+            Decision::NeedsAccount(login) => {
+                let (done, loaded) = oneshot::channel();
+                if let Some(resolver) = &shared.logins.resolver
+                    && resolver.send((login.account().clone(), done)).await.is_ok()
+                {
+                    // The view shows whether the account was found.
+                    let _ = loaded.await;
+                }
+                shared.published.view().authenticator.resume(&login, shared.clock.wall())
+            }
+            Decision::NeedsCallout(callout) => call_out(context, connection, &callout).await.unwrap_or_else(|error| {
+                tracing::warn!("{} - Auth callout in account {}: {error}", ClientLabel(connection), callout.account);
+                shared.events.callout_failed(
+                    &mut context.batch.borrow_mut(),
+                    shared,
+                    connection,
+                    &callout.account,
+                    &error,
+                );
+                Decision::Denied(DenyReason::CalloutFailed)
+            }),
+            Decision::Allowed(_) | Decision::Denied(_) | Decision::NeedsPasswordCheck(_) => return decision,
+        };
+    }
+}
+
+async fn call_out(
+    context: &ThreadContext,
+    connection: &Connection,
+    callout: &Callout,
+) -> Result<Decision, CalloutError> {
+    let shared = &context.shared;
+    let (identity, view) = (&shared.logins.identity, shared.published.view());
+    let Some(account) = view.accounts.get(&callout.account).map(|entry| Arc::clone(&entry.state)) else {
+        return Ok(Decision::Denied(DenyReason::AccountUnknown));
+    };
+    let timeout = view.settings.auth_timeout;
+    drop(view);
+    // A response is only valid for this key, so it cannot be replayed.
+    let user_key = KeyPair::from_random(KeyKind::User, secret()).expect("any 32 bytes are a user key").public_key();
+    let now = unix_seconds(shared.clock.wall());
+    let claims = json!({
+        "sub": callout.issuer,
+        "aud": "nats-authorization-request",
+        "exp": now.saturating_add_unsigned(timeout.as_secs().max(1)),
+        "nats": request(shared, connection, callout, &user_key),
+    });
+    let (mut payload, mut headers) = (jwt::encode_token(&claims, &identity.key, now).into_bytes(), String::new());
+    if let Some(xkey) = &callout.xkey {
+        payload = identity.curve_pair.seal(&payload, xkey, secret()).ok_or(CalloutError::Encryption)?;
+        headers = format!("NATS/1.0\r\nNats-Server-Xkey: {}\r\n\r\n", identity.curve_key);
+    }
+    // The first response decides; others are dropped.
+    let ((sender, mut responses), reply) = (mpsc::channel(1), new_inbox());
+    let _subscription = OwnSubscription::new(&account, &reply, None, move |message| {
+        if message.payload.len() <= TOKEN_BYTES_MAX {
+            drop(sender.try_send(message.payload.to_vec()));
+        }
+    });
+    let message = OwnMessage { subject: CALLOUT_SUBJECT, reply: &reply, headers: &headers, payload: &payload };
+    message.publish(shared, &mut context.batch.borrow_mut(), &account);
+    let mut response =
+        tokio::time::timeout(timeout, responses.recv()).await.ok().flatten().ok_or(CalloutError::Timeout)?;
+    let sender = callout.xkey.as_ref().filter(|_| !response.starts_with(TOKEN_PREFIX.as_bytes()));
+    if let Some(xkey) = sender {
+        response = identity.curve_pair.open(&response, xkey).ok_or(CalloutError::Encryption)?;
+    }
+    let token = String::from_utf8_lossy(&response);
+    let reply = CalloutReply {
+        token: token.trim(),
+        was_sealed: sender.is_some(),
+        user_key: &user_key,
+        server_id: &identity.id,
+    };
+    shared.published.view().authenticator.finish_callout(callout, reply, shared.clock.wall())
+}
+
+fn request(shared: &Shared, connection: &Connection, callout: &Callout, user_key: &str) -> Value {
+    let (server, details, user) = (shared.published.event_source.server(), connection.details(), callout.user.as_ref());
+    let mut options: Value = callout.connect.options.iter().cloned().collect();
+    options["protocol"] = json!(callout.connect.protocol);
+    let claimed = options["nkey"].as_str().or(options["user"].as_str());
+    // Only the client's own certificate is certain to have been verified; it may send any others with it.
+    let certificate = details.tls_peer_certificates.first().map(|certificate| [[pem(&certificate.der)]]);
+    let mut request = json!({
+        "type": "authorization_request",
+        "user_nkey": user_key,
+        "server_id": {
+            "name": server.name, "host": server.host, "id": server.id, "version": server.version,
+            "cluster": server.cluster, "tags": server.tags,
+            "xkey": callout.xkey.as_ref().map(|_| &shared.logins.identity.curve_key),
+        },
+        "client_info": {
+            "host": connection.remote.ip().to_string(), "id": connection.id.0, "name": options["name"],
+            "user": claimed.or(user.map(|user| user.subject.as_str())).or(options["auth_token"].as_str()),
+            "name_tag": user.map(|user| &user.name), "tags": user.map(|user| &user.nats.tags),
+            "kind": connection.kind.name(), "type": connection.kind.client_type(), "nonce": callout.connect.nonce,
+        },
+        "connect_opts": options,
+        "client_tls": { "version": details.tls_version, "cipher": details.tls_cipher, "verified_chains": certificate },
+    });
+    remove_empty(&mut request);
+    request
+}
+
+fn remove_empty(value: &mut Value) {
+    if let Value::Object(fields) = value {
+        fields.values_mut().for_each(remove_empty);
+        fields.retain(|_, value| ![Value::Null, json!(""), json!([]), json!({})].contains(value));
+    }
+}
+
+fn pem(der: &[u8]) -> String {
+    let lines: String = der.chunks(48).map(|line| BASE64.encode(line) + "\n").collect();
+    format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
+}

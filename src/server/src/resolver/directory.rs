@@ -1,0 +1,115 @@
+//! The directory of a `full` or `cache` resolver: one file `KEY.jwt` for each account, as nats-server has it.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use account::AccountName;
+use jwt::{KeyKind, TOKEN_BYTES_MAX, is_valid_public_key};
+use options::FolderResolverOptions;
+use sha2::{Digest, Sha256};
+
+/// The accounts of a cache without `limit`.
+const CACHE_DEFAULT_MAX: u64 = 1000;
+
+pub(super) struct Directory {
+    pub(super) options: FolderResolverOptions,
+    /// Only valid keys, each with the SHA-256 of its file once that is known.
+    files: BTreeMap<AccountName, Option<[u8; 32]>>,
+}
+
+impl Directory {
+    /// Lists the files, and reads none.
+    pub(super) fn open(options: &FolderResolverOptions) -> io::Result<Self> {
+        fs::create_dir_all(&options.dir)?;
+        let mut files = BTreeMap::new();
+        for entry in fs::read_dir(&options.dir)? {
+            let name = entry?.file_name();
+            let key = name.to_str().and_then(|name| name.strip_suffix(".jwt"));
+            files.extend(
+                key.filter(|key| is_valid_public_key(key, KeyKind::Account)).map(|key| (AccountName::new(key), None)),
+            );
+        }
+        Ok(Self { options: options.clone(), files })
+    }
+
+    pub(super) fn keys(&self) -> impl Iterator<Item = &AccountName> {
+        self.files.keys()
+    }
+
+    pub(super) fn read(&self, key: &str) -> Option<String> {
+        read_file(&self.options.dir, key)
+    }
+
+    /// Whether a cached JWT is older than `ttl`.
+    pub(super) fn is_stale(&self, key: &str) -> bool {
+        self.options
+            .ttl
+            .is_some_and(|ttl| self.modified(key).and_then(|time| time.elapsed().ok()).is_none_or(|age| age > ttl))
+    }
+
+    /// Replaces a file in one step. A cache at its limit removes its oldest file; a full resolver fails.
+    pub(super) fn write(&mut self, key: &AccountName, token: &str) -> io::Result<()> {
+        let is_cache = self.options.is_cache;
+        let max = self.options.count_max.filter(|max| *max > 0).or(is_cache.then_some(CACHE_DEFAULT_MAX));
+        if !self.files.contains_key(key) && max.is_some_and(|max| self.files.len() as u64 >= max) {
+            let oldest = self.keys().take_while(|_| is_cache).min_by_key(|key| self.modified(key.as_str())).cloned();
+            self.remove(oldest.ok_or_else(|| io::Error::other("jwt store is full"))?.as_str())?;
+        }
+        let path = path_of(&self.options.dir, key.as_str())?;
+        let temporary = path.with_extension("new");
+        let mut file = File::create(&temporary)?;
+        file.write_all(token.as_bytes())?;
+        file.sync_data()?;
+        fs::rename(temporary, path)?;
+        self.files.insert(key.clone(), Some(Sha256::digest(token).into()));
+        Ok(())
+    }
+
+    pub(super) fn remove(&mut self, key: &str) -> io::Result<()> {
+        let path = path_of(&self.options.dir, key)?;
+        let is_hard = self.options.deletes_hard || self.options.is_cache;
+        let removed =
+            if is_hard { fs::remove_file(&path) } else { fs::rename(&path, path.with_extension("jwt.deleted")) };
+        removed.or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) })?;
+        self.files.remove(key);
+        Ok(())
+    }
+
+    /// Makes the earlier writes and removals durable.
+    pub(super) fn sync(&self) -> io::Result<()> {
+        File::open(&self.options.dir)?.sync_all()
+    }
+
+    /// The XOR of the SHA-256 of all JWTs. The first call reads all files.
+    pub(super) fn hash(&mut self) -> [u8; 32] {
+        let mut total = [0; 32];
+        for (key, hash) in &mut self.files {
+            *hash =
+                hash.or_else(|| read_file(&self.options.dir, key.as_str()).map(|token| Sha256::digest(token).into()));
+            total.iter_mut().zip(hash.unwrap_or_default()).for_each(|(total, byte)| *total ^= byte);
+        }
+        total
+    }
+
+    fn modified(&self, key: &str) -> Option<SystemTime> {
+        path_of(&self.options.dir, key).and_then(|path| path.metadata()?.modified()).ok()
+    }
+}
+
+/// Only valid keys become file names.
+fn path_of(directory: &str, key: &str) -> io::Result<PathBuf> {
+    let path = is_valid_public_key(key, KeyKind::Account).then(|| Path::new(directory).join(format!("{key}.jwt")));
+    path.ok_or_else(|| io::Error::other("not an account key"))
+}
+
+fn read_file(directory: &str, key: &str) -> Option<String> {
+    let path = path_of(directory, key).ok()?;
+    let read = File::open(&path).and_then(|file| io::read_to_string(file.take(TOKEN_BYTES_MAX as u64)));
+    if let Some(error) = read.as_ref().err().filter(|error| error.kind() != io::ErrorKind::NotFound) {
+        tracing::error!("Cannot read {}: {error}", path.display());
+    }
+    Some(read.ok()?.trim().to_owned())
+}

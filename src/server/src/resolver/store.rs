@@ -1,0 +1,271 @@
+//! [`AccountStore`]: the account JWTs that this server has, and those of them that are in use.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use account::{AccountName, TrustedAccount, TrustedAccounts, TrustedOperators};
+use clock::Clock;
+use jwt::{KeyKind, is_valid_public_key};
+use options::{Options, ResolverOptions};
+
+use super::ResolverError;
+use super::account_server::AccountServer;
+use super::directory::Directory;
+
+/// Where JWTs are kept.
+pub(super) enum Source {
+    Memory(BTreeMap<String, String>),
+    Url(Arc<AccountServer>),
+    Directory(Directory),
+}
+
+pub(crate) struct AccountStore {
+    pub(super) options: Arc<Options>,
+    pub(super) operators: TrustedOperators,
+    pub(super) source: Source,
+    /// The accounts in use.
+    pub(crate) loaded: TrustedAccounts,
+    /// Accounts that are needed without a login, but were not found.
+    pub(super) missing: BTreeSet<AccountName>,
+    /// Accounts that the caller has yet to fetch from elsewhere.
+    pub(super) to_fetch: Vec<AccountName>,
+    /// When the JWTs of deleted accounts were issued; other servers may still send them.
+    deleted: BTreeMap<AccountName, i64>,
+    /// `loaded` has changed since the caller cleared this.
+    pub(super) has_changed: bool,
+}
+
+impl AccountStore {
+    /// Loads the accounts that the server needs at its start; `None` without an operator.
+    pub(crate) fn open(options: &Arc<Options>, clock: &Clock) -> Result<Option<Self>, ResolverError> {
+        let operator = &options.operator;
+        let source = match operator.resolver.as_ref().filter(|_| operator.is_enabled()) {
+            None => return Ok(None),
+            Some(ResolverOptions::Memory) => Source::Memory(BTreeMap::new()),
+            Some(ResolverOptions::Folder(folder)) => Source::Directory(
+                Directory::open(folder).map_err(|source| ResolverError::Open { place: folder.dir.clone(), source })?,
+            ),
+            Some(ResolverOptions::Url(url)) => {
+                let server = AccountServer::new(url, operator.resolver_tls.as_ref(), clock);
+                let server = server.and_then(|server| server.fetch("").map(|_| Arc::new(server)));
+                Source::Url(server.map_err(|source| ResolverError::Open { place: url.authority(), source })?)
+            }
+        };
+        let mut store = Self {
+            options: Arc::clone(options),
+            operators: TrustedOperators::new(&operator.tokens)?,
+            source,
+            loaded: BTreeMap::new(),
+            missing: BTreeSet::new(),
+            to_fetch: Vec::new(),
+            deleted: BTreeMap::new(),
+            has_changed: false,
+        };
+        store.preload(&BTreeMap::new());
+        store.require(required_accounts(options));
+        while let Source::Url(server) = &store.source
+            && let Some(key) = store.to_fetch.pop()
+        {
+            let fetched = server.fetch(key.as_str()).map_err(ResolverError::Io);
+            log_failure(key.as_str(), fetched.and_then(|token| store.merge(key.as_str(), &token, true)));
+        }
+        // A directory may still receive it from another server.
+        let system = options.accounts.system_account.as_ref().filter(|_| store.directory().is_none());
+        if system.is_some_and(|key| !store.loaded.contains_key(key)) {
+            return Err(ResolverError::SystemAccount);
+        }
+        Ok(Some(store))
+    }
+
+    pub(super) fn directory(&mut self) -> Option<&mut Directory> {
+        if let Source::Directory(directory) = &mut self.source { Some(directory) } else { None }
+    }
+
+    /// Whether this is a `full` resolver.
+    pub(super) fn is_full(&self) -> bool {
+        matches!(&self.source, Source::Directory(directory) if !directory.options.is_cache)
+    }
+
+    /// Whether an account is in use or needed.
+    fn is_used(&self, key: &str) -> bool {
+        self.loaded.contains_key(key) || self.missing.contains(key)
+    }
+
+    pub(super) fn read(&self, key: &str) -> Option<String> {
+        match &self.source {
+            Source::Memory(tokens) => tokens.get(key).cloned(),
+            Source::Url(_) => None,
+            Source::Directory(directory) => directory.read(key),
+        }
+    }
+
+    /// Loads a stored account and its exporters; `false` if it has to be fetched.
+    pub(super) fn load(&mut self, key: &str) -> bool {
+        self.stored(key).map(|account| self.use_account(account)).is_some()
+    }
+
+    /// Stores a pushed JWT, even an older one; `false` if this resolver does not keep the account.
+    pub(super) fn update(&mut self, account: TrustedAccount, is_awaited: bool) -> Result<bool, ResolverError> {
+        let key = account.key().as_str();
+        if !(self.is_full() || is_awaited || self.is_used(key) || self.read(key).is_some()) {
+            return Ok(false);
+        }
+        self.save(account, is_awaited)?;
+        self.directory().map_or(Ok(()), |directory| directory.sync())?;
+        Ok(true)
+    }
+
+    /// Stores a JWT from another server, unless this one has one that is at least as new. `is_awaited` also loads it.
+    pub(super) fn merge(&mut self, key: &str, token: &str, is_awaited: bool) -> Result<(), ResolverError> {
+        let own = self.read(key).or_else(|| Some(self.loaded.get(key)?.token.clone()));
+        if own.as_deref() == Some(token) && !is_awaited {
+            return Ok(());
+        }
+        let account = self.verify(key, token)?;
+        if self.deleted.get(key).is_some_and(|issued_at| account.claims.issued_at <= *issued_at) {
+            return Ok(());
+        }
+        match own
+            .and_then(|own| self.verify(key, &own).ok())
+            .filter(|own| own.claims.issued_at >= account.claims.issued_at)
+        {
+            Some(own) if is_awaited => self.save(own, true),
+            Some(_) => Ok(()),
+            None => self.save(account, is_awaited),
+        }
+    }
+
+    pub(super) fn delete(&mut self, key: &str) -> Result<(), ResolverError> {
+        let stored = self.stored(key);
+        self.directory().map_or(Ok(()), |directory| directory.remove(key).and_then(|()| directory.sync()))?;
+        self.deleted.extend(stored.map(|account| (account.key().clone(), account.claims.issued_at)));
+        self.unload(key);
+        Ok(())
+    }
+
+    /// Applies changes of `resolver_preload`, and reads or fetches the accounts in use again.
+    pub(super) fn reload(&mut self, options: Arc<Options>) {
+        let old = std::mem::replace(&mut self.options, options);
+        if let Some(directory) = self.directory() {
+            match Directory::open(&directory.options) {
+                Ok(listed) => *directory = listed,
+                Err(error) => tracing::error!("Cannot list {}: {error}", directory.options.dir),
+            }
+        }
+        for key in old.operator.preload.keys() {
+            if let Source::Memory(tokens) = &mut self.source
+                && !self.options.operator.preload.contains_key(key)
+            {
+                tokens.remove(key);
+                self.unload(key);
+            }
+        }
+        self.preload(&old.operator.preload);
+        for key in self.loaded.keys().cloned().collect::<Vec<_>>() {
+            if !self.load(key.as_str()) {
+                self.to_fetch.push(key);
+            }
+        }
+        self.require(required_accounts(&self.options));
+    }
+
+    /// Stores the entries that differ from `before`, so that a reload does not undo a pushed revocation.
+    fn preload(&mut self, before: &BTreeMap<String, String>) {
+        let options = Arc::clone(&self.options);
+        for (key, token) in options.operator.preload.iter().filter(|(key, token)| before.get(*key) != Some(token)) {
+            let stored = if self.directory().is_some() {
+                let is_cache = !self.is_full();
+                self.merge(key, token, is_cache)
+            } else {
+                self.verify(key, token).and_then(|account| self.save(account, false))
+            };
+            log_failure(key, stored);
+        }
+    }
+
+    fn verify(&self, key: &str, token: &str) -> Result<TrustedAccount, ResolverError> {
+        Some(self.operators.verify(token)?)
+            .filter(|account| account.key().as_str() == key)
+            .ok_or(ResolverError::OtherAccount)
+    }
+
+    fn stored(&self, key: &str) -> Option<TrustedAccount> {
+        let is_stale = matches!(&self.source, Source::Directory(directory) if directory.is_stale(key));
+        log_failure(key, self.verify(key, &self.read(key).filter(|_| !is_stale)?))
+    }
+
+    fn save(&mut self, account: TrustedAccount, is_awaited: bool) -> Result<(), ResolverError> {
+        match &mut self.source {
+            Source::Memory(tokens) => drop(tokens.insert(account.key().to_string(), account.token.clone())),
+            Source::Url(_) => {}
+            Source::Directory(directory) => directory.write(account.key(), &account.token)?,
+        }
+        self.deleted.remove(account.key());
+        if is_awaited || self.is_used(account.key().as_str()) {
+            self.use_account(account);
+        }
+        Ok(())
+    }
+
+    fn use_account(&mut self, account: TrustedAccount) {
+        let exporters = self.insert(account);
+        self.require(exporters);
+    }
+
+    /// Loads accounts with all their exporters, and notes those that are not stored.
+    fn require(&mut self, mut keys: Vec<AccountName>) {
+        while let Some(key) = keys.pop() {
+            if self.is_used(key.as_str()) || !is_valid_public_key(key.as_str(), KeyKind::Account) {
+                continue;
+            }
+            if let Some(account) = self.stored(key.as_str()) {
+                keys.extend(self.insert(account));
+            } else {
+                self.missing.insert(key.clone());
+                self.to_fetch.push(key);
+            }
+        }
+    }
+
+    /// Returns the exporters.
+    fn insert(&mut self, account: TrustedAccount) -> Vec<AccountName> {
+        let exporters = account.exporters().map(AccountName::new).collect();
+        if self.loaded.get(account.key()).is_none_or(|old| old.token != account.token) {
+            self.missing.remove(account.key());
+            self.loaded.insert(account.key().clone(), Arc::new(account));
+            self.has_changed = true;
+        }
+        exporters
+    }
+
+    /// Its importers and streams need the account again if it returns.
+    fn unload(&mut self, key: &str) {
+        if let Some((key, _)) = self.loaded.remove_entry(key) {
+            self.missing.insert(key);
+            self.has_changed = true;
+        }
+    }
+}
+
+pub(super) fn log_failure<T>(key: &str, result: Result<T, ResolverError>) -> Option<T> {
+    result.inspect_err(|error| tracing::warn!("Cannot use the JWT of account {key}: {error}")).ok()
+}
+
+/// The accounts that the configuration names, and those that have streams.
+fn required_accounts(options: &Options) -> Vec<AccountName> {
+    let leafnodes = &options.leafnodes;
+    let named = leafnodes
+        .remotes
+        .iter()
+        .map(|remote| &remote.account)
+        .chain([&leafnodes.auth.account, &options.accounts.system_account]);
+    let mut keys: Vec<_> =
+        named.flatten().cloned().chain(options.cluster.accounts.iter().map(|key| AccountName::new(key))).collect();
+    if options.jetstream.is_enabled {
+        let configured = options.jetstream.store_dir.as_deref().filter(|dir| !dir.is_empty());
+        let store_dir = configured.map_or_else(|| std::env::temp_dir().join("nats"), Into::into);
+        let entries = std::fs::read_dir(store_dir.join("jetstream")).into_iter().flatten().flatten();
+        keys.extend(entries.map(|entry| AccountName::new(&entry.file_name().to_string_lossy())));
+    }
+    keys
+}

@@ -1,0 +1,171 @@
+//! Auth callout; the test is the service.
+
+use nkeys::{KeyPair, XKey};
+use serde_json::{Value, json};
+use support::{ReservedPort, Result};
+
+use crate::client::{ACCEPTED, Client, REJECTED};
+use crate::tokens::{Operator, account_keys, claims_of, merged, now, sign, user};
+use crate::{OURS, cluster, eventually, on_both, other, start};
+
+struct Service {
+    client: Client,
+    xkey: Option<XKey>,
+}
+
+impl Service {
+    fn new(mut client: Client, xkey: Option<XKey>) -> Result<Self> {
+        assert!(!client.may_publish("$SYS.REQ.USER.AUTH")?);
+        client.run("SUB $SYS.REQ.USER.AUTH 1\r\n")?;
+        Ok(Self { client, xkey })
+    }
+
+    /// Responds to the next request, and returns it.
+    fn respond(&mut self, response: impl FnOnce(&Value) -> String) -> Result<Value> {
+        let message = self.client.0.read_message()?;
+        let keys =
+            self.xkey.as_ref().map(|own| (own, XKey::from_public_key(message.header("Nats-Server-Xkey")).unwrap()));
+        let token =
+            keys.as_ref().map_or(message.payload.clone(), |(own, server)| own.open(&message.payload, server).unwrap());
+        let request = claims_of(std::str::from_utf8(&token).unwrap());
+        assert_eq!(
+            [&request["aud"], &request["iss"]],
+            [&json!("nats-authorization-request"), &request["nats"]["server_id"]["id"]]
+        );
+        let response = response(&request).into_bytes();
+        self.client.publish(
+            &message.reply,
+            &keys.map_or(response.clone(), |(own, server)| own.seal(&response, &server).unwrap()),
+        )?;
+        Ok(request)
+    }
+}
+
+fn response(request: &Value, (signer, claims): (&KeyPair, Value), (issuer, user): (&KeyPair, Value)) -> String {
+    let key = request["nats"]["user_nkey"].as_str().unwrap();
+    sign(
+        signer,
+        "authorization_response",
+        key,
+        merged(json!({"aud": request["iss"], "jwt": sign(issuer, "user", key, user)}), &claims),
+    )
+}
+
+fn config(issuer: &KeyPair, timeout: u32, settings: &str) -> String {
+    let accounts =
+        ["AUTH", "APP", "OWN"].map(|name| format!("{name} {{ users: [{{ user: {name}, password: p }}] }}\n")).concat();
+    let callout = format!(
+        "issuer: {}, account: AUTH, auth_users: [AUTH], allowed_accounts: [APP, AUTH]\n{settings}",
+        issuer.public_key()
+    );
+    format!("accounts {{ {accounts} }}\nauthorization {{ timeout: {timeout}, auth_callout {{ {callout} }} }}\n")
+}
+
+#[test]
+fn only_the_right_response_is_accepted() {
+    on_both(|implementation| {
+        let [issuer, forger] = account_keys();
+        let server = start(implementation, &config(&issuer, 60, ""))?;
+        let begin = |user, pass| Client::begin(&server, None, json!({"user": user, "pass": pass, "name": "n"}));
+        assert_eq!([begin("AUTH", "wrong")?.line()?, begin("OWN", "p")?.line()?], [REJECTED, ACCEPTED]);
+        let mut service = Service::new(begin("AUTH", "p")?.accepted()?, None)?;
+        let (client, app) = (begin("ann", "sesame")?, json!({"aud": "APP", "name": "Ann", "pub": {"deny": ["x"]}}));
+        let accept = |request: &Value| response(request, (&issuer, json!({})), (&issuer, app.clone()));
+        let mut first = service.respond(accept)?;
+        assert_eq!(first["nats"]["connect_opts"], json!({"user": "ann", "pass": "sesame", "name": "n", "protocol": 0}));
+        first["nats"]["client_info"]["id"] = json!(1);
+        assert_eq!(
+            first["nats"]["client_info"],
+            json!({"host": "127.0.0.1", "id": 1, "user": "ann", "name": "n", "kind": "Client", "type": "nats"})
+        );
+        let mut client = client.accepted()?;
+        let info = client.json("$SYS.REQ.USER.INFO", "")?;
+        assert_eq!([&info["data"]["user"], &info["data"]["account"]], ["Ann", "APP"]);
+        assert!(!client.may_publish("x")?);
+        let cases = [
+            (json!({"error": "no", "jwt": ""}), &issuer, json!({})),
+            (json!({"aud": KeyPair::new_server().public_key()}), &issuer, json!({})),
+            (json!({"exp": 5}), &issuer, json!({})),
+            (json!({"jwt": claims_of(&accept(&first))["nats"]["jwt"]}), &issuer, json!({})),
+            (json!({}), &forger, json!({})),
+            (json!({}), &forger, json!({"issuer_account": issuer.public_key()})),
+            (json!({}), &issuer, json!({"aud": "NONE"})),
+            (json!({}), &issuer, json!({"exp": 5})),
+        ];
+        for (index, (outer, key, inner)) in cases.into_iter().enumerate() {
+            let mut client = begin("APP", "p")?;
+            service.respond(|request| response(request, (&issuer, outer), (key, merged(app.clone(), &inner))))?;
+            assert_eq!(client.line()?, REJECTED, "{index}");
+        }
+        for replayed in [accept(&first), String::new()] {
+            let mut client = begin("ann", "sesame")?;
+            service.respond(|_| replayed)?;
+            assert_eq!(client.line()?, REJECTED);
+        }
+        let elsewhere = (implementation == OURS).then(|| (&issuer, json!({"src": ["10.0.0.0/8"]})));
+        for (signer, inner) in [(&forger, json!({}))].into_iter().chain(elsewhere) {
+            let mut client = begin("ann", "sesame")?;
+            service
+                .respond(|request| response(request, (signer, json!({})), (&issuer, merged(app.clone(), &inner))))?;
+            assert_eq!(client.line()?, REJECTED);
+        }
+        assert!(!server.log().contains("sesame"));
+        Ok(())
+    });
+}
+
+#[test]
+fn without_a_response_the_client_is_rejected() {
+    on_both(|implementation| {
+        let server = start(implementation, &config(&KeyPair::new_account(), 1, ""))?;
+        assert!(Client::begin(&server, None, json!({"user": "APP", "pass": "p"}))?.line()?.starts_with("-ERR 'Auth"));
+        Ok(())
+    });
+}
+
+#[test]
+fn encrypted_requests_cross_a_route() {
+    on_both(|implementation| {
+        let ([issuer], xkey, port) = (account_keys(), XKey::new(), ReservedPort::new()?);
+        let [seed, joining] =
+            cluster(&port).map(|cluster| cluster + &config(&issuer, 60, &format!("xkey: {}", xkey.public_key())));
+        let (remote, server) = (start(other(implementation), &seed)?, start(implementation, &joining)?);
+        let mut service =
+            Service::new(Client::begin(&remote, None, json!({"user": "AUTH", "pass": "p"}))?.accepted()?, Some(xkey))?;
+        eventually("the route", || Ok(server.monitor("/routez?subs=1")?.text().contains("USER.AUTH")))?;
+        let client = Client::begin(&server, None, json!({"auth_token": "t"}))?;
+        service.respond(|request| response(request, (&issuer, json!({})), (&issuer, json!({"aud": "APP"}))))?;
+        client.accepted().map(drop)
+    });
+}
+
+#[test]
+fn an_account_delegates_its_logins() {
+    on_both(|implementation| {
+        let (operator, [auth, app, third]) = (Operator::new(), account_keys());
+        let (own, sentinel) = (user(&auth, json!({})), user(&auth, json!({"name": "sentinel"})));
+        let callout =
+            json!({"authorization": {"auth_users": [own.key.public_key()], "allowed_accounts": [app.public_key()]}});
+        let accounts =
+            [operator.account(&auth, callout), operator.account(&app, json!({})), operator.account(&third, json!({}))];
+        let server = start(implementation, &operator.config("resolver: MEM", &accounts))?;
+        let mut service = Service::new(Client::login(&server, &own)?, None)?;
+        let mut attempt = |signer, issuer, claims| {
+            let client = Client::begin(&server, Some(&sentinel), json!({}))?;
+            let request = service.respond(|request| response(request, (signer, json!({})), (issuer, claims)))?;
+            assert_eq!(
+                [&request["nats"]["connect_opts"]["jwt"], &request["nats"]["client_info"]["name_tag"]],
+                [&sentinel.jwt[..], "sentinel"]
+            );
+            Result::Ok(client)
+        };
+        assert_eq!(attempt(&auth, &third, json!({}))?.line()?, REJECTED);
+        assert_eq!(attempt(&third, &app, json!({}))?.line()?, REJECTED);
+        assert_eq!(attempt(&auth, &auth, json!({"issuer_account": app.public_key()}))?.line()?, REJECTED);
+        let mut client = attempt(&auth, &app, json!({}))?.accepted()?;
+        assert_eq!(client.json("$SYS.REQ.USER.INFO", "")?["data"]["account"], app.public_key());
+        operator.admin(&server)?.push(&operator.account(&app, json!({"revocations": {"*": now()}})))?;
+        assert_eq!(client.line()?, "-ERR 'User Authentication Revoked'");
+        Ok(())
+    });
+}

@@ -1,0 +1,85 @@
+//! Operator mode and auth callout. Most scenarios run on both servers with the same expectations.
+
+mod accounts;
+mod callout;
+mod client;
+mod logins;
+mod resolvers;
+mod tokens;
+
+use std::time::Duration;
+
+use support::{Implementation, Launch, ReservedPort, Result, Server};
+
+const OURS: Implementation = Implementation::NatsRs;
+const THEIRS: Implementation = Implementation::NatsServer;
+
+/// How long anything may take on a busy machine.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+const FULL: &str =
+    "resolver { type: full, dir: \"@DIR@/jwt\", allow_delete: true, interval: \"200ms\", timeout: \"60s\" }\n";
+
+/// Runs a scenario on both servers at once. A panic names the server as its thread.
+fn on_both(scenario: impl Fn(Implementation) -> Result<()> + Sync) {
+    std::thread::scope(|scope| {
+        for implementation in [THEIRS, OURS] {
+            let (thread, scenario) =
+                (std::thread::Builder::new().name(implementation.short_name().to_owned()), &scenario);
+            thread.spawn_scoped(scope, move || scenario(implementation).expect("the scenario")).expect("a thread");
+        }
+    });
+}
+
+fn other(implementation: Implementation) -> Implementation {
+    if implementation == OURS { THEIRS } else { OURS }
+}
+
+/// A server whose ports stay reserved.
+struct Running {
+    server: Server,
+    _ports: [ReservedPort; 2],
+}
+
+impl std::ops::Deref for Running {
+    type Target = Server;
+
+    fn deref(&self) -> &Server {
+        &self.server
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        // Only shown if the test fails.
+        let log = self.server.log();
+        eprintln!(
+            "{}: {:#?}",
+            self.implementation().short_name(),
+            log.lines().filter(|line| !line.contains("[INF]")).collect::<Vec<_>>()
+        );
+    }
+}
+
+fn start(implementation: Implementation, config: &str) -> Result<Running> {
+    let ports = [ReservedPort::new()?, ReservedPort::new()?];
+    let [port, http_port] = ports.each_ref().map(|port| port.address().port());
+    let timeout = if config.contains("auth_callout") { "" } else { "authorization { timeout: 60 }" };
+    let config = format!("server_name: S{port}\nhttp: \"127.0.0.1:@HTTP_PORT@\"\n{timeout}\n{config}\n");
+    let server =
+        Launch::new(implementation).config(config).reserved_ports(port, http_port).ready_patience(PATIENCE).start()?;
+    Ok(Running { server, _ports: ports })
+}
+
+/// The cluster blocks of two servers with one route.
+fn cluster(seed: &ReservedPort) -> [String; 2] {
+    let (address, common) = (seed.address(), "name: C, pool_size: -1");
+    [
+        format!("cluster {{ {common}, listen: \"{address}\" }}\n"),
+        format!("cluster {{ {common}, listen: \"127.0.0.1:-1\", routes: [\"nats://{address}\"] }}\n"),
+    ]
+}
+
+fn eventually(what: &str, mut holds: impl FnMut() -> Result<bool>) -> Result<()> {
+    support::wait_until(what, PATIENCE, || Ok(holds()?.then_some(())))
+}
