@@ -43,6 +43,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("cli-base", 4),
     ("cli-offline", 5),
     ("cli-audit", 5),
+    ("cli-auth", 5),
     ("cli-jetstream", 6),
     ("nats-rs", 7),
     ("tests", 8),
