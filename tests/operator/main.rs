@@ -3,6 +3,7 @@
 mod accounts;
 mod callout;
 mod client;
+mod commands;
 mod logins;
 mod resolvers;
 mod tokens;

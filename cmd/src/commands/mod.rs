@@ -125,7 +125,7 @@ pub(crate) enum Command {
     /// Inspect Raft groups of clustered servers offline
     #[command(subcommand)]
     Raft(raft::Command),
-    /// Create nkeys for logins without passwords
+    /// Manage operators, accounts, users and nkeys
     #[command(subcommand)]
     Auth(auth::Command),
     /// Collect monitoring data of servers in an archive, and check it
@@ -194,7 +194,7 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Store(command) => store::run(*command, invocation).await,
         Command::Backup(command) => backup::run(command, invocation).await,
         Command::Raft(command) => raft::run(command, invocation),
-        Command::Auth(command) => auth::run(&command, invocation),
+        Command::Auth(command) => auth::run(&command, invocation).await,
         Command::Audit(command) => cli_audit::run(&command, server::AUDITED_ASSETS, invocation).await,
         Command::Cheat(args) => cheat::run(&args, invocation),
         Command::Completions(args) => completions::run(&args, invocation),
