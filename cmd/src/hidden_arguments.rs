@@ -21,8 +21,8 @@ const MARK: &[u8] = b"****";
 
 /// Flags with a secret as their value, of the server and of the tools, without dashes. A user may be a token, and
 /// credentials may be given as they are.
-const SECRET_FLAGS: [&str; 11] =
-    ["auth", "creds", "jwt", "key", "key-of-environment", "nkey", "pass", "password", "seed", "token", "user"];
+const SECRET_FLAGS: [&str; 12] =
+    ["auth", "creds", "jwt", "key", "key-of-environment", "nkey", "pass", "password", "seed", "token", "user", "xkey"];
 
 /// The command of which every argument is taken for a secret: it has short flags, which mean something else in others.
 const SECRET_COMMAND: &[u8] = b"passwd";
