@@ -13,7 +13,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use disk::{Disk, Entry, File, OpenMode, work_in_order};
+use disk::{Disk, Entry, OpenMode};
 
 use crate::config::Durability;
 use crate::error::{Error, Result};
@@ -21,14 +21,15 @@ use crate::file::StoreKeys;
 use crate::format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use crate::format::cipher::{AssetKey, Cipher};
 use crate::format::meta::{checksum_text, is_sum, sum_fits, sum_text};
+use crate::journal::{Creation, CreationJournal, LateFile};
 use crate::key_copy::{is_damaged, key_copy_path};
 use crate::sync_request::staging_path;
 
-const META: &str = "meta.inf";
-const SUM: &str = "meta.sum";
+pub(crate) const META: &str = "meta.inf";
+pub(crate) const SUM: &str = "meta.sum";
 const KEY: &str = "meta.key";
 /// Far more than any configuration takes; longer files are none.
-const META_LEN_MAX: u64 = 16 << 20;
+pub(crate) const META_LEN_MAX: u64 = 16 << 20;
 const KEY_LEN_MAX: u64 = 1024;
 
 /// The metadata files of one stream or consumer.
@@ -324,56 +325,43 @@ impl MetaPair {
         Ok(key)
     }
 
-    /// Creates the directory, with `subdirs` in it, and its first metadata. As durable on return as [`MetaPair::durability`]
-    /// says.
+    /// Creates the directory, with `subdirs` in it, and its first metadata. Unless [`MetaPair::durability`] needs no sync,
+    /// they are durable after the next commit of the journal, or on return if there is no journal.
     ///
-    /// It waits for the device twice: for all content and new directories together, then for the final names. A crash
-    /// leaves both files, or what [`is_half_named`] recognises, or staging files only.
+    /// A crash leaves both files, or what [`is_half_named`] recognises, or staging files only.
     ///
     /// # Errors
     /// As [`MetaPair::write`].
-    pub(crate) fn create(&self, json: &[u8], subdirs: &[&str]) -> Result<Option<AssetKey>> {
+    pub(crate) fn create(
+        &self,
+        json: &[u8],
+        subdirs: &[&str],
+        journal: Option<&CreationJournal>,
+    ) -> Result<Option<AssetKey>> {
         let disk = &*self.disk;
-        let mut unsynced = vec![Unsynced::Dir(&self.dir)];
-        for dir in [&self.dir, parent(&self.copy)] {
-            if !disk.exists(dir)? {
-                self.create_dir_of(dir)?;
-                disk.create_dir_all(dir)?;
-                unsynced.push(Unsynced::Dir(parent(dir)));
-            }
+        let mut other_dirs: Vec<PathBuf> = subdirs.iter().map(|name| self.path(name)).collect();
+        if !disk.exists(parent(&self.copy))? {
+            other_dirs.push(parent(&self.copy).to_owned());
         }
-        subdirs.iter().try_for_each(|name| disk.create_dir_all(&self.path(name)))?;
+        for dir in std::iter::once(&self.dir).chain(&other_dirs) {
+            self.create_dir_of(dir)?;
+            disk.create_dir_all(dir)?;
+        }
         if self.durability == Durability::Written {
             return self.write(json);
         }
-        let staged = self.stage(json, &mut unsynced);
-        // Also after a failure, because the next attempt takes directories that exist as durable.
-        let sync = |entry: &Unsynced<'_>| match entry {
-            Unsynced::File(file) => file.sync_all(),
-            Unsynced::Dir(dir) => disk.sync_dir(dir),
+        // After a failure, the next attempt takes directories that exist as durable.
+        let sync_names = |_: &Error| other_dirs.iter().for_each(|dir| _ = disk.sync_dir(parent(dir)));
+        let (inf, key) = self.seal(json).inspect_err(sync_names)?;
+        let copy = LateFile { path: self.copy.clone(), bytes: self.copy_bytes(&inf, Checksum::default()) };
+        let (hash_name, sum) = (self.hash_name.clone(), sum_text(&self.hasher(), &inf).into_bytes());
+        let creation = Creation { dir: self.dir.clone(), other_dirs: other_dirs.clone(), hash_name, inf, sum };
+        let created = match journal {
+            Some(journal) => journal.add(creation, copy),
+            None => creation.complete(disk).map(|()| copy.write(disk)),
         };
-        work_in_order(disk.syncs_at_once(), &unsynced, sync, |synced| synced)?;
-        let (inf, key) = staged?;
-        for path in [META, SUM].map(|name| self.path(name)) {
-            disk.rename(&staging_path(&path), &path)?;
-        }
-        disk.sync_dir(&self.dir)?;
-        // Last, because a copy without its directory is reported as a loss. The next start writes a missing one.
-        match self.write_copy(&inf, Checksum::default(), false) {
-            Err(error) if !error.is_disk_full() => Err(error),
-            Ok(()) | Err(_) => Ok(key),
-        }
-    }
-
-    /// Writes both files under their staging names and adds them to `unsynced`. Returns what [`MetaPair::seal`] does.
-    fn stage(&self, json: &[u8], unsynced: &mut Vec<Unsynced<'_>>) -> Result<(Vec<u8>, Option<AssetKey>)> {
-        let (inf, key) = self.seal(json)?;
-        for (name, bytes) in [(META, inf.as_slice()), (SUM, sum_text(&self.hasher(), &inf).as_bytes())] {
-            let file = self.disk.open(&staging_path(&self.path(name)), OpenMode::CreateOrEmpty)?;
-            file.write_all_at(bytes, 0)?;
-            unsynced.push(Unsynced::File(file));
-        }
-        Ok((inf, key))
+        created.map_err(Error::from).inspect_err(sync_names)?;
+        Ok(key)
     }
 
     /// Returns the bytes of `meta.inf` and their key. Writes `meta.key` if the store is encrypted and the file is missing.
@@ -397,9 +385,13 @@ impl MetaPair {
         Ok((sealed.unwrap_or_else(|| json.to_vec()), key))
     }
 
-    fn write_copy(&self, inf: &[u8], follows: Checksum, is_synced: bool) -> Result<()> {
+    fn copy_bytes(&self, inf: &[u8], follows: Checksum) -> Vec<u8> {
         let checksum = self.hasher().checksum(&[&follows, inf]);
-        let bytes = [checksum.as_slice(), &follows, inf].concat();
+        [checksum.as_slice(), &follows, inf].concat()
+    }
+
+    fn write_copy(&self, inf: &[u8], follows: Checksum, is_synced: bool) -> Result<()> {
+        let bytes = self.copy_bytes(inf, follows);
         if !is_synced {
             return self.write_unsynced(&self.copy, &bytes);
         }
@@ -419,12 +411,6 @@ impl MetaPair {
     fn create_dir_of(&self, path: &Path) -> Result<()> {
         create_dir(&*self.disk, parent(path), self.durability)
     }
-}
-
-/// What a creation has to sync.
-enum Unsynced<'a> {
-    File(Arc<dyn File>),
-    Dir(&'a Path),
 }
 
 /// Whether `name` is one of `meta.inf` and `meta.sum` while the other only has its staging name: a crash interrupted

@@ -99,7 +99,7 @@ impl Drop for Unfinished<'_> {
 }
 
 impl JsAccount {
-    /// Makes a stream and lets its subjects lead to it. Durable on return, unless nothing is synced.
+    /// Makes a stream and lets its subjects lead to it. Durable after the next commit of the journal.
     ///
     /// # Errors
     /// 10077 if its store can't be made.
@@ -112,6 +112,8 @@ impl JsAccount {
         let made = self.make_stream(config, created);
         let owner = made.map_err(|error| ErrorCode::StreamStoreFailed.because(error))?;
         owner.start_sourcing(batch);
+        // Upkeep syncs its files.
+        owner.ask_upkeep(batch.now.wall + UPKEEP_DELAY);
         Ok(owner)
     }
 
@@ -235,7 +237,7 @@ impl StreamOwner {
         Ok(true)
     }
 
-    /// Makes a consumer, and lets `then` look at it before it delivers anything. Durable on return, unless nothing is synced.
+    /// Makes a consumer, and lets `then` look at it before it delivers anything. Durable after the next commit of the journal.
     ///
     /// # Errors
     /// 10104 if its store can't be made; 10059 if the stream has ended.
@@ -281,6 +283,6 @@ impl StreamOwner {
         let directory = &self.account().context().directory;
         let location = directory.consumer_location(self.account().name(), self.name(), &config.name);
         let meta = consumer_meta(config, created);
-        Ok(Box::new(FileConsumerStore::create(location, store_config, &meta)?))
+        Ok(Box::new(directory.create_consumer(location, store_config, &meta)?))
     }
 }

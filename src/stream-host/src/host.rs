@@ -11,7 +11,7 @@ use jetstream_api::AccountLimits;
 use options::{AccountJetStreamOptions, Options};
 use parking_lot::{Mutex, RwLock};
 use server_core::{AccountState, Batch, Published};
-use store::StoreDirectory;
+use store::{CreationJournal, StoreDirectory};
 
 use crate::account::JsAccount;
 use crate::scrubber::ScrubCounts;
@@ -112,6 +112,8 @@ pub(crate) struct JetStreamContext {
     pub(crate) published: Arc<Published>,
     pub(crate) clock: Clock,
     pub(crate) directory: StoreDirectory,
+    /// Makes new streams and consumers durable; their responses wait for its commit.
+    pub(crate) journal: Arc<CreationJournal>,
     /// Exchanged as a whole when the configuration is read again.
     settings: ArcSwap<Settings>,
     /// What may wait; the same for as long as the server runs.
@@ -194,12 +196,14 @@ impl JetStream {
         let settings = Settings::new(options);
         crate::banner::tell(&settings);
         check_accounts(options, &settings)?;
-        let directory = StoreDirectory::new(Arc::new(RealDisk), &settings.store_dir, settings.keys.clone());
+        let journal = CreationJournal::new(Arc::new(RealDisk), &settings.store_dir);
+        let directory = StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone());
         let hold = take_hold(&settings)?;
         let context = Arc::new(JetStreamContext {
             published: Arc::clone(published),
             clock: clock.clone(),
             directory,
+            journal,
             queues: settings.queues,
             usage: Arc::default(),
             batches: Default::default(),
@@ -231,6 +235,9 @@ impl JetStream {
     pub(crate) fn recover(&self, options: &Options) -> Result<(), JetStreamError> {
         let clock = &self.context.clock;
         let began = clock.mono();
+        if let Err(error) = self.context.journal.recover() {
+            tracing::error!("Cannot complete the streams and consumers that were created before the crash: {error}");
+        }
         // Only here: later, what is being made or removed would look like what a crash has left.
         for error in self.context.directory.sweep() {
             tracing::warn!("What an unclean end has left can't be removed: {error}");
@@ -370,6 +377,9 @@ impl JetStream {
         for thread in self.threads.lock().drain(..).flatten() {
             // What has ended a thread was told when it happened.
             let _ = thread.join();
+        }
+        if let Err(error) = context.journal.close() {
+            tracing::error!("Cannot sync the latest streams and consumers; the next start completes them: {error}");
         }
         tracing::info!("JetStream Shutdown");
     }

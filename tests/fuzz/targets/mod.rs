@@ -52,6 +52,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "schedule", run: state_files::run_schedule, words: &[] },
     Target { name: "sources", run: state_files::run_sources, words: &[] },
     Target { name: "message_ids", run: state_files::run_message_ids, words: &[] },
+    Target { name: "journal", run: state_files::run_journal, words: &[] },
     Target { name: "sequence_set", run: state_files::run_sequence_set, words: &[] },
 ];
 

@@ -71,6 +71,18 @@ pub fn run_message_ids(body: &[u8]) {
     assert_eq!(message_ids::decode(&message_ids::encode(&read.ids, read.written)), Ok(read), "the ids come back");
 }
 
+/// The input is the body of a record, because no mutation would hit its checksum.
+pub fn run_journal(body: &[u8]) {
+    let (disk, root) = (disk::SimDisk::new(1), std::path::Path::new("/data"));
+    let record = [&(body.len() as u32).to_le_bytes(), &crc32c::crc32c(body).to_le_bytes(), body].concat();
+    disk.insert(&root.join("nats-rs/creations"), &record);
+    disk.insert(&root.join("jetstream/A/streams/OLD/meta.inf"), b"{}");
+    let journal = store::CreationJournal::new(std::sync::Arc::new(disk.clone()), root);
+    // A record may name a file as a directory.
+    let _ = journal.recover();
+    assert!(disk.files().iter().all(|(path, _)| path.starts_with(root)), "nothing is written outside of the store");
+}
+
 pub fn run_sequence_set(input: &[u8]) {
     let Ok((set, taken)) = sequence_set::decode(input) else { return };
     assert!(taken <= input.len());

@@ -25,6 +25,7 @@ use crate::format::FormatError;
 use crate::format::checksum::{Checksum, Hasher};
 use crate::format::cipher::AssetKey;
 use crate::format::consumer::ConsumerState;
+use crate::journal::CreationJournal;
 use crate::key_copy::key_copy_path;
 use crate::ledger::{Ledger, Position};
 use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir_durably};
@@ -169,6 +170,15 @@ impl FileConsumerStore {
     /// # Errors
     /// The disk fails or is full: the consumer may be there without metadata, which makes it none.
     pub fn create(location: ConsumerLocation, config: ConsumerStoreConfig, meta: &[u8]) -> Result<Self> {
+        Self::create_with(location, config, meta, None)
+    }
+
+    pub(crate) fn create_with(
+        location: ConsumerLocation,
+        config: ConsumerStoreConfig,
+        meta: &[u8],
+        journal: Option<&CreationJournal>,
+    ) -> Result<Self> {
         // What an earlier consumer of this name has left is none of this one's.
         let pair = MetaPair { durability: config.durability, ..location.meta_pair() };
         for path in [&location.log_path(), &pair.copy] {
@@ -177,7 +187,7 @@ impl FileConsumerStore {
                 location.disk.sync_dir(&location.own_dir)?;
             }
         }
-        let key = pair.create(meta, &[])?;
+        let key = pair.create(meta, &[], journal)?;
         Ok(Self::with_state(location, config, key, ConsumerState::default()))
     }
 

@@ -26,7 +26,7 @@ use crate::stream_owner::StreamOwner;
 const NAME_LENGTH: usize = 8;
 
 /// What is said of a new consumer's store that can't be made; the log says more.
-const NO_STORE: &str = "error creating store for consumer";
+pub(super) const NO_STORE: &str = "error creating store for consumer";
 
 /// `CONSUMER.CREATE` in its three forms and `CONSUMER.DURABLE.CREATE`.
 pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) -> Outcome<ConsumerCreated> {

@@ -12,16 +12,18 @@ use server_core::{Batch, InternalMessage};
 
 use super::answer::{Answer, Noted, Outcome};
 use super::call::{Api, Call};
+use super::creations::{self, Creations, Waiting};
 use super::{account, consumer, consumer_create, message, restore, snapshot, stream, stream_list, unknown};
 use crate::account::JsAccount;
 
 impl Api {
     /// Answers a request. `account` is that of the message, if it has JetStream. What was touched is still to be flushed.
-    pub(crate) fn handle(
+    pub(super) fn handle(
         self: &Arc<Self>,
         batch: &mut Batch,
         account: Option<&Arc<JsAccount>>,
         message: InternalMessage,
+        creations: &mut Creations,
     ) {
         let mut message = message;
         if let Some(subject) = strip_domain(&message.subject, &self.domain_name()) {
@@ -30,14 +32,21 @@ impl Api {
         let message = Arc::new(message);
         let subject = message.subject.clone();
         let call = Call::new(self, batch, account, &message);
-        let answer = match ApiRequest::parse(&subject) {
+        let request = ApiRequest::parse(&subject);
+        let failure = request.as_ref().and_then(creations::failure_of);
+        let answer = match request {
             Some(request) if self.is_system(&message.account) => answer_system(call, request),
             Some(request) => answer(call, request),
             None if self.is_system(&message.account) => Some(not_for_system()),
             None => unknown::answer(&message),
         };
-        if let Some(answer) = answer {
-            self.send(batch, account, &message, answer);
+        match (answer, failure) {
+            // Also if the stream or consumer existed already, since another thread may just have created it.
+            (Some(answer), Some(failure)) if !creations.is_empty() || self.context().journal.has_uncommitted() => {
+                creations.push(Waiting { account: account.cloned(), message, answer, failure });
+            }
+            (Some(answer), _) => self.send(batch, account, &message, answer),
+            (None, _) => {}
         }
     }
 }

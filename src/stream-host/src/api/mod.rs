@@ -11,6 +11,7 @@ mod audit;
 mod call;
 mod consumer;
 mod consumer_create;
+mod creations;
 mod dispatch;
 mod message;
 mod queue;
@@ -31,6 +32,7 @@ use server_core::Batch;
 use super::sync_pool::Threads;
 use super::{JetStreamContext, JsAccounts};
 use call::Api;
+use creations::Creations;
 use queue::Next;
 use threads::fault;
 
@@ -60,17 +62,27 @@ pub(super) fn start_threads(
 }
 
 fn run(api: &Arc<Api>, mut batch: Batch) {
-    while let Some(next) = api.requests().next() {
+    let mut creations = Creations::default();
+    loop {
+        // Creations that wait in the queue share one sync with those that are done.
+        let next = match creations.is_empty() {
+            true => api.requests().next(),
+            false => creations.has_room().then(|| api.requests().next_creation()).flatten(),
+        };
+        if next.is_none() && creations.is_empty() {
+            return;
+        }
         batch.begin(api.clock().now());
-        let is_request = matches!(next, Next::Request(_));
+        let is_request = matches!(next, Some(Next::Request(_)));
         let handled = fault::catch(|| {
             match next {
-                Next::Request(queued) => {
+                Some(Next::Request(queued)) => {
                     if let Some(queued) = api.settle(&mut batch, queued) {
-                        api.handle(&mut batch, queued.account.as_ref(), queued.message);
+                        api.handle(&mut batch, queued.account.as_ref(), queued.message, &mut creations);
                     }
                 }
-                Next::Dropped(count) => api.tell_dropped(&mut batch, count),
+                Some(Next::Dropped(count)) => api.tell_dropped(&mut batch, count),
+                None => creations.commit(api, &mut batch),
             }
             batch.flush();
         });

@@ -86,11 +86,15 @@ pub(crate) struct RequestQueue {
     bytes_max: usize,
 }
 
+/// Returns the subject of a request without its domain.
+fn plain_subject(subject: &[u8]) -> Option<String> {
+    let (_, rest) = std::str::from_utf8(subject).ok()?.split_once(".API.")?;
+    Some(format!("{API_PREFIX}.{rest}"))
+}
+
 /// Whether a request only asks; `subject` may be one of a domain.
 fn only_asks(subject: &[u8]) -> bool {
-    let Ok(subject) = std::str::from_utf8(subject) else { return false };
-    let plain = subject.split_once(".API.").map(|(_, rest)| format!("{API_PREFIX}.{rest}"));
-    match plain.as_deref().and_then(ApiRequest::parse) {
+    match plain_subject(subject).as_deref().and_then(ApiRequest::parse) {
         Some(
             ApiRequest::AccountInfo
             | ApiRequest::StreamNames
@@ -148,6 +152,15 @@ impl RequestQueue {
             }
             self.arrived.wait(&mut waiting);
         }
+    }
+
+    /// Returns the next request if it creates a stream or consumer, without waiting. [`RequestQueue::done`] is due after it.
+    pub(super) fn next_creation(&self) -> Option<Next> {
+        let mut waiting = self.waiting.lock();
+        let subject = plain_subject(waiting.changing.requests.front()?.message.subject.as_bytes())?;
+        super::creations::failure_of(&ApiRequest::parse(&subject)?).filter(|_| !waiting.has_stopped)?;
+        waiting.at_work += 1;
+        waiting.changing.pop().map(|request| Next::Request(Box::new(request)))
     }
 
     /// Counts a request that waits elsewhere until [`RequestQueue::resume`].

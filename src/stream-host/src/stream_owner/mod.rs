@@ -348,6 +348,9 @@ impl StreamOwner {
         if !is_upkeep && !is_checkpoint {
             return;
         }
+        if let Err(error) = self.context.journal.flush() {
+            tracing::warn!("Cannot sync the files of new streams and consumers: {error}");
+        }
         self.write_consumer_states(batch);
         let was_slow = self.do_slow_upkeep(batch);
         let clock = &self.context.clock;

@@ -1,0 +1,282 @@
+//! [`CreationJournal`]: makes new streams and consumers durable with one sync, which creations share.
+//!
+//! 1. A creation makes its directories and writes `meta.inf` and `meta.sum` under staging names, without a sync. A crash
+//!    leaves what the sweep removes.
+//! 2. [`CreationJournal::commit`] appends all such creations to `nats-rs/creations`, syncs that file, and gives the metadata
+//!    its final names. After a crash, [`CreationJournal::recover`] writes it again.
+//! 3. The files themselves are synced later ([`CreationJournal::flush`]), or as soon as something depends on them (`guard`).
+//!    A second record then ends the creation.
+//!
+//! If the journal cannot be written, the files are synced at once instead.
+
+mod creation;
+mod file;
+mod guard;
+mod pending;
+mod record;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use disk::{Disk, Result};
+use parking_lot::Mutex;
+
+use creation::sync_together;
+pub(crate) use creation::{Creation, LateFile};
+use file::JournalFile;
+use pending::{Pending, Stage};
+
+/// Above this length, a commit syncs the files of all creations and begins a new journal. This bounds the memory too.
+const LEN_MAX: usize = 4 << 20;
+/// A longer file is not a journal.
+const READ_LEN_MAX: u64 = 1 << 30;
+
+/// The journal of one `store_dir`, and the [`Disk`] through which all its files have to be reached.
+///
+/// Locks are taken in the order `file`, `staged`, `pending`. Only `file` is held while the disk is used.
+#[derive(Debug)]
+pub struct CreationJournal {
+    disk: Arc<dyn Disk>,
+    root: PathBuf,
+    file: Mutex<JournalFile>,
+    staged: Mutex<Staged>,
+    pending: Mutex<Pending>,
+    /// The number of pending creations, and of those that are not committed, for readers that take no lock.
+    pending_count: AtomicUsize,
+    staged_count: AtomicUsize,
+}
+
+/// The creations that wait for a commit.
+#[derive(Debug, Default)]
+struct Staged {
+    creations: Vec<(u64, Arc<Creation>, Arc<LateFile>)>,
+    last_number: u64,
+}
+
+impl CreationJournal {
+    /// Returns the journal of the store directory `root`. [`CreationJournal::recover`] has to be called first.
+    #[must_use]
+    pub fn new(disk: Arc<dyn Disk>, root: &Path) -> Arc<Self> {
+        Arc::new(Self {
+            disk,
+            root: root.to_owned(),
+            file: Mutex::new(JournalFile::new(root.join("nats-rs/creations"), false)),
+            staged: Mutex::default(),
+            pending: Mutex::default(),
+            pending_count: AtomicUsize::new(0),
+            staged_count: AtomicUsize::new(0),
+        })
+    }
+
+    /// Returns the directories of the streams and consumers that a crash may have left incomplete. Changes nothing.
+    ///
+    /// # Errors
+    /// The journal cannot be read.
+    pub fn unfinished(&self) -> Result<Vec<PathBuf>> {
+        let bytes = read(&*self.disk, self.file.lock().path())?.unwrap_or_default();
+        Ok(record::decode(&bytes, &self.root).into_values().map(|creation| creation.dir).collect())
+    }
+
+    /// Completes the creations that a crash has interrupted, and removes the journal.
+    ///
+    /// Valid metadata stays as it is, because another server may have changed it since.
+    ///
+    /// # Errors
+    /// The disk fails or is full. The journal stays, and each flush tries again.
+    pub fn recover(&self) -> Result<()> {
+        let mut file = self.file.lock();
+        let Some(found) = read(&*self.disk, file.path()).transpose() else { return Ok(()) };
+        *file = JournalFile::new(file.path().to_owned(), true);
+        let creations = record::decode(&found?, &self.root);
+        for (number, creation) in (1..).zip(creations.into_values()) {
+            // Its parent was durable before it, so a missing one was deleted on purpose.
+            if self.disk.exists(creation.dir.parent().unwrap_or(&self.root))? {
+                let stage = if creation.has_valid_meta(&*self.disk) { Stage::Committed } else { Stage::Failed };
+                self.staged.lock().last_number = number;
+                self.change_pending(|pending| pending.insert(number, Arc::new(creation), stage));
+            }
+        }
+        self.empty(&mut file)
+    }
+
+    /// Adds a creation whose directories exist, and stages its metadata.
+    pub(crate) fn add(&self, creation: Creation, late: LateFile) -> Result<()> {
+        creation.stage(&*self.disk)?;
+        let (mut staged, creation) = (self.staged.lock(), Arc::new(creation));
+        staged.last_number += 1;
+        let number = staged.last_number;
+        staged.creations.push((number, Arc::clone(&creation), Arc::new(late)));
+        self.staged_count.fetch_add(1, Ordering::AcqRel);
+        self.change_pending(|pending| pending.insert(number, creation, Stage::Staged));
+        Ok(())
+    }
+
+    /// Returns whether a creation waits for [`CreationJournal::commit`].
+    #[must_use]
+    pub fn has_uncommitted(&self) -> bool {
+        self.staged_count.load(Ordering::Acquire) > 0
+    }
+
+    /// Makes all creations so far durable, with one sync.
+    ///
+    /// # Errors
+    /// The disk fails. The creations may or may not survive a crash; the next commit tries again.
+    pub fn commit(&self) -> Result<()> {
+        if !self.has_uncommitted() {
+            return Ok(());
+        }
+        let mut file = self.file.lock();
+        let staged = self.staged.lock().creations.clone();
+        if staged.is_empty() {
+            return Ok(());
+        }
+        let mut records = Vec::new();
+        for (number, creation, _) in &staged {
+            record::encode_created(&mut records, *number, creation, &self.root);
+        }
+        let is_recorded = file.append(&*self.disk, &records, true);
+        for (number, creation, late) in &staged {
+            let stage = if is_recorded {
+                if creation.name(&*self.disk).is_ok() { Stage::Committed } else { Stage::Failed }
+            } else {
+                creation.complete(&*self.disk)?;
+                Stage::Synced
+            };
+            self.pending.lock().set_stage(*number, stage);
+            late.write(&*self.disk);
+        }
+        self.staged.lock().creations.drain(..staged.len());
+        self.staged_count.fetch_sub(staged.len(), Ordering::AcqRel);
+        if file.is_closed() || file.len_bytes() > LEN_MAX {
+            // The creations are durable either way, and the next flush reports the failure.
+            let _ = self.empty(&mut file);
+        }
+        Ok(())
+    }
+
+    /// Syncs the files of all creations so far. Other servers and the offline tools then find them after a power failure.
+    ///
+    /// # Errors
+    /// The disk fails or is full. The journal still has the creations.
+    pub fn flush(&self) -> Result<()> {
+        let numbers = if self.is_empty() { Vec::new() } else { self.pending.lock().numbers() };
+        self.end(&numbers)
+    }
+
+    /// Flushes the journal and removes its file, at a clean stop.
+    ///
+    /// # Errors
+    /// As [`CreationJournal::flush`].
+    pub fn close(&self) -> Result<()> {
+        self.commit()?;
+        self.empty(&mut self.file.lock())
+    }
+
+    fn is_empty(&self) -> bool {
+        self.pending_count.load(Ordering::Acquire) == 0
+    }
+
+    fn change_pending(&self, change: impl FnOnce(&mut Pending)) {
+        let mut pending = self.pending.lock();
+        change(&mut pending);
+        self.pending_count.store(pending.len(), Ordering::Release);
+    }
+
+    /// Syncs the files of these creations.
+    fn sync_files(&self, numbers: &[u64]) -> Result<()> {
+        if numbers.is_empty() {
+            return Ok(());
+        }
+        self.commit()?;
+        self.rewrite_failed(&self.file.lock(), numbers)?;
+        // Without the lock, so that other creations don't wait.
+        let synced = self.sync_committed(numbers)?;
+        let (mut file, mut records) = (self.file.lock(), Vec::new());
+        for number in synced {
+            // Another thread may have received the error of a sync that succeeded here.
+            match self.pending.lock().get(number) {
+                Some((_, Stage::Committed)) => record::encode_ended(&mut records, number),
+                Some((creation, Stage::Failed)) => return Err(failed_before(&creation.dir)),
+                Some((_, Stage::Staged | Stage::Synced)) | None => continue,
+            }
+            self.pending.lock().set_stage(number, Stage::Synced);
+            file.append(&*self.disk, &std::mem::take(&mut records), false);
+        }
+        Ok(())
+    }
+
+    /// Syncs the files of these creations and ends them durably, so that no start repeats them.
+    fn end(&self, numbers: &[u64]) -> Result<()> {
+        if numbers.is_empty() {
+            return Ok(());
+        }
+        self.sync_files(numbers)?;
+        let mut file = self.file.lock();
+        if !file.append(&*self.disk, &[], true) {
+            return self.empty(&mut file);
+        }
+        self.change_pending(|pending| numbers.iter().for_each(|number| pending.remove(*number)));
+        Ok(())
+    }
+
+    /// Syncs the files of all committed creations, and removes the journal.
+    fn empty(&self, file: &mut JournalFile) -> Result<()> {
+        let pending = self.pending.lock();
+        let mut numbers = pending.numbers();
+        numbers.retain(|number| pending.get(*number).is_some_and(|(_, stage)| stage != Stage::Staged));
+        drop(pending);
+        self.rewrite_failed(file, &numbers)?;
+        self.sync_committed(&numbers)?;
+        file.remove(&*self.disk)?;
+        self.change_pending(|pending| numbers.iter().for_each(|number| pending.remove(*number)));
+        Ok(())
+    }
+
+    /// Writes the files of failed creations again. The caller holds the lock of the file, so that none ends meanwhile.
+    fn rewrite_failed(&self, _locked: &JournalFile, numbers: &[u64]) -> Result<()> {
+        for (number, creation) in self.at_stage(numbers, Stage::Failed) {
+            creation.dirs().try_for_each(|dir| self.disk.create_dir_all(dir))?;
+            creation.stage(&*self.disk)?;
+            creation.name(&*self.disk)?;
+            self.pending.lock().set_stage(number, Stage::Committed);
+        }
+        Ok(())
+    }
+
+    /// Syncs the files and directories of those creations that are committed, side by side. Returns their numbers.
+    fn sync_committed(&self, numbers: &[u64]) -> Result<Vec<u64>> {
+        let creations = self.at_stage(numbers, Stage::Committed);
+        let paths: BTreeSet<_> = creations.iter().flat_map(|(_, creation)| creation.unsynced(Path::to_owned)).collect();
+        let synced = sync_together(&*self.disk, &Vec::from_iter(paths));
+        if synced.is_err() {
+            let mut pending = self.pending.lock();
+            for (number, _) in &creations {
+                if pending.get(*number).is_some_and(|(_, stage)| stage == Stage::Committed) {
+                    pending.set_stage(*number, Stage::Failed);
+                }
+            }
+        }
+        synced.map(|()| creations.into_iter().map(|(number, _)| number).collect())
+    }
+
+    fn at_stage(&self, numbers: &[u64], wanted: Stage) -> Vec<(u64, Arc<Creation>)> {
+        let pending = self.pending.lock();
+        let at_stage = |number: &u64| pending.get(*number).filter(|(_, stage)| *stage == wanted);
+        numbers.iter().filter_map(|number| Some((*number, at_stage(number)?.0))).collect()
+    }
+}
+
+fn failed_before(dir: &Path) -> disk::Error {
+    disk::Error::new(disk::Operation::SyncDir, dir, std::io::Error::other("an earlier sync has failed"))
+}
+
+fn read(disk: &dyn Disk, path: &Path) -> Result<Option<Vec<u8>>> {
+    match disk.read(path, READ_LEN_MAX) {
+        Err(error) if error.is_not_found() => Ok(None),
+        read => read.map(Some),
+    }
+}

@@ -1,0 +1,193 @@
+//! The journal under a store directory, with a crash or a fault at every disk operation.
+
+use clock::Timestamp;
+use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
+
+use super::*;
+use crate::format::cipher::{Cipher, ServerKey};
+use crate::{
+    AckPolicy, ConsumerStore, ConsumerStoreConfig, DirectoryKeys, FileConsumerStore, FileStore, NewMessage,
+    StoreConfig, StoreDirectory,
+};
+
+const ROOT: &str = "/data";
+const FIRST: &[u8] = br#"{"version":1}"#;
+const SECOND: &[u8] = br#"{"version":2}"#;
+
+fn open(disk: &SimDisk, is_sealed: bool) -> (Arc<CreationJournal>, StoreDirectory) {
+    let journal = CreationJournal::new(Arc::new(disk.clone()), Path::new(ROOT));
+    let keys = DirectoryKeys { cipher: Cipher::ChaCha, current: ServerKey::new("k"), previous: None };
+    let directory = StoreDirectory::with_journal(&journal, Path::new(ROOT), is_sealed.then_some(keys));
+    (journal, directory)
+}
+
+fn create_consumer(directory: &StoreDirectory, stream: &str, name: &str) -> crate::Result<FileConsumerStore> {
+    let config = ConsumerStoreConfig::new(AckPolicy::Explicit);
+    directory.create_consumer(directory.consumer_location("A", stream, name), config, FIRST)
+}
+
+/// Streams and consumers with their metadata, and the message and position if they are stored.
+type Content = BTreeSet<String>;
+
+fn content(directory: &StoreDirectory) -> Content {
+    let mut content = Content::new();
+    let version = |meta: &[u8]| if meta == FIRST { 1 } else { 2 };
+    assert_eq!(directory.missing_streams("A").expect("readable"), [""; 0]);
+    for stream in directory.streams("A").expect("readable") {
+        let name = &stream.name;
+        content.insert(format!("{name}:{}", version(&stream.meta.expect("whole"))));
+        let store = FileStore::open(directory.stream_location("A", name), StoreConfig::new(name), Timestamp::EPOCH);
+        content.extend((store.expect("readable").state().msgs > 0).then(|| format!("{name} message")));
+        assert_eq!(directory.missing_consumers("A", name).expect("readable"), [""; 0]);
+        for consumer in directory.consumers("A", name).expect("readable") {
+            content.insert(format!("{name}/{}:{}", consumer.name, version(&consumer.meta.expect("whole"))));
+            let location = directory.consumer_location("A", name, &consumer.name);
+            let opened = FileConsumerStore::open(location, ConsumerStoreConfig::new(AckPolicy::Explicit));
+            content
+                .extend(opened.expect("readable").0.has_state().then(|| format!("{name}/{} position", consumer.name)));
+        }
+    }
+    content
+}
+
+/// What is acknowledged, and what the step under way adds or removes.
+#[derive(Debug, Default)]
+struct Model {
+    acknowledged: Content,
+    uncertain: Content,
+}
+
+impl Model {
+    fn step<T>(&mut self, changes: &[&str], run: impl FnOnce() -> crate::Result<T>) -> crate::Result<T> {
+        self.uncertain = changes.iter().map(|change| (*change).to_owned()).collect();
+        let done = run()?;
+        self.acknowledged = &self.acknowledged ^ &std::mem::take(&mut self.uncertain);
+        Ok(done)
+    }
+
+    fn check(&self, disk: &SimDisk, is_sealed: bool, case: &str) {
+        let (journal, directory) = open(disk, is_sealed);
+        journal.recover().expect("the disk works");
+        assert!(directory.sweep().is_empty(), "{case}");
+        let found = content(&directory);
+        assert!((&found ^ &self.acknowledged).is_subset(&self.uncertain), "{case}: {found:?} instead of {self:?}");
+    }
+}
+
+/// Creates streams and consumers, and uses, changes and deletes them while the journal still has them.
+fn work(disk: &SimDisk, is_sealed: bool, model: &mut Model) -> crate::Result<()> {
+    let (journal, directory) = open(disk, is_sealed);
+    let create = |names: &[&str]| {
+        names.iter().try_for_each(|name| directory.create_stream("A", name, FIRST).map(|_| ()))?;
+        Ok(journal.commit()?)
+    };
+    model.step(&["S:1", "T:1", "U:1", "V:1"], || create(&["S", "T", "U", "V"]))?;
+    model.step(&["S message"], || {
+        let mut store = FileStore::create(directory.stream_location("A", "S"), StoreConfig::new("S"))?;
+        store.append(NewMessage { subject: b"s", headers: b"", payload: b"it" }, Timestamp::EPOCH)?;
+        let request = store.start_sync()?.expect("a message waits");
+        store.handle_synced(request.run())
+    })?;
+    model.step(&["T:1", "T:2"], || directory.update_stream("A", "T", SECOND))?;
+    let [mut used, mut changed, mut deleted] = model.step(&["U/a:1", "U/b:1", "U/c:1", "V/a:1"], || {
+        let [a, b, c] = ["a", "b", "c"].map(|name| create_consumer(&directory, "U", name));
+        let consumers = [a?, b?, c?];
+        create_consumer(&directory, "V", "a")?;
+        journal.commit()?;
+        Ok(consumers)
+    })?;
+    model.step(&["U/c:1"], || deleted.delete())?;
+    model.step(&["U/b:1", "U/b:2"], || changed.update_config(*changed.config(), SECOND))?;
+    model.step(&["U/a position"], || {
+        used.set_starting(7)?;
+        let request = used.start_sync()?.expect("a change waits");
+        used.handle_synced(request.run())
+    })?;
+    model.step(&["V:1", "V/a:1"], || directory.delete_stream("A", "V"))?;
+    model.step(&["S:1", "S message"], || directory.delete_stream("A", "S"))?;
+    model.step(&["S:1"], || create(&["S"]))?;
+    model.step(&[], || Ok(journal.flush()?))?;
+    model.step(&["W:1"], || create(&["W"]))?;
+    model.step(&[], || Ok(journal.close()?))
+}
+
+fn new_disk() -> SimDisk {
+    let disk = SimDisk::new(1);
+    disk.create_dir_all(Path::new(ROOT)).and_then(|()| disk.sync_dir(Path::new("/"))).expect("there is space");
+    disk
+}
+
+#[test]
+fn a_crash_at_any_point_leaves_what_was_acknowledged() {
+    for is_sealed in [false, true] {
+        for crash_at in 3.. {
+            let (disk, mut model) = (new_disk(), Model::default());
+            disk.crash_at(crash_at);
+            let is_done = work(&disk, is_sealed, &mut model).is_ok();
+            let mixed = (0..3).map(|seed| CrashOutcome::Mixed(crash_at * 3 + seed));
+            for outcome in [CrashOutcome::Lost, CrashOutcome::Kept].into_iter().chain(mixed) {
+                model.check(&disk.after_crash(outcome), is_sealed, &format!("{is_sealed} {crash_at} {outcome:?}"));
+            }
+            if is_done && !disk.is_crashed() {
+                assert!(crash_at > 100 && disk.contents(Path::new("/data/nats-rs/creations")).is_none());
+                break;
+            }
+        }
+    }
+}
+
+#[test]
+fn a_failed_operation_loses_nothing_that_was_acknowledged() {
+    for operation in [Operation::Write, Operation::Sync, Operation::SyncDir, Operation::Rename] {
+        for skip in 0..70 {
+            let (disk, mut model) = (new_disk(), Model::default());
+            disk.add_fault(Fault { operation, path_part: String::new(), skip, times: 1, kind: FaultKind::Device });
+            let _ = work(&disk, false, &mut model);
+            disk.heal();
+            model.check(&disk.after_crash(CrashOutcome::Lost), false, &format!("{operation:?} {skip}"));
+        }
+    }
+}
+
+#[test]
+fn creations_continue_without_a_journal_that_can_be_written() {
+    let (disk, mut model) = (new_disk(), Model::default());
+    let path_part = "creations".to_owned();
+    disk.add_fault(Fault { operation: Operation::Write, path_part, skip: 0, times: u64::MAX, kind: FaultKind::Full });
+    work(&disk, false, &mut model).expect("the files are synced instead");
+    model.check(&disk.after_crash(CrashOutcome::Lost), false, "at the end");
+}
+
+#[test]
+fn creations_share_one_sync_and_other_servers_find_them_after_a_flush() {
+    let disk = new_disk();
+    let (journal, directory) = open(&disk, false);
+    directory.create_stream("A", "S", FIRST).expect("there is space");
+    create_consumer(&directory, "S", "first").expect("there is space");
+    journal.flush().expect("the disk works");
+    let before = disk.history().len();
+    for number in 0..10 {
+        directory.create_stream("A", &format!("S{number}"), FIRST).expect("there is space");
+        create_consumer(&directory, "S", &format!("C{number}")).expect("there is space");
+    }
+    journal.commit().expect("the disk works");
+    let mut syncs = disk.history().split_off(before);
+    syncs.retain(|(operation, _)| matches!(operation, Operation::Sync | Operation::SyncDir));
+    assert_eq!(syncs, [(Operation::Sync, PathBuf::from("/data/nats-rs/creations"))]);
+    assert_eq!(journal.unfinished().expect("readable").len(), 20);
+    journal.flush().expect("the disk works");
+    let without_journal = StoreDirectory::new(Arc::new(disk.after_crash(CrashOutcome::Lost)), Path::new(ROOT), None);
+    assert_eq!(content(&without_journal).len(), 22);
+}
+
+#[test]
+fn metadata_that_another_server_has_changed_stays() {
+    let disk = new_disk();
+    let (journal, directory) = open(&disk, false);
+    directory.create_stream("A", "S", FIRST).expect("there is space");
+    journal.commit().expect("the disk works");
+    let killed = disk.after_crash(CrashOutcome::Kept);
+    let other = StoreDirectory::new(Arc::new(killed.clone()), Path::new(ROOT), None);
+    other.update_stream("A", "S", SECOND).expect("there is space");
+    Model { acknowledged: Content::from(["S:2".to_owned()]), ..Model::default() }.check(&killed, false, "changed");
+}
