@@ -1,0 +1,134 @@
+"""Runs the Rust tests of the workspace, several test programs at a time, because many tests wait for servers.
+
+    ./tests/run unit
+    python tests/unit.py [PROGRAM]...     only these test programs, such as links or store
+
+Tests that run servers depend on the time that the machine gives them, and on the order in which nats-server's goroutines
+happen to run. If at most a few of them fail, each runs again alone, and the summary names it with its first failure.
+TEST_TRIES=1 turns that off. Unit tests, simulations and tests for lost data never run again.
+"""
+
+import concurrent.futures
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from dataclasses import dataclass, field
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+CARGO = os.environ.get("CARGO", "cargo")
+TRIES = int(os.environ.get("TEST_TRIES", "3"))
+# More failures than this are not caused by a busy machine.
+REPEATED_MAX = 5
+PROGRAM_SECONDS_MAX = 900
+# The packages whose test programs run servers, and those of their programs in which every failure is a finding.
+WITH_SERVERS = {"tests", "cmd"}
+NEVER_REPEATED = {"killed", "durable", "store", "fuzz", "tidy"}
+
+
+@dataclass
+class Program:
+    """A test program, and the results of its run."""
+
+    name: str
+    executable: str
+    directory: pathlib.Path
+    is_integration: bool
+    passed: int = 0
+    failed: list = field(default_factory=list)
+    output: str = ""
+
+    def __str__(self):
+        return f"{self.directory.name}::{self.name}"
+
+    def may_repeat(self):
+        return self.is_integration and self.directory.name in WITH_SERVERS and self.name not in NEVER_REPEATED
+
+
+def build():
+    """Builds all tests and programs. Returns the test programs, and the variables that name the other programs."""
+    command = [CARGO, "test", "--workspace", "--no-run", "--quiet", "--message-format", "json-render-diagnostics"]
+    built = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True)
+    if built.returncode != 0:
+        sys.exit(built.returncode)
+    programs, variables = [], {}
+    for artifact in map(json.loads, built.stdout.splitlines()):
+        if not artifact.get("executable"):
+            continue
+        name, directory = artifact["target"]["name"], pathlib.Path(artifact["manifest_path"]).parent
+        if artifact["profile"]["test"]:
+            programs.append(Program(name, artifact["executable"], directory, artifact["target"]["kind"] == ["test"]))
+        else:
+            variables[f"CARGO_BIN_EXE_{name}"] = artifact["executable"]
+    return programs, variables
+
+
+def execute(program, variables, arguments):
+    """Runs a test program as cargo does. Returns whether it succeeded, and its output."""
+    environment = os.environ | variables | {"CARGO": CARGO, "CARGO_MANIFEST_DIR": str(program.directory)}
+    with tempfile.TemporaryFile() as output:
+        command = [program.executable, *arguments]
+        streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
+        process = subprocess.Popen(command, cwd=program.directory, env=environment, **streams)
+        try:
+            process.wait(PROGRAM_SECONDS_MAX)
+        except subprocess.TimeoutExpired:
+            process.send_signal(signal.SIGKILL)
+        is_success = process.wait() == 0
+        output.seek(0)
+        return is_success, output.read().decode(errors="replace")
+
+
+def run(program, variables):
+    started = time.monotonic()
+    is_success, program.output = execute(program, variables, [])
+    summary = re.findall(r"^test result: \w+\. (\d+) passed; (\d+) failed", program.output, re.MULTILINE)
+    passed, failed = map(int, summary[-1]) if summary else (0, 0)
+    names = re.findall(r"^    (\S+)$", program.output.rpartition("\nfailures:\n")[2], re.MULTILINE) if failed else []
+    program.passed = passed
+    # A program that crashed or hung has failed as a whole.
+    program.failed = [] if is_success else names if failed and len(names) == failed else [None]
+    verdict = "ok" if is_success else "FAILED"
+    print(f"{verdict:6} {program!s:40} {passed:4} passed in {time.monotonic() - started:5.1f} s", flush=True)
+
+
+def repeat(program, variables):
+    """Runs the failed tests of a program again, each alone. Returns the names of those that passed."""
+    passed = []
+    for test in filter(None, program.failed):
+        if any(execute(program, variables, ["--exact", test])[0] for _ in range(TRIES - 1)):
+            passed.append(test)
+    program.passed += len(passed)
+    program.failed = [test for test in program.failed if test not in passed]
+    return passed
+
+
+def main():
+    programs, variables = build()
+    programs = [program for program in programs if program.name in (sys.argv[1:] or [program.name])]
+    if not programs:
+        sys.exit(f"tests/unit.py: no test program is named {' or '.join(sys.argv[1:])}")
+    # The long ones first, so that none runs alone at the end.
+    programs.sort(key=lambda program: not program.is_integration and program.name != "store")
+    with concurrent.futures.ThreadPoolExecutor(2) as runners:
+        list(runners.map(lambda program: run(program, variables), programs))
+    failed = [program for program in programs if program.failed]
+    is_few = sum(len(program.failed) for program in failed) <= REPEATED_MAX
+    for program in failed:
+        print(f"\n== {program}\n{program.output[program.output.find(chr(10) + 'failures:') + 1:][-12000:]}", flush=True)
+        for test in repeat(program, variables) if is_few and program.may_repeat() else []:
+            print(f"UNSTEADY: {program}::{test} failed as shown above, and passed when it ran again alone", flush=True)
+    failures = [f"{program}::{test or '(the whole program)'}" for program in programs for test in program.failed]
+    for failure in failures:
+        print(f"FAILED: {failure}")
+    print(f"{sum(program.passed for program in programs)} passed, {len(failures)} failed")
+    sys.exit(bool(failures))
+
+
+if __name__ == "__main__":
+    main()
