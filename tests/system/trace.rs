@@ -85,9 +85,12 @@ impl Scene<'_> {
         Ok(client)
     }
 
-    /// Notes the next trace.
+    /// Notes the next trace. The listener also receives the responses to other clients, in no fixed order with the traces.
     fn take(&mut self) -> Result<()> {
-        let message = self.listener.next()?;
+        let mut message = self.listener.next()?;
+        while message.subject.starts_with("_I.") {
+            message = self.listener.next()?;
+        }
         self.note("trace", &message);
         Ok(())
     }
