@@ -56,6 +56,11 @@ impl Usage {
         std::mem::take(&mut self.change)
     }
 
+    /// Frees the room of removals that were taken.
+    pub(crate) fn shrink(&mut self) {
+        self.removed.shrink_to_fit();
+    }
+
     pub(crate) fn next_removed(&mut self) -> Option<RemovedMessage> {
         self.removed.pop_front()
     }

@@ -25,6 +25,9 @@ pub(super) struct Redelivery {
     check_at: Option<Moment>,
 }
 
+/// The order may have room for so many entries that it does not need.
+const ORDER_KEPT: usize = 64;
+
 impl Redelivery {
     /// Queues a message; whether it was not queued yet.
     pub(super) fn push(&mut self, seq: u64) -> bool {
@@ -37,8 +40,8 @@ impl Redelivery {
 
     /// Takes a message back.
     pub(super) fn remove(&mut self, seq: u64) {
-        if self.queued.remove(&seq) && self.order.len() > 2 * self.queued.len() + 64 {
-            self.order.retain(|seq| self.queued.contains(seq));
+        if self.queued.remove(&seq) && self.order.len() > 2 * self.queued.len() + ORDER_KEPT {
+            self.prune();
         }
     }
 
@@ -46,8 +49,13 @@ impl Redelivery {
     pub(super) fn remove_up_to(&mut self, seq: u64) {
         if self.queued.first().is_some_and(|first| *first <= seq) {
             self.queued = self.queued.split_off(&seq.saturating_add(1));
-            self.order.retain(|seq| self.queued.contains(seq));
+            self.prune();
         }
+    }
+
+    fn prune(&mut self) {
+        self.order.retain(|seq| self.queued.contains(seq));
+        self.order.shrink_to(2 * self.order.len() + ORDER_KEPT);
     }
 
     pub(super) fn contains(&self, seq: u64) -> bool {
@@ -66,6 +74,7 @@ impl Redelivery {
             }
             self.order.pop_front();
         }
+        self.order.shrink_to(ORDER_KEPT);
         None
     }
 

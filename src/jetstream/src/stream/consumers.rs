@@ -90,6 +90,7 @@ impl Consumers {
     /// Hands what consumers have noted to the operating system, and makes the files of one shorter if that is due: that waits for
     /// the disk, and so do all threads that need the stream. Returns the errors, each with the consumer's name.
     pub(super) fn maintain(&mut self, now: Timestamp) -> Vec<(String, store::Error)> {
+        self.released.shrink_to_fit();
         let mut changed = self.set.take_changed();
         for id in &changed {
             if let Some(consumer) = self.set.give_out(*id) {

@@ -79,6 +79,12 @@ impl InFlight {
         self.entries.is_empty()
     }
 
+    /// Frees the room that earlier messages needed.
+    pub(super) fn shrink(&mut self) {
+        self.entries.shrink_to_fit();
+        self.bytes.shrink_to_fit();
+    }
+
     /// The position of the first entry.
     pub(super) fn first_position(&self) -> Option<Position> {
         self.entries.front().map(|entry| entry.position)

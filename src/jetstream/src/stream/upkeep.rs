@@ -35,6 +35,7 @@ impl Stream {
         let now = self.store.assigned();
         if before == Some(now) {
             self.store.drop_caches();
+            self.in_flight.shrink();
         }
         now
     }

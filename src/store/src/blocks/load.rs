@@ -161,6 +161,9 @@ impl<B: Backing> BlockStore<B> {
 
     /// Drops all contents and closes the file, for a stream that is idle. What is not durable stays.
     pub fn drop_caches(&mut self) {
+        self.usage.shrink();
+        self.debts.doomed.shrink_to_fit();
+        self.debts.tombstones.shrink_to_fit();
         if B::IS_VOLATILE {
             return;
         }

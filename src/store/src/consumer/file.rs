@@ -47,6 +47,8 @@ const LOG_PAUSE: Duration = Duration::from_secs(10);
 const LOG_LEN_MAX: u64 = 64 << 20;
 /// Changes that could not be written gather up to this; beyond it the whole state is written instead.
 const BUFFER_LEN_MAX: usize = 1 << 20;
+/// The room of the buffer that stays after a write.
+const BUFFER_KEPT: usize = 16 << 10;
 
 /// Where a consumer's files are and how they are protected.
 #[derive(Clone, Debug)]
@@ -336,6 +338,7 @@ impl FileConsumerStore {
         file.write_all_at(&frame, tail.len)?;
         self.log.tail = Some(after);
         self.log.buffer.clear();
+        self.log.buffer.shrink_to(BUFFER_KEPT);
         self.keep_written(file)
     }
 

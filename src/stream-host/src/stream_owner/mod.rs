@@ -63,6 +63,9 @@ const CHECKPOINT_BYTES: u64 = 128 << 20;
 /// How long after it has taken something in a stream's upkeep is due.
 pub(super) const UPKEEP_DELAY: Duration = Duration::from_secs(1);
 
+/// After so long without a change, a stream frees its caches. The allocator returns them to the system 10 s later.
+const REST_DELAY_MAX: Duration = Duration::from_secs(35);
+
 /// How long upkeep may hold a stream before others get at it.
 const UPKEEP_SPAN_MAX: Duration = Duration::from_millis(20);
 
@@ -106,18 +109,26 @@ struct Running {
     unwritten_bytes: usize,
     /// What was taken in since the state was written.
     bytes_since_checkpoint: u64,
-    /// How far the store had come when the last checkpoint was due.
+    /// How far the store had come at the last upkeep.
     idle_since: Option<Position>,
+    /// When the stream counts as idle if it stays there; `None` once its memory is freed.
+    rest_at: Option<Timestamp>,
     /// What the log has said of the store.
     told: Told,
 }
 
 impl Running {
-    /// Lets go of memory that only makes reading faster, if nothing has changed for as long as a checkpoint takes to be due.
-    fn rest_if_idle(&mut self) {
-        if let Ok(stream) = &mut self.stream {
-            self.idle_since = Some(stream.rest_if_idle(self.idle_since));
+    /// Frees memory that only makes reading faster: when nothing has changed for `delay`, and after that at each checkpoint.
+    /// Returns when to call again.
+    fn rest_if_idle(&mut self, now: Timestamp, delay: Duration, is_checkpoint: bool) -> Option<Timestamp> {
+        let is_due = self.rest_at.map_or(is_checkpoint, |at| at <= now);
+        let position = self.stream.as_mut().ok()?.rest_if_idle(self.idle_since.filter(|_| is_due));
+        if self.idle_since.replace(position) != Some(position) {
+            self.rest_at = Some(now + delay);
+        } else if is_due {
+            self.rest_at = None;
         }
+        self.rest_at
     }
 }
 
@@ -172,6 +183,7 @@ impl StreamOwner {
             unwritten_bytes: 0,
             bytes_since_checkpoint: 0,
             idle_since: None,
+            rest_at: None,
             told: Told::default(),
         };
         Arc::new_cyclic(|me| Self {
@@ -377,8 +389,9 @@ impl StreamOwner {
         });
         if let Some(mut running) = self.running.try_lock() {
             self.write_checkpoint_if_due(&mut running);
-            if is_checkpoint {
-                running.rest_if_idle();
+            let delay = self.context.settings().checkpoint_interval.min(REST_DELAY_MAX);
+            if let Some(at) = running.rest_if_idle(batch.now.wall, delay, is_checkpoint) {
+                self.ask_upkeep(at);
             }
             self.release_buffers(&mut running);
             self.let_go(running, Round::Done, batch);
