@@ -94,6 +94,7 @@ pub(super) async fn propose(
     new_key: Option<ServerKey>,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
+    in_use::warn_of_unfinished(&place.root, invocation);
     if let Some(path) = &args.plan_file {
         write_plan(plan, path)?;
     }

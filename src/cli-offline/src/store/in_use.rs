@@ -2,9 +2,12 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::Arc;
 
 use cli_base::error::{CommandError, CommandErrorKind};
+use cli_base::invocation::Invocation;
 use disk::{DirLock, RealDisk};
+use store::CreationJournal;
 use store_holders::Survey;
 use store_inspect::layout::StoreRoot;
 
@@ -16,8 +19,25 @@ pub(super) fn survey(root: &StoreRoot) -> Survey {
 /// Refuses a store that somebody uses, or may use; else holds it until dropped.
 pub(super) fn hold(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock, CommandError> {
     refuse_if_used(root, is_server_stopped)?;
-    store_holders::hold(&root.own_dir(), "nats-rs store")
-        .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))
+    let held = store_holders::hold(&root.own_dir(), "nats-rs store")
+        .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
+    // Otherwise the next server would create again what this command removes.
+    journal(root).recover().map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
+    Ok(held)
+}
+
+fn journal(root: &StoreRoot) -> Arc<CreationJournal> {
+    CreationJournal::new(Arc::clone(&root.disk), &root.store_dir)
+}
+
+/// Warns of streams and consumers that a crash has left only in the server's journal.
+pub(super) fn warn_of_unfinished(root: &StoreRoot, invocation: &Invocation) {
+    for dir in journal(root).unfinished().unwrap_or_default() {
+        invocation.remark(&format!(
+            "warning: {} was created just before a crash and is incomplete; start 'nats-rs serve' once to complete it",
+            root.relative(&dir)
+        ));
+    }
 }
 
 /// Refuses a store that a server uses, or may use.
@@ -41,6 +61,6 @@ pub(crate) fn hold_dir(store_dir: &Path, is_server_stopped: bool) -> Result<DirL
     fs::create_dir_all(&jetstream).map_err(|error| {
         CommandError::message(CommandErrorKind::Failed, format!("cannot create {}: {error}", jetstream.display()))
     })?;
-    let (root, _) = StoreRoot::find(std::sync::Arc::new(RealDisk), store_dir).map_err(super::inspect_error)?;
+    let (root, _) = StoreRoot::find(Arc::new(RealDisk), store_dir).map_err(super::inspect_error)?;
     hold(&root, is_server_stopped)
 }

@@ -105,6 +105,8 @@ impl StoreArgs {
         let place = self.find()?;
         if let Some(holder) = in_use::survey(&place.root).holders.first() {
             invocation.remark(&format!("warning: the store is in use: {holder}; the data read may be inconsistent"));
+        } else {
+            in_use::warn_of_unfinished(&place.root, invocation);
         }
         Ok(place)
     }

@@ -72,13 +72,14 @@ impl CreationJournal {
         })
     }
 
-    /// Returns the directories of the streams and consumers that a crash may have left incomplete. Changes nothing.
+    /// Returns the directories of the streams and consumers that a crash has left without valid metadata. Changes nothing.
     ///
     /// # Errors
     /// The journal cannot be read.
     pub fn unfinished(&self) -> Result<Vec<PathBuf>> {
         let bytes = read(&*self.disk, self.file.lock().path())?.unwrap_or_default();
-        Ok(record::decode(&bytes, &self.root).into_values().map(|creation| creation.dir).collect())
+        let creations = record::decode(&bytes, &self.root).into_values();
+        Ok(creations.filter(|creation| !creation.has_valid_meta(&*self.disk)).map(|creation| creation.dir).collect())
     }
 
     /// Completes the creations that a crash has interrupted, and removes the journal.

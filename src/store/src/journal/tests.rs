@@ -174,7 +174,8 @@ fn creations_share_one_sync_and_other_servers_find_them_after_a_flush() {
     let mut syncs = disk.history().split_off(before);
     syncs.retain(|(operation, _)| matches!(operation, Operation::Sync | Operation::SyncDir));
     assert_eq!(syncs, [(Operation::Sync, PathBuf::from("/data/nats-rs/creations"))]);
-    assert_eq!(journal.unfinished().expect("readable").len(), 20);
+    let unfinished = |outcome| open(&disk.after_crash(outcome), false).0.unfinished().expect("readable").len();
+    assert_eq!([CrashOutcome::Lost, CrashOutcome::Kept].map(unfinished), [20, 0]);
     journal.flush().expect("the disk works");
     let without_journal = StoreDirectory::new(Arc::new(disk.after_crash(CrashOutcome::Lost)), Path::new(ROOT), None);
     assert_eq!(content(&without_journal).len(), 22);
