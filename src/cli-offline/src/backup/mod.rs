@@ -20,7 +20,7 @@ use store_inspect::backup::Backup;
 use store_inspect::finding::messages_text;
 
 pub use self::convert::{ToBackupArgs, to_backup, to_newer};
-use crate::store_inspect_error;
+use crate::store::inspect_error;
 
 /// The file with a stream's content in the directory of a backup, in both forms.
 pub const DATA_FILE: &str = "stream.tar.s2";
