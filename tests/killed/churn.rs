@@ -47,14 +47,17 @@ impl Client {
     }
 }
 
-/// Kills a server `kills` times while it deletes and makes streams.
-pub(crate) fn run(server: &mut Server, kills: u64, seed: u64) {
+/// Kills a server `kills` times while it deletes and makes streams. `cut` is called before each start.
+pub(crate) fn run(server: &mut Server, kills: u64, seed: u64, mut cut: impl FnMut()) {
     let mut random = Random::new(seed);
     for kill in 0..kills {
         let mut client = Client::connect(server);
         for stream in 0..STREAMS {
             client.fill(&format!("D{stream}"));
         }
+        // These stay, and only the journal has synced them.
+        client.fill("KEPT");
+        client.ask("STREAM.CREATE.MADE", &json!({ "name": "MADE" }));
         for stream in 0..STREAMS {
             client.send(&format!("STREAM.DELETE.D{stream}"), &json!({}));
             let name = format!("M{stream}");
@@ -64,14 +67,18 @@ pub(crate) fn run(server: &mut Server, kills: u64, seed: u64) {
             client.answer();
         }
         server.kill().expect("it runs");
+        cut();
         server.restart().expect("it starts again");
 
         let mut client = Client::connect(server);
+        for kept in ["KEPT", "MADE"] {
+            client.ask(&format!("STREAM.INFO.{kept}"), &json!({}));
+        }
         let list = client.ask("STREAM.LIST", &json!({}));
         assert!(list["offline"].is_null() && list["missing"].is_null(), "kill {kill}: {list}");
         for stream in list["streams"].as_array().into_iter().flatten() {
             let name = stream["config"]["name"].as_str().expect("a name");
-            let consumers = if name.starts_with('D') { CONSUMERS } else { 0 };
+            let consumers = if name.starts_with('M') { 0 } else { CONSUMERS };
             assert_eq!(stream["state"]["consumer_count"], consumers, "kill {kill}: {stream}");
             client.ask(&format!("STREAM.DELETE.{name}"), &json!({}));
         }

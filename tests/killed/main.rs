@@ -64,7 +64,7 @@ fn a_killed_server_has_what_it_acknowledged() {
 
 #[test]
 fn a_killed_server_has_streams_as_a_whole_or_not_at_all() {
-    churn::run(&mut start("@DIR@/js"), count("SERVER_KILLS", KILLS / 2), 9);
+    churn::run(&mut start("@DIR@/js"), count("SERVER_KILLS", KILLS / 2), 9, || {});
 }
 
 #[test]
@@ -76,5 +76,9 @@ fn a_server_that_loses_its_power_has_what_it_acknowledged() {
     };
     let mut server = start(&disk.place().join("js").to_string_lossy());
     run(&mut server, count("SERVER_POWER_CUTS", POWER_CUTS), 8, || disk.cut_power().expect("it was mounted before"));
+    drop(server);
+    let mut server = start(&disk.place().join("churn").to_string_lossy());
+    let cut = || disk.cut_power().expect("it was mounted before");
+    churn::run(&mut server, count("SERVER_POWER_CUTS", POWER_CUTS), 10, cut);
     drop(server);
 }
