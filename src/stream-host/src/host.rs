@@ -240,7 +240,7 @@ impl JetStream {
         }
         // Only here: later, what is being made or removed would look like what a crash has left.
         for error in self.context.directory.sweep() {
-            tracing::warn!("What an unclean end has left can't be removed: {error}");
+            tracing::warn!("Cannot remove files that a crash has left: {error}");
         }
         self.configure(options);
         self.context.is_recovered.store(true, Ordering::Release);

@@ -1,4 +1,4 @@
-//! What an unclean end has left is cleared away, once, before anything is opened.
+//! Removes what a crash has left, once, before anything is opened.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
