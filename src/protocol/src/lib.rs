@@ -20,7 +20,7 @@ pub use client::{MessageHead, MessageHeads, write_error, write_no_responders};
 pub use closed_reason::ClosedReason;
 pub use connect::ConnectOptions;
 pub use decoder::peer::{PeerDecoded, PeerGrammar, PeerInterest, PeerMessage, PeerOp, decode_peer, queue_names};
-pub use decoder::{ClientOp, Decoded, DecoderLimits, Publish, decode_client};
+pub use decoder::{ClientOp, Decoded, DecoderLimits, Front, Publish, decode_client};
 pub use error::Error;
 pub use headers::{HeaderBlock, HeaderError, has_header, remove_header, set_header};
 pub use info::{EMULATED_VERSION, Info};

@@ -78,11 +78,14 @@ pub enum ClientOp<'a> {
     Err(&'a [u8]),
 }
 
+/// The front of a client's input.
+pub type Decoded<'a> = Front<ClientOp<'a>>;
+
 /// The front of the input.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Decoded<'a> {
+pub enum Front<Op> {
     /// One operation and the number of bytes it took.
-    Op(ClientOp<'a>, usize),
+    Op(Op, usize),
     /// The operation is not complete. It will need at least this many bytes in all (0: unknown).
     Partial {
         /// Bytes from the operation's start to its end, once known.
@@ -298,27 +301,37 @@ fn decode_publish<'a>(input: &'a [u8], with_headers: bool, limits: &DecoderLimit
         return Err(Error::HeadersNotSupported);
     }
     let head = if with_headers { publish_with_headers(line.arguments)? } else { publish_plain(line.arguments)? };
-    if head.size > limits.payload_max {
-        return Err(Error::PayloadTooLarge { got: head.size, limit: limits.payload_max });
-    }
-    let body_end = line.length + head.size;
-    let Some(closing) = input.get(body_end..) else {
-        return Ok(Decoded::Partial { needed: body_end + LINE_END.len() });
+    let (body, total) = match take_body(input, &line, head.size, limits)? {
+        Front::Op(body, total) => (body, total),
+        Front::Partial { needed } => return Ok(Decoded::Partial { needed }),
     };
-    match closing {
-        [b'\r', b'\n', ..] => {}
-        [] | [b'\r'] => return Ok(Decoded::Partial { needed: body_end + LINE_END.len() }),
-        _ => return Err(unknown(closing)),
-    }
-    let total = body_end + LINE_END.len();
     let publish = Publish {
         subject: head.subject,
         reply: head.reply,
         header_length: head.header_length,
-        body: &input[line.length..total],
+        body,
         arguments: line.arguments,
     };
     Ok(Decoded::Op(ClientOp::Publish(publish), total))
+}
+
+/// Splits off the `size` bytes after the line of a message, with their CR LF.
+#[inline]
+fn take_body<'a>(
+    input: &'a [u8],
+    line: &Line<'_>,
+    size: usize,
+    limits: &DecoderLimits,
+) -> Result<Front<&'a [u8]>, Error> {
+    if size > limits.payload_max {
+        return Err(Error::PayloadTooLarge { got: size, limit: limits.payload_max });
+    }
+    let needed = line.length + size + LINE_END.len();
+    match input.get(line.length + size..).unwrap_or_default() {
+        [b'\r', b'\n', ..] => Ok(Front::Op(&input[line.length..needed], needed)),
+        [] | [b'\r'] => Ok(Front::Partial { needed }),
+        closing => Err(unknown(closing)),
+    }
 }
 
 struct PublishHead<'a> {

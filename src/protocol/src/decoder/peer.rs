@@ -3,8 +3,8 @@
 //! Source: NATS documentation, "NATS Cluster Protocol" and "Leaf Node Protocol". Observed: nats-server 2.15.1.
 
 use super::{
-    ClientOp, Decoded, DecoderLimits, LINE_END, Words, bad, decode_any, has_line_end, is_blank, is_blank_or_line_end,
-    parse_size, take_line, unknown,
+    ClientOp, Decoded, DecoderLimits, Front, Words, bad, decode_any, has_line_end, is_blank, is_blank_or_line_end,
+    parse_size, take_body, take_line, unknown,
 };
 use crate::error::Error;
 
@@ -77,16 +77,7 @@ pub enum PeerOp<'a> {
 }
 
 /// The front of a server's input.
-#[derive(Debug, PartialEq, Eq)]
-pub enum PeerDecoded<'a> {
-    /// One operation and the number of bytes it took.
-    Op(PeerOp<'a>, usize),
-    /// The operation is not complete.
-    Partial {
-        /// Bytes from the operation's start to its end; 0 while that is unknown.
-        needed: usize,
-    },
-}
+pub type PeerDecoded<'a> = Front<PeerOp<'a>>;
 
 const PARTIAL: PeerDecoded<'static> = PeerDecoded::Partial { needed: 0 };
 
@@ -179,15 +170,10 @@ fn decode_message<'a>(
     let has_header_length = grammar.has_origin || verb.starts_with('H');
     let (message, size) =
         message_head(line.arguments, grammar, has_header_length).ok_or_else(|| bad(verb, line.arguments))?;
-    if size > limits.payload_max {
-        return Err(Error::PayloadTooLarge { got: size, limit: limits.payload_max });
-    }
-    let needed = line.length + size + LINE_END.len();
-    let Some(body) = input.get(line.length..needed) else { return Ok(PeerDecoded::Partial { needed }) };
-    if !body.ends_with(LINE_END) {
-        return Err(unknown(&body[size..]));
-    }
-    Ok(PeerDecoded::Op(PeerOp::Message(PeerMessage { body, ..message }), needed))
+    Ok(match take_body(input, &line, size, limits)? {
+        Front::Op(body, length) => PeerDecoded::Op(PeerOp::Message(PeerMessage { body, ..message }), length),
+        Front::Partial { needed } => PeerDecoded::Partial { needed },
+    })
 }
 
 /// A message without its body, and the size of that.
