@@ -5,10 +5,12 @@
 pub mod der;
 mod direct;
 mod server_trust;
+mod server_verifier;
 mod signature;
 mod summary;
 
 pub use direct::{Authorities, Usage, is_about_form, key_of};
 pub use server_trust::ServerTrust;
+pub use server_verifier::{Presented, ServerVerifier};
 pub use signature::{is_signed_by, verify_signature};
 pub use summary::{Summary, summary};

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::{ServerCertVerified, ServerCertVerifier};
+use rustls::client::danger::ServerCertVerifier;
 use rustls::crypto::CryptoProvider;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::pki_types::CertificateDer;
 use rustls::{CertificateError, Error, RootCertStore};
 
 use crate::direct::{Authorities, Usage, is_about_form};
+use crate::server_verifier::Presented;
 
 /// Accepts what Go accepts: certificates that lead to a trusted one, and trusted ones themselves.
 #[derive(Debug)]
@@ -30,30 +31,22 @@ impl ServerTrust {
         Ok(Self { chains, authorities: Authorities { roots, algorithms: provider.signature_verification_algorithms } })
     }
 
-    /// Verifies the certificate of the server `name`.
+    /// Verifies the certificate of a server.
     ///
     /// # Errors
     /// Why it is rejected.
-    pub fn verify(
-        &self,
-        own: &CertificateDer<'_>,
-        others: &[CertificateDer<'_>],
-        name: &ServerName<'_>,
-        ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        let refusal = match self.chains.verify_server_cert(own, others, name, ocsp, now) {
+    pub fn verify(&self, Presented { own, others, name, staple, now }: Presented<'_>) -> Result<(), Error> {
+        let refusal = match self.chains.verify_server_cert(own, others, name, staple, now) {
             Err(refusal) if is_about_form(&refusal) || self.authorities.roots.iter().any(|root| root == own) => refusal,
-            verdict => return verdict,
+            verdict => return verdict.map(drop),
         };
         // Certificates that can't have the name of a server, as those of version 1, are never accepted.
         let Ok(parsed) = webpki::EndEntityCert::try_from(own) else { return Err(refusal) };
         if !self.authorities.vouch_for(own, Usage::Server, now) {
             return Err(refusal);
         }
-        match parsed.verify_is_valid_for_subject_name(name) {
-            Ok(()) => Ok(ServerCertVerified::assertion()),
-            Err(_) => Err(Error::InvalidCertificate(CertificateError::NotValidForName)),
-        }
+        parsed
+            .verify_is_valid_for_subject_name(name)
+            .map_err(|_| Error::InvalidCertificate(CertificateError::NotValidForName))
     }
 }

@@ -4,14 +4,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use certificates::{ServerTrust, key_of};
+use certificates::{Presented, ServerTrust, ServerVerifier, key_of};
 
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{ClientConfig, DigitallySignedStruct, Error as TlsError, SignatureScheme};
+use rustls::{ClientConfig, Error as TlsError};
 
 use crate::context::ContextTls;
 use crate::dialer::Dialer;
@@ -80,6 +79,7 @@ impl TlsFiles {
             dialer: dialer.map(Arc::clone),
             trusted: OnceLock::new(),
         };
+        let verifier = ServerVerifier::new(&provider, move |presented| verifier.verify(presented));
         let versions = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
         let builder = versions
             .expect("the provider supports TLS 1.2 and 1.3")
@@ -157,66 +157,15 @@ impl Verifier {
         };
         ServerTrust::new(roots, &self.provider)
     }
-}
 
-impl Verifier {
-    fn judge(
-        &self,
-        own: &CertificateDer<'_>,
-        others: &[CertificateDer<'_>],
-        host: &ServerName<'_>,
-        ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, TlsError> {
-        if self.is_unverified {
-            return Ok(ServerCertVerified::assertion());
+    fn verify(&self, presented: Presented<'_>) -> Result<(), TlsError> {
+        if !self.is_unverified {
+            let dialled = self.dialer.as_ref().and_then(|dialer| ServerName::try_from(dialer.certificate_name()?).ok());
+            self.trusted()?.verify(Presented { name: dialled.as_ref().unwrap_or(presented.name), ..presented })?;
         }
-        let trusted = self.trusted()?;
-        let dialled = self
-            .dialer
-            .as_ref()
-            .and_then(|dialer| dialer.certificate_name())
-            .and_then(|name| ServerName::try_from(name).ok());
-        let name = dialled.as_ref().unwrap_or(host);
-        trusted.verify(own, others, name, ocsp, now)
-    }
-}
-
-impl ServerCertVerifier for Verifier {
-    fn verify_server_cert(
-        &self,
-        own: &CertificateDer<'_>,
-        others: &[CertificateDer<'_>],
-        host: &ServerName<'_>,
-        ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, TlsError> {
-        let verified = self.judge(own, others, host, ocsp, now)?;
         if let Some(dialer) = &self.dialer {
-            dialer.remember_certificates(own, others);
+            dialer.remember_certificates(presented.own, presented.others);
         }
-        Ok(verified)
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        own: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, TlsError> {
-        rustls::crypto::verify_tls12_signature(message, own, signed, &self.provider.signature_verification_algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        own: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, TlsError> {
-        rustls::crypto::verify_tls13_signature(message, own, signed, &self.provider.signature_verification_algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.provider.signature_verification_algorithms.supported_schemes()
+        Ok(())
     }
 }

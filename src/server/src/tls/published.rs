@@ -61,7 +61,10 @@ pub(super) fn read_soliciting(options: &Options, clock: &Clock) -> Result<Vec<Ar
         .chain(gateways.iter().map(Option::as_ref))
         .chain(hubs)
         .flatten()
-        .map(|block| SolicitingTls::build(block, options.tls.ocsp_cache.as_ref(), clock).map(Arc::new))
+        .map(|block| {
+            let tls = SolicitingTls::build(block, options.tls.ocsp_cache.as_ref(), clock)?;
+            tls.requiring_staples(options.tls.ocsp.as_ref(), clock).map(Arc::new)
+        })
         .collect()
 }
 
@@ -134,6 +137,15 @@ impl PublishedTls {
             tracing::warn!(
                 "TLS certificate chain and hostname of solicited servers will not be verified. DO NOT USE IN PRODUCTION!"
             );
+        }
+        for kind in [PortKind::Route, PortKind::Gateway] {
+            let listener = prepared.peers.listeners[kind as usize].as_ref();
+            if listener.is_some_and(|tls| !tls.staples().is_empty() && tls.checks.ocsp.is_none()) {
+                tracing::warn!(
+                    "Accepted {} connections are not checked for OCSP staples; set ocsp_peer in their tls block to reject revoked certificates",
+                    kind.name()
+                );
+            }
         }
         self.peers.store(Arc::new(prepared.peers));
         self.clients.store(prepared.clients);

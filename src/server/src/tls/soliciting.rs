@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
-use ::certificates::ServerTrust;
+use ::certificates::{Presented, ServerTrust, ServerVerifier};
 use clock::Clock;
-use options::{OcspCacheOptions, TlsOptions};
-use peering::Dial;
+use options::{OcspCacheOptions, OcspOptions, TlsOptions};
+use peering::{Dial, PortKind};
 use rustls::client::Resumption;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
+use rustls::pki_types::ServerName;
+use rustls::{ClientConfig, Error};
 
 use super::certificates::Certificates;
+use super::ocsp::{Staple, StapleCheck};
 use super::provider::{self, Offer};
 use super::{PeerChecks, TlsError, TlsStream, verifier};
 
@@ -24,6 +23,8 @@ pub(crate) struct SolicitingTls {
     certificates: Arc<Certificates>,
     /// `None` with `insecure`.
     trust: Option<Arc<ServerTrust>>,
+    /// Set if routes and gateways must present an OCSP staple.
+    staples: Option<Arc<StapleCheck>>,
     pub(crate) checks: PeerChecks,
 }
 
@@ -45,7 +46,20 @@ impl SolicitingTls {
             offer,
             certificates,
             trust,
+            staples: None,
         })
+    }
+
+    /// Requires a staple from routes and gateways if this server staples its own certificate, as nats-server does.
+    pub(super) fn requiring_staples(mut self, ocsp: Option<&OcspOptions>, clock: &Clock) -> Result<Self, TlsError> {
+        if self.certificates.iter().any(|served| Staple::is_wanted(served, ocsp)) {
+            self.staples = Some(Arc::new(StapleCheck {
+                roots: verifier::read_roots(self.block.verification.ca_file.as_deref())?,
+                algorithms: self.offer.provider.signature_verification_algorithms,
+                clock: clock.clone(),
+            }));
+        }
+        Ok(self)
     }
 
     /// Begins a handshake with the server that was dialled.
@@ -53,19 +67,26 @@ impl SolicitingTls {
         let name = |host: &String| {
             ServerName::try_from(host.clone()).map_err(|_| Error::General(format!("{host:?} is not a valid host name")))
         };
+        let staples = self.staples.clone().filter(|_| dial.kind() != PortKind::Leafnode);
         TlsStream::connect(
-            self.client_config(name(&dial.url.host)?)?,
+            self.config(name(&dial.url.host)?, staples)?,
             name(dial.tls_name.as_ref().unwrap_or(&dial.url.host))?,
         )
     }
 
     /// The settings of a connection to `host`.
     pub(crate) fn client_config(&self, host: ServerName<'static>) -> Result<Arc<ClientConfig>, Error> {
-        let verifier = Verifier {
-            trust: self.trust.clone(),
-            host,
-            algorithms: self.offer.provider.signature_verification_algorithms,
-        };
+        self.config(host, None)
+    }
+
+    /// Accepts a certificate for the name of the handshake, or for the `host` that was dialled instead.
+    fn config(&self, host: ServerName<'static>, staples: Option<Arc<StapleCheck>>) -> Result<Arc<ClientConfig>, Error> {
+        let trust = self.trust.clone();
+        let verifier = ServerVerifier::new(&self.offer.provider, move |presented| {
+            let Some(trust) = &trust else { return Ok(()) };
+            trust.verify(presented).or_else(|_| trust.verify(Presented { name: &host, ..presented }))?;
+            staples.as_ref().map_or(Ok(()), |staples| staples.check(presented).map_err(Error::General))
+        });
         let mut config = ClientConfig::builder_with_provider(Arc::clone(&self.offer.provider))
             .with_protocol_versions(&self.offer.versions)?
             .dangerous()
@@ -73,49 +94,5 @@ impl SolicitingTls {
             .with_client_cert_resolver(Arc::<Certificates>::clone(&self.certificates));
         config.resumption = Resumption::disabled();
         Ok(Arc::new(config))
-    }
-}
-
-/// Accepts a certificate for the configured host name, or for the address that was dialled instead.
-#[derive(Debug)]
-struct Verifier {
-    trust: Option<Arc<ServerTrust>>,
-    host: ServerName<'static>,
-    algorithms: WebPkiSupportedAlgorithms,
-}
-
-impl ServerCertVerifier for Verifier {
-    fn verify_server_cert(
-        &self,
-        own: &CertificateDer<'_>,
-        others: &[CertificateDer<'_>],
-        name: &ServerName<'_>,
-        ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        let Some(trust) = &self.trust else { return Ok(ServerCertVerified::assertion()) };
-        trust.verify(own, others, name, ocsp, now).or_else(|_| trust.verify(own, others, &self.host, ocsp, now))
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        own: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls12_signature(message, own, signed, &self.algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        own: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, own, signed, &self.algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
     }
 }

@@ -7,6 +7,7 @@ mod cache;
 mod peer;
 mod responder;
 mod staple;
+mod staple_check;
 
 pub(crate) use responder::body as http_body;
 
@@ -19,6 +20,7 @@ use rustls::pki_types::CertificateDer;
 
 pub(crate) use peer::PeerCheck;
 pub(crate) use staple::{Renewed, Staple, StapleContext, StapleError};
+pub(crate) use staple_check::StapleCheck;
 
 /// Checks clients as `options` say; `roots` are the authorities that sign them.
 pub(crate) fn peer_check(

@@ -72,6 +72,18 @@ pub(crate) enum StapleError {
 }
 
 impl Staple {
+    /// Whether a certificate is sent with an answer.
+    pub(crate) fn is_wanted(served: &Served, options: Option<&OcspOptions>) -> bool {
+        let must_staple = |own: &CertificateDer<'_>| {
+            x509_parser::parse_x509_certificate(own).is_ok_and(|(_, parsed)| answer::must_staple(&parsed))
+        };
+        match options.map_or(OcspMode::Auto, |options| options.mode) {
+            OcspMode::Never => false,
+            OcspMode::Always => true,
+            OcspMode::Must | OcspMode::Auto => served.chain().first().is_some_and(must_staple),
+        }
+    }
+
     /// Gets the first answer about a certificate, if one is to be sent along with it. Blocks while it asks.
     ///
     /// # Errors
@@ -85,20 +97,13 @@ impl Staple {
         let chain = served.chain();
         let Some(own) = chain.first().cloned() else { return Ok(None) };
         let Ok((_, parsed)) = x509_parser::parse_x509_certificate(&own) else { return Ok(None) };
-        let must_staple = answer::must_staple(&parsed);
-        let mode = options.map_or(OcspMode::Auto, |options| options.mode);
-        let stops_when_bad = match mode {
-            OcspMode::Never => {
-                if must_staple {
-                    tracing::warn!("Certificate at '{}' has MustStaple but OCSP is disabled", served.cert_file);
-                }
-                return Ok(None);
+        if !Self::is_wanted(served, options) {
+            if answer::must_staple(&parsed) {
+                tracing::warn!("Certificate at '{}' has MustStaple but OCSP is disabled", served.cert_file);
             }
-            OcspMode::Always => true,
-            OcspMode::Must | OcspMode::Auto if !must_staple => return Ok(None),
-            OcspMode::Must => true,
-            OcspMode::Auto => false,
-        };
+            return Ok(None);
+        }
+        let stops_when_bad = options.is_some_and(|options| options.mode != OcspMode::Auto);
         let candidates = chain.iter().skip(1).chain(roots);
         let is_issuer = |candidate: &&CertificateDer<'static>| {
             let issuer = x509_parser::parse_x509_certificate(candidate);

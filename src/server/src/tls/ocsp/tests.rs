@@ -318,3 +318,27 @@ fn staples_are_renewed_when_half_of_their_time_is_over() {
     assert_eq!(again.renew(), Renewed::Stop);
     thread.join().expect("asked as often as expected");
 }
+
+#[test]
+fn the_staple_of_another_server_must_be_current_good_and_from_the_issuer() {
+    let authority = Authority::new();
+    let (own, _) = authority.issue("http://127.0.0.1/", |_| ());
+    let request = answer::request(&parse(&own), &parse(&authority.certificate));
+    let roots = vec![authority.certificate.clone()];
+    let staples = StapleCheck { roots, algorithms: algorithms(), clock: Clock::simulated(now()) };
+    let name = "localhost".try_into().expect("a name");
+    let check = |staple: &[u8]| {
+        let now = rustls::pki_types::UnixTime::since_unix_epoch(Duration::ZERO);
+        staples.check(certificates::Presented { own: &own, others: &[], name: &name, staple, now })
+    };
+    assert_eq!(check(&authority.answer(&request, GOOD, PAST, SOON)), Ok(()));
+    for (staple, cause) in [
+        (Vec::new(), "no OCSP staple"),
+        (authority.answer(&request, REVOKED, PAST, SOON), "revoked"),
+        (authority.answer(&request, UNKNOWN, PAST, SOON), "unknown"),
+        (authority.answer(&request, GOOD, PAST, PAST), "not current"),
+        (Authority::new().answer(&request, GOOD, PAST, SOON), "not signed"),
+    ] {
+        assert!(check(&staple).is_err_and(|error| error.contains(cause)), "{cause}");
+    }
+}
