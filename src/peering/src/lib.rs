@@ -10,6 +10,7 @@ mod gateway;
 mod input_buffer;
 mod leafnode;
 mod permission;
+mod probation;
 mod route;
 mod s2;
 mod session;

@@ -37,7 +37,8 @@ pub struct PeerRecord {
 pub struct Peering {
     state: Mutex<State>,
     problems: Mutex<BTreeMap<String, Moment>>,
-    pub(crate) accounts: Arc<AccountDirectory>,
+    /// The accounts of this server, and those that only other servers have.
+    pub accounts: Arc<AccountDirectory>,
     wake: Box<dyn Fn() + Send + Sync>,
 }
 
@@ -125,16 +126,23 @@ impl Peering {
     /// Whether a problem should be logged. Servers retry every second, and mostly fail for the same reason.
     pub fn is_new_problem(&self, problem: &str, now: Moment) -> bool {
         let mut problems = self.problems.lock();
-        let key = &problem[..problem.floor_char_boundary(256)];
-        if problems.get(key).is_some_and(|logged| now.since(*logged) < QUIET_PERIOD) {
+        if is_recent(&problems, problem, now) {
             return false;
         }
         if problems.len() >= PROBLEMS_MAX {
             let oldest = problems.values().min().copied();
             problems.retain(|_, logged| Some(*logged) != oldest);
         }
-        problems.insert(key.to_owned(), now);
+        problems.insert(key_of(problem).to_owned(), now);
         true
+    }
+
+    pub(crate) fn has_problem(&self, problem: &str, now: Moment) -> bool {
+        is_recent(&self.problems.lock(), problem, now)
+    }
+
+    pub(crate) fn forget_problem(&self, problem: &str) {
+        self.problems.lock().remove(key_of(problem));
     }
 
     pub(crate) fn set_connection(&self, connection: &Arc<Connection>, record: Option<PeerRecord>) {
@@ -169,6 +177,14 @@ impl Peering {
         (self.wake)();
         result
     }
+}
+
+fn key_of(problem: &str) -> &str {
+    &problem[..problem.floor_char_boundary(256)]
+}
+
+fn is_recent(problems: &BTreeMap<String, Moment>, problem: &str, now: Moment) -> bool {
+    problems.get(key_of(problem)).is_some_and(|logged| now.since(*logged) < QUIET_PERIOD)
 }
 
 impl std::fmt::Debug for Peering {

@@ -12,6 +12,7 @@ use server_core::{Batch, Connection, LogLine, PeerTraits, ServerView, SessionOut
 
 use crate::compression::Level;
 use crate::exchange::Exchange;
+use crate::probation::Probation;
 use crate::s2::Compressor;
 use crate::settings::{PROTOCOL, PeerSettings, PortKind, PortSettings};
 use crate::shared::{PeerRecord, Peering};
@@ -22,6 +23,10 @@ const FIRST_PING_MAX: Duration = Duration::from_secs(1);
 
 /// Lines that one read may log; further ones are dropped.
 const LOG_LINES_MAX: usize = 16;
+
+/// The remedy for two leafnodes that replace each other on their hub.
+pub(crate) const RIVAL_REMEDY: &str =
+    "give each leafnode its own server_name, and no two remotes for the same accounts";
 
 /// Why a connection ends.
 #[derive(Debug)]
@@ -69,7 +74,7 @@ impl Failure {
 
 /// An error that one server sends another, with what the operator can do about it.
 pub(crate) fn with_remedy(error: &str) -> String {
-    const REMEDIES: [(&str, &str); 12] = [
+    const REMEDIES: [(&str, &str); 13] = [
         ("same cluster name", "give the leafnode another cluster name than its hub"),
         ("does not match", "give all servers of the cluster the same cluster name"),
         ("Authorization Violation", "check the credentials in the URL or the remote"),
@@ -83,7 +88,8 @@ pub(crate) fn with_remedy(error: &str) -> String {
             "use another gateway name, or add the cluster to gateway.gateways where reject_unknown_cluster is set",
         ),
         ("Permissions Violation", "check the permissions of the leafnode's user"),
-        ("Duplicate Remote", "give each leafnode its own server_name"),
+        ("Duplicate Remote", RIVAL_REMEDY),
+        ("maximum account active", "raise max_leafnodes in the limits of the account"),
         (" port", "correct the port in the URL"),
     ];
     REMEDIES
@@ -131,6 +137,7 @@ pub(crate) struct Wire {
     pub(crate) grammar: PeerGrammar,
     pub(crate) compression: Negotiation,
     pub(crate) timers: Timers,
+    pub(crate) probation: Probation,
     /// Set once the handshake has come far enough for traffic.
     pub(crate) exchange: Option<Exchange>,
     /// Whether both servers have accepted the connection.
@@ -285,7 +292,10 @@ impl Wire {
         if let Some(dial) = &self.dial {
             self.peering.change(|topology| topology.dial_succeeded(dial.target));
         }
-        self.log(LogLine::Info(logged));
+        let server = format!("{} {}", self.kind.name(), info.server_name);
+        if let Some(line) = self.probation.begin(&self.peering, &server, logged, now) {
+            self.log(line);
+        }
     }
 
     /// Shows the connection in reports, once it is confirmed.

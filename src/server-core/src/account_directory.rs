@@ -30,6 +30,13 @@ impl AccountDirectory {
         })
     }
 
+    /// All accounts, in the order of their names.
+    pub fn list(&self) -> Vec<Arc<AccountState>> {
+        let mut accounts: Vec<_> = self.0.lock().values().filter_map(Weak::upgrade).collect();
+        accounts.sort_unstable_by(|one, other| one.name.cmp(&other.name));
+        accounts
+    }
+
     /// Forgets the names of accounts that nothing uses.
     pub fn sweep(&self) {
         self.0.lock().retain(|_, account| account.strong_count() > 0);

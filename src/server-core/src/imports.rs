@@ -321,8 +321,7 @@ pub(crate) fn send_request(
     // A service relies on the tokens of its subject, which an export may tie to the account that asks. So it is shown the
     // subject of the import, also for what a stream has stored under another one.
     let mut request = Message::new(&subject, &reply, Some(header_length), &body);
-    // A leafnode could not know the queue groups of the exporting account.
-    let ingress = from.ingress.map(|ingress| Ingress { queues: None, prefixed_reply: &[], ..*ingress });
+    let ingress = from.ingress.map(Ingress::after_import);
     let mut publisher =
         Publisher { account: &route.exporter, ingress: ingress.as_ref(), import_chain: Some(&import_chain), ..*from };
     let allows_trace = route.import.export.as_ref().is_some_and(|export| export.allow_trace);

@@ -17,7 +17,7 @@ pub(crate) struct LeafInterest {
     imports: Vec<Place>,
 }
 
-/// An account, and what stands in it for the leafnode.
+/// An account, and the leafnode's destination in it.
 #[derive(Debug)]
 struct Place {
     account: Arc<AccountState>,
@@ -83,11 +83,10 @@ impl LeafInterest {
                 self.imports.push(old.swap_remove(at));
             } else if let Some(exporter) = view.accounts.get(&import.account) {
                 let own = &self.own.destination;
-                let destination = Arc::new(Destination {
-                    peer: Arc::clone(&own.peer),
-                    origin: own.origin.clone(),
-                    import: Some(Arc::clone(import)),
-                });
+                // For the exporting account, the receivers are in no cluster: they also get what their own has published.
+                let origin = if own.peer.kind.gets_imports_back() { Some(Box::default()) } else { own.origin.clone() };
+                let destination =
+                    Arc::new(Destination { peer: Arc::clone(&own.peer), origin, import: Some(Arc::clone(import)) });
                 let place = Place { account: Arc::clone(&exporter.state), destination };
                 keys().for_each(|(key, weight)| place.change(batch, key, 0, weight));
                 self.imports.push(place);

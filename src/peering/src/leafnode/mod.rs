@@ -20,8 +20,8 @@ use crate::credentials::Credentials;
 use crate::exchange::{Exchange, LeafInterest};
 use crate::permission::{denying, from_wire, to_wire};
 use crate::settings::PROTOCOL;
-use crate::topology::LeafnodeKey;
-use crate::wire::{Failure, Handled, Wire, is_word};
+use crate::topology::{LeafnodeKey, Replaced};
+use crate::wire::{Failure, Handled, RIVAL_REMEDY, Wire, is_word};
 
 use rules::LeafRules;
 
@@ -201,8 +201,14 @@ impl Leafnode {
         if !wire.compression.has_begun && connect.compress_mode == Level::Off.name() {
             wire.compression.compressor.set_level(Level::Off);
         }
-        if wire.peering.change(|topology| topology.replace_leafnode(&key)) {
-            wire.log(LogLine::Info("Replacing connection from same server".to_owned()));
+        let replaced = wire.peering.change(|topology| topology.replace_leafnode(&key, batch.now.mono));
+        match replaced {
+            Replaced::Nothing => {}
+            Replaced::Stale => wire.log(LogLine::Info("Replacing connection from same server".to_owned())),
+            Replaced::Rival => wire.log(LogLine::Error(format!(
+                "Two leafnodes named {:?} keep replacing each other's connection; {RIVAL_REMEDY}",
+                key.server
+            ))),
         }
         let account = self.bind(wire, &grant.account)?;
         let (connection, permissions) = (&wire.connection, grant.permissions.config());
@@ -223,7 +229,8 @@ impl Leafnode {
             ..wire.own_info()
         };
         wire.send(batch, &response.line());
-        wire.peering.change(|topology| topology.add_leafnode(connection.id, key));
+        let replaced_at = (replaced != Replaced::Nothing).then_some(batch.now.mono);
+        wire.peering.change(|topology| topology.add_leafnode(connection.id, key, replaced_at));
         self.establish(
             wire,
             batch,
@@ -419,7 +426,7 @@ fn check_connect(wire: &Wire, connect: &PeerConnect) -> Handled {
         .min_version
         .as_ref()
         .filter(|min| version_numbers(&connect.version) < version_numbers(min));
-    let (reason, text) = if !connect.lang.is_empty() {
+    let (reason, text) = if !connect.lang.is_empty() || connect.lnoc {
         (ClosedReason::WrongPort, ServerError::WrongPort("leaf node").to_string())
     } else if !connect.cluster.is_empty() && connect.cluster == wire.own_info().cluster {
         (ClosedReason::ClusterNamesIdentical, SAME_CLUSTER_ERROR.to_owned())
@@ -428,8 +435,6 @@ fn check_connect(wire: &Wire, connect: &PeerConnect) -> Handled {
             ClosedReason::WrongGateway,
             format!("Rejecting connection from gateway {:?} on the leafnode port", connect.gateway),
         )
-    } else if connect.lnoc {
-        (ClosedReason::WrongPort, ServerError::WrongPort("leaf node").to_string())
     } else if let Some(min) = too_old {
         (ClosedReason::MinimumVersionRequired, format!("{VERSION_ERROR} {min:?}"))
     } else {

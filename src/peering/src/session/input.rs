@@ -158,7 +158,12 @@ impl PeerSession {
             }
             decoded
         };
-        let Some(exchange) = &mut wire.exchange else { return decode(*taken).map_err(Failure::from) };
+        let Some(exchange) = &mut wire.exchange else {
+            return decode(*taken).map_err(Failure::from).map_err(|failure| {
+                let logged = format!("{}; check that the URL names a {} port", failure.logged, wire.kind.name());
+                if wire.dial.is_some() { Failure { logged, ..failure } } else { failure }
+            });
+        };
         let context = PeerContext {
             peer: &exchange.peer,
             may_send: &exchange.may_send,
@@ -202,6 +207,10 @@ impl PeerSession {
                     wire.kind.name(),
                     with_remedy(&text)
                 );
+                let duplicate = ClosedReason::DuplicateRemoteLeafnodeConnection;
+                if text.contains(duplicate.text()) {
+                    return Err(Failure::logged(duplicate, logged));
+                }
                 let retry_delay = leafnode::delay_after(&text);
                 // A leafnode or hub also reports single subscriptions that it rejects, and closes the connection itself if it must.
                 if wire.kind != PortKind::Leafnode || !wire.is_confirmed || retry_delay.is_some() {

@@ -16,6 +16,7 @@ use server_core::{Batch, Connection, ConnectionCommand, LogLine, Published, Sess
 use crate::credentials::Credentials;
 use crate::gateway::Gateway;
 use crate::leafnode::Leafnode;
+use crate::probation::Probation;
 use crate::route::Route;
 use crate::s2::Compressor;
 use crate::settings::PortKind;
@@ -122,6 +123,7 @@ impl PeerSession {
             },
             compression: Negotiation { compressor, ..Negotiation::default() },
             timers: Timers::default(),
+            probation: Probation::default(),
             exchange: None,
             is_confirmed: false,
             is_paused: false,
@@ -384,6 +386,7 @@ impl PeerSession {
             self.wire.exchange.as_ref().filter(|exchange| !exchange.announcing.is_complete()).map(|_| self.announce_at);
         [self.wire.timers.handshake_until, self.wire.timers.ping_at, announce_at, self.login.expires_at]
             .into_iter()
+            .chain([self.wire.probation.next_deadline()])
             .flatten()
             .min()
             .filter(|_| self.failure.is_none())
@@ -392,6 +395,9 @@ impl PeerSession {
     /// Does what is due by now.
     pub fn handle_deadline(&mut self, batch: &mut Batch) {
         let now = batch.now.mono;
+        if let Some(line) = self.wire.probation.handle_deadline(&self.wire.peering, now) {
+            self.wire.log(line);
+        }
         if self.login.expires_at.is_some_and(|at| at <= now) {
             self.refresh(batch);
         }
@@ -469,8 +475,12 @@ impl PeerSession {
         }
         wire.exchange.iter_mut().for_each(|exchange| exchange.close(batch));
         let text = format!("{} connection closed: {reason}", wire.connection.kind.name());
+        let has_failed = self.failure.as_ref().is_some_and(|failure| {
+            !failure.logged.is_empty() || failure.reason == ClosedReason::DuplicateRemoteLeafnodeConnection
+        });
+        let is_logged = wire.is_confirmed && wire.probation.end(&wire.peering, has_failed, batch.now.mono);
         match (&wire.exchange, &wire.dial) {
-            (Some(exchange), _) if wire.is_confirmed => LogLine::Info(format!("{text} - Remote: {}", exchange.peer.traits.name)),
+            (Some(exchange), _) if is_logged => LogLine::Info(format!("{text} - Remote: {}", exchange.peer.traits.name)),
             (None, Some(_)) if self.failure.is_none() && reason != ClosedReason::TlsHandshakeError => {
                 LogLine::Error("The other server has closed the connection during the handshake; see its log, and check that both sides have the same tls settings".to_owned())
             }

@@ -1,7 +1,9 @@
 //! The remotes of this server, and the leafnodes that it has accepted.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use clock::Moment;
 use options::RemoteLeafOptions;
 use protocol::ClosedReason;
 use server_core::ConnectionId;
@@ -16,6 +18,27 @@ pub(crate) struct LeafnodeKey {
     pub(crate) cluster: String,
     pub(crate) account: String,
     pub(crate) remote_account: String,
+}
+
+/// A connection that replaces another and is itself replaced within this time shows that two leafnodes take turns.
+const RIVALRY_PERIOD: Duration = Duration::from_mins(2);
+
+/// An accepted leafnode connection.
+#[derive(Debug)]
+pub(super) struct AcceptedLeafnode {
+    key: LeafnodeKey,
+    /// When it replaced an earlier connection, if it has.
+    replaced_at: Option<Moment>,
+}
+
+/// Which connection a new one of a leafnode replaces.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Replaced {
+    Nothing,
+    /// One that has probably broken without notice.
+    Stale,
+    /// One of another leafnode with the same name, which will connect again.
+    Rival,
 }
 
 impl Topology {
@@ -53,19 +76,20 @@ impl Topology {
         }
     }
 
-    /// Closes the earlier connection of a leafnode that connects again; `true` if there was one.
-    pub(crate) fn replace_leafnode(&mut self, key: &LeafnodeKey) -> bool {
+    /// Closes the earlier connection of a leafnode that connects again.
+    pub(crate) fn replace_leafnode(&mut self, key: &LeafnodeKey, now: Moment) -> Replaced {
         let is_named = !key.server.is_empty() && !key.remote_account.is_empty();
-        let Some((old, _)) = self.accepted_leafnodes.extract_if(.., |_, known| is_named && known == key).next() else {
-            return false;
+        let Some((id, old)) = self.accepted_leafnodes.extract_if(.., |_, known| is_named && known.key == *key).next()
+        else {
+            return Replaced::Nothing;
         };
         let (reason, mut line) = (ClosedReason::DuplicateRemoteLeafnodeConnection, Vec::new());
         protocol::write_error(&mut line, reason.text());
-        self.effects.extend([(old, Effect::Send(line)), (old, Effect::Close(reason))]);
-        true
+        self.effects.extend([(id, Effect::Send(line)), (id, Effect::Close(reason))]);
+        if old.replaced_at.is_some_and(|at| now.since(at) < RIVALRY_PERIOD) { Replaced::Rival } else { Replaced::Stale }
     }
 
-    pub(crate) fn add_leafnode(&mut self, connection: ConnectionId, key: LeafnodeKey) {
-        self.accepted_leafnodes.insert(connection, key);
+    pub(crate) fn add_leafnode(&mut self, connection: ConnectionId, key: LeafnodeKey, replaced_at: Option<Moment>) {
+        self.accepted_leafnodes.insert(connection, AcceptedLeafnode { key, replaced_at });
     }
 }

@@ -18,7 +18,8 @@ use server_core::ConnectionId;
 
 use crate::settings::{PeerSettings, PortKind, configured_cluster_name};
 
-pub(crate) use leafnodes::LeafnodeKey;
+use leafnodes::AcceptedLeafnode;
+pub(crate) use leafnodes::{LeafnodeKey, Replaced};
 use routes::Server;
 pub(crate) use routes::{NameVerdict, RouteRefusal, Slot};
 pub use target::{Dial, Purpose};
@@ -67,7 +68,7 @@ pub(crate) struct Topology {
     /// The servers of this cluster, by ID.
     servers: BTreeMap<String, Server>,
     inbound_gateways: BTreeSet<ConnectionId>,
-    accepted_leafnodes: BTreeMap<ConnectionId, LeafnodeKey>,
+    accepted_leafnodes: BTreeMap<ConnectionId, AcceptedLeafnode>,
     rng: Rng,
 }
 

@@ -186,6 +186,81 @@ fn a_peer_that_joins_while_thousands_of_keys_change_learns_each_once() {
     assert_nothing_announced_twice(&network);
 }
 
+#[test]
+fn attempts_back_off_only_if_configured_and_start_over_after_a_success() {
+    for (kind, has_backoff) in
+        [("route", true), ("route", false), ("gateway", true), ("gateway", false), ("leaf", false)]
+    {
+        let (url, backoff) = ("\"nats://127.0.0.1:11\"", format!("connect_backoff: {has_backoff}"));
+        let configs = match kind {
+            "route" => [
+                format!("cluster {{ name: A, port: 10, routes: [{url}], {backoff} }}"),
+                "cluster { name: A, port: 11 }".into(),
+            ],
+            "gateway" => [
+                format!("gateway {{ name: A, port: 10, gateways: [{{ name: B, url: {url} }}], {backoff} }}"),
+                "gateway { name: B, port: 11 }".into(),
+            ],
+            _ => [format!("leafnodes {{ remotes: [{{ url: {url} }}] }}"), "leafnodes { port: 11 }".into()],
+        };
+        let mut network = Network::new(1);
+        configs.iter().for_each(|config| network.start(config));
+        // The whole seconds between the attempts of the first server.
+        let outage = |network: &mut Network, seconds| -> Vec<u64> {
+            network.break_all();
+            network.run(Duration::from_secs(seconds));
+            let times: Vec<_> = network.refused.drain(..).filter(|(from, _)| *from == 0).map(|(_, at)| at).collect();
+            times.windows(2).map(|pair| pair[1].since(pair[0]).as_secs()).collect()
+        };
+        let expected = if has_backoff { [1, 2, 4, 8, 16, 30, 30, 30] } else { [1; 8] };
+        assert_eq!(outage(&mut network, 125)[..8], expected, "{kind}");
+        network.is_down = false;
+        network.run(Duration::from_secs(31));
+        assert!(!network.servers[0].peering.records().is_empty(), "{kind} has not connected");
+        assert!(outage(&mut network, 5).first().is_some_and(|pause| *pause <= 2), "{kind} does not start over");
+    }
+}
+
+#[test]
+fn connections_that_keep_failing_are_logged_again_when_one_lasts() {
+    let mut network = Network::new(1);
+    network.start("leafnodes { port: 10 }");
+    for _ in 0..2 {
+        network.start("server_name: L, leafnodes { remotes: [{ url: \"nats://127.0.0.1:10\" }] }");
+        network.run(HEALING);
+    }
+    let created = |network: &Network| network.log.iter().filter(|line| line.contains("connection created")).count();
+    let (before, connections) = (created(&network), network.transcripts.len());
+    network.run(Duration::from_secs(30));
+    assert!(network.transcripts.len() > connections + 40, "the leafnodes take turns");
+    assert_eq!(created(&network), before);
+    network.servers[2].peering.stop();
+    network.run(Duration::from_secs(15));
+    assert_eq!(created(&network), before + 2, "the hub and the remaining leafnode log their connection");
+}
+
+/// The thread of the connection serves its other connections between two turns.
+#[test]
+fn a_gateway_learns_of_thousands_of_accounts_in_short_turns() {
+    const ACCOUNTS: usize = 3_000;
+    let mut network = Network::new(1);
+    let accounts: String = (0..ACCOUNTS).map(|number| format!("A{number} {{}}\n")).collect();
+    network.start(&format!("gateway {{ name: A, port: 10 }}\naccounts {{ {accounts} }}"));
+    network.start("gateway { name: B, port: 11, gateways: [{ name: A, url: \"nats://127.0.0.1:10\" }] }");
+    let mut announced = 0;
+    for _ in 0..200 {
+        network.step();
+        // The accepting end of the first connection.
+        let total = memchr::memmem::find_iter(&network.transcripts[1].0.lock(), b"\"gateway_cmd\":3").count();
+        assert!(total - announced < 500, "{} accounts in one step", total - announced);
+        announced = total;
+        if announced >= ACCOUNTS {
+            return;
+        }
+    }
+    panic!("only {announced} accounts are announced");
+}
+
 /// The subjects of clients that a server knows from its peers.
 fn keys_on(network: &Network, server: usize) -> BTreeSet<String> {
     let entries = network.servers[server].published.view().global_account.interest.collect_remote(|_| true);

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use account::{AccountGraph, AccountName, AuthContext, Authenticator, TrustedProxies};
-use clock::{Now, Rng, Timestamp};
+use clock::{Moment, Now, Rng, Timestamp};
 use parking_lot::Mutex;
 use peering::{Compressor, Dial, Listener, OwnAddresses, PeerSession, PeerSettings, PeerSetup, Peering, PortKind};
 use protocol::{ClosedReason, Info, InfoLine};
 use server_core::{
     AccountCounters, AccountDirectory, AccountEntry, Batch, ClientSession, Connection, ConnectionId, ConnectionKind,
-    Gateways, Link, Outbound, Published, ServerView, SessionOutput, Settings, install_services,
+    Gateways, Link, LogLine, Outbound, Published, ServerView, SessionOutput, Settings, install_services,
 };
 
 const TICK: Duration = Duration::from_millis(50);
@@ -54,6 +54,12 @@ pub(crate) struct Network {
     pub(crate) rng: Rng,
     /// What each connection between servers has written.
     pub(crate) transcripts: Vec<Pipe>,
+    /// Whether connections are refused.
+    pub(crate) is_down: bool,
+    /// The server and the time of each attempt that was refused.
+    pub(crate) refused: Vec<(usize, Moment)>,
+    /// What the sessions have logged above the debug level.
+    pub(crate) log: Vec<String>,
     connections: Vec<[End; 2]>,
     batch: Batch,
     now: Now,
@@ -66,6 +72,9 @@ impl Network {
             servers: Vec::new(),
             rng: Rng::seeded(seed),
             transcripts: Vec::new(),
+            is_down: false,
+            refused: Vec::new(),
+            log: Vec::new(),
             connections: Vec::new(),
             batch,
             now: Now::default(),
@@ -121,6 +130,12 @@ impl Network {
         }
     }
 
+    /// Closes all connections, and refuses new ones.
+    pub(crate) fn break_all(&mut self) {
+        self.is_down = true;
+        self.connections.iter_mut().flatten().for_each(|end| close(end, &mut self.batch));
+    }
+
     /// Lets time pass, and delivers everything at each tick.
     pub(crate) fn run(&mut self, span: Duration) {
         for _ in 0..span.as_millis() / TICK.as_millis() {
@@ -168,8 +183,13 @@ impl Network {
                 session.handle_deadline(&mut self.batch);
                 self.batch.flush();
                 end.read += count;
-                let is_closed = std::iter::from_fn(|| session.poll_output())
-                    .any(|output| matches!(output, SessionOutput::Close(_)));
+                let mut is_closed = false;
+                while let Some(output) = session.poll_output() {
+                    is_closed |= matches!(output, SessionOutput::Close(_));
+                    if let SessionOutput::Log(LogLine::Info(line) | LogLine::Error(line)) = output {
+                        self.log.push(line);
+                    }
+                }
                 if is_closed || has_ended && waiting.is_empty() {
                     close(end, &mut self.batch);
                 }
@@ -182,7 +202,9 @@ impl Network {
 
     fn connect(&mut self, from: usize, dial: Dial) {
         let (kind, port) = (dial.kind(), dial.url.port.unwrap_or_default());
-        let Some(to) = self.servers.iter().position(|server| server.peering.settings().bound_port(kind) == port) else {
+        let listening = self.servers.iter().position(|server| server.peering.settings().bound_port(kind) == port);
+        let Some(to) = listening.filter(|_| !self.is_down) else {
+            self.refused.push((from, self.now.mono));
             self.servers[from].peering.dial_failed(&dial, "refused", self.now.mono);
             return;
         };
@@ -229,14 +251,16 @@ fn connection(id: u64, kind: ConnectionKind, port: u16, link: Box<dyn Link>) -> 
 
 fn view(options: &options::Options, directory: &AccountDirectory, id: String) -> ServerView {
     let state = |name: &str| directory.get_or_create(&AccountName::new(name), &AccountCounters::default());
-    let graph = AccountGraph::build(&[], options.system_account().as_ref()).expect("there are no imports");
+    let graph = AccountGraph::build(&options.accounts.accounts, options.system_account().as_ref())
+        .expect("there are no imports");
     let entries = graph.accounts().map(|view| {
         (
             view.name().clone(),
             AccountEntry { state: state(view.name().as_str()), limits: view.config().limits, view: Arc::clone(view) },
         )
     });
-    let info = Info { server_name: id.clone(), server_id: id, implementation: "nats-rs".to_owned(), ..Info::default() };
+    let server_name = options.server.name.clone().unwrap_or_else(|| id.clone());
+    let info = Info { server_name, server_id: id, implementation: "nats-rs".to_owned(), ..Info::default() };
     ServerView {
         settings: Settings::default(),
         info_line: InfoLine::new(&info),

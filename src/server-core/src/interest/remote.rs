@@ -62,7 +62,7 @@ impl RemoteList {
         });
     }
 
-    /// Changes a weight, where 0 stands for no entry. Returns the old and the new one.
+    /// Changes a weight, where 0 means no entry. Returns the old and the new one.
     fn change(
         &mut self,
         destination: &Arc<Destination>,
@@ -97,7 +97,7 @@ impl RemoteList {
 }
 
 impl Interest {
-    /// Changes the weight of a destination's interest, where 0 stands for none, and announces that to other peers.
+    /// Changes the weight of a destination's interest, where 0 means none, and announces that to other peers.
     /// Returns the old and the new weight; a malformed subject keeps 0.
     pub fn change_remote(
         &self,

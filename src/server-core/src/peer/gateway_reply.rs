@@ -31,7 +31,7 @@ const PROPAGATION: Duration = Duration::from_secs(2);
 /// Prefixes that an account remembers; the oldest one is dropped.
 const REDIRECTS_MAX: usize = 16_384;
 
-/// Stands for a cluster or a server in reply subjects.
+/// Identifies a cluster or a server in reply subjects.
 pub type NameHash = [u8; HASH_LENGTH];
 
 /// The hash of a cluster's name or a server's ID.

@@ -41,8 +41,16 @@ impl<'a> Ingress<'a> {
         match (self.peer.kind, to.peer.kind) {
             (Route | Hub, Route) | (Route | Gateway, Gateway) => false,
             (Route, Hub) => subject.starts_with(REPLY_PREFIX),
-            (Spoke, _) | (_, Spoke) | (Hub, Gateway | Hub) | (Gateway, Route | Hub) => true,
+            // A hub without a cluster is known by its name; see `PeerKind::gets_imports_back`.
+            (Hub, Hub) => self.peer.traits.name != to.peer.traits.name,
+            (Spoke, _) | (_, Spoke) | (Hub, Gateway) | (Gateway, Route | Hub) => true,
         }
+    }
+
+    /// The same message in the account of an imported service. A leafnode could not know the queue groups there.
+    pub(crate) fn after_import(&self) -> Self {
+        let origin = if self.peer.kind.gets_imports_back() { &[] } else { self.origin };
+        Self { origin, queues: None, prefixed_reply: &[], ..*self }
     }
 
     /// Whether this server must choose a member of a queue group.

@@ -42,6 +42,15 @@ impl PeerKind {
         matches!(self, Self::Spoke | Self::Hub)
     }
 
+    /// Whether it receives its own messages again after an import has moved them to another account. A hub does not, or
+    /// imports on both sides could pass a message back and forth forever.
+    ///
+    /// Observed: nats-server 2.15.1.
+    #[must_use]
+    pub const fn gets_imports_back(self) -> bool {
+        matches!(self, Self::Spoke)
+    }
+
     /// Its place in counters by kind: routes, gateways, leafnodes.
     #[must_use]
     pub const fn index(self) -> usize {
@@ -128,7 +137,7 @@ pub struct Destination {
     /// Set if the receivers are behind a leafnode connection, of this server or of a route: the cluster at its other
     /// end, which is empty for none.
     pub origin: Option<Box<str>>,
-    /// Set if this stands in an exporting account for a leafnode of an importing one.
+    /// Set if this is in an exporting account, and the leafnode is bound to an importing one.
     pub import: Option<Arc<ImportedStream>>,
 }
 

@@ -100,16 +100,20 @@ impl Reports {
 
     /// The accounts of one gateway connection; `interest` is in the order of their names.
     fn gateway_accounts(&self, options: &GatewayzOptions, interest: Vec<SubscriptionInfo>) -> Vec<AccountGateway> {
-        let (view, mut interest) = (self.shared.published.view(), interest.into_iter().peekable());
-        let accounts = view.accounts.keys().filter(|_| options.has_accounts()).map(|name| {
-            let mut own: Vec<_> =
-                std::iter::from_fn(|| interest.next_if(|next| next.account.as_str() <= name.as_str())).collect();
+        if !options.has_accounts() {
+            return Vec::new();
+        }
+        let mut names: BTreeSet<_> = self.shared.published.view().accounts.keys().map(ToString::to_string).collect();
+        names.extend(interest.chunk_by(|one, other| one.account == other.account).map(|all| all[0].account.clone()));
+        let mut interest = interest.into_iter().peekable();
+        let accounts = names.into_iter().map(|name| {
+            let mut own: Vec<_> = std::iter::from_fn(|| interest.next_if(|next| next.account == name)).collect();
             let (num_subs, num_queue_subs) =
                 (own.len() as u64, own.iter().filter(|one| !one.queue_group.is_empty()).count() as u64);
             own.retain(|_| options.subscriptions || options.subscriptions_detail);
             let (subscriptions_list, subscriptions_list_detail) = lists(own, options.subscriptions_detail);
             AccountGateway {
-                name: name.to_string(),
+                name,
                 interest_mode: "Interest-Only".to_owned(),
                 no_interest_count: 0,
                 interest_only_threshold: INTEREST_ONLY_THRESHOLD,
@@ -217,9 +221,9 @@ impl Reports {
     /// The interest of one kind of peer by connection, in the order of the accounts; nothing unless it `is_wanted`.
     fn remote_interest(&self, kind: PortKind, is_wanted: bool) -> BTreeMap<u64, Vec<SubscriptionInfo>> {
         let mut found: BTreeMap<u64, Vec<_>> = BTreeMap::new();
-        for (name, entry) in self.shared.published.view().accounts.iter().filter(|_| is_wanted) {
-            for remote in entry
-                .state
+        for account in if is_wanted { self.shared.peering.accounts.list() } else { Vec::new() } {
+            let name = &account.name;
+            for remote in account
                 .interest
                 .collect_remote(|to| to.peer.connection.kind == kind.connection_kind() && to.import.is_none())
             {
