@@ -58,7 +58,10 @@ fn no_order_of_operations_gets_past_the_login() {
                 let mut script = Script::new(network, kind);
                 script.connect["pass"] = password.into();
                 let (mut peer, _) = open(network, kind);
-                let mut is_valid = password == "pw" && sequence.contains("%CONNECT");
+                // Only the one INFO of a leafnode may precede CONNECT. nats-server also ignores other operations.
+                let rest = sequence.strip_prefix("%INFO;").filter(|_| kind == Kind::Leaf && !is_compressed);
+                let place = rest.unwrap_or(&sequence).find("%CONNECT");
+                let mut is_valid = password == "pw" && place.is_some_and(|place| place == 0 || !a.is_ours());
                 let response = if is_compressed {
                     script.info["compression"] = "s2_fast".into();
                     is_valid |= kind == Kind::Route && password == "pw";

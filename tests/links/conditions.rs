@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::client::exchange_as;
-use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
+use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remotes, spoke};
 use crate::network::{MIXES, Node, OURS, count, eventually, run};
 use crate::proxy::Proxy;
 use crate::scripted::{Script, converse, merge, open};
@@ -53,6 +53,7 @@ fn a_mistake_in_the_configuration_is_logged_once() {
         ("route", "client", "port", &to_route),
         ("route", "leaf", "port", &to_route),
         ("route", "gateway", "port", &to_route),
+        ("route", "http", "names a route port", &to_route),
         ("leaf", "client", "port", &to_leaf),
         ("leaf", "route", "port", &to_leaf),
         ("gateway", "client", "port", &to_gateway),
@@ -75,6 +76,51 @@ fn a_mistake_in_the_configuration_is_logged_once() {
             assert_quiet(&[&b, &a][..if reached == "client" { 1 } else { 2 }], &proxy);
         }
         eventually("connections", 0, || KINDS.iter().map(|kind| a.connections(*kind).len()).sum::<usize>());
+    });
+}
+
+#[test]
+fn two_leafnodes_with_one_name_are_logged_once_with_the_remedy() {
+    run(MIXES, &[()], |network, ()| {
+        let h = network.start("H", &[&hub("no_advertise: true")]);
+        let proxy = Proxy::start(network, "P.leaf", "H.leaf");
+        let block = format!("server_name: L\nleafnodes {{ reconnect: \"20ms\", {} }}", remotes(&[remote("", "P", "")]));
+        let first = network.start("L1", &[&block]);
+        h.await_leafnodes(1);
+        let second = network.start("L2", &[&block]);
+        let nodes = [&h, &first, &second];
+        nodes.iter().for_each(|node| await_complaint(node, "its own server_name"));
+        let before = nodes.map(|node| node.logged(""));
+        proxy.await_attempts(20);
+        for (node, before) in nodes.iter().zip(before).filter(|(node, _)| node.is_ours()) {
+            // A server that is stopped for seconds makes a connection last long enough to be logged.
+            assert!(node.logged("") < before + 15, "{} logs each attempt", node.name);
+            assert_eq!(complaints(node, "its own server_name"), 1);
+        }
+    });
+}
+
+#[test]
+fn a_route_that_fails_after_each_handshake_is_logged_once() {
+    run(OURS, &[()], |network, ()| {
+        let a = network.start("A", &[&Kind::Route.accepting("")]);
+        let script = Script::new(network, Kind::Route);
+        for _ in 0..10 {
+            // This is how 2.10 rejects a pool of another size.
+            let text = script.expand("%HELLO;-ERR 'Mismatch route pool size: 5 vs 3';");
+            assert!(!converse(&mut open(network, Kind::Route).0, &text).1);
+        }
+        await_complaint(&a, "the same pool_size");
+        assert_eq!((complaints(&a, "the same pool_size"), a.logged("Route connection created")), (1, 1));
+    });
+}
+
+#[test]
+fn a_route_on_the_leafnode_port_of_its_own_cluster_has_the_wrong_port() {
+    run(OURS, &[()], |network, ()| {
+        let a = network.start("A", &[&Kind::Route.accepting(""), &hub("")]);
+        converse(&mut open(network, Kind::Leaf).0, &Script::new(network, Kind::Route).expand("%CONNECT;"));
+        await_complaint(&a, "correct the port");
     });
 }
 

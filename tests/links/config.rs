@@ -71,7 +71,10 @@ pub fn cluster(name: &str, routes: &[&str], more: &str) -> String {
 pub fn gateway(name: &str, others: &[(&str, &str)], more: &str) -> String {
     let entry = |(name, server): &(&str, &str)| format!("{{ name: {name}, url: {} }}", url(server, "gateway"));
     let others: Vec<String> = others.iter().map(entry).collect();
-    format!("gateway {{\nname: {name}\nlisten: \"<gateway>\"\ngateways: [{}]\n{more}\n}}", others.join(", "))
+    format!(
+        "gateway {{\nname: {name}\nlisten: \"<gateway>\"\ngateways: [{}]\nconnect_retries: 60\n{more}\n}}",
+        others.join(", ")
+    )
 }
 
 /// A `leafnodes` block that accepts connections.

@@ -1,5 +1,6 @@
 //! What holds for routes, leafnodes and gateways alike.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
@@ -7,8 +8,9 @@ use crate::client::{
     delivered, exchange, exchange_as, is_no_responders, publication, request_many, shares, sync, sync_all, text,
 };
 use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
-use crate::network::{MIXES, Network, OLD_MIXES, count, eventually, in_mixes, run};
+use crate::network::{MIXES, Network, OLD_MIXES, OURS, count, eventually, in_mixes, run};
 use crate::proxy::Proxy;
+use crate::scripted::{Script, converse, line_with};
 
 pub const NOTHING: [&str; 0] = [];
 
@@ -58,6 +60,50 @@ fn interest_ends_with_its_last_subscription() {
             eventually("interest", NOTHING, || near.remote_interest("t."));
             assert!(is_no_responders(&publisher.request("t.plain", "")));
         }
+    });
+}
+
+#[test]
+fn interest_precedes_the_request_that_needs_it() {
+    run(OURS, &[Kind::Route, Kind::Leaf], |network, kind| {
+        let a = network.start("A", &[ACCOUNTS, &kind.accepting("")]);
+        let script = Script::new(network, kind);
+        let (mut peer, requester) = (script.join(network), a.client("one"));
+        requester.subscribe("known");
+        line_with(&mut peer, "known");
+        converse(&mut peer, &script.expand("%+ service;"));
+        for _ in 0..10 {
+            let inbox = format!("_INBOX.{}", requester.begin_request("service", ""));
+            assert_eq!(line_with(&mut peer, &inbox), script.expand(&format!("%+ {inbox}")));
+            line_with(&mut peer, &inbox);
+        }
+    });
+}
+
+#[test]
+fn changes_from_several_threads_are_announced_in_their_order() {
+    run(OURS, &[Kind::Route], |network, kind| {
+        let a = network.start("A", &[ACCOUNTS, &kind.accepting("")]);
+        let mut peer = Script::new(network, kind).join(network);
+        let clients = [(); 6].map(|()| a.client("one"));
+        clients[0].subscribe("known");
+        line_with(&mut peer, "known");
+        let changes: String =
+            (0..count(1_000, 10_000)).map(|it| format!("SUB t.{} 1\r\nUNSUB 1\r\n", it % 2)).collect();
+        thread::scope(|scope| {
+            for client in &clients {
+                scope.spawn(|| {
+                    client.send(&changes);
+                    client.flush();
+                });
+            }
+        });
+        let mut known = BTreeSet::new();
+        for line in converse(&mut peer, "").0.iter().filter(|line| line.contains(" t.")) {
+            let (verb, key) = line.split_at(3);
+            assert!(if verb == "RS+" { known.insert(key.to_owned()) } else { known.remove(key) }, "{line} is repeated");
+        }
+        assert!(known.is_empty(), "{known:?} stays");
     });
 }
 

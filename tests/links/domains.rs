@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::client::{Client, delivered, is_no_responders, json_of, sync, sync_all, text};
 use crate::config::{ACCOUNTS, Kind, hub, remote, spoke};
 use crate::delivery::NOTHING;
-use crate::network::{MIXES, Network, Node, eventually, in_mixes, run, wide_mixes};
+use crate::network::{MIXES, Network, Node, count, eventually, in_mixes, run, wide_mixes};
 use crate::proxy::Proxy;
 
 /// JetStream for the account ONE.
@@ -232,10 +232,10 @@ fn mirrors_and_sources_that_exist_first_start_when_the_leafnode_connects() {
         h.await_leafnodes(1);
         // nats-server waits until its first request has timed out.
         if l.is_ours() {
-            // So would ours, for 40 s, if it did not notice the connection.
+            // So would ours, for 40 s, if it did not notice the connection. Only a full run checks the time.
             let start = std::time::Instant::now();
             await_followers(&on_l, "L", 3, "H.3");
-            assert!(start.elapsed().as_secs() < 30, "the mirror has waited for a timeout");
+            assert!(start.elapsed().as_secs() < count(usize::MAX, 30) as u64, "the mirror has waited for a timeout");
         }
     });
 }

@@ -144,8 +144,8 @@ fn requests_without_a_response_leave_nothing_in_memory() {
             }
             b.server.process().resident_bytes().unwrap()
         };
-        let (before, after) = (load(0..count(1, 100)), load(100..count(109, 2_100)));
-        // In a full run, the reply subjects of the second load take more than 100 MB.
+        let (before, after) = (load(0..count(1, 100)), load(100..count(101, 2_100)));
+        // In a full run, the reply subjects of the second load take more than 100 MB. A unit test checks the limit.
         assert!(!b.is_ours() || after < before + 30_000_000, "{before} bytes became {after}");
     });
 }
@@ -175,7 +175,7 @@ fn a_cluster_with_many_accounts_serves_clients_while_a_gateway_joins() {
             measure();
             b.client(user).reach(service, "t");
         }
-        // The latency depends on the machine, so it is only reported.
+        // The latency depends on the machine, so it is only reported. A simulation checks the length of the turns.
         times.sort();
         println!("{}: p99 is {:?}", a.server.implementation(), times[times.len() * 99 / 100]);
     });

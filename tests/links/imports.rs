@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::client::{Client, delivered, json_of, request_many, sync, text};
+use crate::client::{Client, delivered, json_of, request_many, sync, sync_all, text};
 use crate::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
 use crate::delivery::NOTHING;
 use crate::network::{MIXES, count, eventually, in_mixes, run, wide_mixes};
@@ -97,6 +97,41 @@ fn leafnodes_use_the_imports_of_their_hub() {
         assert_eq!(use_imports(&h1.client("one"), &importing.client(""), "route"), "TWO");
         assert_eq!(use_imports(&exporting.client(""), &h1.client("two"), "leaf"), "TWO");
         assert_eq!(use_imports(&exporting.client(""), &importing.client(""), "both"), "TWO");
+    });
+}
+
+#[test]
+fn an_import_of_the_hub_connects_two_accounts_of_one_leafnode() {
+    run(MIXES, &["H1", "H2"], |network, second| {
+        let _hub = network.cluster("H", ["H1", "H2"], &[SHARING, &hub("")]);
+        let remotes = [remote("one", "H1", "account: ONE"), remote("two", second, "account: TWO")];
+        let l = network.start("L", &[ACCOUNTS, &spoke(&remotes)]);
+        let (exporter, importer) = (l.client("one"), l.client("two"));
+        assert_eq!(use_imports(&exporter, &importer, "leaf"), "TWO");
+    });
+}
+
+#[test]
+fn opposite_imports_on_hub_and_leafnode_do_not_pass_a_message_in_a_circle() {
+    let accounts = |exporter: &str, importer: &str| {
+        ACCOUNTS.replace(&format!("{exporter} {{"), &format!("{exporter} {{ exports: [{{ service: t }}],")).replace(
+            &format!("{importer} {{"),
+            &format!("{importer} {{ imports: [{{ service: {{ account: {exporter}, subject: t }} }}],"),
+        )
+    };
+    run(MIXES, &[()], |network, ()| {
+        let h = network.start("H", &[&accounts("ONE", "TWO"), &hub("")]);
+        let l = network.start("L", &[&accounts("TWO", "ONE"), &Kind::Leaf.soliciting("H", "")]);
+        let [ones, twos] = ["one", "two"].map(|user| [h.client(user), l.client(user)]);
+        ones.iter().chain(&twos).for_each(|client| drop(client.subscribe("t")));
+        sync_all(&ones);
+        sync_all(&twos);
+        twos[1].publish("t", "x");
+        for _ in 0..2 {
+            sync_all(&twos);
+            sync_all(&ones);
+        }
+        assert_eq!([ones, twos].map(|clients| clients.map(|client| client.take().len())), [[1, 1], [1, 2]]);
     });
 }
 

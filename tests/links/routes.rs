@@ -168,7 +168,7 @@ fn automatic_compression_follows_the_round_trip_time() {
 #[test]
 fn routes_log_in_also_when_they_are_gossiped() {
     in_mixes(|network| {
-        let login = "authorization { user: route, password: s3cret, timeout: 60 }";
+        let login = "authorization { user: route, password: s3cret, timeout: 60 }, connect_retries: 60";
         let a = network.start("A", &[&cluster("C", &[], login)]);
         let b = network.start("B", &[&cluster("C", &["route:s3cret@A"], login)]);
         a.await_routes(ROUTES_PER_PEER);
@@ -275,6 +275,9 @@ fn an_account_that_a_reload_adds_has_the_interest_of_peers() {
         // nats-server discards the interest of a route in an account that it does not have.
         let keeps_interest = a.is_ours() || kind == Kind::Gateway;
         sync(&a.client("one"), &b.client("one"));
+        if a.is_ours() {
+            eventually("interest", ["t.early"], || a.remote_interest("t."));
+        }
         a.reload(&[ACCOUNTS, &kind.accepting("")]);
         if keeps_interest {
             a.client("two").reach(&subscriber, "t.early");
@@ -290,6 +293,9 @@ fn a_queue_group_receives_each_message_once_while_members_join_and_leave() {
         let clients = nodes.each_ref().map(|node| node.client(""));
         // One member stays on each server: a message on its way to a server whose last member leaves is lost.
         clients.iter().for_each(|client| drop(client.subscribe("jobs q")));
+        // Plain subscriptions take each message to the servers that must not serve the group, too.
+        let observers = nodes.each_ref().map(|node| node.client(""));
+        observers.iter().for_each(|observer| drop(observer.subscribe("jobs")));
         sync_all(&clients);
         let rounds = count(60, 4_000);
         for round in 0..rounds {

@@ -129,7 +129,7 @@ fn gossiped_addresses_are_verified_against_the_configured_host_name() {
     let identity = Identity::new(&authority, "localhost", &authority);
     in_mixes(|network| {
         let seed = format!("localhost:{}", network.address("A.route").port());
-        let block = cluster("C", &["A"], &identity.block("")).replace("<A.route>", &seed);
+        let block = cluster("C", &["A"], &(identity.block("") + "\nconnect_retries: 60")).replace("<A.route>", &seed);
         let [a, b] = ["A", "B"].map(|name| network.start(name, &[&block]));
         await_mesh("", &[&a, &b], ROUTES_PER_PEER);
         await_mesh("", &[&a, &b, &network.start("C", &[&block])], ROUTES_PER_PEER);
