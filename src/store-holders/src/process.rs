@@ -20,7 +20,9 @@ impl Process {
     /// All but this one; `None` where processes can't be listed.
     pub(crate) fn others() -> Option<impl Iterator<Item = Self>> {
         let processes = fs::read_dir("/proc").ok()?;
-        let own = std::process::id();
+        // In a process namespace that kept the /proc of its parent, this process has another number there.
+        let listed = fs::read_link("/proc/self").ok().and_then(|link| link.to_str()?.parse().ok());
+        let own = listed.unwrap_or_else(std::process::id);
         Some(processes.flatten().filter_map(move |entry| {
             let pid = entry.file_name().to_str()?.parse::<u32>().ok().filter(|pid| *pid != own)?;
             Some(Self { pid, folder: entry.path() })
