@@ -5,12 +5,12 @@ use std::sync::Arc;
 use clock::{Clock, Timestamp};
 use disk::RealDisk;
 use serde_json::{Value, json};
-use store::inspect::backup::{archive_state, raise_floor};
-use store::inspect::picture::Totals;
 use store::{
     AckPolicy, BackupWriter, ConsumerStore, ConsumerStoreConfig, FileConsumerStore, FileStore, Filter, NewMessage,
     Removal, StoreConfig, StoreDirectory, write_files_backup,
 };
+use store_inspect::backup::{archive_state, raise_floor};
+use store_inspect::picture::Totals;
 
 use crate::handing_over::compare;
 use crate::server_side::Reference;

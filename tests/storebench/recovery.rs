@@ -4,10 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use disk::{Disk, RealDisk};
-use store::inspect::key_ring::KeyRing;
-use store::inspect::layout::{Scope, StoreRoot};
-use store::inspect::verify::{Depth, verify_stream};
 use store::{Durability, StoreConfig};
+use store_inspect::key_ring::KeyRing;
+use store_inspect::layout::{Scope, StoreRoot};
+use store_inspect::verify::{Depth, verify_stream};
 
 use crate::Setting;
 use crate::append::{fill, open};

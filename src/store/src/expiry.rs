@@ -31,7 +31,7 @@ pub(crate) fn own_expiry(headers: &[u8], timestamp: Timestamp) -> Option<Timesta
 }
 
 /// Whether a time that `thw.db` tells is that of the message itself. Other servers count whole seconds.
-pub(crate) fn is_told_right(told: Timestamp, own: Option<Timestamp>) -> bool {
+pub fn is_told_right(told: Timestamp, own: Option<Timestamp>) -> bool {
     own.is_some_and(|own| own.since(told).max(told.since(own)) < Duration::from_secs(1))
 }
 

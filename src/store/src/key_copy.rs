@@ -19,12 +19,12 @@ const NONCE_LEN_MAX: usize = 24;
 const EQUAL_BYTES_MIN: usize = 8;
 
 /// Where the copy is for the directory of a stream, or of a consumer (`…/STREAM/obs/NAME`).
-pub(crate) fn key_copy_path(dir: &Path) -> Option<PathBuf> {
+pub fn key_copy_path(dir: &Path) -> Option<PathBuf> {
     copy_path(dir, STREAM_KEY, ".key")
 }
 
 /// Where the second copy of `meta.inf` is for such a directory.
-pub(crate) fn meta_copy_path(dir: &Path) -> Option<PathBuf> {
+pub fn meta_copy_path(dir: &Path) -> Option<PathBuf> {
     copy_path(dir, OWN_META, ".meta")
 }
 

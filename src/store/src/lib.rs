@@ -28,7 +28,6 @@ mod filter;
 #[cfg(test)]
 mod fixtures;
 pub mod format;
-pub mod inspect;
 mod key_copy;
 mod ledger;
 mod memory;
@@ -38,6 +37,7 @@ mod meta_pair;
 mod model_tests;
 mod own_name;
 mod per_subject;
+pub mod reader;
 mod restore;
 mod scrub_pace;
 mod sequence_set;

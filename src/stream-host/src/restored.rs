@@ -8,7 +8,7 @@ use jetstream::{ConsumerParts, consumer_store_config};
 use jetstream_api::json;
 use jetstream_api::{ConsumerConfig, StorageType, StreamConfig};
 use server_core::Batch;
-use store::inspect::backup::Backup;
+use store::reader::backup::Backup;
 use store::{ConsumerStore, MemoryConsumerStore, MemoryStore, Prepared, Restore, RestoredConsumer};
 
 use super::account::JsAccount;
@@ -21,7 +21,7 @@ use super::stream_owner::StreamOwner;
 pub(super) enum RestoreError {
     /// It can't be read.
     #[error(transparent)]
-    Backup(#[from] store::inspect::InspectError),
+    Backup(#[from] store::reader::InspectError),
     /// It can't be made a stream of.
     #[error(transparent)]
     Store(#[from] store::Error),

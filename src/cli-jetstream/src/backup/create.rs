@@ -15,7 +15,7 @@ use cli_offline::backup::{DATA_FILE, HEAD_FILE, MANIFEST_FILE};
 use client::{JetStream, SnapshotHead, SnapshotOptions};
 use serde::Serialize;
 use serde_json::{Value, json};
-use store::inspect::digest::sha256_of;
+use store_inspect::digest::sha256_of;
 
 use crate::object::ProgressFlags;
 
@@ -399,6 +399,6 @@ mod tests {
         let left = std::fs::read_dir(scratch.path()).expect("a folder").count();
         assert_eq!(left, 1, "nothing else is left");
         let hash = hash_file(&target.join(DATA_FILE)).expect("a file");
-        assert_eq!(hash, store::inspect::digest::sha256_text(b"3"));
+        assert_eq!(hash, store_inspect::digest::sha256_text(b"3"));
     }
 }

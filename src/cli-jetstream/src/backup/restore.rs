@@ -16,7 +16,7 @@ use client::{JetStream, SnapshotHead};
 use jetstream_api::StreamInfo;
 use serde::Serialize;
 use serde_json::{Value, json};
-use store::inspect::backup::BackupFormat;
+use store_inspect::backup::BackupFormat;
 
 use super::create::hash_file;
 use crate::object::ProgressFlags;

@@ -8,7 +8,7 @@ use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use client::{NewObject, ObjectStore};
 use jetstream_api::object_store::{ObjectInfo, parse_digest};
-use store::inspect::digest::sha256_text;
+use store_inspect::digest::sha256_text;
 
 use super::put::put_file;
 

@@ -7,7 +7,7 @@ use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
 use jetstream_api::StreamInfo;
 use serde::Serialize;
-use store::inspect::digest::{MessageParts, RangeHasher};
+use store_inspect::digest::{MessageParts, RangeHasher};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -121,7 +121,7 @@ async fn hash(
         seq = message.seq.saturating_add(1);
     }
     progress.clear();
-    let row = |digest: store::inspect::digest::RangeDigest| HashRow {
+    let row = |digest: store_inspect::digest::RangeDigest| HashRow {
         first_seq: digest.first_seq,
         last_seq: digest.last_seq,
         messages: digest.msgs,

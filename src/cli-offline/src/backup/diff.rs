@@ -9,11 +9,11 @@ use cli_base::invocation::Invocation;
 use cli_base::output::Block;
 use cli_base::quantity;
 use serde::Serialize;
-use store::inspect::InspectError;
-use store::inspect::backup::Backup;
-use store::inspect::digest::sha256_text;
-use store::inspect::finding::sequence_text;
-use store::inspect::messages::Selection;
+use store_inspect::InspectError;
+use store_inspect::backup::Backup;
+use store_inspect::digest::sha256_text;
+use store_inspect::finding::sequence_text;
+use store_inspect::messages::Selection;
 
 use super::read;
 use crate::store::{inspect_error, runs};

@@ -16,8 +16,8 @@ use cli_base::quantity;
 use disk::RealDisk;
 use serde_json::Value;
 use store::BackupDamage;
-use store::inspect::backup::Backup;
-use store::inspect::finding::messages_text;
+use store_inspect::backup::Backup;
+use store_inspect::finding::messages_text;
 
 pub use self::convert::{ToBackupArgs, to_backup, to_newer};
 use crate::store::inspect_error;
@@ -83,7 +83,7 @@ impl PartialArgs {
             return read(path);
         }
         let backup = Backup::read_partial(Arc::new(RealDisk), path).map_err(inspect_error)?;
-        let damage = backup.damage().map_err(inspect_error)?;
+        let damage = store_inspect::backup::damage(&backup).map_err(inspect_error)?;
         if damage != BackupDamage::default() {
             invocation.remark(&format!("Omitted: {}", damage_text(&damage)));
         }

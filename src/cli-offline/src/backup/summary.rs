@@ -12,9 +12,9 @@ use cli_base::quantity;
 use disk::RealDisk;
 use serde::Serialize;
 use serde_json::Value;
-use store::inspect::InspectError;
-use store::inspect::backup::{Backup, BackupFormat, BackupSummary};
-use store::inspect::finding::{Finding, FindingKind, FindingPlace, Severity, messages_text};
+use store_inspect::InspectError;
+use store_inspect::backup::{Backup, BackupFormat, BackupSummary};
+use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity, messages_text};
 
 use super::{DATA_FILE, DATA_FILE_NEWER, read};
 use crate::store::{FindingsView, fail_on_findings, inspect_error};
@@ -175,7 +175,7 @@ fn unreadable(path: &Path, error: InspectError) -> Result<Vec<Finding>, CommandE
 /// Adds to a finding what the backup has lost, as far as the rest of it can be read.
 fn with_losses(finding: Finding, path: &Path) -> Finding {
     let partial = Backup::read_partial(Arc::new(RealDisk), path);
-    let Ok(damage) = partial.and_then(|backup| backup.damage()) else {
+    let Ok(damage) = partial.and_then(|backup| store_inspect::backup::damage(&backup)) else {
         return finding.next("create a new backup, or use another copy; no message can be recovered from this one");
     };
     let runs: Vec<(u64, u64)> = damage.seqs.ranges().collect();
@@ -200,7 +200,8 @@ pub(super) fn validate(args: &ValidateArgs, invocation: &mut Invocation) -> Resu
             backups.push(named.clone());
         }
         for path in &backups {
-            let validated = Backup::read(Arc::new(RealDisk), path).and_then(|backup| backup.validate());
+            let validated =
+                Backup::read(Arc::new(RealDisk), path).and_then(|backup| store_inspect::backup::validate(&backup));
             let mut found = validated.or_else(|error| unreadable(path, error))?;
             // Of files it is told already.
             let is_told = found.iter().any(|found| found.kind != FindingKind::Backup);

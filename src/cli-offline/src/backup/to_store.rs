@@ -12,8 +12,8 @@ use jetstream_api::{StreamName, read_stored_stream};
 use serde::Serialize;
 use serde_json::{Value, json};
 use store::format::cipher::{Cipher, ServerKey};
-use store::inspect::InspectError;
 use store::{DirectoryKeys, Restore, StoreConfig, StoreDirectory};
+use store_inspect::InspectError;
 use subject::overlap::filters_overlap;
 
 use super::{PartialArgs, known_config};

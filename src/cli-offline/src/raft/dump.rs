@@ -6,7 +6,7 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use serde::Serialize;
 use serde_json::Value;
-use store::inspect::InspectError;
+use store_inspect::InspectError;
 
 use super::group;
 use crate::store::{StoreArgs, inspect_error};
@@ -55,7 +55,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
                 term: Some(entry.term),
                 commit: Some(entry.commit),
                 leader: entry.leader,
-                entries: entry.entries.iter().map(store::inspect::raft::Entry::to_json).collect(),
+                entries: entry.entries.iter().map(store_inspect::raft::Entry::to_json).collect(),
                 error: None,
             },
             Err(error) => {

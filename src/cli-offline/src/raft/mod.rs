@@ -9,7 +9,7 @@ use clap::Subcommand;
 use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use cli_base::output::Block;
-use store::inspect::raft::{GroupReader, verify_group};
+use store_inspect::raft::{GroupReader, verify_group};
 
 use super::store::{FindingsView, StoreArgs, fail_on_findings, inspect_error};
 

@@ -7,7 +7,7 @@ use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
 use serde::Serialize;
 use serde_json::Value;
-use store::inspect::raft::{PeerState, state_json};
+use store_inspect::raft::{PeerState, state_json};
 
 use super::group;
 use crate::store::{StoreArgs, inspect_error};

@@ -6,8 +6,8 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Fields};
 use serde::Serialize;
-use store::inspect::InspectError;
-use store::inspect::raft::{GroupReader, SnapshotFile, verify_group};
+use store_inspect::InspectError;
+use store_inspect::raft::{GroupReader, SnapshotFile, verify_group};
 
 use super::groups;
 use super::ls::asset_text;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
-use store::inspect::change::{plan_adopt_stream, plan_leave_cluster};
+use store_inspect::change::{plan_adopt_stream, plan_leave_cluster};
 
 use super::changing::{ChangeArgs, propose};
 use super::place::{StoreArgs, inspect_error, now};

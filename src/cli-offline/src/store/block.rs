@@ -8,10 +8,10 @@ use cli_base::quantity;
 use data_encoding::BASE64;
 use serde::Serialize;
 use store::format::record::RecordKind;
-use store::inspect::InspectError;
-use store::inspect::block::{BlockFault, Step};
-use store::inspect::picture::{Picture, block_of};
-use store::inspect::stream::StreamReader;
+use store_inspect::InspectError;
+use store_inspect::block::{BlockFault, Step};
+use store_inspect::picture::{Picture, block_of};
+use store_inspect::stream::StreamReader;
 
 use super::place::{StoreArgs, inspect_error};
 

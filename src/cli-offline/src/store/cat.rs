@@ -13,10 +13,10 @@ use clock::Timestamp;
 use data_encoding::BASE64;
 use serde::Serialize;
 use store::Filter;
-use store::inspect::InspectError;
-use store::inspect::messages::{FoundMessage, Selection, for_each};
-use store::inspect::picture::Picture;
-use store::inspect::stream::StreamReader;
+use store_inspect::InspectError;
+use store_inspect::messages::{FoundMessage, Selection, for_each};
+use store_inspect::picture::Picture;
+use store_inspect::stream::StreamReader;
 
 use super::place::{StoreArgs, inspect_error};
 

@@ -10,7 +10,7 @@ use cli_base::quantity;
 use cli_base::shell;
 use serde::Serialize;
 use store::format::cipher::ServerKey;
-use store::inspect::change::{Applied, Changer, Plan, apply};
+use store_inspect::change::{Applied, Changer, Plan, apply};
 
 use super::in_use;
 use super::place::{Place, inspect_error, now};

@@ -2,7 +2,7 @@
 
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
-use store::inspect::change::plan_compaction;
+use store_inspect::change::plan_compaction;
 
 use super::changing::{ChangeArgs, propose};
 use super::place::{StoreArgs, inspect_error, now};

@@ -8,9 +8,9 @@ use cli_base::quantity;
 use serde::Serialize;
 use serde_json::Value;
 use store::format::consumer::{ConsumerState, SequencePair};
-use store::inspect::InspectError;
-use store::inspect::change::plan_consumer;
-use store::inspect::consumer::{ConsumerReader, StateFile};
+use store_inspect::InspectError;
+use store_inspect::change::plan_consumer;
+use store_inspect::consumer::{ConsumerReader, StateFile};
 
 use super::changing::{ChangeArgs, propose};
 use super::place::{StoreArgs, inspect_error, now};

@@ -8,7 +8,7 @@ use cli_base::output::{Block, View};
 use cli_base::quantity;
 use disk::{Disk, RealDisk};
 use serde::Serialize;
-use store::inspect::digest::sha256_text;
+use store_inspect::digest::sha256_text;
 
 use super::in_use;
 use super::place::{StoreArgs, inspect_error, now};

@@ -7,10 +7,10 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table, View};
 use cli_base::quantity;
 use serde::Serialize;
-use store::inspect::asset::Lock;
-use store::inspect::change::reclaimable;
-use store::inspect::picture::{IndexStatus, Picture};
-use store::inspect::stream::StreamReader;
+use store_inspect::asset::Lock;
+use store_inspect::change::reclaimable;
+use store_inspect::picture::{IndexStatus, Picture};
+use store_inspect::stream::StreamReader;
 
 use super::list::index_text;
 use super::place::{StoreArgs, inspect_error};
@@ -75,7 +75,7 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
             let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
             let blocks = reclaimable(&reader, &picture).map_err(inspect_error)?;
             row.live_bytes = Some(picture.totals.bytes);
-            let is_whole = |block: &&store::inspect::change::Reclaimable| !block.is_damaged;
+            let is_whole = |block: &&store_inspect::change::Reclaimable| !block.is_damaged;
             row.reclaimable_bytes =
                 Some(blocks.iter().filter(is_whole).map(|block| block.bytes - block.live_bytes).sum());
         }

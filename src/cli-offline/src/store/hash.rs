@@ -13,12 +13,12 @@ use cli_base::quantity;
 use disk::RealDisk;
 use serde::Serialize;
 use serde_json::Value;
-use store::inspect::InspectError;
-use store::inspect::digest::{digest, sha256_text};
-use store::inspect::layout::{Scope, StoreRoot, StreamEntry};
-use store::inspect::messages::{Selection, for_each};
-use store::inspect::picture::Picture;
-use store::inspect::stream::StreamReader;
+use store_inspect::InspectError;
+use store_inspect::digest::{digest, sha256_text};
+use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
+use store_inspect::messages::{Selection, for_each};
+use store_inspect::picture::Picture;
+use store_inspect::stream::StreamReader;
 
 use super::place::{Place, StoreArgs, inspect_error};
 
@@ -252,7 +252,7 @@ fn view(differences: &[Difference]) -> Vec<Block> {
     }
     let mut text = String::new();
     for found in differences {
-        let sequences = store::inspect::finding::sequence_text(&found.sequences);
+        let sequences = store_inspect::finding::sequence_text(&found.sequences);
         let detail = if sequences.is_empty() { &found.detail } else { &sequences };
         text.push_str(&format!("{}/{}: {}: {detail}\n", found.account, found.stream, found.what));
     }

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use cli_base::error::{CommandError, CommandErrorKind};
 use disk::{DirLock, RealDisk};
-use store::inspect::layout::StoreRoot;
 use store_holders::Survey;
+use store_inspect::layout::StoreRoot;
 
 /// Looks for users of a store.
 pub(super) fn survey(root: &StoreRoot) -> Survey {

@@ -6,9 +6,9 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
 use serde::Serialize;
-use store::inspect::change::plan_index;
-use store::inspect::picture::Picture;
-use store::inspect::stream::StreamReader;
+use store_inspect::change::plan_index;
+use store_inspect::picture::Picture;
+use store_inspect::stream::StreamReader;
 
 use super::changing::{ChangeArgs, propose};
 use super::list::index_text;

@@ -9,11 +9,11 @@ use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use serde::Serialize;
 use store::format::cipher::ServerKey;
-use store::inspect::asset::Lock;
-use store::inspect::change::{plan_decrypt, plan_rotate};
-use store::inspect::consumer::ConsumerReader;
-use store::inspect::raft::GroupReader;
-use store::inspect::stream::StreamReader;
+use store_inspect::asset::Lock;
+use store_inspect::change::{plan_decrypt, plan_rotate};
+use store_inspect::consumer::ConsumerReader;
+use store_inspect::raft::GroupReader;
+use store_inspect::stream::StreamReader;
 
 use super::changing::{ChangeArgs, propose};
 use super::place::{StoreArgs, inspect_error, now, read_key};

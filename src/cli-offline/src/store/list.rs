@@ -6,10 +6,10 @@ use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
 use serde::Serialize;
 use serde_json::Value;
-use store::inspect::asset::Lock;
-use store::inspect::layout::StreamEntry;
-use store::inspect::picture::{IndexStatus, Picture, Totals, subjects};
-use store::inspect::stream::StreamReader;
+use store_inspect::asset::Lock;
+use store_inspect::layout::StreamEntry;
+use store_inspect::picture::{IndexStatus, Picture, Totals, subjects};
+use store_inspect::stream::StreamReader;
 
 use super::place::{Place, StoreArgs, inspect_error};
 

@@ -10,10 +10,10 @@ use cli_base::output::{Block, Fields, View};
 use jetstream_api::{ConsumerConfig, StreamConfig, json};
 use serde::Serialize;
 use serde_json::Value;
-use store::inspect::asset::{AssetMeta, Config, Sum};
-use store::inspect::change::{AssetRef, plan_meta};
-use store::inspect::consumer::ConsumerReader;
-use store::inspect::stream::StreamReader;
+use store_inspect::asset::{AssetMeta, Config, Sum};
+use store_inspect::change::{AssetRef, plan_meta};
+use store_inspect::consumer::ConsumerReader;
+use store_inspect::stream::StreamReader;
 
 use super::changing::{ChangeArgs, propose};
 use super::place::{StoreArgs, inspect_error, now};

@@ -10,10 +10,10 @@ use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use serde::Serialize;
 use serde_json::Value;
-use store::inspect::InspectError;
-use store::inspect::change::plan_set_aside;
-use store::inspect::layout::StreamEntry;
-use store::inspect::raft::{GroupReader, META_GROUP, assignments};
+use store_inspect::InspectError;
+use store_inspect::change::plan_set_aside;
+use store_inspect::layout::StreamEntry;
+use store_inspect::raft::{GroupReader, META_GROUP, assignments};
 
 use super::changing::{ChangeArgs, propose};
 use super::place::{Place, StoreArgs, inspect_error, now};

@@ -8,10 +8,10 @@ use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use clock::{Clock, Timestamp};
 use disk::RealDisk;
-use store::inspect::InspectError;
-use store::inspect::key_ring::KeyRing;
-use store::inspect::layout::{Scope, StoreRoot, StreamEntry};
-use store::inspect::stream::StreamReader;
+use store_inspect::InspectError;
+use store_inspect::key_ring::KeyRing;
+use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
+use store_inspect::stream::StreamReader;
 
 use super::in_use;
 

@@ -11,9 +11,9 @@ use cli_base::output::{Block, Table, View};
 use cli_base::quantity;
 use serde::Serialize;
 use store::format::cipher::ServerKey;
-use store::inspect::InspectError;
-use store::inspect::change::{Extent, Plan, UndoEntry, discard, plan_repair, undo, undo_entries};
-use store::inspect::finding::Severity;
+use store_inspect::InspectError;
+use store_inspect::change::{Extent, Plan, UndoEntry, discard, plan_repair, undo, undo_entries};
+use store_inspect::finding::Severity;
 
 use super::changing::{ChangeArgs, PlanView, StoppedArgs, carry_out, check_solved, propose, unsolved_text, write_plan};
 use super::in_use;

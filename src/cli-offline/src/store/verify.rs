@@ -6,15 +6,15 @@ use cli_base::output::{Block, View};
 use cli_base::quantity;
 use jetstream_api::{read_stored_consumer, read_stored_stream};
 use serde::Serialize;
-use store::inspect::asset::AssetMeta;
-use store::inspect::change::cut_short;
-use store::inspect::consumer::ConsumerReader;
-use store::inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
-use store::inspect::layout::StreamEntry;
-use store::inspect::raft::{GroupReader, verify_group};
-use store::inspect::stream::StreamReader;
-use store::inspect::verify::{Depth, verify_stream};
-use store::inspect::{missing_consumers, missing_streams};
+use store_inspect::asset::AssetMeta;
+use store_inspect::change::cut_short;
+use store_inspect::consumer::ConsumerReader;
+use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity};
+use store_inspect::layout::StreamEntry;
+use store_inspect::raft::{GroupReader, verify_group};
+use store_inspect::stream::StreamReader;
+use store_inspect::verify::{Depth, verify_stream};
+use store_inspect::{missing_consumers, missing_streams};
 
 use super::place::{Place, StoreArgs, inspect_error};
 

@@ -8,7 +8,7 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::quantity;
 use serde::Serialize;
-use store::inspect::stream::StreamReader;
+use store_inspect::stream::StreamReader;
 
 use super::place::{Place, StoreArgs, inspect_error, now};
 
@@ -98,7 +98,7 @@ fn sizes(place: &Place) -> Result<Sizes, CommandError> {
 
 /// The highest sequence in the last block; 0 if it can't be read just now.
 fn last_seq(place: &Place, (account, stream): &(String, String)) -> Result<u64, CommandError> {
-    let scope = store::inspect::layout::Scope { account: Some(account.clone()), stream: Some(stream.clone()) };
+    let scope = store_inspect::layout::Scope { account: Some(account.clone()), stream: Some(stream.clone()) };
     let entry = place.root.stream(&scope).map_err(inspect_error)?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let numbers = reader.block_numbers().map_err(inspect_error)?;

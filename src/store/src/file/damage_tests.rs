@@ -3,17 +3,17 @@
 use std::path::PathBuf;
 
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation, SimDisk};
+use store_inspect::InspectError;
+use store_inspect::finding::Severity;
+use store_inspect::key_ring::KeyRing;
+use store_inspect::layout::{Scope, StoreRoot};
+use store_inspect::messages::{Selection, for_each};
+use store_inspect::picture::Picture;
+use store_inspect::stream::StreamReader;
+use store_inspect::verify::{Depth, VerifiedStream, verify_stream};
 
 use super::*;
 use crate::directory::StoreDirectory;
-use crate::inspect::InspectError;
-use crate::inspect::finding::Severity;
-use crate::inspect::key_ring::KeyRing;
-use crate::inspect::layout::{Scope, StoreRoot};
-use crate::inspect::messages::{Selection, for_each};
-use crate::inspect::picture::Picture;
-use crate::inspect::stream::StreamReader;
-use crate::inspect::verify::{Depth, VerifiedStream, verify_stream};
 use crate::{Limits, NewMessage, Purge};
 
 const DIR: &str = "/data/jetstream/A/streams/S";
@@ -62,7 +62,7 @@ fn stopped() -> SimDisk {
     disk.after_crash(CrashOutcome::Kept)
 }
 
-fn tools(disk: &SimDisk) -> (StoreRoot, crate::inspect::layout::StreamEntry) {
+fn tools(disk: &SimDisk) -> (StoreRoot, store_inspect::layout::StreamEntry) {
     let (root, _) = StoreRoot::find(Arc::new(disk.clone()), Path::new("/data")).expect("a store");
     let entry = root.stream(&Scope::default()).expect("one stream");
     (root, entry)

@@ -20,7 +20,7 @@ const BLOCK_STAMPS_LEN_MAX: u64 = 64 << 20;
 
 /// The files, for one stream.
 #[derive(Debug)]
-pub(crate) struct Evidence {
+pub struct Evidence {
     /// The stream's directory.
     dir: PathBuf,
     /// Where they are; `None` if there is no such place.
@@ -31,13 +31,14 @@ pub(crate) struct Evidence {
 }
 
 impl Evidence {
-    pub(crate) fn new(dir: &Path, stream: &str) -> Self {
+    /// The files of the stream in `dir`.
+    pub fn new(dir: &Path, stream: &str) -> Self {
         Self { dir: dir.to_owned(), place: own_place(dir), hasher: Hasher::named(stream), count: 0 }
     }
 
     /// How far the store had come, as far as it is told and the store is still the same: one of the blocks, or the
     /// configuration, is the very file that was there then. Without its blocks the stream is known by the latter.
-    pub(crate) fn read_high_water(&mut self, disk: &dyn Disk) -> Option<HighWater> {
+    pub fn read_high_water(&mut self, disk: &dyn Disk) -> Option<HighWater> {
         let mark = self.read_mark(disk)?;
         let has_block = mark.anchors.iter().any(|(number, before)| self.block_inode(disk, *number) == Some(*before));
         // What never had a block has lost none.
@@ -54,7 +55,7 @@ impl Evidence {
 
     /// Lets the mark count for a `meta.inf` that was restored from its second copy, which lies beside the mark and has shown that
     /// this is the same stream.
-    pub(crate) fn follow_restored_meta(&mut self, disk: &dyn Disk) -> Result<(), disk::Error> {
+    pub fn follow_restored_meta(&mut self, disk: &dyn Disk) -> Result<(), disk::Error> {
         self.read_mark(disk).map_or(Ok(()), |mark| self.write_high_water(disk, mark, true))
     }
 
@@ -74,7 +75,7 @@ impl Evidence {
 
     /// Lets a mark count, too, for the files that have taken the place of others since it was read. The first block may be gone on
     /// purpose.
-    pub(crate) fn renew_mark(&mut self, disk: &dyn Disk, mark: &HighWater) -> Result<(), disk::Error> {
+    pub fn renew_mark(&mut self, disk: &dyn Disk, mark: &HighWater) -> Result<(), disk::Error> {
         let now = mark.anchors.iter().filter_map(|(number, _)| Some((*number, self.block_inode(disk, *number)?)));
         let new = now.filter(|anchor| !mark.anchors.contains(anchor)).take(high_water::ANCHORS_MAX / 2);
         // The old ones come back if the change is undone.

@@ -1,12 +1,12 @@
 use std::path::PathBuf;
 
 use disk::{CrashOutcome, Disk, Operation, SimDisk};
+use store_inspect::finding::{FindingKind, Severity};
+use store_inspect::key_ring::KeyRing;
+use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
+use store_inspect::verify::{Depth, verify_stream};
 
 use super::*;
-use crate::inspect::finding::{FindingKind, Severity};
-use crate::inspect::key_ring::KeyRing;
-use crate::inspect::layout::{Scope, StoreRoot, StreamEntry};
-use crate::inspect::verify::{Depth, verify_stream};
 use crate::{Limits, NewMessage, Purge, Removal};
 
 const DIR: &str = "/data/jetstream/A/streams/MARKED";

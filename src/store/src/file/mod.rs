@@ -24,7 +24,8 @@ use disk::Disk;
 
 pub use backing::FileBacking;
 pub(crate) use backing::{MSGS, own_place};
-pub(crate) use evidence::{Evidence, HIGH_WATER};
+pub use evidence::Evidence;
+pub(crate) use evidence::HIGH_WATER;
 pub use keys::StoreKeys;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
 pub(crate) use quarantine::QUARANTINE;

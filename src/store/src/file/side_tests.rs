@@ -5,6 +5,10 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use disk::{CrashOutcome, Disk, SimDisk};
+use store_inspect::finding::{Finding, FindingKind};
+use store_inspect::key_ring::KeyRing;
+use store_inspect::layout::{Scope, StoreRoot};
+use store_inspect::verify::{Depth, verify_stream};
 
 use super::{FileStore, StoreLocation};
 use crate::config::StoreConfig;
@@ -13,10 +17,6 @@ use crate::format::index::Index;
 use crate::format::schedule::{ScheduleEntry, Schedules};
 use crate::format::sources::{SourceEntry, Sources};
 use crate::format::ttl::Expiries;
-use crate::inspect::finding::{Finding, FindingKind};
-use crate::inspect::key_ring::KeyRing;
-use crate::inspect::layout::{Scope, StoreRoot};
-use crate::inspect::verify::{Depth, verify_stream};
 use crate::message::NewMessage;
 use crate::state::{Purge, Removal};
 

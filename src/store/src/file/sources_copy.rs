@@ -25,7 +25,7 @@ pub(super) fn keep(disk: &dyn Disk, dir: &Path, stream: &str, state: Checksum, f
 
 /// What `sources.db` said when it was written, if it says something else now although nobody has written it since. Who writes it
 /// after more messages have come gives it another stamp.
-pub(crate) fn before_damage(disk: &dyn Disk, dir: &Path, stream: &str, index: &Path, file: &[u8]) -> Option<Sources> {
+pub fn before_damage(disk: &dyn Disk, dir: &Path, stream: &str, index: &Path, file: &[u8]) -> Option<Sources> {
     let copy = disk.read(&own_place(dir)?.join(COPY), FILE_LEN_MAX).ok()?;
     let (checksum, summed) = copy.split_first_chunk::<CHECKSUM_LEN>()?;
     let (state, kept) = summed.split_first_chunk::<CHECKSUM_LEN>()?;

@@ -5,13 +5,13 @@ use std::time::Duration;
 use disk::{CrashOutcome, Disk, SimDisk};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
+use store_inspect::key_ring::KeyRing;
+use store_inspect::layout::StoreRoot;
+use store_inspect::verify::{Depth, verify_stream};
 
 use super::*;
 use crate::fixtures::{Fixture, config_from_json, seeds, time_after};
 use crate::format::cipher::{Cipher, ServerKey};
-use crate::inspect::key_ring::KeyRing;
-use crate::inspect::layout::StoreRoot;
-use crate::inspect::verify::{Depth, verify_stream};
 use crate::{Filter, Limits, NewMessage, Removal, StoredMessage, StreamStore};
 
 const SINGLE: [&str; 11] = [

@@ -4,7 +4,7 @@ use super::FormatError;
 
 /// A position in untrusted bytes; every read is checked.
 #[derive(Clone, Debug)]
-pub(crate) struct Cursor<'a> {
+pub struct Cursor<'a> {
     bytes: &'a [u8],
     position: usize,
 }
@@ -13,19 +13,23 @@ pub(crate) struct Cursor<'a> {
 const UVARINT_LEN_MAX: usize = 10;
 
 impl<'a> Cursor<'a> {
-    pub(crate) fn new(bytes: &'a [u8]) -> Self {
+    /// A cursor at the first byte.
+    pub fn new(bytes: &'a [u8]) -> Self {
         Self { bytes, position: 0 }
     }
 
-    pub(crate) fn remaining(&self) -> usize {
+    /// How many bytes are left.
+    pub fn remaining(&self) -> usize {
         self.bytes.len().saturating_sub(self.position)
     }
 
-    pub(crate) fn rest(&self) -> &'a [u8] {
+    /// The bytes that are left.
+    pub fn rest(&self) -> &'a [u8] {
         self.bytes.get(self.position..).unwrap_or_default()
     }
 
-    pub(crate) fn take(&mut self, len: usize, part: &'static str) -> Result<&'a [u8], FormatError> {
+    /// The next `len` bytes; `part` names them in the error if there are fewer.
+    pub fn take(&mut self, len: usize, part: &'static str) -> Result<&'a [u8], FormatError> {
         let end = self.position.checked_add(len).ok_or(FormatError::Truncated { part })?;
         let taken = self.bytes.get(self.position..end).ok_or(FormatError::Truncated { part })?;
         self.position = end;
@@ -36,28 +40,33 @@ impl<'a> Cursor<'a> {
         self.take(N, part)?.try_into().map_err(|_| FormatError::Truncated { part })
     }
 
-    pub(crate) fn u8(&mut self, part: &'static str) -> Result<u8, FormatError> {
+    /// One byte.
+    pub fn u8(&mut self, part: &'static str) -> Result<u8, FormatError> {
         self.array::<1>(part).map(|[byte]| byte)
     }
 
-    pub(crate) fn u16(&mut self, part: &'static str) -> Result<u16, FormatError> {
+    /// Two bytes, little endian.
+    pub fn u16(&mut self, part: &'static str) -> Result<u16, FormatError> {
         self.array(part).map(u16::from_le_bytes)
     }
 
-    pub(crate) fn u32(&mut self, part: &'static str) -> Result<u32, FormatError> {
+    /// Four bytes, little endian.
+    pub fn u32(&mut self, part: &'static str) -> Result<u32, FormatError> {
         self.array(part).map(u32::from_le_bytes)
     }
 
-    pub(crate) fn u64(&mut self, part: &'static str) -> Result<u64, FormatError> {
+    /// Eight bytes, little endian.
+    pub fn u64(&mut self, part: &'static str) -> Result<u64, FormatError> {
         self.array(part).map(u64::from_le_bytes)
     }
 
-    pub(crate) fn bytes8(&mut self, part: &'static str) -> Result<[u8; 8], FormatError> {
+    /// Eight bytes as they are.
+    pub fn bytes8(&mut self, part: &'static str) -> Result<[u8; 8], FormatError> {
         self.array(part)
     }
 
     /// An unsigned LEB128 number; one that does not fit 64 bits is refused.
-    pub(crate) fn uvarint(&mut self, part: &'static str) -> Result<u64, FormatError> {
+    pub fn uvarint(&mut self, part: &'static str) -> Result<u64, FormatError> {
         let mut value = 0_u64;
         for group in 0..UVARINT_LEN_MAX {
             let byte = self.u8(part)?;
@@ -74,19 +83,20 @@ impl<'a> Cursor<'a> {
     }
 
     /// A signed number in zigzag form.
-    pub(crate) fn varint(&mut self, part: &'static str) -> Result<i64, FormatError> {
+    pub fn varint(&mut self, part: &'static str) -> Result<i64, FormatError> {
         let value = self.uvarint(part)?;
         Ok((value >> 1).cast_signed() ^ -(value & 1).cast_signed())
     }
 
     /// A uvarint that counts bytes to come.
-    pub(crate) fn counted(&mut self, part: &'static str) -> Result<&'a [u8], FormatError> {
+    pub fn counted(&mut self, part: &'static str) -> Result<&'a [u8], FormatError> {
         let len = usize::try_from(self.uvarint(part)?).map_err(|_| FormatError::Truncated { part })?;
         self.take(len, part)
     }
 }
 
-pub(crate) fn put_uvarint(out: &mut Vec<u8>, mut value: u64) {
+/// Appends an unsigned LEB128 number.
+pub fn put_uvarint(out: &mut Vec<u8>, mut value: u64) {
     while value >= 0x80 {
         out.push((value & 0x7f) as u8 | 0x80);
         value >>= 7;
@@ -94,7 +104,8 @@ pub(crate) fn put_uvarint(out: &mut Vec<u8>, mut value: u64) {
     out.push(value as u8);
 }
 
-pub(crate) fn put_varint(out: &mut Vec<u8>, value: i64) {
+/// Appends a signed number in zigzag form.
+pub fn put_varint(out: &mut Vec<u8>, value: i64) {
     put_uvarint(out, ((value << 1) ^ (value >> 63)).cast_unsigned());
 }
 

@@ -20,7 +20,7 @@ pub mod checksum;
 pub mod cipher;
 pub mod compression;
 pub mod consumer;
-pub(crate) mod cursor;
+pub mod cursor;
 mod error;
 pub mod high_water;
 pub mod home;

@@ -19,10 +19,10 @@ use crate::filter::Filter;
 use crate::format::checksum::{Checksum, Hasher};
 use crate::format::consumer::{ConsumerState, Pending, SequencePair};
 use crate::format::record::Record;
-use crate::inspect::InspectError;
-use crate::inspect::backup::Backup;
-use crate::inspect::messages::Selection;
 use crate::message::NewMessage;
+use crate::reader::InspectError;
+use crate::reader::backup::Backup;
+use crate::reader::messages::Selection;
 use crate::snapshot::invalid;
 use crate::stream_store::StreamStore;
 

@@ -4,18 +4,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::{CrashOutcome, Disk, RealDisk, SimDisk};
+use store_inspect::change::{Action, Changer, Extent, Plan, apply, plan_repair};
+use store_inspect::digest::sha256_text;
+use store_inspect::finding::FindingKind;
+use store_inspect::key_ring::KeyRing;
+use store_inspect::layout::{Scope, StoreRoot};
+use store_inspect::verify::{Depth, verify_stream};
 
 use super::*;
 use crate::Delivery;
 use crate::directory::DirectoryKeys;
 use crate::fixtures::backup_fixture;
 use crate::format::cipher::{Cipher, ServerKey};
-use crate::inspect::change::{Action, Changer, Extent, Plan, apply, plan_repair};
-use crate::inspect::digest::sha256_text;
-use crate::inspect::finding::FindingKind;
-use crate::inspect::key_ring::KeyRing;
-use crate::inspect::layout::{Scope, StoreRoot};
-use crate::inspect::verify::{Depth, verify_stream};
 use crate::write_files_backup;
 
 const NOW: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_000);

@@ -1,0 +1,345 @@
+//! Doing what a plan says.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use clock::Timestamp;
+use serde::Serialize;
+use serde_json::Value;
+use store::SequenceSet;
+use store::format::checksum::Hasher;
+use store::format::cipher::{AssetKey, ServerKey};
+use store::format::consumer::{ConsumerState, SequencePair};
+use store::format::high_water::HighWater;
+use store::format::meta;
+use store::format::record::RecordKind;
+use store::reader::rules::Evidence;
+
+use super::journal::{Journal, invalid};
+use super::metadata::{sealing_key, second_copies};
+use super::plan::{Action, AssetRef, Plan};
+use super::rewrite::{
+    block_path, file_of, is_last, key_path, live_records, rename_blocks, restore_messages, valid_records,
+};
+use super::{index_build, keys};
+use crate::asset::{AssetMeta, AssetNames, Lock};
+use crate::block::Step;
+use crate::consumer::{ConsumerReader, StateFile};
+use crate::key_ring::KeyRing;
+use crate::layout::{Scope, StoreRoot, StreamEntry};
+use crate::picture::Picture;
+use crate::stream::{BLOCK_FILE_LEN_MAX, StreamReader};
+use crate::{InspectError, Result};
+
+/// What actions are done with.
+#[derive(Clone, Debug)]
+pub struct Changer {
+    /// The store.
+    pub root: StoreRoot,
+    /// The keys that open it.
+    pub keys: KeyRing,
+    /// The key to seal key files with.
+    pub new_key: Option<ServerKey>,
+    /// The present time.
+    pub now: Timestamp,
+}
+
+/// What was done.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Applied {
+    /// The name under which it can be undone.
+    pub undo_id: String,
+    /// Files and directories that were changed.
+    pub steps: u64,
+}
+
+/// Does what a plan says, keeping everything that is replaced.
+///
+/// # Errors
+/// A file has changed since the plan was made (then nothing was touched), or the disk fails in between; what was done
+/// until then can be undone.
+pub fn apply(changer: &Changer, plan: &Plan) -> Result<Applied> {
+    plan.check(&changer.root)?;
+    for asset in plan.actions.iter().filter_map(|planned| planned.action.asset()) {
+        asset.check()?;
+    }
+    let streams: BTreeSet<(&str, &str)> = plan
+        .actions
+        .iter()
+        .filter_map(|planned| planned.action.asset())
+        .map(|of| (&*of.account, &*of.stream))
+        .collect();
+    let mut marks: Vec<_> =
+        streams.into_iter().filter_map(|(account, stream)| Mark::read(&changer.root, account, stream)).collect();
+    let mut journal = Journal::begin(&changer.root, plan, changer.now)?;
+    for planned in &plan.actions {
+        changer.act(&planned.action, &mut journal)?;
+        if let Action::RestoreMeta { asset: AssetRef { account, stream, consumer: None } } = &planned.action
+            && !marks.iter().any(|mark| (mark.account, mark.stream) == (account, stream))
+        {
+            marks.extend(Mark::read_restored(&changer.root, account, stream)?);
+        }
+        // The next action looks at it, too.
+        let changed = planned.action.asset();
+        let mut of_changed = marks.iter_mut().filter(|mark| changed.is_some_and(|asset| mark.is_of(asset)));
+        of_changed.try_for_each(|mark| mark.keep(&changer.root))?;
+    }
+    journal.finish()?;
+    Ok(Applied { undo_id: journal.id().to_owned(), steps: journal.steps() })
+}
+
+/// How far a stream had come, as its server has noted. Without this the note would mean nothing once blocks are other files.
+struct Mark<'a> {
+    account: &'a str,
+    stream: &'a str,
+    evidence: Evidence,
+    mark: HighWater,
+}
+
+impl<'a> Mark<'a> {
+    /// The note of a stream, if it counts.
+    fn read(root: &StoreRoot, account: &'a str, stream: &'a str) -> Option<Self> {
+        let mut evidence = Evidence::new(&root.stream_dir(account, stream), stream);
+        let mark = evidence.read_high_water(root.disk.as_ref())?;
+        Some(Self { account, stream, evidence, mark })
+    }
+
+    /// The note of a stream whose metadata was restored: it is known by that, too.
+    fn read_restored(root: &StoreRoot, account: &'a str, stream: &'a str) -> Result<Option<Self>> {
+        Evidence::new(&root.stream_dir(account, stream), stream).follow_restored_meta(root.disk.as_ref())?;
+        Ok(Self::read(root, account, stream))
+    }
+
+    fn is_of(&self, asset: &AssetRef) -> bool {
+        self.account == asset.account && self.stream == asset.stream
+    }
+
+    /// Lets it count for what is there now.
+    fn keep(&mut self, root: &StoreRoot) -> Result<()> {
+        Ok(self.evidence.renew_mark(root.disk.as_ref(), &self.mark)?)
+    }
+}
+
+impl Changer {
+    fn act(&self, action: &Action, journal: &mut Journal) -> Result<()> {
+        match action {
+            Action::RewriteBlock { asset, block } => self.rewrite(&self.reader(asset)?.1, *block, journal),
+            Action::CompactBlock { asset, block } => self.compact(&self.reader(asset)?.1, *block, journal),
+            Action::RenameBlocks { asset, numbers } => rename_blocks(&self.reader(asset)?.1, numbers, journal),
+            Action::RemoveBlock { asset, block } => {
+                let reader = self.reader(asset)?.1;
+                journal.remove(&block_path(&reader, *block))?;
+                journal.remove(&key_path(&reader, *block))
+            }
+            Action::RestoreMessages { asset, block, copy } => {
+                restore_messages(&self.reader(asset)?.1, (*block, copy), journal)
+            }
+            Action::RebuildIndex { asset } => index_build::rebuild(&self.reader(asset)?.1, journal),
+            Action::RemoveFile { file } => journal.remove(&self.root.absolute(file)?),
+            Action::WriteMetaSum { asset } => self.write_sum(asset, journal),
+            Action::RestoreMeta { asset } => self.restore_meta(asset, journal),
+            Action::NewKey { asset } => self.new_key(asset, journal),
+            Action::WriteMeta { asset, config } => self.write_meta(asset, config, journal),
+            Action::FoldConsumer { asset } => self.fold_consumer(asset, journal),
+            Action::SetConsumer { asset, next_seq } => self.set_consumer(asset, *next_seq, journal),
+            Action::SealKey { file, key_account, key_context } => {
+                let new_key = self.new_key.as_ref().ok_or_else(|| InspectError::refused("the new key is missing"))?;
+                keys::seal_key(&self.root, &self.keys, new_key, (file, key_account, key_context), journal)
+            }
+            Action::Decrypt { asset } => {
+                let (entry, reader) = self.reader(asset)?;
+                keys::decrypt(&self.root, &entry, &reader, self.now, journal)
+            }
+            Action::MoveDir { from, to } => journal.move_path(&self.root.absolute(from)?, &self.root.absolute(to)?),
+            Action::CopyStream { from, asset } => self.copy_stream(Path::new(from), asset, journal),
+        }
+    }
+
+    fn reader(&self, asset: &AssetRef) -> Result<(StreamEntry, StreamReader)> {
+        let scope = Scope { account: Some(asset.account.clone()), stream: Some(asset.stream.clone()) };
+        let entry = self.root.stream(&scope)?;
+        let reader = StreamReader::open(&self.root, &entry, &self.keys)?;
+        Ok((entry, reader))
+    }
+
+    fn rewrite(&self, reader: &StreamReader, number: u64, journal: &mut Journal) -> Result<()> {
+        let block = reader.read_block(number)?;
+        let content = valid_records(reader, &block);
+        let is_last = is_last(reader, number)?;
+        // What the damaged bytes had used up stays so without them.
+        let before = if is_last { Some(Picture::load(reader, &mut |_| {})?) } else { None };
+        // A server deletes a block in which it finds nothing; the last one stays, so that numbers only grow.
+        if content.is_empty() && !is_last {
+            journal.remove(&block_path(reader, number))?;
+            return journal.remove(&key_path(reader, number));
+        }
+        journal.write(&block_path(reader, number), &file_of(&block, content, is_last))?;
+        before.map_or(Ok(()), |picture| index_build::pin_last(reader, &picture, journal))
+    }
+
+    fn compact(&self, reader: &StreamReader, number: u64, journal: &mut Journal) -> Result<()> {
+        let picture = Picture::load(reader, &mut |_| {})?;
+        let elsewhere = records_elsewhere(reader, &picture, number)?;
+        let block = reader.read_block(number)?;
+        let content = live_records(reader, &picture, &block, |seq| elsewhere.contains(seq));
+        let is_last = is_last(reader, number)?;
+        if content.is_empty() && !is_last {
+            journal.remove(&block_path(reader, number))?;
+            return journal.remove(&key_path(reader, number));
+        }
+        journal.write(&block_path(reader, number), &file_of(&block, content, is_last))
+    }
+
+    fn asset_dir(&self, asset: &AssetRef) -> (std::path::PathBuf, AssetNames) {
+        let dir = self.root.stream_dir(&asset.account, &asset.stream);
+        match &asset.consumer {
+            None => (dir, AssetNames::of_stream(&asset.account, &asset.stream)),
+            Some(name) => (dir.join("obs").join(name), AssetNames::of_consumer(&asset.account, &asset.stream, name)),
+        }
+    }
+
+    fn write_sum(&self, asset: &AssetRef, journal: &mut Journal) -> Result<()> {
+        let (dir, names) = self.asset_dir(asset);
+        let meta = AssetMeta::read(self.root.disk.as_ref(), &dir, &names, &self.keys)?;
+        if meta.json().is_none() {
+            return Err(invalid(&dir.join("meta.inf"), "it is not readable, so a checksum would be useless"));
+        }
+        let sum = meta::sum_text(&Hasher::named(&names.hashed), &meta.raw);
+        journal.write(&dir.join("meta.sum"), sum.as_bytes())
+    }
+
+    fn restore_meta(&self, asset: &AssetRef, journal: &mut Journal) -> Result<()> {
+        let (dir, _) = self.asset_dir(asset);
+        let files = second_copies(&self.root, asset, &self.keys)?;
+        if files.is_empty() {
+            return Err(invalid(&dir.join("meta.inf"), "its backup copy no longer exists"));
+        }
+        files.iter().try_for_each(|(name, bytes)| journal.write(&dir.join(name), bytes))
+    }
+
+    fn new_key(&self, asset: &AssetRef, journal: &mut Journal) -> Result<()> {
+        let (dir, names) = self.asset_dir(asset);
+        let path = dir.join("meta.key");
+        let file = self.root.relative(&path);
+        let keys = sealing_key(&self.root, asset, &self.keys)?.ok_or(InspectError::Key { file: file.clone() })?;
+        let sealed = AssetKey::generate(keys.cipher).to_file(&keys.current, &names.key_account, &names.key_context);
+        journal.write(&path, &sealed.map_err(InspectError::format(file))?)
+    }
+
+    fn write_meta(&self, asset: &AssetRef, config: &Value, journal: &mut Journal) -> Result<()> {
+        let (dir, names) = self.asset_dir(asset);
+        let meta = AssetMeta::read(self.root.disk.as_ref(), &dir, &names, &self.keys)?;
+        let path = dir.join("meta.inf");
+        let file = self.root.relative(&path);
+        let plain = serde_json::to_vec(config).map_err(|source| InspectError::Json { file: file.clone(), source })?;
+        let raw = match &meta.lock {
+            Lock::Plain => plain,
+            Lock::Locked => return Err(InspectError::Key { file: self.root.relative(&dir.join("meta.key")) }),
+            Lock::Open(opened) => opened.key.seal(&plain).map_err(InspectError::format(file))?,
+        };
+        journal.write(&path, &raw)?;
+        journal.write(&dir.join("meta.sum"), meta::sum_text(&Hasher::named(&names.hashed), &raw).as_bytes())
+    }
+
+    fn set_consumer(&self, asset: &AssetRef, next_seq: u64, journal: &mut Journal) -> Result<()> {
+        let (entry, reader) = self.reader(asset)?;
+        let name = asset.consumer.as_deref().unwrap_or_default();
+        let consumer = ConsumerReader::open(&self.root, &entry, name, reader.keys())?;
+        let old = match consumer.state()? {
+            StateFile::Decoded(state) => state,
+            StateFile::Missing | StateFile::Damaged(_) => ConsumerState::default(),
+            StateFile::Locked => return Err(InspectError::Key { file: consumer.rel("meta.key") }),
+        };
+        let position =
+            SequencePair { consumer_seq: old.delivered.consumer_seq, stream_seq: next_seq.saturating_sub(1) };
+        let state = ConsumerState { delivered: position, ack_floor: position, ..ConsumerState::default() };
+        self.write_consumer(&consumer, &state, journal)
+    }
+
+    fn fold_consumer(&self, asset: &AssetRef, journal: &mut Journal) -> Result<()> {
+        let (entry, reader) = self.reader(asset)?;
+        let name = asset.consumer.as_deref().unwrap_or_default();
+        let consumer = ConsumerReader::open(&self.root, &entry, name, reader.keys())?;
+        match consumer.state()? {
+            StateFile::Decoded(state) => self.write_consumer(&consumer, &state, journal),
+            StateFile::Missing | StateFile::Damaged(_) => Ok(()),
+            StateFile::Locked => Err(InspectError::Key { file: consumer.rel("meta.key") }),
+        }
+    }
+
+    fn write_consumer(&self, consumer: &ConsumerReader, state: &ConsumerState, journal: &mut Journal) -> Result<()> {
+        journal.write(&consumer.path("o.dat"), &self.state_file(consumer, state)?)
+    }
+
+    /// The file of a consumer's state, sealed as its metadata is.
+    fn state_file(&self, consumer: &ConsumerReader, state: &ConsumerState) -> Result<Vec<u8>> {
+        let plain = state.encode(self.now);
+        match &consumer.meta().lock {
+            Lock::Open(opened) => opened.key.seal(&plain).map_err(InspectError::format(consumer.rel("o.dat"))),
+            Lock::Plain | Lock::Locked => Ok(plain),
+        }
+    }
+
+    fn copy_stream(&self, from: &Path, asset: &AssetRef, journal: &mut Journal) -> Result<()> {
+        let staging = journal.staging().join(&asset.stream);
+        let disk = self.root.disk.as_ref();
+        for (path, _) in self.root.files_below(from)? {
+            let Ok(relative) = path.strip_prefix(from) else { continue };
+            let target = staging.join(relative);
+            let dir = target.parent().unwrap_or(&staging);
+            disk.create_dir_all(dir)?;
+            let bytes = disk.read(&path, BLOCK_FILE_LEN_MAX)?;
+            disk.replace(&target, &bytes)?;
+        }
+        for dir in ["msgs", "obs"] {
+            disk.create_dir_all(&staging.join(dir))?;
+        }
+        self.fold_copied(from, &staging)?;
+        journal.move_path(&staging, &self.root.stream_dir(&asset.account, &asset.stream))
+    }
+}
+
+impl Changer {
+    /// Writes the states of copied consumers with the changes that are only in their logs: those lie beside the store that the
+    /// stream comes from, and stay there.
+    fn fold_copied(&self, from: &Path, copy: &Path) -> Result<()> {
+        let Ok((root, scope)) = StoreRoot::find(Arc::clone(&self.root.disk), from) else { return Ok(()) };
+        let Ok(entry) = root.stream(&scope) else { return Ok(()) };
+        for name in &entry.consumers {
+            let consumer = ConsumerReader::open(&root, &entry, name, &self.keys)?;
+            if consumer.is_ahead_of_file()?
+                && let StateFile::Decoded(state) = consumer.state()?
+            {
+                let file = self.state_file(&consumer, &state)?;
+                self.root.disk.replace(&copy.join("obs").join(name).join("o.dat"), &file)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Of the sequences that this block has tombstones for, those of messages whose records are in other blocks.
+fn records_elsewhere(reader: &StreamReader, picture: &Picture, number: u64) -> Result<SequenceSet> {
+    let mut found = SequenceSet::new();
+    let mut targets = SequenceSet::new();
+    reader.read_block(number)?.walk(&reader.hasher(number), |step| {
+        if step.record().kind == RecordKind::Tombstone {
+            targets.insert(step.record().seq);
+        }
+    });
+    if targets.is_empty() {
+        return Ok(found);
+    }
+    for other in picture.numbers.iter().copied().filter(|other| *other != number) {
+        let block = reader.read_block(other)?;
+        block.walk(&reader.hasher(other), |step| {
+            if let Step::Message { record, .. } = step
+                && targets.contains(record.seq)
+            {
+                found.insert(record.seq);
+            }
+        });
+    }
+    Ok(found)
+}

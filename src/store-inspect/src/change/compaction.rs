@@ -1,0 +1,95 @@
+//! Giving back the space of deleted messages.
+
+use clock::Timestamp;
+use serde::Serialize;
+use store::SequenceSet;
+use store::format::record::RecordKind;
+
+use super::plan::{Action, AssetRef, Plan};
+use crate::Result;
+use crate::block::Step;
+use crate::key_ring::KeyRing;
+use crate::layout::{StoreRoot, StreamEntry};
+use crate::picture::Picture;
+use crate::stream::StreamReader;
+
+/// What a block could do without.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Reclaimable {
+    /// The block's number.
+    pub block: u64,
+    /// Bytes of its records.
+    pub bytes: u64,
+    /// Bytes of its live messages; in the last block also of what it says of others, and of the last sequence.
+    pub live_bytes: u64,
+    /// Whether damaged bytes are in it; they are not thrown away with the deleted messages.
+    pub is_damaged: bool,
+}
+
+/// What each block of a stream could do without.
+///
+/// # Errors
+/// The disk fails, or the stream is locked.
+pub fn reclaimable(reader: &StreamReader, picture: &Picture) -> Result<Vec<Reclaimable>> {
+    let mut found = Vec::new();
+    for number in picture.numbers.iter().copied() {
+        let block = reader.read_block(number)?;
+        let view = picture.block(number);
+        let is_last = picture.numbers.last() == Some(&number);
+        let (mut live_bytes, mut seqs) = (0, SequenceSet::new());
+        let damage = block.walk(&reader.hasher(number), |step| {
+            let is_end = step.record().seq == picture.totals.last_seq;
+            let (len, is_kept) = match step {
+                Step::Message { len, record, .. } => {
+                    seqs.insert(record.seq);
+                    (len, is_end || view.is_live(record.seq))
+                }
+                Step::Other { len, record, .. } => {
+                    let is_of_others = record.kind == RecordKind::Tombstone && !seqs.contains(record.seq);
+                    (len, is_last && (is_end || is_of_others))
+                }
+            };
+            live_bytes += if is_kept { len as u64 } else { 0 };
+        });
+        let is_damaged = !damage.is_empty() || block.fault.is_some();
+        found.push(Reclaimable { block: number, bytes: block.plain.len() as u64, live_bytes, is_damaged });
+    }
+    Ok(found)
+}
+
+/// Plans to write anew every block that is less than `live_percent_max` percent live, and the index.
+///
+/// # Errors
+/// The disk fails, or a stream is locked.
+pub fn plan_compaction(
+    root: &StoreRoot,
+    streams: &[StreamEntry],
+    keys: &KeyRing,
+    live_percent_max: u64,
+    now: Timestamp,
+) -> Result<Plan> {
+    let mut plan = Plan::new("compact", root, now);
+    for entry in streams {
+        let reader = StreamReader::open(root, entry, keys)?;
+        let picture = Picture::load(&reader, &mut |_| {})?;
+        let asset = AssetRef::stream(&entry.account, &entry.name);
+        let blocks = reclaimable(&reader, &picture)?;
+        let is_worth_it = |block: &&Reclaimable| {
+            let limit = u128::from(block.bytes) * u128::from(live_percent_max);
+            !block.is_damaged && u128::from(block.live_bytes) * 100 < limit
+        };
+        let worth_it: Vec<&Reclaimable> = blocks.iter().filter(is_worth_it).collect();
+        for block in &worth_it {
+            let does = format!(
+                "rewrites block {} of {}: {} bytes become about {}",
+                block.block, entry.name, block.bytes, block.live_bytes
+            );
+            plan.push(Action::CompactBlock { asset: asset.clone(), block: block.block }, does, "");
+        }
+        if !worth_it.is_empty() {
+            plan.push(Action::RebuildIndex { asset }, format!("rewrites index.db of {}", entry.name), "");
+            plan.note_stream(root, &entry.account, &entry.name)?;
+        }
+    }
+    Ok(plan)
+}

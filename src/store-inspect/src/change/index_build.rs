@@ -1,0 +1,190 @@
+//! `index.db` made from the blocks.
+
+use std::collections::BTreeMap;
+
+use clock::Timestamp;
+use store::SequenceSet;
+use store::format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store::format::index::{Index, IndexBlock, IndexSubject};
+use store::format::record::{Record, RecordKind};
+use store::format::sequence_set;
+use store::header_value;
+use store::message_ttl;
+
+use super::journal::Journal;
+use super::rewrite::{block_path, file_of, key_path};
+use crate::block::{BlockBytes, Step};
+use crate::picture::{Picture, Totals};
+use crate::stream::StreamReader;
+use crate::survey::reach;
+use crate::{InspectError, Result};
+
+/// An index with more than this in deleted sequences is not written; a server then makes it when it starts.
+const DELETED_LEN_MAX: u64 = 256 << 20;
+
+/// What is gathered while the blocks are read.
+#[derive(Debug, Default)]
+struct Gathered {
+    index: Index,
+    subjects: BTreeMap<Vec<u8>, (u64, u64, u64)>,
+    highest: (u64, Timestamp),
+    deleted_len: u64,
+}
+
+/// Writes the index of a stream after messages were put back into a block.
+pub(super) fn rebuild_reviving(reader: &StreamReader, revived: SequenceSet, journal: &mut Journal) -> Result<()> {
+    write(reader, Picture::load_reviving(reader, revived)?, journal)
+}
+
+/// Writes the index of a stream; first a record that pins the last sequence, if none in the blocks does.
+pub(super) fn rebuild(reader: &StreamReader, journal: &mut Journal) -> Result<()> {
+    write(reader, Picture::load(reader, &mut |_| {})?, journal)
+}
+
+fn write(reader: &StreamReader, mut picture: Picture, journal: &mut Journal) -> Result<()> {
+    if picture.numbers.is_empty() && picture.totals.last_seq > 0 {
+        pin_alone(reader, &picture, journal)?;
+        picture = Picture::load(reader, &mut |_| {})?;
+    }
+    // Without the stream's key no index can be sealed; a server makes it when it has the key again.
+    if picture.numbers.is_empty() || reader.state_key().is_err() {
+        return journal.remove(&reader.path("msgs/index.db"));
+    }
+    pin_last(reader, &picture, journal)?;
+    let index = build(reader, &picture)?;
+    let path = reader.path("msgs/index.db");
+    match index {
+        Some(index) => {
+            let file = index.encode(&Hasher::named(reader.name()), reader.state_key()?);
+            journal.write(&path, &file.map_err(InspectError::format(reader.rel("msgs/index.db")))?)
+        }
+        None => journal.remove(&path),
+    }
+}
+
+/// The index of a stream; `None` if it would be too large.
+pub(super) fn build(reader: &StreamReader, picture: &Picture) -> Result<Option<Index>> {
+    let mut gathered = Gathered::default();
+    let mut last_checksum = Checksum::default();
+    for number in picture.numbers.iter().copied() {
+        let block = reader.read_block(number)?;
+        gathered.add_block(reader, picture, &block);
+        last_checksum = block.plain.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default();
+    }
+    let Gathered { mut index, subjects, mut highest, deleted_len } = gathered;
+    if deleted_len > DELETED_LEN_MAX {
+        return Ok(None);
+    }
+    // The index before may know when a message was stored of which nothing is left.
+    reach(&mut highest, (picture.totals.last_seq, picture.totals.last_time));
+    (index.last_seq, index.last_time) = highest;
+    // A stream that never had a message begins nowhere.
+    if index.msgs == 0 && highest.0 > 0 {
+        index.first_seq = highest.0.saturating_add(1);
+    }
+    index.last_block = picture.numbers.last().copied().unwrap_or_default();
+    index.last_checksum = last_checksum;
+    let of = |(subject, (total, first_block, last_block))| IndexSubject { subject, total, first_block, last_block };
+    index.subjects = subjects.into_iter().map(of).collect();
+    Ok(Some(index))
+}
+
+impl Gathered {
+    fn add_block(&mut self, reader: &StreamReader, picture: &Picture, block: &BlockBytes) {
+        let view = picture.block(block.number);
+        let mut entry = IndexBlock { number: block.number, ..IndexBlock::default() };
+        let mut present = SequenceSet::new();
+        let mut edge: Option<(u64, Timestamp)> = None;
+        let before = self.highest.0;
+        block.walk(&reader.hasher(block.number), |step| {
+            let record = step.record();
+            reach(&mut self.highest, (record.seq, record.timestamp));
+            if record.kind != RecordKind::Tombstone && edge.is_none_or(|(seq, _)| record.seq > seq) {
+                edge = Some((record.seq, record.timestamp));
+            }
+            if let Step::Message { len, record, .. } = step
+                && record.seq > before
+                && view.is_live(record.seq)
+            {
+                self.add_message(&mut entry, &record, len, present.is_empty());
+                present.insert(record.seq);
+            }
+        });
+        // A block without messages stands at the highest sequence so far.
+        let (last_seq, last_time) = edge.filter(|(seq, _)| *seq > before).unwrap_or(self.highest);
+        let is_last = picture.numbers.last() == Some(&block.number);
+        let (last_seq, last_time) = if is_last { self.highest } else { (last_seq, last_time) };
+        (entry.last_seq, entry.last_time) = (last_seq, last_time);
+        if present.is_empty() {
+            (entry.first_seq, entry.first_time) = (last_seq.saturating_add(1), Timestamp::default());
+        } else {
+            entry.deleted.insert_range(entry.first_seq, last_seq);
+            present.iter().for_each(|seq| _ = entry.deleted.remove(seq));
+        }
+        self.deleted_len = self.deleted_len.saturating_add(sequence_set::encoded_len(&entry.deleted));
+        self.index.blocks.push(entry);
+    }
+
+    fn add_message(&mut self, entry: &mut IndexBlock, record: &Record<'_>, len: usize, is_first: bool) {
+        if is_first {
+            (entry.first_seq, entry.first_time) = (record.seq, record.timestamp);
+        }
+        if self.index.msgs == 0 {
+            (self.index.first_seq, self.index.first_time) = (record.seq, record.timestamp);
+        }
+        self.index.msgs += 1;
+        self.index.bytes += len as u64;
+        entry.bytes += len as u64;
+        entry.ttls += u64::from(message_ttl(record.headers).is_some());
+        entry.schedules += u64::from(header_value(record.headers, "Nats-Schedule").is_some());
+        if !record.subject.is_empty() {
+            let share = self.subjects.entry(record.subject.to_vec()).or_insert((0, entry.number, entry.number));
+            (share.0, share.2) = (share.0 + 1, entry.number);
+        }
+    }
+}
+
+/// Appends a record that uses up the last sequence if nothing in the blocks speaks of it, so that it is never given again.
+///
+/// nats-server heeds a tombstone only in a block that holds nothing else: behind messages it has to be an erased record.
+pub(super) fn pin_last(reader: &StreamReader, picture: &Picture, journal: &mut Journal) -> Result<()> {
+    let last_seq = picture.totals.last_seq;
+    let Some(number) = picture.numbers.last().copied() else { return Ok(()) };
+    let (mut stored, mut highest) = (None, 0);
+    let mut block = reader.read_block(number)?;
+    let damage = block.walk(&reader.hasher(number), |step| {
+        let record = step.record();
+        highest = highest.max(record.seq);
+        if record.kind != RecordKind::Tombstone {
+            stored = stored.max(Some(record.seq));
+        }
+    });
+    for earlier in picture.numbers.iter().rev().skip(1).copied().take_while(|_| stored.is_none()) {
+        if highest >= last_seq {
+            break;
+        }
+        let block = reader.read_block(earlier)?;
+        block.walk(&reader.hasher(earlier), |step| highest = highest.max(step.record().seq));
+    }
+    if stored.unwrap_or(highest) >= last_seq {
+        return Ok(());
+    }
+    let mut content = std::mem::take(&mut block.plain);
+    // Nothing can be appended behind half a record.
+    if let Some(torn) = damage.last().filter(|damage| damage.is_tail && damage.written == 0) {
+        content.truncate(torn.offset);
+    }
+    Record::skip(last_seq, picture.totals.last_time).encode(&reader.hasher(number), &mut content);
+    journal.write(&block_path(reader, number), &file_of(&block, content, true))
+}
+
+/// Writes a block with nothing but a tombstone for the last sequence, where no block is left that could speak of it. It is not
+/// encrypted, since it has no key; servers read it so.
+fn pin_alone(reader: &StreamReader, picture: &Picture, journal: &mut Journal) -> Result<()> {
+    let number = picture.index().map_or(0, |index| index.last_block).saturating_add(1);
+    let mut content = Vec::new();
+    let Totals { last_seq, last_time, .. } = picture.totals;
+    Record::tombstone(last_seq, last_time).encode(&reader.hasher(number), &mut content);
+    journal.remove(&key_path(reader, number))?;
+    journal.write(&block_path(reader, number), &content)
+}

@@ -1,0 +1,372 @@
+//! From findings to a plan that puts them right.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
+use clock::Timestamp;
+use store::Filter;
+use store::SequenceSet;
+
+use super::journal::cut_short;
+use super::metadata::plan_restored;
+use super::plan::{Action, AssetRef, Plan};
+use crate::consumer::ConsumerReader;
+use crate::finding::{Finding, FindingKind, Severity, messages_text};
+use crate::key_ring::KeyRing;
+use crate::layout::{Scope, StoreRoot, StreamEntry};
+use crate::messages::{Selection, for_each};
+use crate::picture::{IndexStatus, Picture};
+use crate::stream::{StreamReader, block_number};
+use crate::verify::{Depth, runs_of, verify_stream};
+use crate::{InspectError, Result};
+use crate::{missing_consumers, missing_streams};
+
+/// How much a repair does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    /// Everything that verifying calls damage. What is normal after a kill stays: servers complete it when they start.
+    All,
+    /// What another server would make worse: blocks with damage in them, an index that does not fit, and states of consumers
+    /// whose latest changes only nats-rs knows.
+    ForGo,
+}
+
+/// Plans the repair of streams; `on_bytes` hears of every block's length after it was read.
+///
+/// # Errors
+/// The disk fails.
+pub fn plan_repair(
+    root: &StoreRoot,
+    streams: &[StreamEntry],
+    keys: &KeyRing,
+    extent: Extent,
+    now: Timestamp,
+    on_bytes: &mut dyn FnMut(u64),
+) -> Result<Plan> {
+    let title = if extent == Extent::All { "repair" } else { "prepare-for-go" };
+    let mut plan = Plan::new(title, root, now);
+    cut_short(root)?.iter().for_each(|finding| plan.leave(finding));
+    if extent == Extent::All && streams.len() == root.streams(&Scope::default())?.len() {
+        plan_missing(&mut plan, root)?;
+    }
+    for entry in streams {
+        let seen = verify_stream(root, entry, keys, Depth::Full, on_bytes)?;
+        let before = plan.actions.len();
+        let untold = Untold::of(root, entry, keys);
+        let restored = plan_metadata(&mut plan, root, &seen.findings, keys)?;
+        plan_stream(&mut plan, entry, &seen.findings, (extent, &restored), untold);
+        if extent == Extent::ForGo {
+            plan_logs(&mut plan, root, entry, keys)?;
+        }
+        if plan.actions.len() > before {
+            plan.note_stream(root, &entry.account, &entry.name)?;
+        }
+    }
+    Ok(plan)
+}
+
+/// Restores metadata of which there is a second copy, which other servers know nothing of. Returns whose.
+fn plan_metadata(
+    plan: &mut Plan,
+    root: &StoreRoot,
+    findings: &[Finding],
+    keys: &KeyRing,
+) -> Result<BTreeSet<Option<String>>> {
+    let mut restored = BTreeSet::new();
+    let is_meta = |kind| {
+        use FindingKind::{KeyUnusable, MetaDamaged, MetaMissing, MetaSum};
+        matches!(kind, MetaMissing | MetaDamaged | MetaSum | KeyUnusable)
+    };
+    for finding in findings.iter().filter(|finding| is_meta(finding.kind)) {
+        let consumer = finding.consumer.clone();
+        let asset = AssetRef { consumer: consumer.clone(), ..AssetRef::stream(&finding.account, &finding.stream) };
+        if plan_restored(plan, root, &asset, keys)? {
+            restored.insert(consumer);
+        }
+    }
+    Ok(restored)
+}
+
+/// Other servers know nothing of the logs of consumers.
+fn plan_logs(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Result<()> {
+    for name in &entry.consumers {
+        if ConsumerReader::open(root, entry, name, keys)?.is_ahead_of_file()? {
+            let asset = AssetRef::consumer(&entry.account, &entry.name, name);
+            let does = format!("writes the state of consumer {name} including the changes in its log");
+            plan.push(Action::FoldConsumer { asset }, does, "");
+        }
+    }
+    Ok(())
+}
+
+/// What `index.db` doesn't tell of, so that only the blocks do, and is forgotten with bytes of them.
+#[derive(Clone, Copy)]
+struct Untold {
+    /// From which sequence on deletions may be noted in the blocks alone, beside those that were deleted after the index was written.
+    after: Option<u64>,
+    last_block: u64,
+}
+
+impl Untold {
+    fn of(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Self {
+        let reader = StreamReader::open(root, entry, keys);
+        let Ok(picture) = reader.and_then(|reader| Picture::of_index(&reader)) else {
+            return Self { after: Some(0), last_block: 0 };
+        };
+        let after = (picture.status != IndexStatus::Fits).then(|| picture.index().map_or(0, |index| index.last_seq));
+        Self { after, last_block: picture.numbers.last().copied().unwrap_or(0) }
+    }
+
+    /// What it costs besides messages that bytes of a block are given up.
+    fn cost(self, block: u64, is_whole: bool) -> String {
+        let Some(after) = self.after else { return String::new() };
+        let since = if after == 0 { "" } else { " since index.db was written" };
+        let mut cost = format!("messages deleted{since} may reappear, if only the damaged bytes recorded the deletion");
+        if is_whole && block == self.last_block {
+            cost.push_str("; the last sequence may be lower than before, and nats-server then reuses sequences");
+        }
+        cost
+    }
+}
+
+fn plan_stream(
+    plan: &mut Plan,
+    entry: &StreamEntry,
+    findings: &[Finding],
+    (extent, restored): (Extent, &BTreeSet<Option<String>>),
+    untold: Untold,
+) {
+    let asset = AssetRef::stream(&entry.account, &entry.name);
+    let (mut wants_index, mut blocks_done) = (false, Vec::new());
+    let is_renamed = findings.iter().any(|found| found.kind == FindingKind::MetaName && found.consumer.is_none());
+    plan_names(plan, entry, findings);
+    for finding in findings {
+        let block = finding.block.unwrap_or_default();
+        match finding.kind {
+            _ if extent == Extent::All && finding.severity == Severity::Note => {}
+            // Under another name no checksum fits: everything would be thrown away.
+            _ if is_renamed && finding.kind != FindingKind::MetaName => {}
+            FindingKind::RecordDamaged | FindingKind::TailTorn | FindingKind::BlockCompression => {
+                wants_index = true;
+                if !blocks_done.contains(&block) {
+                    blocks_done.push(block);
+                    let losses = findings.iter().filter(|other| other.block == Some(block) && other.lost > 0);
+                    let lost: Vec<(u64, u64)> = losses.flat_map(|other| other.sequences.clone()).collect();
+                    // What is torn at the end was never written whole.
+                    let cost =
+                        if finding.kind == FindingKind::TailTorn { String::new() } else { untold.cost(block, false) };
+                    let does = format!("rewrites block {block} of {} with its valid records only", entry.name);
+                    plan.push(Action::RewriteBlock { asset: asset.clone(), block }, does, loss_text(&lost, &cost));
+                }
+            }
+            FindingKind::BlockKey => {
+                wants_index = true;
+                let does = format!("sets block {block} of {} aside, which cannot be decrypted", entry.name);
+                let loses = loss_text(&finding.sequences, &untold.cost(block, true));
+                plan.push(Action::RemoveBlock { asset: asset.clone(), block }, does, loses);
+            }
+            FindingKind::BlockMisnamed
+            | FindingKind::BlockKept
+            | FindingKind::StreamMissing
+            | FindingKind::ConsumerMissing => {}
+            FindingKind::BlockCopied => {
+                wants_index = true;
+                let does = format!("removes block {block} of {}, which is a copy of another one", entry.name);
+                plan.push(Action::RemoveBlock { asset: asset.clone(), block }, does, "");
+            }
+            FindingKind::IndexDamaged
+            | FindingKind::IndexDiffers
+            | FindingKind::IndexStale
+            | FindingKind::IndexMissing
+            | FindingKind::MessagesMissing
+            | FindingKind::BlockMissing => wants_index = true,
+            FindingKind::MetaMissing | FindingKind::MetaDamaged | FindingKind::MetaSum | FindingKind::KeyUnusable
+                if restored.contains(&finding.consumer) => {}
+            _ if extent == Extent::ForGo => {
+                // Warnings are nothing that another server minds.
+                if finding.severity == Severity::Error {
+                    plan.leave(finding);
+                }
+            }
+            // The checksum alone tells whether a stream's configuration is what it was, and a wrong limit takes messages:
+            // that needs somebody's look, and 'meta fix'.
+            FindingKind::MetaSum if finding.consumer.is_none() => plan.leave(finding),
+            FindingKind::MetaSum => {
+                let asset = AssetRef { consumer: finding.consumer.clone(), ..asset.clone() };
+                let what = finding.consumer.as_ref().unwrap_or(&entry.name);
+                let does = format!("corrects the checksum of the readable metadata of {what}");
+                plan.push(Action::WriteMetaSum { asset }, does, "");
+            }
+            FindingKind::SmallFile => {
+                let does = format!("sets {} aside; servers rebuild it from the messages", finding.file);
+                plan.push(Action::RemoveFile { file: finding.file.clone() }, does, "");
+            }
+            FindingKind::ConsumerDamaged => {
+                let name = finding.consumer.as_deref().unwrap_or_default();
+                let does = format!(
+                    "sets the state of consumer {name} aside; it restarts at the beginning of its deliver policy"
+                );
+                let loses = "its positions: messages are delivered again";
+                plan.push(Action::RemoveFile { file: finding.file.clone() }, does, loses);
+            }
+            FindingKind::TailUnused
+            | FindingKind::SubjectDamaged
+            | FindingKind::BlockGap
+            | FindingKind::BlockUnlisted
+            | FindingKind::BlockUnreadable
+            | FindingKind::MetaMissing
+            | FindingKind::MetaDamaged
+            | FindingKind::MetaName
+            | FindingKind::MetaLevel
+            | FindingKind::KeyUnusable
+            | FindingKind::ConsumerStale
+            | FindingKind::ConsumerRange
+            | FindingKind::Leftover
+            | FindingKind::ChangeCutShort
+            | FindingKind::RaftDamaged
+            | FindingKind::RaftGap
+            | FindingKind::Backup => plan.leave(finding),
+        }
+    }
+    if wants_index {
+        let does = format!("rebuilds index.db of {} from the blocks", entry.name);
+        let gone = findings.iter().filter(|found| found.kind == FindingKind::BlockMissing && found.is_exact);
+        let lost: Vec<(u64, u64)> = gone.flat_map(|found| found.sequences.clone()).collect();
+        plan.push(Action::RebuildIndex { asset: asset.clone() }, does, loss_text(&lost, ""));
+    }
+    let kept = findings.iter().filter(|found| found.kind == FindingKind::BlockKept && extent == Extent::All);
+    for finding in kept {
+        let (block, messages) = (finding.block.unwrap_or_default(), messages_text(&finding.sequences));
+        let copy = finding.file.rsplit('/').next().and_then(|name| name.strip_suffix(".blk")).unwrap_or_default();
+        let does = format!("puts {messages} back into {}, from {}", entry.name, finding.file);
+        plan.push(Action::RestoreMessages { asset: asset.clone(), block, copy: copy.to_owned() }, does, "");
+    }
+}
+
+/// Forgets streams and consumers of which nothing is left but the copy of their configuration.
+fn plan_missing(plan: &mut Plan, root: &StoreRoot) -> Result<()> {
+    for Finding { file, stream, .. } in missing_streams(root)? {
+        let does = format!("forgets the stream {stream}, whose directory is missing");
+        plan.push(Action::RemoveFile { file }, does, "what is left of its configuration");
+    }
+    for Finding { file, stream, consumer, .. } in missing_consumers(root)? {
+        let consumer = consumer.unwrap_or_default();
+        let does = format!("forgets the consumer {consumer} of {stream}, whose directory is missing");
+        plan.push(Action::RemoveFile { file }, does, "what is left of its configuration");
+    }
+    Ok(())
+}
+
+/// Gives misnamed blocks their numbers back, before anything else is done: all that is planned goes by the right ones.
+fn plan_names(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
+    let misnamed = findings.iter().filter(|finding| finding.kind == FindingKind::BlockMisnamed);
+    let number_in_name = |finding: &Finding| block_number(finding.file.rsplit('/').next()?);
+    let numbers: Vec<(u64, u64)> =
+        misnamed.filter_map(|finding| Some((number_in_name(finding)?, finding.block?))).collect();
+    if numbers.is_empty() {
+        return;
+    }
+    let names: Vec<String> = numbers.iter().map(|(from, to)| format!("{from}.blk is block {to}")).collect();
+    let does = format!("restores the names of blocks of {}: {}", entry.name, names.join(", "));
+    plan.push(Action::RenameBlocks { asset: AssetRef::stream(&entry.account, &entry.name), numbers }, does, "");
+}
+
+/// Messages that are lost whatever is done, told once however many findings name them, and what the change costs besides.
+pub(super) fn loss_text(lost: &[(u64, u64)], cost: &str) -> String {
+    let mut set = SequenceSet::new();
+    lost.iter().for_each(|(first, last)| set.insert_range(*first, *last));
+    let runs = runs_of(&set);
+    let lost = (!runs.is_empty()).then(|| format!("nothing more (already lost: {})", messages_text(&runs)));
+    let parts: Vec<&str> = lost.as_deref().into_iter().chain(Some(cost).filter(|cost| !cost.is_empty())).collect();
+    parts.join("; ")
+}
+
+/// Plans to write the indexes of streams anew.
+///
+/// # Errors
+/// The disk fails.
+pub fn plan_index(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp) -> Result<Plan> {
+    let mut plan = Plan::new("index-rebuild", root, now);
+    for entry in streams {
+        let asset = AssetRef::stream(&entry.account, &entry.name);
+        plan.push(Action::RebuildIndex { asset }, format!("rebuilds index.db of {} from the blocks", entry.name), "");
+        plan.note_stream(root, &entry.account, &entry.name)?;
+    }
+    Ok(plan)
+}
+
+/// Plans to let a consumer go on at a sequence, or (`None`) to begin anew by its deliver policy.
+///
+/// # Errors
+/// There is no such consumer, the sequence lies beyond the next message, or the disk fails.
+pub fn plan_consumer(
+    root: &StoreRoot,
+    stream: &StreamEntry,
+    name: &str,
+    keys: &KeyRing,
+    next_seq: Option<u64>,
+    now: Timestamp,
+) -> Result<Plan> {
+    let consumer = ConsumerReader::open(root, stream, name, keys)?;
+    let title = if next_seq.is_some() { "consumer-set" } else { "consumer-reset" };
+    let mut plan = Plan::new(title, root, now);
+    match next_seq {
+        Some(next_seq) => {
+            let reader = StreamReader::open(root, stream, keys)?;
+            let picture = Picture::load(&reader, &mut |_| {})?;
+            let last_seq = picture.totals.last_seq;
+            if next_seq > last_seq.saturating_add(1) {
+                let reason =
+                    format!("{} ends with message {last_seq}, so {next_seq} cannot be the next one", stream.name);
+                return Err(InspectError::refused(reason));
+            }
+            let asset = AssetRef::consumer(&stream.account, &stream.name, name);
+            let does = format!("moves {name} to message {next_seq}; all earlier messages count as acknowledged");
+            let deleted = deleted_as_acknowledged(&reader, &picture, &consumer, next_seq)?;
+            let loses = format!("its list of pending and redelivered messages{deleted}");
+            plan.push(Action::SetConsumer { asset, next_seq }, does, loses);
+        }
+        None => {
+            let file = consumer.rel("o.dat");
+            let does = format!("restarts {name} at the beginning of its deliver policy");
+            plan.push(Action::RemoveFile { file }, does, "its positions: messages are delivered again");
+            if let Some(file) = consumer.log_rel()? {
+                plan.push(Action::RemoveFile { file }, "removes the log of its changes", "");
+            }
+        }
+    }
+    plan.note_stream(root, &stream.account, &stream.name)?;
+    Ok(plan)
+}
+
+/// What a server deletes from a stream that keeps messages until they are acknowledged, once a consumer counts all below `next_seq`
+/// as acknowledged.
+fn deleted_as_acknowledged(
+    reader: &StreamReader,
+    picture: &Picture,
+    consumer: &ConsumerReader,
+    next_seq: u64,
+) -> Result<String> {
+    let retention = reader.meta().json().and_then(|config| config["retention"].as_str());
+    let unless = match retention {
+        Some("workqueue") => "",
+        Some("interest") => ", unless other consumers still need them",
+        Some(_) | None => return Ok(String::new()),
+    };
+    let config = consumer.meta().json();
+    let one = config.and_then(|config| config["filter_subject"].as_str());
+    let many = config.and_then(|config| config["filter_subjects"].as_array());
+    let texts = one.into_iter().chain(many.into_iter().flatten().filter_map(serde_json::Value::as_str));
+    let filters = texts.filter(|text| !text.is_empty()).map(|text| Filter::new(text.as_bytes())).collect();
+    let selection = Selection { last_seq: next_seq.checked_sub(1), filters, ..Selection::default() };
+    let mut acknowledged = SequenceSet::new();
+    for_each(reader, picture, &selection, |message| {
+        acknowledged.insert(message.record.seq);
+        Ok::<_, InspectError>(ControlFlow::Continue(()))
+    })?;
+    if acknowledged.is_empty() {
+        return Ok(String::new());
+    }
+    let runs = messages_text(&runs_of(&acknowledged));
+    Ok(format!("; {runs} of {}: a server deletes what is acknowledged{unless}", reader.name()))
+}

@@ -1,0 +1,141 @@
+//! Rewrites blocks with only the valid records, or only the live messages.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use store::format::compression;
+use store::format::record::RecordKind;
+
+use super::index_build;
+use super::journal::Journal;
+use crate::block::{BlockBytes, Step};
+use crate::picture::Picture;
+use crate::stream::StreamReader;
+use crate::{InspectError, Result};
+
+/// Where a block's file is.
+pub(super) fn block_path(reader: &StreamReader, number: u64) -> PathBuf {
+    reader.path(&format!("msgs/{number}.blk"))
+}
+
+/// Where a block's key file is.
+pub(super) fn key_path(reader: &StreamReader, number: u64) -> PathBuf {
+    reader.path(&format!("msgs/{number}.key"))
+}
+
+/// Gives block files other numbers, and their key files with them, unless those have stayed where the blocks belong.
+///
+/// All of them first get names that servers don't look at, since one may have the name that another gets.
+pub(super) fn rename_blocks(reader: &StreamReader, numbers: &[(u64, u64)], journal: &mut Journal) -> Result<()> {
+    let mut moves = Vec::new();
+    for (from, to) in numbers.iter().copied() {
+        let has_key = reader.key_as(from, to)?.is_some();
+        moves.push((block_path(reader, from), block_path(reader, to)));
+        moves.extend(has_key.then(|| (key_path(reader, from), key_path(reader, to))));
+    }
+    let aside =
+        |path: &PathBuf| path.with_extension(format!("{}.moved", path.extension().unwrap_or_default().display()));
+    for (from, to) in &moves {
+        journal.move_path(from, &aside(to))?;
+    }
+    for (_, to) in &moves {
+        // A key whose block is gone.
+        journal.remove(to)?;
+        journal.move_path(&aside(to), to)?;
+    }
+    Ok(())
+}
+
+/// The valid records of a block, tombstones included.
+pub(super) fn valid_records(reader: &StreamReader, block: &BlockBytes) -> Vec<u8> {
+    let mut kept = Vec::with_capacity(block.plain.len());
+    block.walk(&reader.hasher(block.number), |step| {
+        let (Step::Message { offset, len, .. } | Step::Other { offset, len, .. }) = step;
+        kept.extend_from_slice(block.plain.get(offset..offset.saturating_add(len)).unwrap_or_default());
+    });
+    kept
+}
+
+/// The live messages of a block, and the tombstones that are still needed.
+///
+/// A tombstone is needed while the record that it deletes is somewhere; `is_needed` says so. What was deleted here
+/// leaves a jump in the sequences, which says the same.
+pub(super) fn live_records(
+    reader: &StreamReader,
+    picture: &Picture,
+    block: &BlockBytes,
+    is_needed: impl Fn(u64) -> bool,
+) -> Vec<u8> {
+    let view = picture.block(block.number);
+    let last_seq = picture.totals.last_seq;
+    let mut kept = Vec::with_capacity(block.plain.len());
+    block.walk(&reader.hasher(block.number), |step| {
+        let record = step.record();
+        let (offset, len, is_kept) = match step {
+            Step::Message { offset, len, record } => (offset, len, view.is_live(record.seq) || record.seq == last_seq),
+            Step::Other { offset, len, .. } => {
+                (offset, len, record.seq == last_seq || record.kind == RecordKind::Tombstone && is_needed(record.seq))
+            }
+        };
+        if is_kept {
+            kept.extend_from_slice(block.plain.get(offset..offset.saturating_add(len)).unwrap_or_default());
+        }
+    });
+    kept
+}
+
+/// Writes a block with the messages that only a copy of it has, which a server has set aside, and the index with them.
+pub(super) fn restore_messages(
+    reader: &StreamReader,
+    (number, copy): (u64, &str),
+    journal: &mut Journal,
+) -> Result<()> {
+    let not_found = || InspectError::NotFound { what: "copy of a block", name: copy.to_owned() };
+    let kept = reader.kept_blocks()?.into_iter().find(|kept| kept.name == copy && kept.block.number == number);
+    let kept = kept.ok_or_else(not_found)?;
+    let is_there = reader.block_numbers()?.binary_search(&number).is_ok();
+    let block =
+        if is_there { reader.read_block(number)? } else { BlockBytes { plain: Vec::new(), ..kept.block.clone() } };
+    // Messages ascend; what deletes some may follow in any order.
+    let (mut messages, mut marks) = (BTreeMap::new(), Vec::new());
+    let bytes = |block: &BlockBytes, offset: usize, len: usize| {
+        block.plain.get(offset..offset.saturating_add(len)).unwrap_or_default().to_vec()
+    };
+    block.walk(&reader.hasher(number), |step| match step {
+        Step::Message { offset, len, record } => _ = messages.insert(record.seq, bytes(&block, offset, len)),
+        Step::Other { is_stale: true, .. } => {}
+        Step::Other { offset, len, record, .. } if record.kind != RecordKind::Tombstone => {
+            messages.insert(record.seq, bytes(&block, offset, len));
+        }
+        Step::Other { offset, len, .. } => marks.extend(bytes(&block, offset, len)),
+    });
+    kept.block.walk(&reader.hasher(number), |step| {
+        if let Step::Message { offset, len, record } = step
+            && kept.readable.contains(record.seq)
+        {
+            messages.insert(record.seq, bytes(&kept.block, offset, len));
+        }
+    });
+    let content = messages.into_values().flatten().chain(marks).collect();
+    let is_last = reader.block_numbers()?.last().is_none_or(|last| *last <= number);
+    if !is_there && let Some(key) = reader.kept_key(copy)? {
+        journal.write(&key_path(reader, number), &key)?;
+    }
+    journal.write(&block_path(reader, number), &file_of(&block, content, is_last))?;
+    index_build::rebuild_reviving(reader, kept.readable, journal)
+}
+
+/// The file of a block with this content: compressed and encrypted as it was; the last block is never compressed.
+pub(super) fn file_of(block: &BlockBytes, content: Vec<u8>, is_last: bool) -> Vec<u8> {
+    let compressed = if block.is_compressed && !is_last { compression::compress(&content) } else { None };
+    let mut file = compressed.unwrap_or(content);
+    if let Some(opened) = &block.key {
+        opened.key.apply_keystream(&mut file, 0);
+    }
+    file
+}
+
+/// Whether a block is the one that is appended to.
+pub(super) fn is_last(reader: &StreamReader, number: u64) -> Result<bool> {
+    Ok(reader.block_numbers()?.last() == Some(&number))
+}

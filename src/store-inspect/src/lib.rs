@@ -1,0 +1,33 @@
+//! Stores that no server has open: finding what is wrong with them, and repairing it.
+//!
+//! Everything is read through `store::reader`, whose modules this crate exports too, so a store that no server opens can
+//! still be read. **Invariants:** files are reached only through `disk`. Only [`change`] writes, and always through its
+//! journal. The server does not depend on this crate.
+//!
+//! | module | owns |
+//! |---|---|
+//! | [`verify`], [`finding`] | what is wrong with a store |
+//! | [`backup`] | what is wrong with a backup |
+//! | [`digest`] | the hash of a stream's messages |
+//! | [`change`] | plans, applying and undoing them |
+//! | [`raft`] | the Raft groups of nats-server: peers, term, log, snapshots |
+
+pub mod backup;
+pub mod change;
+pub mod digest;
+pub mod finding;
+#[cfg(test)]
+#[expect(dead_code, reason = "shared with the tests of `store`, which use the rest")]
+#[path = "../../store/src/fixtures.rs"]
+mod fixtures;
+mod missing;
+pub mod raft;
+#[cfg(test)]
+mod tests;
+pub mod verify;
+
+pub use missing::{missing_consumers, missing_streams};
+use store::reader::survey;
+pub use store::reader::{InspectError, Result, asset, block, consumer, key_ring, layout, messages, picture, stream};
+#[cfg(test)]
+use store::{Limits, StoreConfig, StoreKeys, StoreLocation, format};
