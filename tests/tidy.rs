@@ -33,6 +33,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("jetstream", 2),
     ("options", 2),
     ("monitor", 2),
+    ("jetstream-cluster", 3),
     ("store-holders", 3),
     ("client", 3),
     ("server-core", 3),

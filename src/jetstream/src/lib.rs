@@ -10,6 +10,8 @@
 mod consumer;
 mod environment;
 mod input;
+#[cfg(test)]
+mod instant_log;
 mod outputs;
 mod stream;
 
@@ -18,6 +20,6 @@ pub use environment::{BatchKind, Environment, InterestWatch, PublishLimits, Turn
 pub use input::{Input, InputKind};
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
-    ConsumerBackup, ConsumerCounts, Listener, Purged, StateWrites, Stream, StreamParts, SubscriptionChange,
+    ConsumerBackup, ConsumerCounts, DirectGets, Listener, Purged, StateWrites, Stream, StreamParts, SubscriptionChange,
     TraceResult, WrittenStates, store_config,
 };

@@ -4,8 +4,9 @@ use clock::{Moment, Now, Rng, Timestamp};
 use jetstream::{Environment, Input, InputKind, Outputs, Stream, StreamParts, Turn, store_config};
 use jetstream_api::StreamConfig;
 use jetstream_api::request::PurgeRequest;
+use jetstream_cluster::{Applied, EntryId, LeaderStore};
 use serde::Deserialize;
-use store::{Durability, MemoryStore};
+use store::{Durability, MemoryStore, StreamStore};
 
 /// Answers: subject, headers, payload.
 type Answers = Vec<(String, String, String)>;
@@ -41,11 +42,23 @@ impl Environment for Nobody {
     }
 }
 
+/// Commits what a leader has changed.
+fn commit(stream: &mut Stream, turn: &mut Turn<'_>) {
+    stream.end_round();
+    let Some(store) = stream.store_as_mut::<LeaderStore>() else { return };
+    for entry in store.take_entries(turn.now.wall) {
+        let last = store.applied().last();
+        store.apply(EntryId { index: last.index + 1, ..last }, &entry).expect("its own entry");
+    }
+    stream.handle_applied(turn);
+}
+
 fn run(stream: &mut Stream, step: &Step, now: Now, rng: &mut Rng) -> Answers {
     let mut outputs = Outputs::default();
     let mut turn = Turn { now, outputs: &mut outputs, rng, environment: &Nobody };
     if let Some(purge) = &step.purge {
         stream.purge(purge, &mut turn).expect("purges are allowed");
+        commit(stream, &mut turn);
         return Answers::new();
     }
     let input = Input {
@@ -56,6 +69,7 @@ fn run(stream: &mut Stream, step: &Step, now: Now, rng: &mut Rng) -> Answers {
         payload: step.payload.as_bytes(),
     };
     stream.handle(&input, &mut turn);
+    commit(stream, &mut turn);
     assert!(stream.start_sync(&mut turn).is_none(), "memory needs no sync");
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("answers are text");
     let is_answer = |subject: &[u8]| subject.starts_with(b"_R.");
@@ -72,13 +86,22 @@ fn mask(headers: &str) -> String {
 
 #[test]
 fn answers_are_those_of_nats_server() {
+    compare(|_, store| store);
+}
+
+#[test]
+fn those_of_a_leader_are_too() {
+    compare(|config, store| Box::new(LeaderStore::new(Applied::new(config.clone(), store).expect("memory"))));
+}
+
+fn compare(wrap: fn(&StreamConfig, Box<MemoryStore>) -> Box<dyn StreamStore>) {
     let scenarios: Vec<Scenario> = serde_json::from_str(include_str!("data/ingest.json")).expect("valid");
     let mut differences = Vec::new();
     let mut steps = 0;
     for Scenario { name, config, steps: script } in scenarios {
         let mut now = Now { wall: Timestamp::parse("2026-05-01T00:00:00Z").expect("valid"), mono: Moment::default() };
         let mut rng = Rng::seeded(1);
-        let store = Box::new(MemoryStore::new(store_config(&config, false, Durability::Synced)));
+        let store = wrap(&config, Box::new(MemoryStore::new(store_config(&config, false, Durability::Synced))));
         let parts = StreamParts { config, created: now.wall, account: "$G".to_owned(), domain: None, store };
         let mut stream = Stream::open(parts, now.wall).expect("memory doesn't fail");
         for (place, step) in script.iter().enumerate() {

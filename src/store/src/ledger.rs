@@ -13,6 +13,12 @@ impl Position {
         Self(self.0 + 1)
     }
 
+    /// The position after so many changes.
+    #[must_use]
+    pub const fn after(count: u64) -> Self {
+        Self(count)
+    }
+
     /// How many changes it counts.
     #[must_use]
     pub const fn count(self) -> u64 {

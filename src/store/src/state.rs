@@ -2,6 +2,8 @@
 
 use clock::Timestamp;
 
+use crate::error::{Error, Result};
+use crate::format::record::FIRST_SEQUENCE_MAX;
 use crate::ledger::Position;
 use crate::sequence_set::SequenceSet;
 
@@ -136,6 +138,22 @@ pub enum Purge {
         /// How many stay.
         keep: u64,
     },
+}
+
+impl Purge {
+    /// The last sequence of a stream after the purge, if it is `last_seq` before: a purge beyond the end moves the end.
+    ///
+    /// # Errors
+    /// [`Error::BeginsTooHigh`] if too few sequences would be left.
+    pub fn last_seq_after(&self, last_seq: u64) -> Result<u64> {
+        match self {
+            Self::Below(seq) if *seq > FIRST_SEQUENCE_MAX.max(last_seq + 1) => {
+                Err(Error::BeginsTooHigh { seq: *seq, seq_max: FIRST_SEQUENCE_MAX })
+            }
+            Self::Below(seq) => Ok(seq.saturating_sub(1).max(last_seq)),
+            Self::All | Self::Matching { .. } | Self::Keeping { .. } => Ok(last_seq),
+        }
+    }
 }
 
 /// Live bytes, and bytes that the blocks take uncompressed as far as that is known.

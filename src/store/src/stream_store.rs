@@ -22,7 +22,7 @@ macro_rules! stream_store {
      $(fn $name:ident(&mut self $(, $arg:ident: $kind:ty)*) $(-> $result:ty)?;)*
      $(ref fn $ref_name:ident(&self $(, $ref_arg:ident: $ref_kind:ty)*) -> $ref_result:ty;)*) => {
         $(#[$outer])*
-        pub trait StreamStore: std::fmt::Debug + Send {
+        pub trait StreamStore: std::any::Any + std::fmt::Debug + Send {
             $(
                 #[doc = concat!("See [`BlockStore::", stringify!($name), "`].")]
                 ///
@@ -34,6 +34,31 @@ macro_rules! stream_store {
                 #[doc = concat!("See [`BlockStore::", stringify!($ref_name), "`].")]
                 fn $ref_name(&self $(, $ref_arg: $ref_kind)*) -> $ref_result;
             )*
+
+            /// Whether changes are recorded for a log. Then they take effect only when they become durable, and those of one
+            /// round do so together or not at all. The methods below matter only for such a store.
+            fn holds_rounds_together(&self) -> bool {
+                false
+            }
+
+            /// Whether a change in flight may remove a message, whose subject the filter matches. Limits and expiry do not count.
+            fn is_removing(&self, _seq: u64, _subject: &Filter) -> bool {
+                false
+            }
+
+            /// How many messages a purge on request has removed, once its position is durable. It is returned once.
+            fn take_purge_count(&mut self, _position: Position) -> Option<u64> {
+                None
+            }
+
+            /// Records the stream's configuration, after [`StreamStore::update_config`].
+            fn record_config(&mut self, _json: &[u8]) {}
+
+            /// Records the message ID of the last sequence. [`StreamStore::message_ids`] returns all of the duplicate window.
+            fn record_message_id(&mut self, _id: &[u8], _now: Timestamp) {}
+
+            /// Takes back the message IDs from a sequence on, because their messages were rejected after all.
+            fn revoke_message_ids(&mut self, _from: u64) {}
         }
 
         impl<B: Backing> StreamStore for BlockStore<B> {
@@ -48,7 +73,7 @@ macro_rules! stream_store {
 }
 
 stream_store! {
-    /// The messages of one stream: [`crate::FileStore`] or [`crate::MemoryStore`].
+    /// The messages of one stream: [`crate::FileStore`], [`crate::MemoryStore`], or the store of a replicated stream's leader.
     ///
     /// One owner calls it; nothing in it waits but the disk. A change gets a [`Position`] when it is made and is durable
     /// once [`StreamStore::durable`] has reached that: [`StreamStore::start_sync`] says what to sync, anyone may run it,

@@ -62,6 +62,7 @@ impl Consumer {
             Some(AckKind::Next(request)) => {
                 self.sample(ack, now, upstream, turn);
                 self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream);
+                self.count_pending(upstream);
                 self.handle_pull(reply, request, turn);
             }
             Some(AckKind::Nak(delay)) => {

@@ -98,6 +98,7 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
         turn: &mut Turn<'_>,
     ) -> store::Result<Found> {
+        self.cursor.count(&self.settings.filters, upstream.store)?;
         if let Some(seq) = self.redelivery.peek() {
             if self.give_up_if_exceeded(seq, upstream, turn) || !self.store.state().pending.contains_key(&seq) {
                 self.redelivery.pop();

@@ -8,7 +8,8 @@ use crate::environment::Turn;
 impl Consumer {
     /// The state as clients see it. Pull requests whose clients are gone are not counted.
     #[must_use]
-    pub fn info(&mut self, upstream: &Upstream<'_>, turn: &mut Turn<'_>) -> ConsumerInfo {
+    pub fn info(&mut self, upstream: &mut Upstream<'_>, turn: &mut Turn<'_>) -> ConsumerInfo {
+        self.count_pending(upstream);
         let now = self.read_time(turn);
         if self.settings.is_pull {
             self.check_waiting(false, now, turn);

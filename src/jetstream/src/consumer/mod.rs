@@ -365,6 +365,17 @@ impl Consumer {
         self.store.stop()
     }
 
+    /// Ends it on a server that no longer leads its stream: waiting clients are notified.
+    pub(crate) fn resign(&mut self, turn: &mut Turn<'_>) {
+        self.waiting.drain(|request| status::leadership_change(turn.outputs, request));
+    }
+
+    /// Counts the messages that were never delivered, if that was put off. Due before [`Consumer::handle_pull`].
+    pub fn count_pending(&mut self, upstream: &mut Upstream<'_>) {
+        let counted = self.cursor.count(&self.settings.filters, upstream.store);
+        self.note(counted);
+    }
+
     /// Ends it for good: whoever waits is told, and the files are removed.
     ///
     /// # Errors

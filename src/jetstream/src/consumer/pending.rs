@@ -22,6 +22,8 @@ pub(super) struct Cursor {
     next_seq: u64,
     skip: Option<SkipList>,
     num_pending: u64,
+    /// Whether `num_pending` means nothing yet: a new leader with many consumers counts only for those that are used.
+    is_uncounted: bool,
     /// Whether there was nothing at the last look, and nothing was stored since.
     is_exhausted: bool,
 }
@@ -76,8 +78,16 @@ impl Cursor {
                 }
             }
         }
-        cursor.recount(filters, store)?;
+        cursor.is_uncounted = true;
+        if !store.holds_rounds_together() {
+            cursor.recount(filters, store)?;
+        }
         Ok(cursor)
+    }
+
+    /// Counts what is left in the store, if that was put off.
+    pub(super) fn count(&mut self, filters: &[Filter], store: &mut dyn StreamStore) -> Result<()> {
+        if self.is_uncounted { self.recount(filters, store) } else { Ok(()) }
     }
 
     /// Counts what is left in the store.
@@ -87,6 +97,7 @@ impl Cursor {
             None => store.count_matches(filters, self.next_seq)?,
             Some(skip) => skip.seqs.len() as u64 + store.count_matches(filters, skip.resume_after + 1)?,
         };
+        self.is_uncounted = false;
         Ok(())
     }
 
@@ -144,7 +155,7 @@ impl Cursor {
             skip.seqs = kept;
             self.end_skipping();
         }
-        self.recount(filters, store)
+        if self.is_uncounted { Ok(()) } else { self.recount(filters, store) }
     }
 
     /// Loads the next message that was never delivered; whether there is one.

@@ -40,6 +40,11 @@ pub(super) fn server_shutdown(outputs: &mut Outputs, request: &Request) {
     with_rest(outputs, request, "409 Server Shutdown");
 }
 
+/// Another server leads the stream now.
+pub(super) fn leadership_change(outputs: &mut Outputs, request: &Request) {
+    with_rest(outputs, request, "409 Leadership Change");
+}
+
 /// What a heartbeat tells.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Heartbeat<'a> {

@@ -246,6 +246,7 @@ impl Stream {
     fn take_back(&mut self, first: u64) {
         self.in_flight.purge(|seq, _| seq >= first);
         self.dedupe.revoke_from(first);
+        self.store.revoke_message_ids(first);
         for seq in first..=self.last.seq {
             // A store that fails here refuses everything from now on, and recovery takes the rest away.
             let _ = self.store.remove(seq, Removal::Mark);

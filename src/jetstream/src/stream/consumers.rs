@@ -275,8 +275,10 @@ impl Stream {
             }
             InputKind::Pull => {
                 let name = subject.rsplit('.').next().unwrap_or_default();
-                let handled =
-                    self.with_consumer(name, turn, |consumer, _, turn| take_pull_request(consumer, input, turn));
+                let handled = self.with_consumer(name, turn, |consumer, upstream, turn| {
+                    consumer.count_pending(upstream);
+                    take_pull_request(consumer, input, turn);
+                });
                 if handled.is_none() {
                     send_no_responders(input, turn);
                 }

@@ -149,6 +149,7 @@ impl Stream {
     fn load_counter(&mut self, subject: &[u8]) -> Result<Running, ApiError> {
         let broken = || ErrorCode::MessageCounterBroken.error();
         let last = self.store.load_last(&Filter::new(subject)).map_err(|_| broken())?;
+        let last = last.filter(|last| !self.rounds.is_purging(last.seq, subject));
         let Some(last) = last else { return Ok(Running { seq: 0, value: Decimal::ZERO, sources: Sources::new() }) };
         let sources = match Fields::read(&last.headers).counter_sources {
             b"" => Sources::new(),

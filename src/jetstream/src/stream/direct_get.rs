@@ -2,12 +2,12 @@
 //!
 //! Source: ADR-31, direct get of JetStream messages; NATS documentation, "JetStream wire API reference".
 
-use jetstream_api::API_LEVEL;
 use jetstream_api::api_subjects::DIRECT_GET_PREFIX;
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::json;
 use jetstream_api::request::MsgGetRequest;
-use store::Filter;
+use jetstream_api::{API_LEVEL, StreamConfig};
+use store::{Filter, StoredMessage, StreamStore};
 
 use super::Stream;
 use super::consumers::send_no_responders;
@@ -67,7 +67,7 @@ impl Stream {
         if let Some(key) = only_key(input) {
             return self.is_in_flight(&Filter::new(key));
         }
-        let Ok(request) = self.read_get(input) else { return false };
+        let Ok(request) = DirectGets::read_get(input) else { return false };
         if !request.last_by_subj.is_empty() {
             return self.is_in_flight(&Filter::new(request.last_by_subj.as_bytes()));
         }
@@ -84,7 +84,7 @@ impl Stream {
             return false;
         }
         // Those who read on from a sequence mostly find enough that is durable.
-        let Ok(from) = self.start_of(&request) else { return true };
+        let Ok(from) = self.direct_gets().start_of(&request) else { return true };
         let filters = [filter];
         match u64::try_from(request.batch).unwrap_or(0) {
             0 | 1 => !self.store.load_next_into(&filters, from, &mut self.loaded).unwrap_or(false),
@@ -94,6 +94,30 @@ impl Stream {
 
     /// Responds to a direct get with what is durable.
     pub(super) fn answer_direct_get(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
+        // What is durable already is settled first, so that nobody sees what was replaced.
+        self.handle_durable(turn);
+        self.direct_gets().answer(input, turn);
+    }
+
+    fn direct_gets(&mut self) -> DirectGets<'_> {
+        DirectGets { config: &self.config, store: self.store.as_mut(), loaded: &mut self.loaded }
+    }
+}
+
+/// What direct gets are answered from. A follower has it without a [`Stream`].
+#[derive(Debug)]
+pub struct DirectGets<'a> {
+    /// The stream's configuration.
+    pub config: &'a StreamConfig,
+    /// Its messages.
+    pub store: &'a mut dyn StreamStore,
+    /// A message to load into.
+    pub loaded: &'a mut StoredMessage,
+}
+
+impl DirectGets<'_> {
+    /// Responds to a direct get that has a reply subject.
+    pub fn answer(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
         let is_for_itself = stream_of(input.subject) == self.config.name.as_bytes();
         let is_allowed = if is_for_itself { self.config.allow_direct } else { self.config.mirror_direct };
         if !is_allowed {
@@ -112,9 +136,7 @@ impl Stream {
         if let Some(key) = only_key(input) {
             return self.get_last(key, input.reply, turn);
         }
-        let request = self.read_get(input)?;
-        // What is durable already is settled first, so that nobody sees what was replaced.
-        self.handle_durable(turn);
+        let request = Self::read_get(input)?;
         if !request.multi_last.is_empty() {
             return self.get_multi(&request, input.reply, turn);
         }
@@ -127,15 +149,14 @@ impl Stream {
 
     /// The last message of one subject, as readers of buckets ask for it.
     fn get_last(&mut self, key: &[u8], reply: &[u8], turn: &mut Turn<'_>) -> Result<(), Status> {
-        self.handle_durable(turn);
-        if !self.store.load_last_into(&Filter::new(key), &mut self.loaded).unwrap_or(false) {
+        if !self.store.load_last_into(&Filter::new(key), self.loaded).unwrap_or(false) {
             return Err(NOT_FOUND);
         }
         self.send_loaded(reply, None, false, turn);
         Ok(())
     }
 
-    fn read_get(&self, input: &Input<'_>) -> Result<MsgGetRequest, Status> {
+    fn read_get(input: &Input<'_>) -> Result<MsgGetRequest, Status> {
         let rest = input.subject.strip_prefix(DIRECT_GET_PREFIX.as_bytes()).unwrap_or_default();
         let prefix = 1 + stream_of(input.subject).len() + 1;
         let subject = rest.get(prefix..);
@@ -162,12 +183,12 @@ impl Stream {
         let has_next = !request.next_by_subj.is_empty();
         let found = if has_next {
             let filter = Filter::new(request.next_by_subj.as_bytes());
-            self.store.load_next_into(&[filter], seq, &mut self.loaded).unwrap_or(false)
+            self.store.load_next_into(&[filter], seq, self.loaded).unwrap_or(false)
         } else if seq > 0 {
-            self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false)
+            self.store.load_seq_into(seq, self.loaded).unwrap_or(false)
         } else {
             let filter = Filter::new(request.last_by_subj.as_bytes());
-            self.store.load_last_into(&filter, &mut self.loaded).unwrap_or(false)
+            self.store.load_last_into(&filter, self.loaded).unwrap_or(false)
         };
         if !found {
             return Err(NOT_FOUND);
@@ -191,7 +212,7 @@ impl Stream {
         let pending = self.store.count_matches(&filters, seq).map_err(|_| NOT_FOUND)?;
         let mut progress = Progress { pending, ..Progress::default() };
         while progress.sent < u64::try_from(request.batch).unwrap_or(0) {
-            if !self.store.load_next_into(&filters, seq, &mut self.loaded).unwrap_or(false) {
+            if !self.store.load_next_into(&filters, seq, self.loaded).unwrap_or(false) {
                 if progress.sent > 0 && request.batch > 1 {
                     break;
                 }
@@ -237,7 +258,7 @@ impl Stream {
         let bytes_max = bytes_max(request, turn);
         let mut progress = Progress { pending: seqs.len() as u64, ..Progress::default() };
         for seq in seqs {
-            if !self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false) {
+            if !self.store.load_seq_into(seq, self.loaded).unwrap_or(false) {
                 return Err(NOT_FOUND);
             }
             progress.pending -= 1;

@@ -101,6 +101,10 @@ impl Stream {
         }
         in_flight.forget_done();
         self.in_flight = in_flight;
+        // After the messages: consumers count again what is left, and must not be told of any of it later.
+        while let Some(purge) = self.rounds.pop_purge(durable) {
+            self.finish_purge(purge.is_of_all, turn);
+        }
         self.handle_removed(turn);
         self.keep_left_ids(turn.now.wall, false);
         self.answer_acks(turn);
@@ -158,8 +162,9 @@ impl Stream {
         replaced
     }
 
-    /// Purges what a message replaces. It waits until the message is durable: else a crash could leave neither.
-    fn replace(&mut self, seq: u64, subject: &[u8], extra: &Extra) -> Result<(), store::Error> {
+    /// Purges what a message replaces. Unless the store holds rounds together, that waits until the message is durable: else a
+    /// crash could leave neither.
+    pub(super) fn replace(&mut self, seq: u64, subject: &[u8], extra: &Extra) -> Result<(), store::Error> {
         let rollup = extra.rollup.map(|rollup| match rollup {
             Rollup::Subject => Purge::Matching { filter: Filter::new(subject), below: Some(seq) },
             Rollup::All => Purge::Below(seq),

@@ -248,8 +248,17 @@ impl Stream {
             return if is_missing { Err(error()) } else { Ok(()) };
         };
         let about = expected.last_subject_seq_subject;
-        let last = self.last_seq_on(if about.is_empty() { subject } else { about })?;
+        let last = self.settled_seq_on(if about.is_empty() { subject } else { about })?;
         if last == wanted { Ok(()) } else { Err(wrong_last_sequence(last)) }
+    }
+
+    /// As [`Stream::last_seq_on`], for a condition. It cannot be decided while that message is about to be removed.
+    pub(super) fn settled_seq_on(&mut self, pattern: &[u8]) -> Result<u64, ApiError> {
+        let last = self.last_seq_on(pattern)?;
+        if self.rounds.are_held() && last > 0 && self.store.is_removing(last, &Filter::new(pattern)) {
+            return Err(ErrorCode::StreamExpectedLastSeqPerSubjectNotReady.error());
+        }
+        Ok(last)
     }
 
     /// The last sequence on the subjects of a filter, in flight or durable; 0 if there is none.
@@ -357,6 +366,7 @@ impl Stream {
             let position = self.store.skip(1, turn.now.wall).map_err(|error| store_error(&error))?;
             self.last.advance(self.last.seq + 1, message.fields.msg_id);
             self.remember_id(message.fields.msg_id, turn);
+            self.replace_in_round(&message.subject, &mut extra)?;
             self.in_flight.push((self.last.seq, position), (&message.subject, reply), Outcome::Skipped, extra);
             return Ok(self.last.seq);
         }
@@ -374,15 +384,27 @@ impl Stream {
         self.last.advance(appended.seq, message.fields.msg_id);
         self.remember_id(message.fields.msg_id, turn);
         self.note_schedule(appended.seq, appended.timestamp, &message, turn.now.wall);
+        self.replace_in_round(&message.subject, &mut extra)?;
         let texts = (message.subject.as_ref(), reply);
         self.in_flight.push((appended.seq, appended.position), texts, Outcome::Stored, extra);
         Ok(appended.seq)
     }
 
+    /// Purges what the last message replaces, if the store makes both durable together.
+    #[inline]
+    fn replace_in_round(&mut self, subject: &[u8], extra: &mut Option<Box<Extra>>) -> Result<(), ApiError> {
+        let Some(extra) = extra.as_deref_mut().filter(|_| self.rounds.are_held()) else { return Ok(()) };
+        self.replace(self.last.seq, subject, extra).map_err(|error| store_error(&error))?;
+        (extra.rollup, extra.ended_schedule) = (None, Vec::new());
+        Ok(())
+    }
+
     fn remember_id(&mut self, id: &[u8], turn: &Turn<'_>) {
         if !id.is_empty() {
             self.dedupe.insert(id, self.last.seq, turn.now.wall);
-            if self.dedupe.len() == 1 {
+            if self.rounds.are_held() {
+                self.store.record_message_id(id, turn.now.wall);
+            } else if self.dedupe.len() == 1 {
                 self.follow_removals();
             }
         }

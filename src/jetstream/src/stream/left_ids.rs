@@ -20,9 +20,12 @@ pub(super) struct LeftIds {
 }
 
 impl Stream {
-    /// Whether ids outlive their messages: a mirror checks none, and memory keeps nothing.
+    /// Whether ids outlive their messages: a mirror checks none, memory keeps nothing, and a log has all of them anyway.
     fn keeps_ids(&self) -> bool {
-        self.config.storage == StorageType::File && self.config.mirror.is_none() && self.dedupe.len() > 0
+        !self.rounds.are_held()
+            && self.config.storage == StorageType::File
+            && self.config.mirror.is_none()
+            && self.dedupe.len() > 0
     }
 
     /// Has the store report messages that leave the stream, if consumers or message ids need that.

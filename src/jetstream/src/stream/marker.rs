@@ -54,7 +54,7 @@ impl Stream {
             // Whatever had expired by then has its marker, or needs none.
             self.store.expire(put_at)?;
         }
-        if !self.has_markers() || !self.put_markers(turn)? {
+        if !self.has_markers() || !self.put_markers(turn)? || self.rounds.are_held() {
             self.store.expire(turn.now.wall)?;
         }
         self.handle_removed(turn);
@@ -76,7 +76,8 @@ impl Stream {
             }
         }
         let has_put = self.last.seq > before;
-        if has_put {
+        // A store that holds rounds together removes the messages with their markers.
+        if has_put && !self.rounds.are_held() {
             self.publishing.markers = Markers { last_seq: self.last.seq, put_at: Some(turn.now.wall) };
         }
         Ok(has_put)

@@ -20,6 +20,7 @@ mod marker;
 mod postponed;
 mod recover;
 mod remove;
+mod rounds;
 mod schedule;
 mod sourcing;
 mod staging;
@@ -44,6 +45,7 @@ use in_flight::{AckText, HeldAcks, InFlight};
 use left_ids::LeftIds;
 use marker::Markers;
 use postponed::PostponedRequests;
+use rounds::Rounds;
 use schedule::Schedules;
 use sourcing::Sourcing;
 
@@ -52,6 +54,7 @@ use crate::input::{Input, InputKind};
 
 pub use backup::ConsumerBackup;
 pub use consumer_set::ConsumerCounts;
+pub use direct_get::DirectGets;
 pub(crate) use in_flight::write_decimal;
 pub use remove::Purged;
 pub use sourcing::{Listener, SubscriptionChange};
@@ -83,6 +86,7 @@ pub struct Stream {
     created: Timestamp,
     domain: Option<String>,
     store: Box<dyn StreamStore>,
+    rounds: Rounds,
     rules: Rules,
     ack_text: AckText,
     /// The last message that was assigned.
@@ -158,6 +162,7 @@ impl Stream {
         let StreamParts { config, created, account, domain, store } = parts;
         let state = store.state();
         let mut stream = Self {
+            rounds: Rounds::of(&*store),
             rules: Rules::new(&config),
             ack_text: AckText::new(&config.name, domain.as_deref()),
             last: LastMessage { seq: state.last_seq, msg_id: Vec::new() },

@@ -16,22 +16,43 @@ const READ_MAX: u64 = 10_000;
 impl Stream {
     /// Reads message ids of the window, and schedules that the store doesn't know. Takes away what a crash has left of an atomic batch.
     pub(super) fn recover(&mut self, now: Timestamp) -> Result<(), store::Error> {
-        if self.config.allow_atomic {
+        // A log never has a part of a batch.
+        if self.config.allow_atomic && !self.rounds.are_held() {
             self.remove_cut_batch()?;
         }
         let schedules_from = if self.config.allow_msg_schedules { self.take_kept_schedules() } else { u64::MAX };
-        let window = self.first_of_window(now)?;
-        let from = schedules_from.min(window);
-        if from < window || self.last.seq.saturating_sub(window) < READ_MAX {
-            self.read_from(from, schedules_from, now)?;
+        if self.rounds.are_held() {
+            self.recover_from_replica(schedules_from, now)?;
         } else {
-            self.dedupe.set_unread();
+            let window = self.first_of_window(now)?;
+            let from = schedules_from.min(window);
+            if from < window || self.last.seq.saturating_sub(window) < READ_MAX {
+                self.read_from(from, schedules_from, now)?;
+            } else {
+                self.dedupe.set_unread();
+            }
         }
         self.dedupe.expire(now);
         if self.last.seq > 0 && self.store.load_seq_into(self.last.seq, &mut self.loaded)? {
             let id = Fields::read(&self.loaded.headers).msg_id;
             self.last.msg_id.clear();
             self.last.msg_id.extend_from_slice(id);
+        }
+        Ok(())
+    }
+
+    /// Takes the message ids of the window from a replica, which knows all of them without reading messages.
+    fn recover_from_replica(&mut self, schedules_from: u64, now: Timestamp) -> Result<(), store::Error> {
+        for id in self.store.message_ids().ids {
+            self.dedupe.insert(&id.id, id.seq, id.time);
+        }
+        let mut next = schedules_from.max(1);
+        while next <= self.last.seq
+            && let Some(message) = self.store.load_next(&[], next)?
+        {
+            next = message.seq + 1;
+            let fields = Fields::read(&message.headers).schedule;
+            self.note_schedule_fields(message.seq, message.timestamp, &message.subject, &fields, now);
         }
         Ok(())
     }

@@ -7,12 +7,13 @@ use jetstream_api::{
 use store::{Filter, Position, Purge, Removal};
 
 use super::Stream;
+use super::rounds::PendingPurge;
 use crate::environment::Turn;
 
 /// What a purge did.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Purged {
-    /// How many messages went.
+    /// How many messages went, if the store knows that at once; see [`Stream::purged_msgs`].
     pub msgs: u64,
     /// The answer follows once this is durable; see [`Stream::is_durable`].
     pub position: Position,
@@ -28,7 +29,7 @@ impl Stream {
     pub fn purge(&mut self, request: &PurgeRequest, turn: &mut Turn<'_>) -> Result<Purged, ApiError> {
         check_purge(&self.config, request)?;
         // Below the first sequence is nothing.
-        if request.seq == 1 {
+        if request.seq == 1 && !self.rounds.are_held() {
             return Ok(Purged { msgs: 0, position: self.store.assigned() });
         }
         let filter = Filter::new(request.filter.as_bytes());
@@ -46,21 +47,40 @@ impl Stream {
             self.keep_left_ids(turn.now.wall, true);
         }
         let purged = self.store.purge_on_request(&what).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
-        if request.keep == 0 {
-            let below = if request.seq == 0 { u64::MAX } else { request.seq };
-            self.in_flight.purge(|seq, subject| seq < below && filter.matches(subject));
-            self.counters.retain(|subject, counter| counter.seq >= below || !filter.matches(subject));
+        let below = match (request.seq, request.keep) {
+            (0, 0) => u64::MAX,
+            (seq, 0) => seq,
+            _ => 0,
+        };
+        self.counters.retain(|subject, counter| counter.seq >= below || !filter.matches(subject));
+        let is_of_all = matches!(what, Purge::All);
+        if self.rounds.are_held() {
+            self.last.seq = what.last_seq_after(self.last.seq).unwrap_or(self.last.seq);
+            let below = below.min(self.last.seq + 1);
+            self.rounds.push_purge(PendingPurge { position: purged.position, filter, below, is_of_all });
+            return Ok(Purged { msgs: 0, position: purged.position });
         }
+        self.in_flight.purge(|seq, subject| seq < below && filter.matches(subject));
         // A purge beyond the end moves the end.
         self.last.seq = self.last.seq.max(request.seq.saturating_sub(1).min(self.store.state().last_seq));
-        self.durable_seq = self.durable_seq.max(self.store.state().last_seq);
-        self.is_purged |= matches!(what, Purge::All);
-        self.handle_purged(turn);
+        self.finish_purge(is_of_all, turn);
         if purged.msgs > 0 {
             self.removed = purged.position;
         }
         self.keep_left_ids(turn.now.wall, true);
         Ok(Purged { msgs: purged.msgs, position: purged.position })
+    }
+
+    /// Does what follows from a purge that has taken effect.
+    pub(super) fn finish_purge(&mut self, is_of_all: bool, turn: &mut Turn<'_>) {
+        self.durable_seq = self.durable_seq.max(self.store.state().last_seq);
+        self.is_purged |= is_of_all;
+        self.handle_purged(turn);
+    }
+
+    /// How many messages a purge has removed, for its response. To be called once, when its position is durable.
+    pub fn purged_msgs(&mut self, purged: Purged) -> u64 {
+        self.store.take_purge_count(purged.position).unwrap_or(purged.msgs)
     }
 
     /// Deletes a message; erases it unless the request says otherwise. The answer follows once the position is durable.

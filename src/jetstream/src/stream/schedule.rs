@@ -27,13 +27,15 @@ pub(super) struct Schedules {
     subjects: BTreeMap<u64, Vec<u8>>,
     /// Whether the store knows them all.
     is_kept: bool,
+    /// The subjects whose schedules the store does not know yet, where it is told of them one by one.
+    changed: Option<BTreeSet<Vec<u8>>>,
 }
 
 impl Schedules {
     /// Adds the schedule of a subject, or replaces it.
     pub(super) fn set(&mut self, subject: &[u8], seq: u64, due_at: Timestamp) {
         self.remove_subject(subject);
-        self.is_kept = false;
+        self.note_changed(subject);
         self.by_subject.insert(subject.to_vec(), (due_at, seq));
         self.by_time.insert((due_at, seq));
         self.subjects.insert(seq, subject.to_vec());
@@ -50,7 +52,14 @@ impl Schedules {
         if let Some((due_at, seq)) = self.by_subject.remove(subject) {
             self.by_time.remove(&(due_at, seq));
             self.subjects.remove(&seq);
-            self.is_kept = false;
+            self.note_changed(subject);
+        }
+    }
+
+    fn note_changed(&mut self, subject: &[u8]) {
+        self.is_kept = false;
+        if let Some(changed) = &mut self.changed {
+            changed.insert(subject.to_vec());
         }
     }
 
@@ -152,11 +161,18 @@ impl Stream {
         if is_schedule { Ok(()) } else { Err(invalid()) }
     }
 
-    /// Tells the store of the schedules if they have changed, before it writes its state.
+    /// Tells the store of the schedules if they have changed, before it writes its state or a round ends.
     pub(super) fn keep_schedules(&mut self) {
-        let Self { config, publishing, store, .. } = self;
+        let Self { config, publishing, store, rounds, .. } = self;
         let schedules = &mut publishing.schedules;
-        if config.allow_msg_schedules && !schedules.is_kept {
+        if let Some(changed) = &mut schedules.changed {
+            for subject in std::mem::take(changed) {
+                match schedules.by_subject.get(&subject) {
+                    Some((due_at, seq)) => store.set_schedule(&subject, *seq, *due_at),
+                    None => store.remove_schedule(&subject),
+                }
+            }
+        } else if config.allow_msg_schedules && !schedules.is_kept {
             let entry = |(subject, (due_at, seq)): (&Vec<u8>, &(Timestamp, u64))| ScheduleEntry {
                 subject: subject.clone(),
                 due_at: *due_at,
@@ -164,6 +180,7 @@ impl Stream {
             };
             store.set_schedules(schedules.by_subject.iter().map(entry).collect());
             schedules.is_kept = true;
+            schedules.changed = rounds.are_held().then(BTreeSet::new);
         }
     }
 
@@ -172,6 +189,9 @@ impl Stream {
         let known = self.store.schedules();
         for entry in known.entries {
             self.publishing.schedules.set(&entry.subject, entry.seq, entry.due_at);
+        }
+        if self.rounds.are_held() && known.stamp > self.last.seq {
+            self.publishing.schedules.changed = Some(BTreeSet::new());
         }
         known.stamp
     }

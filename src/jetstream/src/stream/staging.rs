@@ -135,7 +135,7 @@ impl Stream {
         }
         let last = match stage.expected.get(about) {
             Some(last) => *last,
-            None => self.last_seq_on(about)?,
+            None => self.settled_seq_on(about)?,
         };
         if last != wanted {
             return Err(wrong_last_sequence(last));
@@ -179,7 +179,9 @@ impl Stream {
         if self.config.msgs_max().is_some_and(|max| state.msgs + hidden + stage.msgs > max) {
             return refuse(Refusal::MaxMsgs);
         }
-        if self.config.bytes_max().is_some_and(|max| state.bytes + stage.bytes > max) {
+        // A batch that is taken back from a log would still have rolled up what it was to replace.
+        let bytes = if self.rounds.are_held() { self.store.held_bytes() } else { state.bytes };
+        if self.config.bytes_max().is_some_and(|max| bytes + stage.bytes > max) {
             return refuse(Refusal::MaxBytes);
         }
         let per_subject = self.config.msgs_per_subject_max().filter(|_| self.config.discard_new_per_subject);

@@ -17,6 +17,7 @@ use super::{Stream, StreamParts, store_config};
 use crate::consumer::{Consumer, ConsumerParts, Delivered, consumer_store_config};
 use crate::environment::{Environment, Turn};
 use crate::input::{Input, InputKind};
+use crate::instant_log::{InstantLog, as_leader};
 use crate::outputs::Outputs;
 
 struct Everybody;
@@ -38,6 +39,7 @@ struct Bench {
     stream: Stream,
     now: Now,
     rng: Rng,
+    log: Option<InstantLog>,
 }
 
 impl Bench {
@@ -58,17 +60,23 @@ impl Bench {
         };
         change(&mut config);
         let now = Now { wall: Timestamp::parse("2026-01-01T00:00:00Z").expect("valid"), mono: Moment::default() };
-        let store = store(store_config(&config, false, Durability::Synced));
+        let mut log = InstantLog::if_leader(&config);
+        let store = match &mut log {
+            Some(log) => log.elect(),
+            None => store(store_config(&config, false, Durability::Synced)),
+        };
         let parts = StreamParts { config, created: now.wall, account: "A".to_owned(), domain: None, store };
-        Self { stream: Stream::open(parts, now.wall).expect("memory doesn't fail"), now, rng: Rng::seeded(1) }
+        Self { stream: Stream::open(parts, now.wall).expect("memory doesn't fail"), now, rng: Rng::seeded(1), log }
     }
 
     fn turn(&mut self, act: impl FnOnce(&mut Stream, &mut Turn<'_>)) -> Published {
         let mut outputs = Outputs::default();
         let mut turn = Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &Everybody };
         act(&mut self.stream, &mut turn);
+        self.log.iter_mut().for_each(|log| log.settle(&mut self.stream, &mut turn));
         assert!(self.stream.start_sync(&mut turn).is_none());
         assert_eq!(self.stream.deliver(100, &mut turn), Delivered::Idle);
+        self.log.iter_mut().for_each(|log| log.settle(&mut self.stream, &mut turn));
         let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("text");
         outputs.iter().map(|message| (text(message.to), text(message.headers()), text(message.payload()))).collect()
     }
@@ -118,7 +126,10 @@ impl Bench {
         };
         let store_config = consumer_store_config(&config, Durability::Synced);
         let store: Box<dyn store::ConsumerStore> = match disk {
-            None => Box::new(MemoryConsumerStore::new(store_config)),
+            None => match self.stream.store_as_mut::<jetstream_cluster::LeaderStore>() {
+                Some(leader) => leader.put_consumer(config.clone(), created).1.store,
+                None => Box::new(MemoryConsumerStore::new(store_config)),
+            },
             Some(disk) => {
                 let location = StoreDirectory::new(Arc::new(disk.clone()), Path::new("/"), None);
                 let location = location.consumer_location("A", "S", name);
@@ -150,6 +161,27 @@ impl Bench {
         self.handle(InputKind::Ack, std::str::from_utf8(&ack).expect("text"), "+ACK");
         Some(payload)
     }
+}
+
+/// The other tests are about files and syncs.
+#[test]
+fn a_leader_does_the_same() {
+    let tests: [fn(); 13] = [
+        schedules_publish_until_they_are_over,
+        the_last_message_of_a_subject_leaves_a_marker,
+        markers_and_what_they_replace_go_although_there_is_always_something_to_mark,
+        messages_are_published_again_with_where_they_are,
+        a_work_queue_keeps_what_is_not_acknowledged,
+        only_consumers_that_may_want_a_message_are_asked,
+        a_message_that_is_deleted_is_not_waited_for_although_the_filters_are_others_by_now,
+        interest_keeps_what_somebody_needs,
+        silent_batches_are_given_up_and_said_so,
+        the_next_message_follows_when_one_that_is_out_leaves_the_stream,
+        an_update_takes_effect_at_once,
+        what_is_acknowledged_goes_once_interest_counts,
+        a_consumer_whose_files_tell_no_time_was_made_now,
+    ];
+    tests.into_iter().for_each(as_leader);
 }
 
 #[test]

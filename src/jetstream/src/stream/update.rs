@@ -50,6 +50,9 @@ impl Stream {
             StoreConfig { cache_len_max, checkpoint_interval, block_len, ..store_config(&config, false, durability) };
         let updated = self.store.update_config(wanted);
         updated.map_err(|error| ErrorCode::StreamUpdate.because(error))?;
+        if self.rounds.are_held() {
+            self.store.record_config(&jetstream_api::json::encode(&config));
+        }
         self.rules = Rules::new(&config);
         self.dedupe.set_window(config.duplicate_window.to_duration());
         let old = std::mem::replace(&mut self.config, config);

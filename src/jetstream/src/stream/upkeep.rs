@@ -1,9 +1,10 @@
 //! Periodic work of a stream's owner: background work on the stores, and accounting.
 
 use clock::Timestamp;
-use store::{Lost, Position, Purge, ScrubStep, SyncRequest, UsageChange};
+use store::{Filter, Lost, Position, Purge, ScrubStep, SyncRequest, UsageChange};
 
 use super::Stream;
+use super::rounds::PendingPurge;
 use crate::environment::Turn;
 
 impl Stream {
@@ -65,16 +66,20 @@ impl Stream {
         self.consumers.next_upkeep()
     }
 
-    /// Lets a new stream begin at a sequence; 0 and 1 are where it begins anyway. Durable on return.
+    /// Lets a new stream begin at a sequence; 0 and 1 are where it begins anyway. Durable on return, or with its round.
     ///
     /// # Errors
     /// The disk fails or is full.
     pub fn begin_at(&mut self, first_seq: u64) -> Result<(), store::Error> {
         if first_seq > 1 {
-            self.store.purge(&Purge::Below(first_seq))?;
+            let position = self.store.purge(&Purge::Below(first_seq))?.position;
             self.store.checkpoint()?;
-            self.last.seq = self.store.state().last_seq;
-            self.durable_seq = self.last.seq;
+            self.durable_seq = self.store.state().last_seq;
+            self.last.seq = self.durable_seq.max(first_seq - 1);
+            if self.rounds.are_held() {
+                let filter = Filter::all();
+                self.rounds.push_purge(PendingPurge { position, filter, below: first_seq, is_of_all: false });
+            }
         }
         Ok(())
     }

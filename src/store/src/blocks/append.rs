@@ -5,13 +5,16 @@ use std::io::ErrorKind;
 use clock::Timestamp;
 
 use super::{Backing, Block, BlockStore, Content, Edge, side_counts};
-use crate::config::Durability;
+use crate::config::{Durability, Limits};
 use crate::error::{Error, Refusal, Result};
 use crate::expiry::message_ttl;
 use crate::format::checksum::Hasher;
-use crate::format::record::{RECORD_LEN_MAX, RECORD_LEN_MIN, Record, RecordKind, SEQUENCE_MAX, is_possible_subject};
+use crate::format::record::{
+    RECORD_LEN_MAX, RECORD_LEN_MIN, Record, RecordKind, SEQUENCE_MAX, encoded_len, is_possible_subject,
+};
 use crate::ledger::Position;
 use crate::message::{NewMessage, header_value};
+use crate::replica_store::Ahead;
 use crate::state::Appended;
 
 /// Maximum number of block numbers to try if other files use them.
@@ -43,40 +46,55 @@ impl<B: Backing> BlockStore<B> {
         let NewMessage { subject, headers, payload } = message;
         let record = Record { kind: RecordKind::Message, seq, timestamp, subject, headers, payload };
         let len = record.encoded_len();
+        let is_applying = self.is_applying();
+        // What a leader has accepted is stored.
+        let limits = Limits { refuses_new: self.config.limits.refuses_new && !is_applying, ..self.config.limits };
+        self.admits(message, &limits, Ahead::default())?;
+        self.make_room(len)?;
+        self.push_message(&record);
+        let position = match B::IS_VOLATILE || is_applying {
+            true => self.settle_at_once(subject)?,
+            false => self.ledger.assign_message(seq, len as u64),
+        };
+        Ok(Appended { seq, timestamp, position })
+    }
+
+    /// Checks whether a message can be stored within `limits`, after the changes that are `ahead` of it.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] by a limit, [`Error::TooLarge`], [`Error::BadSubject`]; the disk fails.
+    #[inline]
+    pub fn admits(&mut self, message: NewMessage<'_>, limits: &Limits, ahead: Ahead) -> Result<()> {
+        let NewMessage { subject, headers, payload } = message;
+        let len = encoded_len(subject.len(), headers.len(), payload.len());
         if len > RECORD_LEN_MAX {
             return Err(Error::TooLarge { len, len_max: RECORD_LEN_MAX });
         }
         if subject.len() > usize::from(u16::MAX) || subject.is_empty() || !is_possible_subject(subject) {
             return Err(Error::BadSubject);
         }
-        self.check_refusal(subject, headers, len as u64)?;
-        self.make_room(len)?;
-        self.push_message(&record);
-        let position =
-            if B::IS_VOLATILE { self.settle_volatile(subject)? } else { self.ledger.assign_message(seq, len as u64) };
-        Ok(Appended { seq, timestamp, position })
+        if limits.refuses_new { self.check_refusal(message, len as u64, limits, ahead) } else { Ok(()) }
     }
 
     /// Whether a limit refuses a message of `len` bytes.
     ///
     /// A subject that is at its own limit makes room by dropping its oldest message. So the limits of the stream don't refuse it,
     /// unless the bytes are at theirs and the new message is longer than that one.
-    fn check_refusal(&mut self, subject: &[u8], headers: &[u8], len: u64) -> Result<()> {
-        let limits = self.config.limits;
-        if !limits.refuses_new {
-            return Ok(());
-        }
+    fn check_refusal(&mut self, message: NewMessage<'_>, len: u64, limits: &Limits, ahead: Ahead) -> Result<()> {
+        let NewMessage { subject, headers, .. } = message;
         let on_subject = self.subjects.get(subject).map_or(0, |share| share.total);
+        let on_subject = on_subject.saturating_add_signed(ahead.on_subject);
         let is_subject_full = limits.msgs_per_subject_max.is_some_and(|max| on_subject >= max);
         // A rollup takes the place of all that is there.
         let is_rollup = || header_value(headers, ROLLUP_HEADER).is_some_and(|value| !value.is_empty());
         if is_subject_full && limits.refuses_new_per_subject && !is_rollup() {
             return Err(Refusal::MaxMsgsPerSubject.into());
         }
-        if !is_subject_full && limits.msgs_max.is_some_and(|max| self.msgs >= max) {
+        if !is_subject_full && limits.msgs_max.is_some_and(|max| self.msgs.saturating_add_signed(ahead.msgs) >= max) {
             return Err(Refusal::MaxMsgs.into());
         }
-        let is_over = limits.bytes_max.is_some_and(|max| self.bytes.saturating_add(len) > max);
+        let bytes = self.bytes.saturating_add_signed(ahead.bytes);
+        let is_over = limits.bytes_max.is_some_and(|max| bytes.saturating_add(len) > max);
         if is_over && !(is_subject_full && self.first_len_on(subject)? >= len) {
             return Err(Refusal::MaxBytes.into());
         }
@@ -252,7 +270,7 @@ impl<B: Backing> BlockStore<B> {
     /// Counts a change that stores no message.
     pub(super) fn change(&mut self) -> Result<Position> {
         let position = self.ledger.assign();
-        if B::IS_VOLATILE {
+        if B::IS_VOLATILE || self.is_applying() {
             self.settle(position)?;
         }
         Ok(position)

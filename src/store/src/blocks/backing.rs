@@ -11,7 +11,7 @@ use crate::format::message_ids::{KeptMessageIds, MessageId};
 use crate::sync_request::SyncRequest;
 
 /// Where the bytes of blocks are kept: in files, or nowhere but in the contents that the store holds in memory.
-pub trait Backing: std::fmt::Debug + Send {
+pub trait Backing: std::fmt::Debug + Send + 'static {
     /// Whether nothing is kept, so that contents must stay in memory and every change is durable at once.
     const IS_VOLATILE: bool;
 

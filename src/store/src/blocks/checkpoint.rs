@@ -37,12 +37,12 @@ impl<B: Backing> BlockStore<B> {
 
     /// Writes the state while the store goes on, if it has changed since the last time: after a kill only what came
     /// later is read. Waits for the disk. Returns whether the state on disk is the present one; it is not while a sync
-    /// is under way elsewhere.
+    /// is under way elsewhere. A store to which a log is applied writes none.
     ///
     /// # Errors
     /// The disk fails or is full. The blocks hold everything all the same.
     pub fn checkpoint(&mut self) -> Result<bool> {
-        if B::IS_VOLATILE || self.upkeep.checkpointed == Some(self.ledger.assigned()) {
+        if B::IS_VOLATILE || self.is_applying() || self.upkeep.checkpointed == Some(self.ledger.assigned()) {
             return Ok(true);
         }
         if self.ledger.is_syncing() {
@@ -143,7 +143,8 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn note_high_water(&mut self, is_synced: bool) {
         let seq = self.visible_last();
         self.upkeep.high_water = seq;
-        if B::IS_VOLATILE || seq == 0 {
+        // What follows the last mark of a replica is cut off at its next start.
+        if B::IS_VOLATILE || seq == 0 || self.is_applying() {
             return;
         }
         let newest = self.blocks.iter().rev().take(ANCHORS_MAX - 1).map(|block| block.number);

@@ -16,6 +16,9 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails or is full; the block stays as it was.
     pub fn maintain(&mut self, now: Timestamp) -> Result<bool> {
         self.ledger.check_healthy()?;
+        if !B::IS_VOLATILE && self.is_applying() {
+            return self.maintain_marked();
+        }
         if self.visible_last() > self.upkeep.high_water {
             self.note_high_water(false);
         }
@@ -26,17 +29,10 @@ impl<B: Backing> BlockStore<B> {
             self.seal(number)?;
             return Ok(true);
         }
-        if self.reform_next()? {
+        if self.reform_next()? || self.drop_next_empty()? {
             return Ok(true);
         }
         let last = self.blocks.len() - 1;
-        let empty: Vec<usize> =
-            (0..last).filter(|index| self.blocks.get(*index).is_some_and(Block::is_empty)).collect();
-        for index in empty {
-            if self.drop_block(index)? {
-                return Ok(true);
-            }
-        }
         let due = self.blocks.iter().take(last).position(is_mostly_dead);
         let Some(number) = due.and_then(|index| self.blocks.get(index)).map(|block| block.number) else {
             return Ok(false);
@@ -48,6 +44,19 @@ impl<B: Backing> BlockStore<B> {
             }
         }
         Ok(true)
+    }
+
+    /// Takes one empty block off the books that is not needed; whether there was one.
+    pub(super) fn drop_next_empty(&mut self) -> Result<bool> {
+        let last = self.blocks.len() - 1;
+        let empty: Vec<usize> =
+            (0..last).filter(|index| self.blocks.get(*index).is_some_and(Block::is_empty)).collect();
+        for index in empty {
+            if self.drop_block(index)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Whether the next upkeep syncs what was written: for the state, or before a block is written anew.

@@ -32,6 +32,10 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails or is full, or the store is poisoned.
     pub fn prepare_for_go(&mut self) -> Result<u64> {
         self.ledger.check_healthy()?;
+        if self.is_applying() {
+            // Mending would drop messages that the last mark lists.
+            return Ok(0);
+        }
         let damaged: Vec<u64> = self.blocks.iter().filter(|block| block.is_damaged).map(|block| block.number).collect();
         let mut rewritten = 0;
         for number in damaged {

@@ -47,7 +47,8 @@ impl<B: Backing> BlockStore<B> {
         match written {
             Ok(()) if is_lazy => self.settle(self.ledger.assigned()),
             Ok(()) => Ok(()),
-            Err(Error::Disk(error)) if error.is_disk_full() => Err(self.revoke_unwritten(error)),
+            // What was applied cannot be taken back.
+            Err(Error::Disk(error)) if error.is_disk_full() && !self.is_applying() => Err(self.revoke_unwritten(error)),
             Err(error) => {
                 self.ledger.poison(error.to_string());
                 Err(error)
@@ -154,7 +155,7 @@ impl<B: Backing> BlockStore<B> {
     /// # Errors
     /// As [`BlockStore::flush`].
     pub fn start_upkeep_sync(&mut self, now: Timestamp, wants_state: bool) -> Result<Option<SyncRequest>> {
-        let is_lazy = !B::IS_VOLATILE && self.config.durability == Durability::Written;
+        let is_lazy = !B::IS_VOLATILE && !self.is_applying() && self.config.durability == Durability::Written;
         let has_failed = std::mem::take(&mut self.upkeep.has_failed_aside);
         if !is_lazy || has_failed || self.ledger.is_syncing() || !(wants_state || self.is_upkeep_slow(now)) {
             return Ok(None);
@@ -254,8 +255,8 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    /// What [`BlockStore::settle`] does for a message that is durable because nothing is.
-    pub(super) fn settle_volatile(&mut self, subject: &[u8]) -> Result<Position> {
+    /// What [`BlockStore::settle`] does for a message that is durable at once: in memory, or because a log has it.
+    pub(super) fn settle_at_once(&mut self, subject: &[u8]) -> Result<Position> {
         let position = self.ledger.assign();
         let limits = self.config.limits;
         if let Some(max) = limits.msgs_per_subject_max
@@ -305,6 +306,11 @@ impl<B: Backing> BlockStore<B> {
 
     /// Removes the files of blocks whose end is durable.
     fn remove_doomed(&mut self) -> Result<()> {
+        if !B::IS_VOLATILE && self.is_applying() {
+            // They wait for a mark.
+            self.ledger.advance(self.ledger.assigned());
+            return Ok(());
+        }
         let durable = self.ledger.durable();
         for gone in self.debts.doomed.iter().filter(|doomed| doomed.is_removed && doomed.position <= durable) {
             self.debts.ghosts.remove_range(gone.lowest_seq, gone.last_seq);

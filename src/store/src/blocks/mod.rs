@@ -17,6 +17,7 @@ mod damage;
 mod durable;
 mod filter_counts;
 mod load;
+mod mark;
 mod places;
 mod purge;
 mod purge_room;
@@ -73,6 +74,8 @@ pub struct BlockStore<B> {
     tail_hasher: (u64, Hasher),
     usage: Usage,
     upkeep: Upkeep,
+    /// Present while the entries of a log are applied to the store.
+    marks: Option<Box<mark::Marks>>,
 }
 
 /// What has been written about the store, and when.
@@ -214,6 +217,7 @@ impl<B: Backing> BlockStore<B> {
             tail_hasher,
             usage: Usage::default(),
             upkeep: Upkeep::default(),
+            marks: None,
         }
     }
 

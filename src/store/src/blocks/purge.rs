@@ -5,12 +5,12 @@ use std::collections::VecDeque;
 use clock::Timestamp;
 
 use super::{Backing, Block, BlockStore, Content, Debts, Edge};
-use crate::config::StoreConfig;
-use crate::error::{Error, Result};
+use crate::config::{Durability, StoreConfig};
+use crate::error::Result;
 use crate::expiry::lives_for_ever;
 use crate::filter::Filter;
 use crate::format::checksum::Hasher;
-use crate::format::record::{FIRST_SEQUENCE_MAX, Record};
+use crate::format::record::Record;
 use crate::ledger::Position;
 use crate::message::StoredMessage;
 use crate::state::{Purge, Purged};
@@ -19,20 +19,14 @@ impl<B: Backing> BlockStore<B> {
     /// Removes many messages. The last sequence stays.
     ///
     /// # Errors
-    /// [`Error::BeginsTooHigh`] where the next message would have a sequence without a future; the disk fails or is full, or the store is poisoned. Part
+    /// [`crate::Error::BeginsTooHigh`] where the next message would have a sequence without a future; the disk fails or is full, or the store is poisoned. Part
     /// of the messages may be gone then.
     pub fn purge(&mut self, what: &Purge) -> Result<Purged> {
         self.ledger.check_healthy()?;
-        let before = self.msgs;
+        let (before, last_seq) = (self.msgs, what.last_seq_after(self.last.seq)?);
         match what {
             Purge::All => self.purge_all(self.last)?,
-            Purge::Below(seq) if *seq > FIRST_SEQUENCE_MAX.max(self.last.seq + 1) => {
-                return Err(Error::BeginsTooHigh { seq: *seq, seq_max: FIRST_SEQUENCE_MAX });
-            }
-            Purge::Below(seq) if *seq > self.last.seq => {
-                let time = self.last.time;
-                self.purge_all(Edge { seq: seq.saturating_sub(1).max(self.last.seq), time })?;
-            }
+            Purge::Below(seq) if *seq > self.last.seq => self.purge_all(Edge { seq: last_seq, ..self.last })?,
             Purge::Below(seq) => self.purge_below(*seq)?,
             Purge::Matching { filter, .. } | Purge::Keeping { filter, .. } => {
                 let (to, count_max) = self.extent(what);
@@ -58,6 +52,9 @@ impl<B: Backing> BlockStore<B> {
 
     /// Removes everything and pins `last` as the last sequence used, in one step as far as crashes are concerned.
     pub(super) fn purge_all(&mut self, last: Edge) -> Result<()> {
+        if !B::IS_VOLATILE && self.is_applying() {
+            return self.doom_all(last);
+        }
         let number = self.blocks.back().map_or(0, |block| block.number) + 1;
         let pin = Record::tombstone(last.seq, last.time);
         let mut bytes = Vec::new();
@@ -84,18 +81,38 @@ impl<B: Backing> BlockStore<B> {
             content.push_bytes(&bytes);
         }
         self.blocks = VecDeque::from([block]);
+        self.forget_messages(last);
+        self.debts = Debts { revoked: self.debts.revoked.take(), ..Debts::default() };
+        if bytes.is_empty() && last.seq > 0 && !B::IS_VOLATILE {
+            self.debts.tombstones.push((last.seq, last.time));
+        }
+        Ok(())
+    }
+
+    /// As [`BlockStore::purge_all`], but the files stay until a mark no longer lists them.
+    fn doom_all(&mut self, last: Edge) -> Result<()> {
+        self.last = last;
+        if let Err(error) = self.rotate() {
+            self.ledger.poison(error.to_string());
+            return Err(error);
+        }
+        while self.blocks.len() > 1 {
+            self.doom(0);
+        }
+        self.forget_messages(last);
+        self.debts = Debts { doomed: std::mem::take(&mut self.debts.doomed), ..Debts::default() };
+        if last.seq > 0 { self.bury(last.seq, last.time) } else { Ok(()) }
+    }
+
+    /// Takes all messages off the books, whose blocks are gone.
+    fn forget_messages(&mut self, last: Edge) {
         self.usage.removed_many(self.msgs, self.bytes);
         (self.last, self.msgs, self.bytes) = (last, 0, 0);
         self.subjects.clear();
         self.side.clear();
         self.ledger.revoke_from(0);
         self.upkeep.rewriting = None;
-        self.debts = Debts { revoked: self.debts.revoked.take(), ..Debts::default() };
-        if bytes.is_empty() && last.seq > 0 && !B::IS_VOLATILE {
-            self.debts.tombstones.push((last.seq, last.time));
-        }
         self.cache.forget_sequences();
-        Ok(())
     }
 
     /// As [`Backing::replace_all`] if there is no space for another file: it removes the others first. If it still cannot create
@@ -123,6 +140,10 @@ impl<B: Backing> BlockStore<B> {
 
     /// Takes an empty block off the books and off the disk.
     pub(super) fn discard_block(&mut self, index: usize) -> Result<()> {
+        if self.is_applying() {
+            self.doom(index);
+            return Ok(());
+        }
         let Some(block) = self.blocks.get(index) else { return Ok(()) };
         self.backing.remove_block(block.number)?;
         debug_assert!(block.is_empty());
@@ -233,20 +254,29 @@ impl<B: Backing> BlockStore<B> {
     /// # Errors
     /// The disk fails, or the store is poisoned.
     pub fn expire_some(&mut self, now: Timestamp, msgs_max: u64) -> Result<u64> {
+        self.expire_up_to(now, msgs_max, u64::MAX)
+    }
+
+    /// As [`BlockStore::expire_some`], but no message after `last_seq`: a leader has not seen those when it decided.
+    ///
+    /// # Errors
+    /// The disk fails, or the store is poisoned.
+    pub fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64> {
         self.ledger.check_healthy()?;
+        let last_seq = last_seq.min(self.visible_last());
         let before = self.msgs;
         let mut left = msgs_max;
         if let Some(age_max) = self.config.limits.age_max {
             match self.config.allows_ttl {
-                true => self.expire_mortals(now, now - age_max, &mut left)?,
-                false => self.expire_before(now - age_max, &mut left)?,
+                true => self.expire_mortals(now, now - age_max, last_seq, &mut left)?,
+                false => self.expire_before(now - age_max, last_seq, &mut left)?,
             }
         }
         self.check_due(now, left)?;
         while left > 0
             && let Some((due_at, seq)) = self.side.expiries.next().filter(|(due_at, _)| *due_at <= now)
         {
-            if seq > self.visible_last() {
+            if seq > last_seq {
                 break;
             }
             match self.live_index(seq) {
@@ -290,7 +320,7 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// As [`BlockStore::expire_before`] where some messages may live for ever: those are stepped over, and not looked at again.
-    fn expire_mortals(&mut self, now: Timestamp, limit: Timestamp, left: &mut u64) -> Result<()> {
+    fn expire_mortals(&mut self, now: Timestamp, limit: Timestamp, last_seq: u64, left: &mut u64) -> Result<()> {
         let mut message = StoredMessage::default();
         let mut next = self.side.aging.seq.max(self.first().seq);
         while let Some(seq) = self.next_match(&[], next)? {
@@ -298,7 +328,7 @@ impl<B: Backing> BlockStore<B> {
                 next = seq + 1;
                 continue;
             }
-            if message.timestamp > limit || *left == 0 {
+            if message.timestamp > limit || seq > last_seq || *left == 0 {
                 self.side.aging = Edge { seq, time: message.timestamp };
                 return Ok(());
             }
@@ -320,10 +350,10 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    fn expire_before(&mut self, limit: Timestamp, left: &mut u64) -> Result<()> {
+    fn expire_before(&mut self, limit: Timestamp, last_seq: u64, left: &mut u64) -> Result<()> {
         while *left > 0 {
             let first = self.first();
-            if first.seq > self.visible_last() || first.time > limit {
+            if first.seq > last_seq || first.time > limit {
                 return Ok(());
             }
             *left -= 1;
@@ -367,7 +397,8 @@ impl<B: Backing> BlockStore<B> {
             self.bury_ghosts()?;
         }
         let was_ttl_allowed = self.config.allows_ttl;
-        self.config = StoreConfig { block_len, ..config };
+        let durability = if self.is_applying() { Durability::Written } else { config.durability };
+        self.config = StoreConfig { block_len, durability, ..config };
         if self.config.allows_ttl != was_ttl_allowed {
             self.switch_expiries(self.config.allows_ttl)?;
         }

@@ -29,6 +29,12 @@ impl<B: Backing> BlockStore<B> {
             return Ok(None);
         }
         let position = self.change()?;
+        if how == Removal::Erase
+            && let Some(marks) = self.marks.as_mut().filter(|_| !B::IS_VOLATILE)
+        {
+            marks.owe_erasure(number, position);
+            return Ok(Some(position));
+        }
         let is_told_by_noise = how == Removal::Erase && self.erase(number, seq)?;
         Ok(Some(if is_told_by_noise { self.ledger.durable() } else { position }))
     }
@@ -119,6 +125,10 @@ impl<B: Backing> BlockStore<B> {
             return Ok(());
         }
         self.bury(dead, time)?;
+        if self.is_applying() {
+            // There is no written state.
+            return Ok(());
+        }
         match self.sync_now() {
             // No space to say so, and some is about to be freed: without the state the blocks alone are asked.
             Err(Error::Disk(error)) if error.is_disk_full() => self.backing.remove_state(),
@@ -211,6 +221,12 @@ impl<B: Backing> BlockStore<B> {
             // Its records may be all that tells of the last sequence.
             self.bury(self.last.seq, self.last.time)?;
         }
+        self.doom(index);
+        Ok(true)
+    }
+
+    /// Takes a block off the books; its file stays until that is durable.
+    pub(super) fn doom(&mut self, index: usize) {
         if let Some(block) = self.blocks.remove(index) {
             self.leave_first_block(block.number);
             let lowest_seq = block.content.as_ref().and_then(|content| content.lowest_seq()).unwrap_or(u64::MAX);
@@ -218,7 +234,6 @@ impl<B: Backing> BlockStore<B> {
             let (number, last_seq) = (block.number, block.last.seq);
             self.debts.doomed.push_back(Doomed { number, lowest_seq, last_seq, position, is_removed: false });
         }
-        Ok(true)
     }
 
     /// The tombstones of a block, in memory, without which a message might come back or the last sequence be forgotten.

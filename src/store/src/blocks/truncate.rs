@@ -1,7 +1,7 @@
 //! Going back: cutting off the newest messages, starting over, and taking over deletions of another replica.
 
 use super::{Backing, BlockStore, Content, Edge};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::format::checksum::Hasher;
 use crate::format::record::{Record, RecordKind};
 use crate::format::stream_state::EncodedState;
@@ -14,11 +14,15 @@ impl<B: Backing> BlockStore<B> {
     /// on return. A crash in between leaves messages above it, so the caller repeats it.
     ///
     /// # Errors
-    /// The disk fails or is full, or the store is poisoned.
+    /// The disk fails or is full, or the store is poisoned. [`Error::OutOfOrder`] while a log is applied to it.
     pub fn truncate(&mut self, seq: u64) -> Result<Position> {
         self.ledger.check_healthy()?;
         if seq >= self.last.seq {
             return Ok(self.ledger.assigned());
+        }
+        if self.is_applying() {
+            // Between two marks, blocks only grow.
+            return Err(Error::OutOfOrder { got: seq + 1, last: self.last.seq });
         }
         self.bury_ghosts()?;
         // Numbers of blocks are given out again, too.

@@ -296,6 +296,21 @@ fn ack_one(state: &mut ConsumerState, consumer_seq: u64, stream_seq: u64) {
     }
 }
 
+impl ConsumerState {
+    /// Appends the state without the rounding of `o.dat`.
+    pub fn encode_exact(&self, out: &mut Vec<u8>) {
+        encode_state(self, out);
+    }
+
+    /// Reads what [`ConsumerState::encode_exact`] has written.
+    ///
+    /// # Errors
+    /// The bytes end too early.
+    pub fn decode_exact(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
+        decode_state(cursor)
+    }
+}
+
 /// Appends a state: four sequences, then pending and redelivered, each with its count. Times keep their nanoseconds.
 pub(super) fn encode_state(state: &ConsumerState, out: &mut Vec<u8>) {
     for pair in [state.ack_floor, state.delivered] {

@@ -22,7 +22,13 @@ impl MemoryConsumerStore {
     /// A consumer without state.
     #[must_use]
     pub fn new(config: ConsumerStoreConfig) -> Self {
-        Self { config, state: ConsumerState::default(), ledger: Ledger::default() }
+        Self::with_state(config, ConsumerState::default())
+    }
+
+    /// A consumer with the state that another store had.
+    #[must_use]
+    pub fn with_state(config: ConsumerStoreConfig, state: ConsumerState) -> Self {
+        Self { config, state, ledger: Ledger::default() }
     }
 
     fn commit(&mut self, change: &Change) -> Result<Position> {

@@ -1,5 +1,8 @@
 //! [`Bench`]: a stream in memory, a consumer on a simulated disk, and a clock that stands still until it is moved.
+//!
+//! Within `as_leader`, both have the stores of a leader instead, and a crash is a failover.
 
+use std::any::Any;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
@@ -8,15 +11,18 @@ use std::time::Duration;
 use clock::{Moment, Now, Rng, Timestamp};
 use disk::{CrashOutcome, SimDisk};
 use jetstream_api::api_subjects::AckSubject;
-use jetstream_api::{ConsumerConfig, ConsumerInfo, RetentionPolicy};
+use jetstream_api::{ConsumerConfig, ConsumerInfo, RetentionPolicy, StreamConfig};
+use jetstream_cluster::LeaderStore;
 use store::{
     ConsumerLocation, ConsumerStore, Durability, FileConsumerStore, Filter, MemoryStore, NewMessage, Purge, Removal,
-    StoreConfig,
+    StreamStore,
 };
 
 use crate::consumer::{Consumer, ConsumerParts, Delivered, Lifetime, Upstream, consumer_store_config};
 use crate::environment::{Environment, Turn};
+use crate::instant_log::InstantLog;
 use crate::outputs::Outputs;
+use crate::stream::store_config;
 
 pub(super) const START: i64 = 1_700_000_000_000_000_000;
 /// How long the server runs when the consumer is opened.
@@ -50,9 +56,29 @@ pub(super) struct Sent {
     pub(super) payload: String,
 }
 
+/// The messages of a stream.
+#[derive(Debug)]
+pub(super) struct Messages {
+    pub(super) store: Box<dyn StreamStore>,
+    log: Option<InstantLog>,
+}
+
+impl Messages {
+    fn leader(&mut self) -> Option<&mut LeaderStore> {
+        (self.store.as_mut() as &mut dyn Any).downcast_mut()
+    }
+
+    fn commit(&mut self) {
+        if let Some(mut log) = self.log.take() {
+            log.commit(self.leader().expect("it has a log"));
+            self.log = Some(log);
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Bench {
-    pub(super) stream: MemoryStore,
+    pub(super) stream: Messages,
     pub(super) retention: RetentionPolicy,
     pub(super) consumer: Consumer,
     pub(super) ears: Ears,
@@ -74,13 +100,15 @@ macro_rules! call {
             let $consumer = &mut bench.consumer;
             $body
         };
+        bench.stream.commit();
         bench.note(&outputs);
         bench.remove_released(&released);
         result
     }};
 }
 
-fn upstream<'a>(store: &'a mut MemoryStore, retention: RetentionPolicy, released: &'a mut Vec<u64>) -> Upstream<'a> {
+fn upstream<'a>(stream: &'a mut Messages, retention: RetentionPolicy, released: &'a mut Vec<u64>) -> Upstream<'a> {
+    let store = stream.store.as_mut();
     Upstream { account: "A", name: "S", domain: None, retention, message_bytes_max: 1 << 20, store, released }
 }
 
@@ -100,23 +128,28 @@ fn location(disk: &SimDisk) -> ConsumerLocation {
 }
 
 impl Bench {
-    pub(super) fn new(config: ConsumerConfig, stream: MemoryStore, retention: RetentionPolicy, ears: Ears) -> Self {
+    pub(super) fn new(config: ConsumerConfig, stream: Messages, retention: RetentionPolicy, ears: Ears) -> Self {
         let now = Now { wall: Timestamp::from_nanos(START), mono: Moment::default() + UPTIME };
         Self::start(config, stream, retention, ears, now)
     }
 
     pub(super) fn start(
         config: ConsumerConfig,
-        mut stream: MemoryStore,
+        mut stream: Messages,
         retention: RetentionPolicy,
         ears: Ears,
         now: Now,
     ) -> Self {
         let (disk, mut rng) = (SimDisk::new(1), Rng::seeded(1));
-        let store =
-            FileConsumerStore::create(location(&disk), consumer_store_config(&config, Durability::Synced), META)
-                .expect("an empty disk");
-        let consumer = open(config, now.wall, Box::new(store), &mut stream, retention, &mut rng, &ears, now);
+        stream.commit();
+        let store = match stream.leader() {
+            Some(leader) => leader.put_consumer(config.clone(), now.wall).1.store,
+            None => Box::new(
+                FileConsumerStore::create(location(&disk), consumer_store_config(&config, Durability::Synced), META)
+                    .expect("an empty disk"),
+            ),
+        };
+        let consumer = open(config, now.wall, store, &mut stream, retention, &mut rng, &ears, now);
         Self { stream, retention, consumer, ears, now, sent: Vec::new(), is_over: false, disk, rng }
     }
 
@@ -133,7 +166,7 @@ impl Bench {
 
     fn remove_released(&mut self, released: &[u64]) {
         for seq in released {
-            if let Some(message) = self.stream.load_seq(*seq).expect("memory")
+            if let Some(message) = self.stream.store.load_seq(*seq).expect("memory")
                 && !self.consumer.needs(*seq, &message.subject)
             {
                 self.remove(*seq);
@@ -147,20 +180,23 @@ impl Bench {
     pub(super) fn publish(&mut self, subject: &str, headers: &str, payload: &str) -> u64 {
         let message =
             NewMessage { subject: subject.as_bytes(), headers: headers.as_bytes(), payload: payload.as_bytes() };
-        let seq = self.stream.append(message, self.now.wall).expect("memory").seq;
+        let seq = self.stream.store.append(message, self.now.wall).expect("memory").seq;
+        self.stream.commit();
         self.consumer.handle_stored(seq, subject.as_bytes());
         self.deliver();
         seq
     }
 
     pub(super) fn remove(&mut self, seq: u64) {
-        let Some(message) = self.stream.load_seq(seq).expect("memory") else { return };
-        self.stream.remove(seq, Removal::Mark).expect("memory");
+        let Some(message) = self.stream.store.load_seq(seq).expect("memory") else { return };
+        self.stream.store.remove(seq, Removal::Mark).expect("memory");
+        self.stream.commit();
         call!(self, |consumer, upstream, turn| consumer.handle_removed(seq, &message.subject, upstream, turn));
     }
 
     pub(super) fn purge(&mut self, what: &Purge) {
-        self.stream.purge(what).expect("memory");
+        self.stream.store.purge(what).expect("memory");
+        self.stream.commit();
         call!(self, |consumer, upstream, turn| consumer.handle_purged(upstream, turn));
     }
 
@@ -187,7 +223,10 @@ impl Bench {
     }
 
     pub(super) fn pull(&mut self, reply: &str, body: &str) {
-        call!(self, |consumer, _upstream, turn| consumer.handle_pull(reply.as_bytes(), body.as_bytes(), turn));
+        call!(self, |consumer, upstream, turn| {
+            consumer.count_pending(upstream);
+            consumer.handle_pull(reply.as_bytes(), body.as_bytes(), turn);
+        });
         self.deliver();
     }
 
@@ -290,17 +329,17 @@ impl Bench {
         self.now.mono = Moment::default() + UPTIME;
         let (config, created) = (self.consumer.config().clone(), self.consumer.created());
         let store_config = consumer_store_config(&config, Durability::Synced);
-        let (store, _) = FileConsumerStore::open(location(&self.disk), store_config).expect("a consumer");
-        self.consumer = open(
-            config,
-            created,
-            Box::new(store),
-            &mut self.stream,
-            self.retention,
-            &mut self.rng,
-            &self.ears,
-            self.now,
-        );
+        let store = match &mut self.stream.log {
+            Some(log) => {
+                let leader = log.elect();
+                let parts = leader.consumers().expect("valid").pop().expect("a consumer");
+                self.stream.store = leader;
+                parts.store
+            }
+            None => Box::new(FileConsumerStore::open(location(&self.disk), store_config).expect("a consumer").0),
+        };
+        self.consumer =
+            open(config, created, store, &mut self.stream, self.retention, &mut self.rng, &self.ears, self.now);
     }
 
     /// Makes everything so far durable.
@@ -313,7 +352,7 @@ impl Bench {
 
     /// The last sequence of the stream.
     pub(super) fn stream_last(&self) -> u64 {
-        self.stream.state().last_seq
+        self.stream.store.state().last_seq
     }
 
     /// What is out.
@@ -324,7 +363,8 @@ impl Bench {
     /// The messages of the stream, with their subjects.
     pub(super) fn live(&mut self) -> Vec<(u64, String)> {
         let mut live = Vec::new();
-        while let Some(message) = self.stream.load_next(&[], live.last().map_or(1, |(seq, _)| seq + 1)).expect("memory")
+        while let Some(message) =
+            self.stream.store.load_next(&[], live.last().map_or(1, |(seq, _)| seq + 1)).expect("memory")
         {
             live.push((message.seq, String::from_utf8(message.subject).expect("text")));
         }
@@ -335,7 +375,7 @@ impl Bench {
     pub(super) fn counted_pending(&mut self, from: u64) -> u64 {
         let filters: Vec<Filter> =
             self.consumer.config().filters().iter().map(|filter| Filter::new(filter.as_bytes())).collect();
-        self.stream.count_matches(&filters, from).expect("memory")
+        self.stream.store.count_matches(&filters, from).expect("memory")
     }
 }
 
@@ -344,7 +384,7 @@ fn open(
     config: ConsumerConfig,
     created: Timestamp,
     store: Box<dyn ConsumerStore>,
-    stream: &mut MemoryStore,
+    stream: &mut Messages,
     retention: RetentionPolicy,
     rng: &mut Rng,
     ears: &Ears,
@@ -353,12 +393,19 @@ fn open(
     let (mut outputs, mut released) = (Outputs::default(), Vec::new());
     let parts = ConsumerParts { config, created, store };
     let upstream = &mut upstream(stream, retention, &mut released);
-    Consumer::new(parts, upstream, &mut turn(now, &mut outputs, rng, ears)).expect("stores that work")
+    let consumer = Consumer::new(parts, upstream, &mut turn(now, &mut outputs, rng, ears)).expect("stores that work");
+    stream.commit();
+    consumer
 }
 
 /// A stream in memory.
-pub(super) fn stream(per_subject_max: Option<u64>) -> MemoryStore {
-    let mut config = StoreConfig::new("S");
-    config.limits.msgs_per_subject_max = per_subject_max;
-    MemoryStore::new(config)
+pub(super) fn stream(per_subject_max: Option<u64>) -> Messages {
+    let max_msgs_per_subject = per_subject_max.map_or(-1, u64::cast_signed);
+    let config = StreamConfig { name: "S".to_owned(), max_msgs_per_subject, ..StreamConfig::default() };
+    let mut log = InstantLog::if_leader(&config);
+    let store: Box<dyn StreamStore> = match &mut log {
+        Some(log) => log.elect(),
+        None => Box::new(MemoryStore::new(store_config(&config, false, Durability::Synced))),
+    };
+    Messages { store, log }
 }

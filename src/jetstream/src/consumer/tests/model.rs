@@ -11,6 +11,7 @@ use jetstream_api::{AckPolicy, ConsumerConfig, Nanos, RetentionPolicy};
 use store::Purge;
 
 use super::bench::{Bench, Ears, stream};
+use crate::instant_log::as_leader;
 
 const SUBJECTS: [&str; 4] = ["a.x", "a.y", "b.x", "c"];
 const ACK_WAIT: Duration = Duration::from_secs(5);
@@ -242,6 +243,11 @@ impl Model {
             assert_eq!(left, [], "acknowledged messages stay");
         }
     }
+}
+
+#[test]
+fn the_same_holds_on_leaders_that_fail_over() {
+    as_leader(every_message_is_delivered_until_it_is_acknowledged_and_not_after);
 }
 
 #[test]

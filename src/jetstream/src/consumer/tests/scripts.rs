@@ -11,6 +11,7 @@ use jetstream_api::{ConsumerConfig, RetentionPolicy};
 use store::{Filter, NewMessage, Purge};
 
 use super::bench::{Bench, Ears, START, Sent, stream};
+use crate::instant_log::as_leader;
 
 /// Runs a script; returns it with what came of it.
 fn run(script: &str) -> String {
@@ -109,7 +110,7 @@ impl Runner {
             "stop" => bench.stop(),
             "delete" => bench.delete(),
             "info" => notes.push(info(bench)),
-            "stream" => notes.push(format!("{} messages", bench.stream.state().msgs)),
+            "stream" => notes.push(format!("{} messages", bench.stream.store.state().msgs)),
             other => panic!("no such step: {other}"),
         }
         let is_over = std::mem::take(&mut self.bench.as_mut().expect("there").is_over);
@@ -136,15 +137,15 @@ impl Runner {
                 self.before.push((subject.to_owned(), payload.to_owned()));
             }
             "consumer" => {
-                let mut store = stream(self.per_subject_max);
+                let mut messages = stream(self.per_subject_max);
                 // One message per second, the last a second before the consumer.
                 for (index, (subject, payload)) in self.before.iter().enumerate() {
                     let message = NewMessage { subject: subject.as_bytes(), headers: b"", payload: payload.as_bytes() };
                     let age = Duration::from_secs((self.before.len() - index) as u64);
-                    store.append(message, Timestamp::from_nanos(START) - age).expect("memory");
+                    messages.store.append(message, Timestamp::from_nanos(START) - age).expect("memory");
                 }
                 let ears = Ears { deaf: self.deaf.drain(..).collect(), pressure: 0 };
-                let mut bench = Bench::new(config(rest), store, self.retention, ears);
+                let mut bench = Bench::new(config(rest), messages, self.retention, ears);
                 bench.deliver();
                 self.bench = Some(bench);
             }
@@ -249,6 +250,7 @@ fn scripts_end_as_they_are_written() {
             std::fs::write(&path, &result).expect("writable");
         } else {
             pretty(&path.display().to_string(), &script, &result);
+            pretty(&format!("on a leader, {}", path.display()), &script, &as_leader(|| run(&script)));
         }
         count += 1;
     }

@@ -8,10 +8,11 @@ use std::time::Duration;
 use clock::{Moment, Now, Rng, Timestamp};
 use disk::{CrashOutcome, SimDisk};
 use jetstream_api::{StreamConfig, StreamInfo};
-use store::{Durability, FileStore, StoreLocation, StoredMessage};
+use store::{Durability, FileStore, StoreLocation, StoredMessage, StreamStore};
 
 use crate::environment::{Environment, Turn};
 use crate::input::{Input, InputKind};
+use crate::instant_log::InstantLog;
 use crate::outputs::Outputs;
 use crate::stream::{Listener, Stream, StreamParts, SubscriptionChange, store_config};
 
@@ -55,15 +56,21 @@ pub(super) struct Host {
     /// While this is set, nothing becomes durable.
     pub(super) holds_syncs: bool,
     pub(super) sent: VecDeque<Sent>,
+    log: Option<InstantLog>,
 }
 
-fn open(config: &StreamConfig, disk: &SimDisk, now: Now) -> Stream {
+fn open(config: &StreamConfig, disk: &SimDisk, log: Option<&mut InstantLog>, now: Now) -> Stream {
     let location =
         StoreLocation { disk: Arc::new(disk.clone()), dir: Path::new("/A/streams/S").to_owned(), keys: None };
-    let store = FileStore::open(location, store_config(config, false, Durability::Synced), now.wall)
-        .expect("every crash point recovers");
+    let store: Box<dyn StreamStore> = match log {
+        Some(log) => log.elect(),
+        None => Box::new(
+            FileStore::open(location, store_config(config, false, Durability::Synced), now.wall)
+                .expect("every crash point recovers"),
+        ),
+    };
     let (created, account) = (Timestamp::from_nanos(START), "A".to_owned());
-    let parts = StreamParts { config: config.clone(), created, account, domain: None, store: Box::new(store) };
+    let parts = StreamParts { config: config.clone(), created, account, domain: None, store };
     Stream::open(parts, now.wall).expect("every crash point recovers")
 }
 
@@ -83,8 +90,10 @@ impl Host {
     pub(super) fn new(config: &StreamConfig, seed: u64) -> Self {
         let now = Now { wall: Timestamp::from_nanos(START), mono: Moment::from_nanos(1) };
         let disk = SimDisk::new(seed);
+        let mut log = InstantLog::if_leader(config);
         let mut host = Self {
-            stream: open(config, &disk, now),
+            stream: open(config, &disk, log.as_mut(), now),
+            log,
             disk,
             now,
             rng: Rng::seeded(seed),
@@ -107,6 +116,7 @@ impl Host {
         let mut outputs = Outputs::default();
         let mut turn = Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &self.ears };
         let result = act(&mut self.stream, &mut turn);
+        self.log.iter_mut().filter(|_| !self.holds_syncs).for_each(|log| log.settle(&mut self.stream, &mut turn));
         while !self.holds_syncs
             && let Some(request) = self.stream.start_sync(&mut turn)
         {
@@ -192,13 +202,13 @@ impl Host {
         }
     }
 
-    /// Cuts the power and starts again.
+    /// Cuts the power and starts again, or lets another leader take over.
     pub(super) fn crash(&mut self, outcome: CrashOutcome) {
         self.disk = self.disk.after_crash(outcome);
         self.listeners.clear();
         self.sent.clear();
         let config = self.stream.config().clone();
-        self.stream = open(&config, &self.disk, self.now);
+        self.stream = open(&config, &self.disk, self.log.as_mut(), self.now);
         self.start();
     }
 

@@ -14,6 +14,7 @@ use store::{Durability, MemoryConsumerStore, header_value};
 use super::host::{Host, Sent, config};
 use crate::consumer::{ConsumerParts, consumer_store_config};
 use crate::input::InputKind;
+use crate::instant_log::as_leader;
 
 const SUBJECTS: [&str; 3] = ["o.a", "o.b", "o.c"];
 /// How long everything is well in the end.
@@ -42,9 +43,12 @@ struct World {
 
 impl World {
     fn new(origin: &StreamConfig, copy: &StreamConfig, seed: u64) -> Self {
+        let hosts = || (Host::new(origin, seed), Host::new(copy, seed + 1000));
+        // Every third world consists of leaders, whose crashes are failovers.
+        let (origin, copy) = if seed.is_multiple_of(3) { as_leader(hosts) } else { hosts() };
         Self {
-            origin: Host::new(origin, seed),
-            copy: Host::new(copy, seed + 1000),
+            origin,
+            copy,
             packets: Vec::new(),
             now_ms: 0,
             is_calm: false,
@@ -224,7 +228,7 @@ fn named(name: &str, json: &str) -> StreamConfig {
 #[test]
 fn a_mirror_ends_up_equal() {
     let (mut taken, mut crashes) = (0, 0);
-    for seed in 0..8 {
+    for seed in 0..11 {
         let (origin, mirror) = (named("O", r#"{"subjects":["o.>"]}"#), named("M", r#"{"mirror":{"name":"O"}}"#));
         let mut world = World::new(&origin, &mirror, seed);
         world.run(3000, true);
@@ -262,7 +266,7 @@ fn sourced(world: &mut World) -> BTreeMap<String, Vec<(u64, String, String)>> {
 #[test]
 fn sources_take_every_message_once() {
     let (mut taken, mut crashes) = (0, 0);
-    for seed in 100..108 {
+    for seed in 100..111 {
         let copy = r#"{"sources":[{"name":"O","filter_subject":"o.a"},
             {"name":"O","subject_transforms":[{"src":"o.b","dest":"t.b"},{"src":"o.c","dest":""}]}]}"#;
         let mut world = World::new(&named("O", r#"{"subjects":["o.>"]}"#), &named("S", copy), seed);
@@ -286,7 +290,7 @@ fn sources_take_every_message_once() {
 #[test]
 fn a_work_queue_lets_go_of_what_is_stored_elsewhere() {
     let mut taken = 0;
-    for seed in 200..208 {
+    for seed in 200..211 {
         let origin = named("O", r#"{"subjects":["o.>"],"retention":"workqueue"}"#);
         let mut world = World::new(&origin, &named("S", r#"{"sources":[{"name":"O"}]}"#), seed);
         world.run(2000, false);

@@ -13,6 +13,7 @@ use jetstream_api::response::{ConsumerCreated, Response};
 use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, ErrorCode, SequenceInfo, StreamConfig, StreamSourceInfo};
 
 use super::host::{Host, Sent, config};
+use crate::instant_log::as_leader;
 
 /// When messages of scripts were stored, in nanoseconds since 1970: a second before the next.
 const STORED: u64 = 1_600_000_000_000_000_000;
@@ -254,6 +255,12 @@ fn scripts_end_as_they_are_written() {
                 assert_eq!(expected, got, "{}:{}", path.display(), number + 1);
             }
             assert_eq!(script.lines().count(), result.lines().count(), "{}", path.display());
+        }
+        // A leader never takes messages back, and a failover loses as little as a clean stop.
+        if !path.ends_with("full_disk.txt") {
+            let stopped = run(&script.replace("\ncrash\n", "\nrestart\n")).replace("\nrestart\n", "\ncrash\n");
+            let on_leader = as_leader(|| run(&script)).replace("\nrestart\n", "\ncrash\n");
+            assert_eq!(on_leader, stopped, "{} on a leader", path.display());
         }
         count += 1;
     }

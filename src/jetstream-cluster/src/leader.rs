@@ -1,0 +1,125 @@
+//! [`Leader`]: a replica that runs the stream.
+
+use clock::Timestamp;
+use jetstream::{Stream, StreamParts, SubscriptionChange, Turn};
+use jetstream_api::{ApiError, ConsumerConfig};
+
+use crate::applied::{Applied, EntryId};
+use crate::change::Change;
+use crate::error::LocalFault;
+use crate::leader_store::LeaderStore;
+
+const ITS_STORE: &str = "a leader's stream is opened on a LeaderStore";
+
+/// What a leader is made of.
+#[derive(Debug)]
+pub struct LeaderParts {
+    /// The replica, after the first entry of its own term.
+    pub applied: Applied,
+    /// When the stream was created.
+    pub created: Timestamp,
+    /// The account, which some advisories name.
+    pub account: String,
+    /// The domain that acknowledgements name.
+    pub domain: Option<String>,
+}
+
+/// A [`Stream`] on the applied state of a replica.
+///
+/// Its owner runs the stream as any other, but needs no syncs. Instead it proposes what [`Leader::take_entries`] returns, and passes
+/// committed entries to [`Leader::apply`]. Everything that is durable on return elsewhere, such as a new consumer, is durable here
+/// when [`Stream::is_durable`] says so of [`Stream::assigned`].
+#[derive(Debug)]
+pub struct Leader {
+    stream: Stream,
+}
+
+impl Leader {
+    /// Opens the stream and its consumers. [`Stream::start_sourcing`] is due once the stream can be reached.
+    ///
+    /// # Errors
+    /// The store fails, or a consumer cannot be opened.
+    pub fn new(parts: LeaderParts, turn: &mut Turn<'_>) -> Result<Self, LocalFault> {
+        let LeaderParts { applied, created, account, domain } = parts;
+        let config = applied.config().clone();
+        let store = Box::new(LeaderStore::new(applied));
+        let consumers = store.consumers()?;
+        let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, turn.now.wall)?;
+        for parts in consumers {
+            let name = parts.config.name.clone();
+            stream
+                .add_consumer(parts, turn)
+                .map_err(|error| LocalFault::Config { name, problem: error.description })?;
+        }
+        Ok(Self { stream })
+    }
+
+    /// The stream. Consumers must be created with [`Leader::add_consumer`].
+    pub fn stream(&mut self) -> &mut Stream {
+        &mut self.stream
+    }
+
+    /// The applied state.
+    #[must_use]
+    pub fn applied(&self) -> &Applied {
+        self.stream.store_as_ref::<LeaderStore>().expect(ITS_STORE).applied()
+    }
+
+    /// The applied state, for reads and upkeep. Entries must go through [`Leader::apply`].
+    pub fn applied_mut(&mut self) -> &mut Applied {
+        self.store().applied_mut()
+    }
+
+    /// Creates a consumer; one of the same name is replaced.
+    ///
+    /// # Errors
+    /// As [`Stream::add_consumer`]. There is no consumer of this name then.
+    pub fn add_consumer(
+        &mut self,
+        config: ConsumerConfig,
+        created: Timestamp,
+        turn: &mut Turn<'_>,
+    ) -> Result<(), ApiError> {
+        let name = config.name.clone();
+        let (slot, parts) = self.store().put_consumer(config, created);
+        self.stream.add_consumer(parts, turn).inspect_err(|_| {
+            self.store().record(&Change::DropConsumer(slot));
+            // The replicas have replaced it. Deleting only records a change, which cannot fail.
+            let _ = self.stream.delete_consumer(&name, turn);
+        })
+    }
+
+    /// About how many bytes the changes since the last round have; 0 if there are none.
+    pub fn recorded_bytes(&mut self) -> usize {
+        self.stream.end_round();
+        self.store().recorded_bytes()
+    }
+
+    /// Ends the round, as [`LeaderStore::take_entries`].
+    pub fn take_entries(&mut self, now: Timestamp) -> Vec<Vec<u8>> {
+        self.stream.end_round();
+        self.store().take_entries(now)
+    }
+
+    /// Applies the next committed entry and acknowledges what it makes durable. [`Stream::deliver`] is due afterwards.
+    ///
+    /// # Errors
+    /// As [`LeaderStore::apply`].
+    pub fn apply(&mut self, id: EntryId, bytes: &[u8], turn: &mut Turn<'_>) -> Result<(), LocalFault> {
+        if self.store().apply(id, bytes)? {
+            self.stream.handle_applied(turn);
+        }
+        Ok(())
+    }
+
+    /// Ends the leadership, as [`Stream::resign`]. Returns the replica, and the subscriptions of mirrors and sources that end.
+    pub fn resign(mut self, turn: &mut Turn<'_>) -> (Applied, Vec<SubscriptionChange>) {
+        self.stream.resign(turn);
+        let changes = std::iter::from_fn(|| self.stream.next_subscription_change()).collect();
+        (self.stream.into_store::<LeaderStore>().expect(ITS_STORE).into_applied(), changes)
+    }
+
+    fn store(&mut self) -> &mut LeaderStore {
+        self.stream.store_as_mut().expect(ITS_STORE)
+    }
+}

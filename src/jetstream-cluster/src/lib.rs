@@ -1,0 +1,24 @@
+//! Replicas of streams, without a log of their own and without input and output apart from their stores.
+//!
+//! Replication happens below [`jetstream::Stream`]. Only the [`Leader`] has one. Its stores record [`Change`]s instead of making
+//! them, and the changes of a round become an [`Entry`] of the log. Every replica, the leader too, applies committed entries to its
+//! [`Applied`] state.
+//!
+//! **Invariants:** [`Applied::apply`] is the only function that changes a replica's state. It reads no clock, no random numbers
+//! and no settings of the server, and it rejects nothing that a leader has accepted. A round is applied completely or not at all.
+
+mod applied;
+mod change;
+mod error;
+mod in_flight;
+mod leader;
+mod leader_consumer_store;
+mod leader_store;
+mod message_ids;
+mod recorder;
+
+pub use applied::{Applied, AppliedConsumer, EntryId};
+pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, Entry, LEVEL};
+pub use error::LocalFault;
+pub use leader::{Leader, LeaderParts};
+pub use leader_store::LeaderStore;

@@ -1,0 +1,66 @@
+//! [`MessageIds`]: the message IDs of the duplicate window, as every replica keeps them.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use clock::Timestamp;
+use store::format::message_ids::MessageId;
+
+/// A ring of IDs, oldest first, including those of messages that were removed. An ID takes its bytes and 24 more.
+///
+/// Only a leader looks IDs up; it builds its own table from these.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MessageIds {
+    /// Sequence, time and length of each ID.
+    heads: VecDeque<(u64, Timestamp, usize)>,
+    bytes: VecDeque<u8>,
+}
+
+impl MessageIds {
+    /// Adds an ID; sequences and times must not go back.
+    pub(crate) fn push(&mut self, id: &[u8], seq: u64, time: Timestamp) {
+        self.heads.push_back((seq, time, id.len()));
+        self.bytes.extend(id);
+    }
+
+    /// Forgets what is older than the window.
+    pub(crate) fn expire(&mut self, now: Timestamp, window: Duration) {
+        let mut expired = 0;
+        while let Some((_, _, len)) = self.heads.pop_front_if(|(_, time, _)| *time + window <= now) {
+            expired += len;
+        }
+        self.bytes.drain(..expired);
+        if self.heads.len() < self.heads.capacity() / 4 {
+            self.heads.shrink_to(self.heads.len() * 2);
+            self.bytes.shrink_to(self.bytes.len() * 2);
+        }
+    }
+
+    /// Forgets the IDs from a sequence on.
+    pub(crate) fn revoke_from(&mut self, from: u64) {
+        while let Some((_, _, len)) = self.heads.pop_back_if(|(seq, _, _)| *seq >= from) {
+            self.bytes.truncate(self.bytes.len() - len);
+        }
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = MessageId> + '_ {
+        let mut bytes = self.bytes.iter().copied();
+        self.heads.iter().map(move |&(seq, time, len)| MessageId { id: bytes.by_ref().take(len).collect(), seq, time })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ids_leave_at_both_ends() {
+        let mut ids = MessageIds::default();
+        (1..=5).for_each(|seq: u8| ids.push(&vec![seq; seq.into()], seq.into(), Timestamp::from_nanos(seq.into())));
+        ids.expire(Timestamp::from_nanos(12), Duration::from_nanos(10));
+        ids.revoke_from(5);
+        ids.push(b"x", 6, Timestamp::from_nanos(12));
+        let left: Vec<_> = ids.iter().map(|id| (id.seq, id.id)).collect();
+        assert_eq!(left, [(3, vec![3; 3]), (4, vec![4; 4]), (6, b"x".to_vec())]);
+    }
+}

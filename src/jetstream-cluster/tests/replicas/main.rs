@@ -1,0 +1,14 @@
+//! Replicas of one stream over a log that the tests commit as they like.
+//!
+//! `REPLICA_SEEDS` multiplies the number of runs.
+
+mod clients;
+mod cluster;
+mod failover;
+mod in_flight;
+mod picture;
+
+/// How many seeds a test runs.
+fn seeds(usual: u64) -> u64 {
+    usual * std::env::var("REPLICA_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(1)
+}

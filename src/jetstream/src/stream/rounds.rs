@@ -1,0 +1,93 @@
+//! [`Rounds`]: a stream whose store records its changes for a log, as the leader of a replicated stream.
+//!
+//! Such a store holds the changes of a round together, and they take effect only when they are durable. So what a message
+//! replaces is removed in the same round, and what follows from a purge waits for its position.
+
+use std::any::Any;
+use std::collections::VecDeque;
+
+use store::{Filter, Position, StreamStore};
+
+use super::Stream;
+use crate::environment::Turn;
+
+/// A purge that has not taken effect yet.
+#[derive(Debug)]
+pub(super) struct PendingPurge {
+    pub(super) position: Position,
+    pub(super) filter: Filter,
+    /// It certainly removes the matching messages below this sequence.
+    pub(super) below: u64,
+    pub(super) is_of_all: bool,
+}
+
+/// Whether the store holds rounds together, and what waits because of that.
+#[derive(Debug)]
+pub(super) struct Rounds {
+    are_held: bool,
+    purges: VecDeque<PendingPurge>,
+}
+
+impl Rounds {
+    pub(super) fn of(store: &dyn StreamStore) -> Self {
+        Self { are_held: store.holds_rounds_together(), purges: VecDeque::new() }
+    }
+
+    /// See [`StreamStore::holds_rounds_together`].
+    pub(super) fn are_held(&self) -> bool {
+        self.are_held
+    }
+
+    pub(super) fn push_purge(&mut self, purge: PendingPurge) {
+        self.purges.push_back(purge);
+    }
+
+    /// Takes the first purge if it has taken effect.
+    pub(super) fn pop_purge(&mut self, durable: Position) -> Option<PendingPurge> {
+        self.purges.pop_front_if(|purge| purge.position <= durable)
+    }
+
+    /// Whether a purge in flight removes a message, and with it all earlier ones of its subject.
+    pub(super) fn is_purging(&self, seq: u64, subject: &[u8]) -> bool {
+        self.purges.iter().any(|purge| seq < purge.below && purge.filter.matches(subject))
+    }
+}
+
+impl Stream {
+    /// The store, if it is of this type.
+    #[must_use]
+    pub fn store_as_ref<S: StreamStore>(&self) -> Option<&S> {
+        (self.store.as_ref() as &dyn Any).downcast_ref()
+    }
+
+    /// Lends the store, if it is of this type. [`Stream::handle_applied`] is due before any other call if its messages change.
+    pub fn store_as_mut<S: StreamStore>(&mut self) -> Option<&mut S> {
+        (self.store.as_mut() as &mut dyn Any).downcast_mut()
+    }
+
+    /// Hands the store what it still lacks of this round. Due before its changes are taken for a log.
+    pub fn end_round(&mut self) {
+        self.keep_schedules();
+    }
+
+    /// Does what follows from the changes that were applied to the store: acknowledgements, republishing, consumers.
+    pub fn handle_applied(&mut self, turn: &mut Turn<'_>) {
+        self.handle_durable(turn);
+    }
+
+    /// Ends the stream on a server that no longer leads it. Waiting pull requests receive `409 Leadership Change`; publishers of
+    /// messages in flight receive no response. Only [`Stream::next_subscription_change`] and [`Stream::into_store`] may follow.
+    pub fn resign(&mut self, turn: &mut Turn<'_>) {
+        self.stop_sourcing();
+        self.abandon_batches(turn.environment);
+        while let Some(mut consumer) = self.consumers.set.pop_first() {
+            consumer.resign(turn);
+        }
+    }
+
+    /// Returns the store, if it is of this type.
+    #[must_use]
+    pub fn into_store<S: StreamStore>(self) -> Option<Box<S>> {
+        (self.store as Box<dyn Any>).downcast().ok()
+    }
+}
