@@ -16,6 +16,9 @@ pub enum LocalFault {
         /// What is wrong.
         source: FormatError,
     },
+    /// A mark has the right checksum, but was written by a newer version.
+    #[error("the mark cannot be read: {0}")]
+    Mark(#[source] FormatError),
     /// An entry is not the next one.
     #[error("entry {got} does not follow entry {last}")]
     OutOfOrder {

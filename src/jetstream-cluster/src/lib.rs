@@ -2,7 +2,8 @@
 //!
 //! Replication happens below [`jetstream::Stream`]. Only the [`Leader`] has one. Its stores record [`Change`]s instead of making
 //! them, and the changes of a round become an [`Entry`] of the log. Every replica, the leader too, applies committed entries to its
-//! [`Applied`] state.
+//! [`Applied`] state. A mark ([`Applied::start_mark`], [`FoundMark`]) connects that state with the log: a replica continues from it
+//! after a crash, and needs no earlier entries.
 //!
 //! **Invariants:** [`Applied::apply`] is the only function that changes a replica's state. It reads no clock, no random numbers
 //! and no settings of the server, and it rejects nothing that a leader has accepted. A round is applied completely or not at all.
@@ -17,7 +18,7 @@ mod leader_store;
 mod message_ids;
 mod recorder;
 
-pub use applied::{Applied, AppliedConsumer, EntryId};
+pub use applied::{Applied, AppliedConsumer, EntryId, FoundMark, Group};
 pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, Entry, LEVEL};
 pub use error::LocalFault;
 pub use leader::{Leader, LeaderParts};

@@ -4,7 +4,11 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use clock::Timestamp;
+use store::format::FormatError;
+use store::format::cursor::{Cursor, put_uvarint};
 use store::format::message_ids::MessageId;
+
+use crate::change::{number, put_time, time};
 
 /// A ring of IDs, oldest first, including those of messages that were removed. An ID takes its bytes and 24 more.
 ///
@@ -41,6 +45,28 @@ impl MessageIds {
         while let Some((_, _, len)) = self.heads.pop_back_if(|(seq, _, _)| *seq >= from) {
             self.bytes.truncate(self.bytes.len() - len);
         }
+    }
+
+    /// Appends their number, then sequence, time, length and bytes of each.
+    pub(crate) fn encode(&self, out: &mut Vec<u8>) {
+        put_uvarint(out, self.heads.len() as u64);
+        let mut start = 0;
+        for &(seq, time, len) in &self.heads {
+            put_uvarint(out, seq);
+            put_time(out, time);
+            put_uvarint(out, len as u64);
+            out.extend(self.bytes.range(start..start + len));
+            start += len;
+        }
+    }
+
+    pub(crate) fn decode(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
+        let mut ids = Self::default();
+        for _ in 0..number(cursor)? {
+            let (seq, time) = (number(cursor)?, time(cursor)?);
+            ids.push(cursor.counted("a message ID")?, seq, time);
+        }
+        Ok(ids)
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = MessageId> + '_ {

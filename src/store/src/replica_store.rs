@@ -5,6 +5,7 @@ use clock::Timestamp;
 use crate::blocks::{Backing, BlockStore};
 use crate::config::Limits;
 use crate::error::Result;
+use crate::mark_request::{MarkOutcome, MarkRequest};
 use crate::message::NewMessage;
 use crate::stream_store::StreamStore;
 
@@ -44,6 +45,21 @@ pub trait ReplicaStore: StreamStore {
     /// # Errors
     /// See there.
     fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64>;
+
+    /// See [`BlockStore::start_mark`].
+    ///
+    /// # Errors
+    /// See there.
+    fn start_mark(&mut self, replica: Vec<u8>) -> Result<Option<MarkRequest>>;
+
+    /// See [`BlockStore::handle_marked`].
+    ///
+    /// # Errors
+    /// See there.
+    fn handle_marked(&mut self, outcome: MarkOutcome) -> Result<u64>;
+
+    /// See [`BlockStore::blocks_awaiting_mark`].
+    fn blocks_awaiting_mark(&self) -> usize;
 }
 
 impl<B: Backing> ReplicaStore for BlockStore<B> {
@@ -65,5 +81,17 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
 
     fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64> {
         Self::expire_up_to(self, now, msgs_max, last_seq)
+    }
+
+    fn start_mark(&mut self, replica: Vec<u8>) -> Result<Option<MarkRequest>> {
+        Self::start_mark(self, replica)
+    }
+
+    fn handle_marked(&mut self, outcome: MarkOutcome) -> Result<u64> {
+        Self::handle_marked(self, outcome)
+    }
+
+    fn blocks_awaiting_mark(&self) -> usize {
+        Self::blocks_awaiting_mark(self)
     }
 }

@@ -52,6 +52,8 @@ pub const TARGETS: &[Target] = &[
     Target { name: "schedule", run: state_files::run_schedule, words: &[] },
     Target { name: "sources", run: state_files::run_sources, words: &[] },
     Target { name: "message_ids", run: state_files::run_message_ids, words: &[] },
+    Target { name: "mark", run: state_files::run_mark, words: &[] },
+    Target { name: "entry", run: state_files::run_entry, words: &[] },
     Target { name: "sequence_set", run: state_files::run_sequence_set, words: &[] },
 ];
 

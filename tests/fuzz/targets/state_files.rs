@@ -1,9 +1,11 @@
 //! The small files of a store: what is read and written again is read the same.
 
 use clock::Timestamp;
+use jetstream_cluster::Entry;
 use store::format::checksum::Hasher;
 use store::format::consumer::ConsumerState;
 use store::format::index::Index;
+use store::format::mark::Mark;
 use store::format::schedule::Schedules;
 use store::format::sources::Sources;
 use store::format::ttl::Expiries;
@@ -18,6 +20,20 @@ pub fn run_index(body: &[u8]) {
     let again = index.encode(&hasher, None).expect("nothing is sealed");
     assert_eq!(Index::decode(&again, &hasher, None).as_ref(), Ok(&index), "the index comes back");
     let _ = index.blocks.iter().map(|block| block.msgs()).fold(0_u64, u64::saturating_add);
+}
+
+/// The input is the file without its checksum.
+pub fn run_mark(body: &[u8]) {
+    let hasher = Hasher::named("FUZZ");
+    let Ok(mark) = Mark::decode(&[body, &hasher.checksum(&[body])].concat(), &hasher, None) else { return };
+    let again = mark.encode(&hasher, None).expect("nothing is sealed");
+    assert_eq!(Mark::decode(&again, &hasher, None), Ok(mark), "the mark comes back");
+}
+
+/// An entry of a stream's log.
+pub fn run_entry(input: &[u8]) {
+    let Ok(entry) = Entry::decode(input) else { return };
+    assert_eq!(Entry::decode(&entry.encode()).as_ref(), Ok(&entry), "the entry comes back");
 }
 
 pub fn run_meta(input: &[u8]) {

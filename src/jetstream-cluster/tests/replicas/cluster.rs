@@ -6,11 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::{Moment, Now, Rng, Timestamp};
-use disk::SimDisk;
+use disk::{CrashOutcome, SimDisk};
 use jetstream::{Delivered, Environment, Input, InputKind, Outputs, Stream, Turn, store_config};
 use jetstream_api::{ConsumerConfig, StreamConfig};
-use jetstream_cluster::{Applied, Change, Entry, EntryId, Leader, LeaderParts};
-use store::{Durability, FileStore, MemoryStore, Purge, ReplicaStore, StoreConfig, StoreLocation, StoredMessage};
+use jetstream_cluster::{Applied, Change, Entry, EntryId, FoundMark, Group, Leader, LeaderParts};
+use store::{
+    Durability, FileStore, MarkRequest, MemoryStore, Purge, ReplicaStore, StoreConfig, StoreLocation, StoredMessage,
+};
 
 use crate::picture::Picture;
 
@@ -76,6 +78,9 @@ pub(crate) struct Cluster {
     leading: usize,
     /// The other two. The first server keeps its messages in memory.
     followers: [Option<Applied>; 3],
+    disks: [SimDisk; 3],
+    /// The marks that are being written.
+    marks: [Option<MarkRequest>; 3],
     log: Vec<(EntryId, Vec<u8>)>,
     pub(crate) term: u64,
     elapsed: Duration,
@@ -102,6 +107,8 @@ impl Cluster {
             leader: None,
             leading: 0,
             followers,
+            disks,
+            marks: [None, None, None],
             log: Vec::new(),
             term: 0,
             elapsed: Duration::ZERO,
@@ -110,6 +117,7 @@ impl Cluster {
             history: BTreeMap::new(),
             cut_rounds: 0,
         };
+        [0, 0, 1, 1, 2, 2].into_iter().for_each(|server| cluster.mark(server));
         cluster.elect(usize::try_from(seed % 3).expect("small"));
         cluster
     }
@@ -208,6 +216,38 @@ impl Cluster {
             self.note_applied(*id, Picture::of(&mut follower));
         }
         follower.store_mut().maintain(START).expect("the disk works");
+        self.followers[server] = Some(follower);
+    }
+
+    /// Starts a mark, or writes the one that was started and does the upkeep that it allows.
+    pub(crate) fn mark(&mut self, server: usize) {
+        let now = self.now();
+        let applied = match &mut self.followers[server] {
+            Some(follower) => follower,
+            None => self.leader.as_mut().expect("it leads").applied_mut(),
+        };
+        match self.marks[server].take() {
+            None => self.marks[server] = applied.start_mark(&Group::default(), now.mono).expect("the disk works"),
+            Some(request) => {
+                applied.handle_marked(request.run()).expect("the disk works");
+                while applied.store_mut().maintain(now.wall).expect("the disk works") {}
+            }
+        }
+    }
+
+    /// Cuts the power of a follower that has a disk, and opens it at its mark.
+    pub(crate) fn crash(&mut self, server: usize) {
+        if server == 0 || self.followers[server].is_none() {
+            return;
+        }
+        let outcome = [CrashOutcome::Lost, CrashOutcome::Kept, CrashOutcome::Mixed(self.term)][self.below(3)];
+        (self.disks[server], self.marks[server]) = (self.disks[server].after_crash(outcome), None);
+        let found = FoundMark::read(location(&self.disks[server]), "S").expect("whole").expect("it began with one");
+        let (local, index) = (local_config(&found.config, server), usize::try_from(found.entry.index).expect("small"));
+        let mut follower = found.open(&local).expect("it fits");
+        if index > 0 {
+            assert_eq!(Picture::of(&mut follower), self.pictures[index - 1], "the mark at {index} differs");
+        }
         self.followers[server] = Some(follower);
     }
 

@@ -1,4 +1,4 @@
-//! Random work with delayed commits and failovers, on all kinds of streams.
+//! Random work with delayed commits, failovers, marks and crashes, on all kinds of streams.
 //!
 //! [`Cluster`] compares the replicas after every entry. The checks here use only the log and what clients have seen.
 
@@ -56,7 +56,12 @@ impl Run {
 
     fn step(&mut self) {
         let (cluster, clients) = (&mut self.cluster, &mut self.clients);
-        let name = ["one", "two"][cluster.below(2)];
+        let (name, server) = (["one", "two"][cluster.below(2)], cluster.below(3));
+        match cluster.below(20) {
+            0..3 => cluster.mark(server),
+            3 => cluster.crash(server),
+            _ => {}
+        }
         match cluster.below(100) {
             0..24 => self.publish(),
             24..30 => clients.retry(cluster),

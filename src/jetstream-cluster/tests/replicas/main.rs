@@ -6,6 +6,8 @@ mod clients;
 mod cluster;
 mod failover;
 mod in_flight;
+mod marks;
+mod model;
 mod picture;
 
 /// How many seeds a test runs.

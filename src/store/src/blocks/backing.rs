@@ -7,7 +7,9 @@ use crate::error::Result;
 use crate::format::block_file::BlockFile;
 use crate::format::high_water::HighWater;
 use crate::format::index::Index;
+use crate::format::mark::Mark;
 use crate::format::message_ids::{KeptMessageIds, MessageId};
+use crate::mark_request::MarkRequest;
 use crate::sync_request::SyncRequest;
 
 /// Where the bytes of blocks are kept: in files, or nowhere but in the contents that the store holds in memory.
@@ -136,6 +138,14 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     /// # Errors
     /// The disk fails; the state before may be there.
     fn put_staged_state(&mut self) -> Result<bool>;
+
+    /// Takes what has to be synced for a mark, and returns the request that writes it; `None` if nothing is kept.
+    ///
+    /// # Errors
+    /// There is no place for it; nothing was taken then.
+    fn request_mark(&mut self, _mark: Mark, _is_first: bool) -> Result<Option<MarkRequest>> {
+        Ok(None)
+    }
 
     /// Forgets what is written aside.
     fn drop_staged_state(&mut self);

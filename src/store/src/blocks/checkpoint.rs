@@ -24,6 +24,7 @@ impl<B: Backing> BlockStore<B> {
         if B::IS_VOLATILE {
             return Ok(());
         }
+        while self.remove_next_dead()? {}
         self.sync_now()?;
         self.prepare_for_go()?;
         // The files of blocks that went are removed now that nothing needs them, before the state forgets them.
@@ -197,7 +198,7 @@ impl<B: Backing> BlockStore<B> {
         let _ = self.backing.forget_high_water();
     }
 
-    fn to_index(&self) -> Index {
+    pub(super) fn to_index(&self) -> Index {
         let state = self.state();
         let mut subjects = Vec::with_capacity(self.subjects.len());
         self.subjects.for_each(|subject, share| {

@@ -40,7 +40,7 @@ impl<B: Backing> BlockStore<B> {
         if self.prepare_compaction(number)? {
             let is_due = self.blocks.iter().any(|block| block.number == number && is_mostly_dead(block));
             if is_due {
-                self.rewrite_block(number)?;
+                self.rewrite_block(number, None)?;
             }
         }
         Ok(true)
@@ -65,7 +65,7 @@ impl<B: Backing> BlockStore<B> {
         is_unsealed || self.is_checkpoint_due(now) || self.blocks.iter().take(self.blocks.len() - 1).any(is_mostly_dead)
     }
 
-    fn seal(&mut self, number: u64) -> Result<()> {
+    pub(super) fn seal(&mut self, number: u64) -> Result<()> {
         let Some(index) = self.blocks.iter().position(|block| block.number == number) else { return Ok(()) };
         if !self.config.is_compressed || index + 1 == self.blocks.len() {
             return Ok(());
@@ -92,10 +92,11 @@ impl<B: Backing> BlockStore<B> {
         Ok(self.blocks.iter().any(|block| block.number == number && is_mostly_dead(block)))
     }
 
-    /// Rewrites a block with its live messages and the tombstones that are still needed.
-    pub(super) fn rewrite_block(&mut self, number: u64) -> Result<()> {
+    /// Rewrites a block with its live messages and the tombstones that are still needed. With `marked`, the block as a mark lists
+    /// it, the messages stay that were live then.
+    pub(super) fn rewrite_block(&mut self, number: u64, marked: Option<&Block>) -> Result<()> {
         let Some(index) = self.blocks.iter().position(|block| block.number == number) else { return Ok(()) };
-        let Some(bytes) = self.compacted(index)? else { return Ok(()) };
+        let Some(bytes) = self.compacted(index, marked)? else { return Ok(()) };
         let is_last = index + 1 == self.blocks.len();
         self.outdate_checkpoint();
         if self.config.is_compressed && !is_last {
@@ -111,14 +112,14 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// The plain bytes of a block without what is dead and not needed.
-    fn compacted(&mut self, index: usize) -> Result<Option<Vec<u8>>> {
+    fn compacted(&mut self, index: usize, marked: Option<&Block>) -> Result<Option<Vec<u8>>> {
         self.ensure_loaded(index)?;
         let needed = self.needed_tombstones(index);
         let Some(block) = self.blocks.get(index) else { return Ok(None) };
         let Some(content) = &block.content else { return Ok(None) };
         let hasher = Hasher::for_block(&self.config.name, block.number);
-        let mut bytes = Vec::new();
-        for slot in content.slots().filter(|slot| block.is_live(slot.seq)) {
+        let (mut bytes, kept) = (Vec::new(), marked.unwrap_or(block));
+        for slot in content.slots().filter(|slot| kept.is_live(slot.seq)) {
             if let Some(record) = content.record(slot) {
                 record.encode(&hasher, &mut bytes);
             }
@@ -128,9 +129,9 @@ impl<B: Backing> BlockStore<B> {
         }
         let last = block.last;
         // The last message may be live in the block before, if this one has nothing but tombstones.
-        if last.seq == self.last.seq && !self.is_live(last.seq) {
+        if last.seq == self.last.seq && !self.is_live(last.seq) && !kept.is_live(last.seq) {
             // Its records may be all that tells of the last sequence.
-            last_mark(last, block.is_empty()).encode(&hasher, &mut bytes);
+            last_mark(last, kept.is_empty()).encode(&hasher, &mut bytes);
         }
         Ok(Some(bytes))
     }
@@ -188,7 +189,7 @@ impl<B: Backing> BlockStore<B> {
         if !self.blocks.get(index).is_some_and(is_mostly_dead) {
             return Ok(None);
         }
-        Ok(self.compacted(index)?.map(|bytes| Rewriting { number, bytes, is_same: false }))
+        Ok(self.compacted(index, None)?.map(|bytes| Rewriting { number, bytes, is_same: false }))
     }
 
     /// Puts a block in its place that a sync was to write anew, if it has and the block is as it was but for removals. If that
@@ -226,7 +227,7 @@ pub(super) const fn last_mark(last: Edge, is_block_empty: bool) -> Record<'stati
 }
 
 /// Whether less than half of a block is live messages or tombstones, as far as its length is known.
-fn is_mostly_dead(block: &Block) -> bool {
+pub(super) fn is_mostly_dead(block: &Block) -> bool {
     let marks = block.tombstones.as_ref().map_or(0, |tombstones| tombstones.len() * RECORD_LEN_MIN as u64);
     let wanted = block.bytes.saturating_add(marks).saturating_mul(2);
     !block.is_damaged && block.raw_len.is_some_and(|len| wanted < len as u64)

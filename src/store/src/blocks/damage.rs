@@ -55,7 +55,7 @@ impl<B: Backing> BlockStore<B> {
         }
         // The state that is there would take what the rewriting drops for live.
         self.backing.remove_state()?;
-        self.rewrite_block(number)?;
+        self.rewrite_block(number, None)?;
         if let Some(block) = self.blocks.iter_mut().find(|block| block.number == number) {
             block.is_damaged = false;
         }

@@ -40,11 +40,14 @@ impl<B: Backing> BlockStore<B> {
     /// Brings one block into the configured form, or looks at some that have it. Returns whether there may be more.
     pub(super) fn reform_next(&mut self) -> Result<bool> {
         let Some(from) = self.upkeep.reform_from else { return Ok(false) };
-        let full = self.blocks.len() - 1;
+        let full = self.changeable_blocks();
         let numbers = self.blocks.iter().take(full).map(|block| block.number).filter(|number| *number >= from);
         let numbers: Vec<u64> = numbers.take(LOOKS_MAX).collect();
         if numbers.is_empty() {
-            (self.upkeep.reform_from, self.upkeep.reforms_compression) = (None, false);
+            // Others may wait for a mark.
+            if full + 1 == self.blocks.len() {
+                (self.upkeep.reform_from, self.upkeep.reforms_compression) = (None, false);
+            }
             return Ok(false);
         }
         for number in numbers {

@@ -233,6 +233,11 @@ impl<B: Backing> BlockStore<B> {
             let position = self.ledger.assign();
             let (number, last_seq) = (block.number, block.last.seq);
             self.debts.doomed.push_back(Doomed { number, lowest_seq, last_seq, position, is_removed: false });
+            if self.is_applying() {
+                // A replica never recovers from its blocks alone, so nothing in this one needs a tombstone.
+                self.debts.ghosts.remove_range(lowest_seq, last_seq);
+                self.debts.expired.remove_range(lowest_seq, last_seq);
+            }
         }
     }
 

@@ -15,6 +15,7 @@ use clock::Timestamp;
 use super::{Backing, BlockStore, Edge};
 use crate::error::Result;
 use crate::expiry::{ExpiryQueue, has_ttl, is_told_right, message_ttl, own_expiry};
+use crate::format::mark::MarkedSide;
 use crate::format::message_ids::{KeptMessageIds, MessageId};
 use crate::format::record::Record;
 use crate::format::schedule::{ScheduleEntry, Schedules};
@@ -202,6 +203,36 @@ impl SideState {
             schedules: has_schedules.then(|| Schedules { stamp, entries: schedules.entries() }),
             sources: sources.coverage.is_current().then_some(Sources { stamp, entries: positions }),
         }
+    }
+
+    /// All of it, for the mark of a store that ends with `last_seq`.
+    pub(super) fn to_mark(&self, last_seq: u64) -> MarkedSide {
+        let Self { aging, are_expiries_told: _, expiries, schedules, sources } = self;
+        let (of_schedules, of_sources) = (schedules.coverage, sources.coverage);
+        MarkedSide {
+            aging: (aging.seq, aging.time),
+            expiries: expiries.iter().collect(),
+            schedules: (
+                Schedules { stamp: of_schedules.stamp(last_seq), entries: schedules.entries() },
+                of_schedules.is_current(),
+            ),
+            sources: (
+                Sources { stamp: of_sources.stamp(last_seq), entries: sources.entries() },
+                of_sources.is_current(),
+            ),
+        }
+    }
+
+    pub(super) fn from_mark(marked: &MarkedSide) -> Self {
+        let MarkedSide { aging: (seq, time), expiries, schedules, sources } = marked;
+        let coverage = |stamp, is_current| if is_current { Coverage::Current } else { Coverage::Below(stamp) };
+        let mut side = Self { aging: Edge { seq: *seq, time: *time }, ..Self::default() };
+        expiries.iter().for_each(|(due_at, seq)| side.expiries.insert(*seq, *due_at));
+        side.schedules.coverage = coverage(schedules.0.stamp, schedules.1);
+        schedules.0.entries.iter().for_each(|entry| side.schedules.set(&entry.subject, entry.seq, entry.due_at));
+        side.sources.coverage = coverage(sources.0.stamp, sources.1);
+        sources.0.entries.iter().for_each(|entry| side.sources.set(&entry.name, entry.seq, &entry.identity));
+        side
     }
 
     /// Keeps nothing of what was there, after the store was taken back to an earlier sequence.

@@ -20,10 +20,12 @@ use crate::format::cipher::AssetKey;
 use crate::format::compression;
 use crate::format::high_water::HighWater;
 use crate::format::index::Index;
+use crate::format::mark::Mark;
 use crate::format::message_ids::{KeptMessageIds, MessageId};
 use crate::format::schedule::Schedules;
 use crate::format::sources::Sources;
 use crate::format::ttl::Expiries;
+use crate::mark_request::MarkRequest;
 use crate::staged::{Staged, sealed};
 use crate::sync_request::{SyncRequest, staging_path, sync_at_once, sync_closed};
 
@@ -623,6 +625,12 @@ impl Backing for FileBacking {
 
     fn put_staged_state(&mut self) -> Result<bool> {
         self.put_staged()
+    }
+
+    fn request_mark(&mut self, mark: Mark, is_first: bool) -> Result<Option<MarkRequest>> {
+        let (disk, dir) = (Arc::clone(&self.location.disk), super::mark::dir_of(&self.location)?);
+        let (stream, key) = (self.stream.clone(), self.stream_key.clone());
+        Ok(Some(MarkRequest { disk, dir, stream, key, blocks: self.take_unsynced(), mark, is_first }))
     }
 
     fn drop_staged_state(&mut self) {

@@ -8,6 +8,7 @@ mod conversion;
 mod current_block;
 mod evidence;
 mod keys;
+mod mark;
 mod message_ids;
 mod names;
 mod open;
@@ -75,15 +76,8 @@ impl FileStore {
     /// # Errors
     /// The disk fails, or the keys do not fit: then no file was touched.
     pub fn open(location: StoreLocation, config: StoreConfig, now: Timestamp) -> Result<Self> {
-        let has_previous_key = location.keys.as_ref().is_some_and(|keys| keys.previous.is_some());
         let (mut store, missing) = open::open(location, config)?;
-        if has_previous_key {
-            match store.rotate_keys() {
-                // The previous key opens the rest at the next start, too.
-                Err(error) if error.is_disk_full() => {}
-                rotated => _ = rotated?,
-            }
-        }
+        store.leave_previous_key()?;
         // Before limits count by subject.
         store.settle_subjects();
         store.enforce_limits()?;
@@ -91,6 +85,18 @@ impl FileStore {
         store.note_missing_blocks(missing, now);
         store.take_usage_change();
         Ok(store)
+    }
+
+    /// Rotates the keys if a previous one is configured.
+    fn leave_previous_key(&mut self) -> Result<()> {
+        if self.backing().location.keys.as_ref().is_none_or(|keys| keys.previous.is_none()) {
+            return Ok(());
+        }
+        match self.rotate_keys() {
+            // The previous key opens the rest at the next start, too.
+            Err(error) if error.is_disk_full() => Ok(()),
+            rotated => rotated.map(|_| ()),
+        }
     }
 
     /// Makes the current key open everything of the stream and its blocks that only the previous one opens. Only key

@@ -24,7 +24,7 @@ const READ_AHEAD_BLOCKS: usize = 4;
 
 /// Opens a store; also tells which messages are gone with their blocks, for [`BlockStore::note_missing_blocks`].
 pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(FileStore, MissingBlocks)> {
-    let stream_key = stream_key(&location, &config)?;
+    let stream_key = stream_key(&location, &config.name)?;
     let has_keys = location.keys.is_some();
     let mut backing = FileBacking::new(location, &config.name, stream_key);
     backing.prepare_dirs()?;
@@ -57,7 +57,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
 
 /// The store of a stream whose directory has just been made: there is nothing to be looked for.
 pub(super) fn create(location: StoreLocation, config: StoreConfig) -> Result<FileStore> {
-    let stream_key = stream_key(&location, &config)?;
+    let stream_key = stream_key(&location, &config.name)?;
     let mut backing = FileBacking::new(location, &config.name, stream_key);
     backing.begin_unmade(1);
     let blocks = VecDeque::from([Block::empty(1, Edge::default())]);
@@ -94,7 +94,7 @@ fn heed_witnesses(store: &mut FileStore) {
 /// The key of the stream's state; `None` if the store is not encrypted.
 ///
 /// Also refuses a store whose keys are missing before anything is touched.
-fn stream_key(location: &StoreLocation, config: &StoreConfig) -> Result<Option<AssetKey>> {
+pub(super) fn stream_key(location: &StoreLocation, stream: &str) -> Result<Option<AssetKey>> {
     const META_KEY: &str = "meta.key";
     const META_KEY_LEN_MAX: u64 = 1024;
     let refused = || Error::Key { file: META_KEY.to_owned() };
@@ -104,7 +104,7 @@ fn stream_key(location: &StoreLocation, config: &StoreConfig) -> Result<Option<A
         Err(error) => return Err(error.into()),
     };
     let keys = location.keys.as_ref().ok_or_else(refused)?;
-    keys.open(&config.name, &file).map(Some).ok_or_else(refused)
+    keys.open(stream, &file).map(Some).ok_or_else(refused)
 }
 
 /// How a written state relates to the blocks, as far as that can be known without reading them.
@@ -146,20 +146,25 @@ struct Found {
     is_told: bool,
 }
 
-fn from_index(mut backing: FileBacking, config: StoreConfig, index: Index) -> Result<Found> {
-    let len = backing.block_len(index.last_block)?;
-    backing.turn_to(index.last_block, len)?;
+/// The books as an index has them.
+pub(super) fn books_of(index: &Index) -> Books {
     let mut subjects = SubjectIndex::default();
     for subject in &index.subjects {
         subjects.set(&subject.subject, SubjectShare::new(subject.total, subject.first_block, subject.last_block));
     }
     let blocks: VecDeque<Block> = index.blocks.iter().map(Block::from_index).collect();
     let last = Edge { seq: index.last_seq, time: index.last_time };
-    let mut store = BlockStore::from_books(config, backing, Books { blocks, last, subjects, ..Books::default() });
+    Books { blocks, last, subjects, ..Books::default() }
+}
+
+fn from_index(mut backing: FileBacking, config: StoreConfig, index: Index) -> Result<Found> {
+    let len = backing.block_len(index.last_block)?;
+    backing.turn_to(index.last_block, len)?;
+    let mut store = BlockStore::from_books(config, backing, books_of(&index));
     if store.config().allows_ttl {
         restore_expiries(&mut store)?;
     }
-    Ok(Found { store, known: last.seq, missing: MissingBlocks::default(), is_told: true })
+    Ok(Found { store, known: index.last_seq, missing: MissingBlocks::default(), is_told: true })
 }
 
 /// Takes expiries from `thw.db`, and from the messages that it does not cover.

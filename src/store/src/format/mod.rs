@@ -11,7 +11,7 @@
 //! | `meta.key`, `N.key` | [`cipher`] |
 //! | `o.dat` | [`consumer`] |
 //! | the state that replicas exchange | [`stream_state`] |
-//! | `high-water`, `block-stamps`, `message-ids`, which are ours alone | [`high_water`], [`block_stamps`], [`message_ids`] |
+//! | `high-water`, `block-stamps`, `message-ids`, `mark`, which are ours alone | [`high_water`], [`block_stamps`], [`message_ids`], [`mark`] |
 //! | `thw.db`, `sched.db`, `sources.db` | [`ttl`], [`schedule`], [`sources`] |
 
 pub mod block_file;
@@ -25,6 +25,7 @@ mod error;
 pub mod high_water;
 pub mod home;
 pub mod index;
+pub mod mark;
 pub mod message_ids;
 pub mod meta;
 pub mod record;

@@ -1,5 +1,7 @@
 //! [`Applied`]: the state of a replica, and the only function that changes it.
 
+mod mark;
+
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
@@ -15,6 +17,9 @@ use store::{
 use crate::change::{Change, ConsumerChange, Entry};
 use crate::error::LocalFault;
 use crate::message_ids::MessageIds;
+use mark::MarkPace;
+
+pub use mark::{FoundMark, Group};
 
 /// The place of an entry in a log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -42,6 +47,7 @@ pub struct Applied {
     incomplete: Vec<Vec<u8>>,
     /// How many messages each purge of the last round has removed.
     purge_counts: Vec<u64>,
+    marks: MarkPace,
     failure: Option<String>,
     loaded: StoredMessage,
 }
@@ -128,6 +134,7 @@ impl Applied {
             settled: EntryId::default(),
             incomplete: Vec::new(),
             purge_counts: Vec::new(),
+            marks: MarkPace::default(),
             failure: None,
             loaded: StoredMessage::default(),
         })
@@ -153,6 +160,7 @@ impl Applied {
             self.incomplete.clear();
         }
         self.last = id;
+        self.marks.note_entry(bytes.len());
         let decode = |bytes| Entry::decode(bytes).map_err(|source| LocalFault::Entry { index: id.index, source });
         if bytes.is_empty() {
             if self.incomplete.is_empty() {

@@ -1,0 +1,207 @@
+//! Marks of a replica: making one, when one is due, and continuing from one.
+//!
+//! The store writes the file ([`store::format::mark`]). The replica adds these bytes, with numbers, times and bytes as in entries:
+//!
+//! | field | type |
+//! |---|---|
+//! | the level of the entries | u8 |
+//! | the group; its members | number; bytes |
+//! | index and term of the last entry; the time of the last round | numbers; time |
+//! | the stream's configuration | bytes of JSON |
+//! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, u8 (1 if the state was set), state |
+//! | message IDs | count, then sequence, time, bytes |
+
+use std::time::Duration;
+
+use clock::{Moment, Timestamp};
+use jetstream_api::{StreamConfig, json};
+use store::format::FormatError;
+use store::format::consumer::ConsumerState;
+use store::format::cursor::{Cursor, put_counted, put_uvarint};
+use store::format::mark::Mark;
+use store::{ConsumerStore, FileStore, MarkOutcome, MarkRequest, MemoryConsumerStore, StoreConfig, StoreLocation};
+
+use super::{Applied, AppliedConsumer, EntryId, configured, read_config};
+use crate::change::{LEVEL, consumer_config, name, number, put_consumer_config, put_time, time};
+use crate::error::LocalFault;
+use crate::message_ids::MessageIds;
+
+/// A mark is due after so many bytes of entries, or after [`LEN_FACTOR`] times its own length if that is more.
+const ENTRY_BYTES_MAX: u64 = 64 << 20;
+const LEN_FACTOR: u64 = 4;
+/// It is also due when so many blocks wait for it, or when any does and the last one is [`WAIT_MAX`] old.
+const WAITING_BLOCKS_MAX: usize = 64;
+const WAIT_MAX: Duration = Duration::from_secs(60);
+
+/// The Raft group whose log a mark refers to.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Group {
+    /// Its number.
+    pub number: u64,
+    /// Its members after the mark's entry, as the group encodes them.
+    pub members: Vec<u8>,
+}
+
+/// What has happened since the last mark.
+#[derive(Debug, Default)]
+pub(super) struct MarkPace {
+    entry_bytes: u64,
+    started_at: Moment,
+    /// The length of the last mark.
+    len: u64,
+    /// The entry of the mark that is being written, and how many of `entry_bytes` it covers.
+    making: Option<(EntryId, u64)>,
+}
+
+impl MarkPace {
+    pub(super) fn note_entry(&mut self, len: usize) {
+        self.entry_bytes = self.entry_bytes.saturating_add(len as u64);
+    }
+}
+
+impl Applied {
+    /// Whether a mark is due because of the entries since the last one, or because removed and erased messages wait for it. The
+    /// owner also makes one before the first entry, when the log needs space, and before a catch-up. A stream in memory has none.
+    #[must_use]
+    pub fn is_mark_due(&self, now: Moment) -> bool {
+        let MarkPace { entry_bytes, started_at, len, making } = self.marks;
+        let waiting = self.store.blocks_awaiting_mark();
+        making.is_none()
+            && self.config.storage == jetstream_api::StorageType::File
+            && (entry_bytes >= ENTRY_BYTES_MAX.max(len.saturating_mul(LEN_FACTOR))
+                || waiting >= WAITING_BLOCKS_MAX
+                || (waiting > 0 && started_at + WAIT_MAX <= now))
+    }
+
+    /// Starts a mark of the state after [`Applied::settled`], so never within a round. Any thread may run it while entries are
+    /// applied; its outcome goes to [`Applied::handle_marked`]. `None` while another one is under way, and in memory.
+    ///
+    /// # Errors
+    /// The store fails, or the replica has stopped.
+    pub fn start_mark(&mut self, group: &Group, now: Moment) -> Result<Option<MarkRequest>, LocalFault> {
+        self.check_running()?;
+        if self.marks.making.is_some() {
+            return Ok(None);
+        }
+        let request = self.store.start_mark(self.encode(group))?;
+        if request.is_some() {
+            (self.marks.making, self.marks.started_at) = (Some((self.settled, self.marks.entry_bytes)), now);
+        }
+        Ok(request)
+    }
+
+    /// Takes the outcome of a mark. Returns its entry: the log may be compacted up to it. Upkeep of the store is due afterwards.
+    ///
+    /// # Errors
+    /// The mark before still counts. The replica can continue unless [`Applied::failure`] says otherwise.
+    pub fn handle_marked(&mut self, outcome: MarkOutcome) -> Result<EntryId, LocalFault> {
+        let (entry, entry_bytes) = self.marks.making.take().unwrap_or_default();
+        self.marks.len = self.store.handle_marked(outcome)?;
+        self.marks.entry_bytes -= entry_bytes;
+        Ok(entry)
+    }
+
+    /// Stops cleanly: makes a mark, and writes `index.db` for nats-server and the offline commands. It writes neither while
+    /// another mark is under way.
+    ///
+    /// # Errors
+    /// The store fails, or the replica has stopped. The last durable mark is good all the same.
+    pub fn stop(mut self, group: &Group) -> Result<(), LocalFault> {
+        if let Some(request) = self.start_mark(group, self.marks.started_at)? {
+            self.handle_marked(request.run())?;
+        }
+        Ok(self.store.stop()?)
+    }
+
+    fn encode(&self, group: &Group) -> Vec<u8> {
+        let mut bytes = vec![LEVEL];
+        let out = &mut bytes;
+        put_uvarint(out, group.number);
+        put_counted(out, &group.members);
+        put_uvarint(out, self.settled.index);
+        put_uvarint(out, self.settled.term);
+        put_time(out, self.time);
+        put_counted(out, &json::encode(&self.config));
+        put_uvarint(out, self.consumers.len() as u64);
+        for (slot, consumer) in &self.consumers {
+            put_uvarint(out, *slot);
+            put_counted(out, consumer.name.as_bytes());
+            put_time(out, consumer.created);
+            put_counted(out, &consumer.json);
+            put_consumer_config(out, consumer.store.config());
+            out.push(consumer.is_set.into());
+            consumer.state().encode_exact(out);
+        }
+        self.ids.encode(out);
+        bytes
+    }
+}
+
+/// The mark that a replica finds when it starts. Nothing is cut off before [`FoundMark::open`].
+#[derive(Debug)]
+pub struct FoundMark {
+    /// The group whose log it refers to.
+    pub group: Group,
+    /// The last entry that it includes.
+    pub entry: EntryId,
+    /// The stream's configuration after that entry.
+    pub config: StreamConfig,
+    location: StoreLocation,
+    mark: Mark,
+    rest: Rest,
+}
+
+/// What only [`Applied`] needs of a mark.
+#[derive(Debug)]
+struct Rest {
+    time: Timestamp,
+    consumers: Vec<(u64, AppliedConsumer)>,
+    ids: MessageIds,
+}
+
+impl FoundMark {
+    /// Reads the mark of a stream; `None` if it has none.
+    ///
+    /// # Errors
+    /// It is damaged or from a newer version, the key does not fit, or the disk fails.
+    pub fn read(location: StoreLocation, stream: &str) -> Result<Option<Self>, LocalFault> {
+        let Some(mut mark) = FileStore::read_mark(&location, stream)? else { return Ok(None) };
+        let bytes = std::mem::take(&mut mark.replica);
+        let (group, entry, config, rest) = decode(&bytes).map_err(LocalFault::Mark)?;
+        Ok(Some(Self { group, entry, config: read_config(stream, config)?, location, mark, rest }))
+    }
+
+    /// Opens the replica in the state of the mark, and cuts off what its blocks hold after that. So the caller must have checked that
+    /// the log continues from [`FoundMark::entry`] without a gap. `local` has this server's settings for the store.
+    ///
+    /// # Errors
+    /// The blocks do not fit the mark, and nothing was cut off; or the disk fails.
+    pub fn open(self, local: &StoreConfig) -> Result<Applied, LocalFault> {
+        let Self { entry, config, location, mark, rest, .. } = self;
+        let store = FileStore::open_at_mark(location, configured(local, &config), mark)?;
+        let mut applied = Applied::new(config, Box::new(store))?;
+        (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
+        rest.consumers.into_iter().for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
+        Ok(applied)
+    }
+}
+
+fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
+    let cursor = &mut Cursor::new(bytes);
+    let level = cursor.u8("the level")?;
+    if !(1..=LEVEL).contains(&level) {
+        return Err(FormatError::Version { got: level, known_max: LEVEL });
+    }
+    let group = Group { number: number(cursor)?, members: cursor.counted("the members")?.to_vec() };
+    let (entry, last_time) = (EntryId { index: number(cursor)?, term: number(cursor)? }, time(cursor)?);
+    let config = cursor.counted("the configuration")?;
+    let mut consumers = Vec::new();
+    for _ in 0..number(cursor)? {
+        let (slot, name) = (number(cursor)?, name(cursor.counted("a consumer's name")?)?.to_owned());
+        let (created, json) = (time(cursor)?, cursor.counted("a consumer's configuration")?.to_vec());
+        let (config, is_set) = (consumer_config(cursor)?, cursor.u8("a consumer")? != 0);
+        let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?);
+        consumers.push((slot, AppliedConsumer { name, created, json, store, is_set }));
+    }
+    Ok((group, entry, config, Rest { time: last_time, consumers, ids: MessageIds::decode(cursor)? }))
+}

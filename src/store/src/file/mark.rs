@@ -1,0 +1,95 @@
+//! Opening the store of a replica in the state that its mark describes.
+
+use std::path::PathBuf;
+
+use super::backing::{FileBacking, INDEX, own_place};
+use super::open::{books_of, stream_key};
+use super::{FileStore, StoreLocation};
+use crate::blocks::{Backing, BlockStore};
+use crate::config::StoreConfig;
+use crate::error::{Error, Result};
+use crate::format::FormatError;
+use crate::format::checksum::Hasher;
+use crate::format::mark::Mark;
+use crate::mark_request::MARK;
+
+/// The directory of a stream's mark.
+pub(super) fn dir_of(location: &StoreLocation) -> Result<PathBuf> {
+    own_place(&location.dir).ok_or_else(|| unfit("the stream is not in a store directory, so there is no place for it"))
+}
+
+fn unfit(what: &'static str) -> Error {
+    Error::Format { file: MARK.to_owned(), source: FormatError::Inconsistent { what } }
+}
+
+impl FileStore {
+    /// Reads the mark of a stream, which is durable on return; `None` if it has none. Changes nothing.
+    ///
+    /// # Errors
+    /// [`Error::Format`] if it is damaged, [`Error::Key`], or the disk fails.
+    pub fn read_mark(location: &StoreLocation, stream: &str) -> Result<Option<Mark>> {
+        let dir = dir_of(location)?;
+        let file = match location.disk.read(&dir.join(MARK), u64::MAX) {
+            Err(error) if error.is_not_found() => return Ok(None),
+            read => read?,
+        };
+        // The process may have ended before it synced the name, and a power failure would bring back the mark before.
+        location.disk.sync_dir(&dir)?;
+        let mark = Mark::decode(&file, &Hasher::named(stream), stream_key(location, stream)?.as_ref());
+        mark.map(Some).map_err(|source| Error::Format { file: MARK.to_owned(), source })
+    }
+
+    /// Opens a store exactly as its mark describes it, to apply a log to it (see [`BlockStore::begin_applying`]). Whatever the
+    /// blocks hold after that state is cut off. Nothing expires, and no limit is enforced. Only the last block is read.
+    ///
+    /// # Errors
+    /// [`Error::Format`] if a block of the mark is missing, or the last one does not end as it did: then nothing is cut off.
+    /// [`Error::Key`]; the disk fails.
+    pub fn open_at_mark(location: StoreLocation, config: StoreConfig, mark: Mark) -> Result<Self> {
+        let (key, has_keys) = (stream_key(&location, &config.name)?, location.keys.is_some());
+        let mut backing = FileBacking::new(location, &config.name, key);
+        backing.finish_conversions()?;
+        backing.go_back_to(&mark)?;
+        let mut store = BlockStore::from_books(config, backing, books_of(&mark.index));
+        store.resume_applying(mark);
+        store.leave_previous_key()?;
+        if has_keys {
+            store.start_reforming()?;
+        }
+        Ok(store)
+    }
+}
+
+impl FileBacking {
+    /// Makes the files those of a mark, and turns to its last block. A crash in between leaves files that fit the mark.
+    fn go_back_to(&mut self, mark: &Mark) -> Result<()> {
+        let (index, numbers) = (&mark.index, self.list_blocks()?);
+        let last = index.last_block;
+        let len = usize::try_from(mark.tail_len).unwrap_or(usize::MAX);
+        // A last block without bytes need not have a file.
+        let needed = || index.blocks.iter().map(|block| block.number).filter(|number| *number != last || len > 0);
+        if needed().any(|number| numbers.binary_search(&number).is_err()) {
+            return Err(unfit("a block that it lists is missing"));
+        }
+        let tail = if len > 0 { self.read_whole_block(last)? } else { Default::default() };
+        let kept = tail.plain.get(..len).filter(|kept| len == 0 || kept.ends_with(&index.last_checksum));
+        let kept = kept.ok_or_else(|| unfit("the last block does not end as it did"))?;
+        if self.disk().exists(&self.msgs_dir().join(INDEX))? {
+            // It is from the last clean stop, and would describe blocks that change without it.
+            self.remove_state()?;
+        }
+        let needed: Vec<u64> = needed().collect();
+        for number in numbers.into_iter().filter(|number| needed.binary_search(number).is_err()) {
+            self.remove_block(number)?;
+        }
+        if len == 0 {
+            self.begin_unmade(last);
+            return if index.last_seq == 0 { Ok(()) } else { self.create_block(last, true) };
+        }
+        if tail.is_compressed {
+            self.replace_block(last, kept)?;
+        }
+        self.turn_to(last, len)?;
+        if !tail.is_compressed && tail.plain.len() > len { self.cut_to_written() } else { Ok(()) }
+    }
+}

@@ -1,0 +1,66 @@
+//! [`MarkRequest`]: a mark that is to be written, for a thread that may wait for the disk.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use disk::Disk;
+
+use crate::error::{Error, Result};
+use crate::format::checksum::Hasher;
+use crate::format::cipher::AssetKey;
+use crate::format::mark::Mark;
+use crate::sync_request::SyncRequest;
+
+/// The name of the file, in our own directory of the stream.
+pub(crate) const MARK: &str = "mark";
+/// That directory is this far below `store_dir`: `nats-rs/ACCOUNT/streams/STREAM`.
+const OWN_DEPTH: usize = 4;
+
+/// Syncs the blocks of a store, then writes its mark.
+///
+/// It borrows nothing, so the store can continue meanwhile. It must be run exactly once, and its outcome handed to the store.
+#[derive(Debug)]
+pub struct MarkRequest {
+    pub(crate) disk: Arc<dyn Disk>,
+    pub(crate) dir: PathBuf,
+    pub(crate) stream: String,
+    pub(crate) key: Option<AssetKey>,
+    pub(crate) blocks: Option<SyncRequest>,
+    pub(crate) mark: Mark,
+    /// Whether the directory may be missing, or not durable.
+    pub(crate) is_first: bool,
+}
+
+/// The outcome of a [`MarkRequest`].
+#[derive(Debug)]
+pub struct MarkOutcome(pub(crate) std::result::Result<u64, MarkFailure>);
+
+#[derive(Debug)]
+pub(crate) enum MarkFailure {
+    /// Nobody can vouch for the blocks.
+    Blocks(disk::Error),
+    /// The file has this mark or the one before, and both are good.
+    File(Error),
+}
+
+impl MarkRequest {
+    /// Syncs the blocks, writes the mark to a temporary file, syncs and renames that, and syncs the directory.
+    #[must_use]
+    pub fn run(mut self) -> MarkOutcome {
+        let synced = self.blocks.take().map_or(Ok(()), |blocks| blocks.run().result);
+        MarkOutcome(synced.map_err(MarkFailure::Blocks).and_then(|()| self.write().map_err(MarkFailure::File)))
+    }
+
+    fn write(&self) -> Result<u64> {
+        let bytes = self.mark.encode(&Hasher::named(&self.stream), self.key.as_ref());
+        let bytes = bytes.map_err(|source| Error::Format { file: MARK.to_owned(), source })?;
+        if self.is_first {
+            self.disk.create_dir_all(&self.dir)?;
+            for above in self.dir.ancestors().skip(1).take(OWN_DEPTH) {
+                self.disk.sync_dir(if above.as_os_str().is_empty() { Path::new(".") } else { above })?;
+            }
+        }
+        self.disk.replace(&self.dir.join(MARK), &bytes)?;
+        Ok(bytes.len() as u64)
+    }
+}
