@@ -1,0 +1,16 @@
+//! Replicas of one stream over a log that the tests commit as they like.
+//!
+//! `REPLICA_SEEDS` multiplies the number of runs.
+
+mod clients;
+mod cluster;
+mod failover;
+mod in_flight;
+mod marks;
+mod model;
+mod picture;
+
+/// How many seeds a test runs.
+fn seeds(usual: u64) -> u64 {
+    usual * std::env::var("REPLICA_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(1)
+}
