@@ -15,12 +15,8 @@ pub enum Subsystem {
     ClusteredJetStream,
     /// JetStream on a server with gateways.
     GatewayJetStream,
-    /// A leafnode remote with a WebSocket URL.
-    WebsocketRemote,
     /// Keys of JetStream's stores from a TPM.
     Tpm,
-    /// The WebSocket listener.
-    Websocket,
     /// The MQTT listener.
     Mqtt,
     /// Trusted keys instead of operator JWTs.
@@ -35,12 +31,10 @@ pub enum Subsystem {
 
 impl Subsystem {
     /// What this server does not have yet.
-    pub const UNBUILT: [Self; 10] = [
+    pub const UNBUILT: [Self; 8] = [
         Self::ClusteredJetStream,
         Self::GatewayJetStream,
-        Self::WebsocketRemote,
         Self::Tpm,
-        Self::Websocket,
         Self::Mqtt,
         Self::TrustedKeys,
         Self::ResolverAlone,
@@ -54,9 +48,7 @@ impl Subsystem {
         match self {
             Self::ClusteredJetStream => "cluster",
             Self::GatewayJetStream => "gateway",
-            Self::WebsocketRemote => "leafnodes",
             Self::Tpm => "jetstream.tpm",
-            Self::Websocket => "websocket",
             Self::Mqtt => "mqtt",
             Self::TrustedKeys => "trusted",
             Self::ResolverAlone => "resolver",
@@ -70,8 +62,6 @@ impl Subsystem {
     pub fn description(self) -> String {
         let how = if matches!(self, Self::ClusteredJetStream | Self::GatewayJetStream) {
             " together with \"jetstream\""
-        } else if self == Self::WebsocketRemote {
-            " over WebSocket"
         } else if self == Self::ResolverAlone {
             " without \"operator\""
         } else {
@@ -85,9 +75,7 @@ impl Subsystem {
         match self {
             Self::ClusteredJetStream => &["cluster"],
             Self::GatewayJetStream => &["gateway"],
-            Self::WebsocketRemote => &["leafnodes"],
             Self::Tpm => &["jetstream.tpm"],
-            Self::Websocket => &["websocket"],
             Self::Mqtt => &["mqtt"],
             Self::TrustedKeys => &["trusted"],
             Self::ResolverAlone => &["resolver"],
@@ -102,13 +90,7 @@ impl Subsystem {
         match self {
             Self::ClusteredJetStream => options.jetstream.is_enabled && options.cluster.listen.port.is_some(),
             Self::GatewayJetStream => options.jetstream.is_enabled && options.gateway.listen.port.is_some(),
-            Self::WebsocketRemote => options
-                .leafnodes
-                .remotes
-                .iter()
-                .any(|remote| !remote.is_disabled && remote.urls.iter().any(|url| url.is_websocket())),
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
-            Self::Websocket => options.websocket.listen.port.is_some(),
             Self::Mqtt => options.mqtt.listen.port.is_some(),
             Self::TrustedKeys => !options.operator.trusted_keys.is_empty(),
             Self::ResolverAlone => {

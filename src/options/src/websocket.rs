@@ -116,7 +116,7 @@ pub(crate) const WEBSOCKET: &[Field<WebsocketOptions>] = &[
     Field::new(
         &["authorization", "authentication"],
         FieldKind::Map,
-        "Authentication of MQTT clients: {user, password, token, timeout} (same as clients).",
+        "Authentication of WebSocket clients: {user, password, token, timeout} (same as clients).",
         |o, e, r| {
             r.block(&mut o.auth, e, SIMPLE_AUTH);
         },

@@ -106,6 +106,8 @@ pub struct Listener {
 pub struct OwnAddresses {
     /// `host:port` for clients.
     pub clients: Vec<String>,
+    /// `host:port` for WebSocket connections.
+    pub websocket: Vec<String>,
     /// The listeners for other servers, in the order of [`PortKind::ALL`].
     pub listeners: [Option<Listener>; 3],
 }
@@ -244,8 +246,10 @@ fn port_settings(
     let authenticator = if kind == PortKind::Leafnode && users.is_empty() {
         Arc::clone(&view.authenticator)
     } else {
-        let certificate_mapped =
-            tls.filter(|tls| tls.verification.maps_to_user).map(|_| ConnectionType::Leafnode).into_iter().collect();
+        let certificate_mapped = tls
+            .filter(|tls| tls.verification.maps_to_user)
+            .map(|_| vec![ConnectionType::Leafnode, ConnectionType::LeafnodeWs])
+            .unwrap_or_default();
         let context = AuthContext { system_account: None, is_authorization_defined: true, certificate_mapped };
         Arc::new(Authenticator::compile(&AuthConfig { users, ..AuthConfig::default() }, &[], &context)?)
     };
@@ -321,6 +325,7 @@ fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &O
         PortKind::Route => PeerInfo {
             ip: cluster.advertise.as_ref().map(|_| format!("nats-route://{url}/")).unwrap_or_default(),
             connect_urls: if cluster.no_advertise { Vec::new() } else { addresses.clients.clone() },
+            ws_connect_urls: if cluster.no_advertise { Vec::new() } else { addresses.websocket.clone() },
             compression: compression::offer(&cluster.compression).to_owned(),
             import: cluster.permissions.as_ref().and_then(|all| all.import.as_ref()).map(permission::to_wire),
             export: cluster.permissions.as_ref().and_then(|all| all.export.as_ref()).map(permission::to_wire),

@@ -105,6 +105,8 @@ pub(crate) struct Negotiation {
     pub(crate) offered: Option<String>,
     /// Whether the S2 stream has begun.
     pub(crate) has_begun: bool,
+    /// Whether S2 is off whatever the two servers prefer.
+    pub(crate) is_excluded: bool,
 }
 
 #[derive(Debug, Default)]
@@ -143,6 +145,10 @@ pub(crate) struct Wire {
 impl Wire {
     pub(crate) fn port(&self) -> &PortSettings {
         self.settings.port(self.kind)
+    }
+
+    pub(crate) fn ping_interval(&self) -> Duration {
+        self.view.settings.ping_interval_of(&self.connection, self.port().ping_interval)
     }
 
     /// This server's INFO on this kind of connection.
@@ -227,6 +233,7 @@ impl Wire {
         if self.compression.offered.is_some() {
             return Ok(false);
         }
+        let offered = if self.compression.is_excluded { Level::Off.name() } else { offered };
         let level = Level::agree(mode, offered, self.measure_rtt(batch.now.mono));
         let level = level.ok_or_else(|| {
             Failure::sent(ClosedReason::ProtocolViolation, format!("unsupported route compression mode {offered:?}"))
@@ -280,7 +287,7 @@ impl Wire {
         self.is_confirmed = true;
         self.measure_rtt(now);
         self.timers.handshake_until = None;
-        self.timers.ping_at = Some(now + FIRST_PING_MAX.min(self.port().ping_interval));
+        self.timers.ping_at = Some(now + FIRST_PING_MAX.min(self.ping_interval()));
         self.record(info);
         if let Some(dial) = &self.dial {
             self.peering.change(|topology| topology.dial_succeeded(dial.target));

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use account::{Permissions, ReplyPermits};
+use account::{ConnectionType, Permissions, ReplyPermits};
 use arc_swap::ArcSwapOption;
 use clock::Timestamp;
 use parking_lot::Mutex;
@@ -42,6 +42,8 @@ pub enum ConnectionKind {
     Gateway,
     /// A leafnode or a hub.
     Leafnode,
+    /// Not known before its WebSocket upgrade, after which another connection takes its place.
+    Upgrading,
 }
 
 impl ConnectionKind {
@@ -55,13 +57,8 @@ impl ConnectionKind {
             Self::Route => "Router",
             Self::Gateway => "Gateway",
             Self::Leafnode => "Leafnode",
+            Self::Upgrading => "WebSocket",
         }
-    }
-
-    /// The protocol of a client in reports and events; empty for servers.
-    #[must_use]
-    pub const fn client_type(self) -> &'static str {
-        if self.peer_index().is_some() { "" } else { "nats" }
     }
 
     /// As [`crate::PeerKind::index`], if it is another server.
@@ -71,7 +68,7 @@ impl ConnectionKind {
             Self::Route => Some(0),
             Self::Gateway => Some(1),
             Self::Leafnode => Some(2),
-            Self::Client | Self::System | Self::Account => None,
+            Self::Client | Self::System | Self::Account | Self::Upgrading => None,
         }
     }
 }
@@ -212,6 +209,10 @@ pub struct Connection {
     pub id: ConnectionId,
     /// Who is at the other end.
     pub kind: ConnectionKind,
+    /// Its protocol and transport, as `allowed_connection_types` names them. All other servers count as leafnodes.
+    pub connection_type: ConnectionType,
+    /// The address that a WebSocket upgrade has claimed in `X-Forwarded-For`. Only the log shows it.
+    pub forwarded_for: Option<IpAddr>,
     /// Where the peer connects from; behind a proxy, what the proxy said.
     pub remote: PeerAddress,
     /// When it was accepted.
@@ -258,6 +259,12 @@ impl Connection {
         Self {
             id,
             kind,
+            connection_type: if kind.peer_index().is_some() {
+                ConnectionType::Leafnode
+            } else {
+                ConnectionType::Standard
+            },
+            forwarded_for: None,
             remote: PeerAddress::new(remote),
             start,
             outbound,
@@ -272,6 +279,21 @@ impl Connection {
             commands: Mutex::new(VecDeque::new()),
             ended_subscriptions: Mutex::new(Vec::new()),
             has_mail: AtomicBool::new(false),
+        }
+    }
+
+    /// Whether its bytes travel in WebSocket frames.
+    pub fn is_websocket(&self) -> bool {
+        matches!(self.connection_type, ConnectionType::Websocket | ConnectionType::LeafnodeWs | ConnectionType::MqttWs)
+    }
+
+    /// The protocol of a client in reports and events; empty for servers.
+    pub fn client_type(&self) -> &'static str {
+        match self.connection_type {
+            ConnectionType::Standard | ConnectionType::InProcess => "nats",
+            ConnectionType::Websocket => "websocket",
+            ConnectionType::Mqtt | ConnectionType::MqttWs => "mqtt",
+            ConnectionType::Leafnode | ConnectionType::LeafnodeWs => "",
         }
     }
 
@@ -369,7 +391,7 @@ impl Connection {
             info.connection.server.clone_from(&server.server_name);
             info.connection.cluster.clone_from(&server.cluster);
             info.credentials.kind = self.kind.name().to_owned();
-            info.credentials.client_type = self.kind.client_type().to_owned();
+            info.credentials.client_type = self.client_type().to_owned();
         }
         info
     }

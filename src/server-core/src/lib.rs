@@ -53,7 +53,7 @@ pub use peer::{
 };
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;
-pub use session::{ClientSession, Greeting, LogLine, SessionOutput, expiry_error};
+pub use session::{ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, expiry_error};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};
 pub use trace::{StreamVerdict, Trace};
-pub use view::{AccountEntry, Published, ServerCounters, ServerView, Settings};
+pub use view::{AccountEntry, Published, ServerCounters, ServerView, Settings, WebsocketSettings};

@@ -7,11 +7,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use account::{AccountLimits, AccountName, AccountView, Authenticator, TrustedProxies};
+use account::{AccountLimits, AccountName, AccountView, Authenticator, ConnectionType, TrustedProxies};
 use arc_swap::ArcSwap;
 use protocol::{Info, InfoLine};
 
 use crate::account_state::AccountState;
+use crate::connection::Connection;
 use crate::event_source::EventSource;
 use crate::peer::{Gateways, PeerTraffic};
 use crate::wire_trace::WireTrace;
@@ -49,6 +50,40 @@ pub struct Settings {
     pub retries_slow_writes: bool,
     /// Whether connections remember who wants the subjects that they publish to.
     pub has_match_cache: bool,
+    /// The times to authenticate of ports that have their own.
+    pub port_auth_timeouts: Vec<(ConnectionType, Duration)>,
+    /// What differs for WebSocket connections.
+    pub websocket: WebsocketSettings,
+}
+
+/// The WebSocket port, as INFO describes it to its clients.
+#[derive(Debug, Clone, Default)]
+pub struct WebsocketSettings {
+    /// The configured host.
+    pub host: String,
+    /// The port that is open; 0 if it is off.
+    pub port: u16,
+    /// Whether it has TLS.
+    pub has_tls: bool,
+    /// The WebSocket ports of the cluster.
+    pub connect_urls: Vec<String>,
+    /// How often its connections are pinged, if that differs from the others.
+    pub ping_interval: Option<Duration>,
+}
+
+impl Settings {
+    /// How long a client of this type may take to authenticate.
+    #[must_use]
+    pub fn auth_timeout_of(&self, connection_type: ConnectionType) -> Duration {
+        let own = self.port_auth_timeouts.iter().find(|(own, _)| *own == connection_type);
+        own.map_or(self.auth_timeout, |(_, timeout)| *timeout)
+    }
+
+    /// How often a connection is pinged, if its port has the interval `usual` without WebSocket.
+    #[must_use]
+    pub fn ping_interval_of(&self, connection: &Connection, usual: Duration) -> Duration {
+        self.websocket.ping_interval.filter(|_| connection.is_websocket()).unwrap_or(usual)
+    }
 }
 
 impl Default for Settings {
@@ -69,6 +104,8 @@ impl Default for Settings {
             wire_trace: WireTrace::default(),
             retries_slow_writes: false,
             has_match_cache: true,
+            port_auth_timeouts: Vec::new(),
+            websocket: WebsocketSettings::default(),
         }
     }
 }
@@ -180,6 +217,11 @@ impl Published {
     /// The current state.
     pub fn view(&self) -> Arc<ServerView> {
         self.view.load_full()
+    }
+
+    /// The current `max_payload`. Unlike [`Self::view`], it writes to no memory that threads share.
+    pub fn payload_max(&self) -> usize {
+        self.view.load().settings.payload_max
     }
 
     /// Changes with every new state.

@@ -2,7 +2,9 @@
 //! user, as far as they are known.
 
 use std::fmt;
+use std::net::IpAddr;
 
+use account::ConnectionType;
 use server_core::{Connection, ConnectionDetails};
 
 /// What monitoring shows instead of a token.
@@ -14,10 +16,23 @@ pub(crate) struct ClientLabel<'a>(pub(crate) &'a Connection);
 
 impl fmt::Display for ClientLabel<'_> {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(index) = self.0.kind.peer_index() {
-            return write!(out, "{} - {}:{}", self.0.remote, ["rid", "gid", "lid"][index], self.0.id);
+        match self.0.forwarded_for {
+            Some(IpAddr::V4(ip)) => write!(out, "{ip}/")?,
+            Some(IpAddr::V6(ip)) => write!(out, "[{ip}]/")?,
+            None => {}
         }
-        write!(out, "{} - cid:{}", self.0.remote, self.0.id)?;
+        let prefix = match self.0.connection_type {
+            ConnectionType::Standard | ConnectionType::InProcess => "cid",
+            ConnectionType::Websocket => "wid",
+            ConnectionType::Mqtt => "mid",
+            ConnectionType::MqttWs => "mid_ws",
+            ConnectionType::Leafnode => ["rid", "gid", "lid"][self.0.kind.peer_index().unwrap_or_default()],
+            ConnectionType::LeafnodeWs => "lid_ws",
+        };
+        write!(out, "{} - {prefix}:{}", self.0.remote, self.0.id)?;
+        if self.0.kind.peer_index().is_some() {
+            return Ok(());
+        }
         let details = self.0.details();
         let Some(account) = &details.account else { return Ok(()) };
         let library = library(&details);

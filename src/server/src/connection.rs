@@ -8,13 +8,11 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use clock::{Moment, Rng};
-use data_encoding::BASE64URL_NOPAD;
-use peering::{Compressor, PeerSession};
+use clock::Moment;
+use peering::PeerSession;
 use protocol::{ClosedReason, ServerError};
 use server_core::{
-    ClientSession, Connection, ConnectionCommand, ConnectionKind, Flushed, LogLine, Outbound, QueueEnd, SessionOutput,
-    Stall, SubscriptionRef,
+    Connection, ConnectionCommand, ConnectionKind, Flushed, LogLine, QueueEnd, SessionOutput, Stall, SubscriptionRef,
 };
 use tokio::io::{AsyncRead, Interest, ReadBuf};
 use tokio::net::TcpStream;
@@ -24,16 +22,17 @@ use tokio::time::{Instant, Sleep};
 use crate::client_label::ClientLabel;
 use crate::events::ClientEvent;
 use crate::network::{READ_START, ThreadContext};
-use crate::session::{ConnectionSetup, Session};
-use crate::socket_link::{ConnectionLink, SocketLink};
+use crate::session::{Arrival, ConnectionSetup, Session};
+use crate::socket_link::SocketLink;
 use crate::tls::Progress;
+use crate::websocket::FrameInput;
 use threads::fault::{self, Fault};
 
 /// A read of this size is worth writing what it caused at once.
 const FLUSH_NOW_MIN: usize = 4 * 1024;
 
 /// After so many bytes, other connections of the thread have their turn.
-const TURN_BYTES: usize = 256 * 1024;
+pub(crate) const TURN_BYTES: usize = 256 * 1024;
 
 /// How long a producer pauses whose only receiver has enough to do.
 const PAUSE: Duration = Duration::from_millis(1);
@@ -42,9 +41,6 @@ const PAUSE: Duration = Duration::from_millis(1);
 const STALL_SHORT: Duration = Duration::from_millis(2);
 const STALL_LONG: Duration = Duration::from_millis(5);
 const STALL_MAX: Duration = Duration::from_millis(10);
-
-/// Bytes that may wait for another server; above that, its connection is closed.
-const PEER_PENDING_MAX: usize = 256 * 1024 * 1024;
 
 /// A socket that has been accepted or opened.
 #[derive(Debug)]
@@ -78,15 +74,12 @@ pub(crate) fn begin(context: &Rc<ThreadContext>, socket: TcpStream, remote: Sock
     });
 }
 
-/// Logs what goes to and fro on a connection that is traced.
-fn log_trace(connection: &Connection, text: &str) {
-    tracing::trace!("{} - {text}", ClientLabel(connection));
-}
-
 /// What a connection waited for.
 #[derive(Debug)]
 pub(crate) enum Event {
     Read(std::io::Result<usize>),
+    /// WebSocket frames of an earlier read are left.
+    FramesLeft,
     Writable,
     Woken,
     Deadline,
@@ -107,6 +100,8 @@ pub(crate) struct Driver {
     pub(crate) session: Session,
     pub(crate) connection: Arc<Connection>,
     pub(crate) link: Arc<SocketLink>,
+    /// Set after a WebSocket upgrade.
+    pub(crate) frames: Option<Box<FrameInput>>,
     reader: OwnedReadHalf,
     timer: Pin<Box<Sleep>>,
     timer_at: Moment,
@@ -123,47 +118,21 @@ pub(crate) struct Driver {
 impl Driver {
     fn new(context: &Rc<ThreadContext>, socket: TcpStream, remote: SocketAddr, setup: ConnectionSetup) -> Self {
         let shared = &context.shared;
-        let now = shared.clock.now();
-        let view = shared.published.view();
         let (reader, writer) = socket.into_split();
         let link = Arc::new(SocketLink::new(writer));
-        let connect = |kind, outbound| {
-            let connection = Arc::new(Connection::new(shared.registry.next_id(), kind, remote, now.wall, outbound));
-            connection.set_trace_log(log_trace);
-            connection
+        let arrival = Arrival {
+            id: shared.registry.next_id(),
+            remote,
+            is_websocket: setup.solicits_websocket(),
+            forwarded_for: None,
         };
-        let (published, socket_side) = (Arc::clone(&shared.published), ConnectionLink(Arc::clone(&link)));
-        let (session, connection) = match setup {
-            ConnectionSetup::Client => {
-                let connection =
-                    connect(ConnectionKind::Client, Outbound::new(Box::new(socket_side), view.settings.pending_max));
-                shared.registry.insert(&connection);
-                let needs_nonce = view.authenticator.needs_nonce() || !view.trusted_proxies.is_empty();
-                let nonce = if needs_nonce { new_nonce() } else { String::new() };
-                (Session::Client(ClientSession::new(published, Arc::clone(&connection), nonce, now)), connection)
-            }
-            ConnectionSetup::Peer(setup) => {
-                let compressor = Compressor::default();
-                let connection = connect(
-                    setup.kind().connection_kind(),
-                    Outbound::new(compressor.wrap(socket_side), PEER_PENDING_MAX),
-                );
-                let session = PeerSession::new(
-                    published,
-                    Arc::clone(&shared.peering),
-                    Arc::clone(&connection),
-                    setup,
-                    compressor,
-                    new_nonce(),
-                );
-                (Session::Peer(Box::new(session)), connection)
-            }
-        };
+        let (session, connection) = Session::new(shared, &link, setup, arrival);
         Self {
             context: Rc::clone(context),
             session,
             connection,
             link,
+            frames: None,
             reader,
             timer: Box::pin(tokio::time::sleep_until(Instant::now())),
             timer_at: Moment::default(),
@@ -204,11 +173,15 @@ impl Driver {
 
     /// From the greeting to the end; returns why it ends.
     async fn live(&mut self) -> ClosedReason {
-        tracing::debug!("{} - {} connection created", self.label(), self.connection.kind.name());
+        self.log_creation();
         match self.open().await {
             Ok(()) => self.serve().await,
             Err(reason) => reason,
         }
+    }
+
+    pub(crate) fn log_creation(&self) {
+        tracing::debug!("{} - {} connection created", self.label(), self.connection.kind.name());
     }
 
     /// Tells of a fault, and puts in order what other connections of the thread will use.
@@ -226,7 +199,8 @@ impl Driver {
             self.set_timer();
             let ended = match self.next_event(self.session.takes_bytes()).await {
                 Event::Read(Ok(0)) => Some(ClosedReason::ClientClosed),
-                Event::Read(Ok(count)) => self.handle_read(count).await,
+                Event::Read(Ok(count)) => self.handle_input(Some(count)).await,
+                Event::FramesLeft => self.handle_input(None).await,
                 Event::Read(Err(_)) => Some(ClosedReason::ReadError),
                 Event::Writable => {
                     self.handle_writable();
@@ -284,6 +258,9 @@ impl Driver {
                 return Poll::Ready(Event::Writable);
             }
         }
+        if takes_bytes && self.has_frames_left() {
+            return Poll::Ready(Event::FramesLeft);
+        }
         if takes_bytes && let Poll::Ready(result) = self.poll_read(context) {
             return Poll::Ready(Event::Read(result));
         }
@@ -306,21 +283,27 @@ impl Driver {
         act(&mut self.session, &mut batch)
     }
 
-    async fn handle_read(&mut self, count: usize) -> Option<ClosedReason> {
+    /// Handles the bytes of a read, or without one the frames that are left.
+    async fn handle_input(&mut self, count: Option<usize>) -> Option<ClosedReason> {
         let context = Rc::clone(&self.context);
-        let (stall, ended) = if self.link.has_tls() {
-            self.handle_records(&context, count)
-        } else {
-            let scratch = context.scratch.borrow();
-            (self.handle_bytes(&context, &scratch[READ_START..][..count]), None)
+        let (stall, ended) = match count {
+            None => self.handle_frames_left(&context),
+            Some(count) if self.link.has_tls() => self.handle_records(&context, count),
+            Some(count) => {
+                (self.handle_stream(&context, &mut context.scratch.borrow_mut()[READ_START..][..count]), None)
+            }
         };
         if !self.session.has_to_log_in() {
             self.set_known();
         } else if self.newcomer.is_some() {
-            self.note_newcomer(self.session.bytes_kept() + self.link.bytes_kept());
+            self.note_newcomer(
+                self.session.bytes_kept()
+                    + self.link.bytes_kept()
+                    + self.frames.as_ref().map_or(0, |frames| frames.bytes_kept()),
+            );
         }
         self.wait_for_receivers(stall).await;
-        self.turn_bytes += count;
+        self.turn_bytes += count.unwrap_or(TURN_BYTES);
         if self.turn_bytes >= TURN_BYTES {
             self.turn_bytes = 0;
             tokio::task::yield_now().await;
@@ -334,19 +317,28 @@ impl Driver {
         plain.clear();
         let received =
             self.link.receive_tls(&mut context.scratch.borrow_mut()[..READ_START + count], READ_START, &mut plain);
-        let stall = if plain.is_empty() { Stall::None } else { self.handle_bytes(context, &plain) };
+        let stall = if plain.is_empty() { Stall::None } else { self.handle_stream(context, &mut plain) };
         self.wait_for_link();
         let ended = match received {
             Ok(Progress::Open | Progress::Handshaking) => None,
+            Ok(Progress::PeerClosed) if self.end_after_frames() => None,
             Ok(Progress::PeerClosed) => Some(ClosedReason::ClientClosed),
-            Err(error) => {
-                // A server learns only now that its certificate was rejected.
-                let line = if self.session.peer().is_some() { LogLine::Error } else { LogLine::Debug };
-                self.log(&line(format!("TLS error: {error}")));
-                Some(ClosedReason::ReadError)
-            }
+            Err(error) => Some(self.tls_failed(&error)),
         };
         (stall, ended)
+    }
+
+    pub(crate) fn tls_failed(&self, error: &std::io::Error) -> ClosedReason {
+        // A server learns only now that its certificate was rejected.
+        let line = if self.session.peer().is_some() { LogLine::Error } else { LogLine::Debug };
+        self.log(&line(format!("TLS error: {error}")));
+        ClosedReason::ReadError
+    }
+
+    /// Handles bytes that are not encrypted, or no longer.
+    #[inline]
+    fn handle_stream(&mut self, context: &ThreadContext, bytes: &mut [u8]) -> Stall {
+        if self.frames.is_some() { self.handle_frames(context, bytes) } else { self.handle_bytes(context, bytes) }
     }
 
     pub(crate) fn handle_bytes(&mut self, context: &ThreadContext, bytes: &[u8]) -> Stall {
@@ -646,6 +638,7 @@ impl Driver {
                 None
             }
             Session::Peer(peer) => Some(peer.handle_closed(batch, reason)),
+            Session::Upgrade(_) => None,
         });
         logged.inspect(|line| self.log(line));
         while self.session.peer().is_some() && self.with_batch(Session::remove_interest) {
@@ -665,11 +658,21 @@ impl Driver {
                 | ClosedReason::SlowConsumerWriteDeadline
                 | ClosedReason::InternalClient
         );
-        if is_lost || self.has_written_all() {
+        let close = self.frames.as_mut().and_then(|frames| frames.take_close(reason, is_lost));
+        if close.is_none() && (is_lost || self.has_written_all()) {
             return;
         }
         let deadline = self.write_policy().0;
-        tokio::time::timeout(deadline, self.write_rest()).await.ok();
+        let write = async {
+            self.write_rest().await;
+            if let Some(close) = &close {
+                self.link.with_frames(|writer| writer.close(close));
+                // What the socket does not take waits for it; if it has failed, there is nothing left to do.
+                drop(self.link.flush());
+                self.write_rest().await;
+            }
+        };
+        tokio::time::timeout(deadline, write).await.ok();
     }
 
     /// Whether the socket has taken everything: what the queue held, and the records that were made of it.
@@ -698,11 +701,11 @@ impl Driver {
             self.link.send_close();
         }
         let stop = self.context.shared.clock.wall();
-        if self.session.peer().is_none() {
+        if self.connection.kind == ConnectionKind::Client {
             self.context.shared.registry.remove(&self.connection, stop, reason, subscriptions);
             self.tell(ClientEvent::Disconnected(reason));
             tracing::debug!("{} - Client connection closed: {reason}", self.label());
-        } else {
+        } else if self.session.peer().is_some() {
             self.context.shared.peering.remove_connection(self.connection.id);
             if self.connection.kind == ConnectionKind::Leafnode && self.connection.account().is_some() {
                 self.context.shared.registry.remember(&self.connection, stop, reason);
@@ -720,11 +723,4 @@ impl Driver {
         shared.peering.remove_connection(self.connection.id);
         self.link.close();
     }
-}
-
-/// Random bytes for users and proxies to sign, as text: unguessable, or a signature could be prepared.
-fn new_nonce() -> String {
-    let mut bytes = [0; 11];
-    Rng::secret_bytes(&mut bytes);
-    BASE64URL_NOPAD.encode(&bytes)
 }

@@ -14,9 +14,9 @@ use server_core::{Batch, ConnectionCommand, Published, install_services, sweep_r
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::accounts::Accounts;
+use crate::client_port::{ClientPort, ClientPorts};
 use crate::events::{Events, Requests, SystemTask};
 use crate::identity::Identity;
-use crate::listen::ClosedPort;
 use crate::log::LogError;
 use crate::login::Logins;
 use crate::monitor_http::{MonitorError, MonitorHttp};
@@ -25,7 +25,7 @@ use crate::newcomers::Newcomers;
 use crate::operator::OperatorAccounts;
 use crate::peers::{self, PeerPorts};
 use crate::process_files::{self, Ports};
-use crate::publish_view::{ClientAddress, ViewError, build_view};
+use crate::publish_view::{ViewError, build_view};
 use crate::readiness::Readiness;
 use crate::registry::Registry;
 use crate::report::Reports;
@@ -171,8 +171,8 @@ impl Server {
         #[cfg(target_os = "linux")]
         crate::program_pages::give_back();
         let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
-        let (mut hub, port) = Hub::new(start, commands.clone())?;
-        let address = hub.address;
+        let mut hub = Hub::new(start, commands.clone())?;
+        let address = hub.client_ports.standard();
         let monitor_address = hub.monitor.as_ref().map(MonitorHttp::address);
         // Whoever watches the server sees it recover; clients are let in when everything is there.
         hub.start_monitor()?;
@@ -180,10 +180,12 @@ impl Server {
         #[cfg(target_os = "linux")]
         crate::program_pages::give_back();
         hub.start_resolver()?;
-        let listeners = port.open(thread_count()).map_err(|source| listen_error(&hub.options, source))?;
-        let peer_listeners = hub.peer_ports.open()?;
+        let listeners = hub.client_ports.open_standard(&hub.options, thread_count())?;
+        let mut others = hub.client_ports.open_others(&hub.options)?;
+        let for_peers = hub.peer_ports.open()?.into_iter();
+        others.extend(for_peers.map(|(kind, listener)| (ConnectionSetup::Peer(PeerSetup::Accepted(kind)), listener)));
         hub.readiness.send_replace(Readiness::Accepting);
-        let doors = hub.start_network_threads(listeners, peer_listeners)?;
+        let doors = hub.start_network_threads(listeners, others)?;
         hub.start_system()?;
         let hub = threads::tasks::start_thread("hub".to_owned(), || {}, move || hub.run(inbox, early, doors));
         let hub = hub.map_err(StartError::Thread)?;
@@ -227,7 +229,7 @@ pub(crate) struct Hub {
     pub(crate) operator: OperatorAccounts,
     /// What the resolver owns, until its thread starts.
     resolver: Option<(AccountStore, mpsc::Receiver<AccountRequest>)>,
-    pub(crate) address: SocketAddr,
+    pub(crate) client_ports: ClientPorts,
     pub(crate) peer_ports: PeerPorts,
     /// Wakes the task that connects to other servers.
     topology_changed: Arc<Notify>,
@@ -251,8 +253,8 @@ pub(crate) struct Hub {
 }
 
 impl Hub {
-    /// A hub that does nothing yet, and the client port, which is still closed.
-    fn new(start: Start, commands: mpsc::Sender<HubCommand>) -> Result<(Self, ClosedPort), StartError> {
+    /// A hub that does nothing yet. Its ports are taken, but still closed.
+    fn new(start: Start, commands: mpsc::Sender<HubCommand>) -> Result<Self, StartError> {
         // A configuration may be large: where its settings are in the file is of no use any more.
         let Start { loaded: Loaded { options, digest, warnings, .. }, file, reload } = start;
         crate::log::configure(&options.logging)?;
@@ -270,18 +272,17 @@ impl Hub {
         let tls = PublishedTls::default();
         tls.publish(PreparedTls::read(&options, &clock)?, &registry);
         let monitor = MonitorHttp::open(&options, tls.monitor())?;
-        let port = take_client_port(&options)?;
-        let address = port.address();
+        let client_ports = ClientPorts::take(&options)?;
         let mut accounts = Accounts::default();
-        let told = client_address(&options, address);
+        let told = client_ports.advertised(&options);
         let (store, now) = (AccountStore::open(&options, &clock)?, clock.wall());
         let loaded = Arc::new(store.as_ref().map(|store| store.loaded.clone()).unwrap_or_default());
         let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now)?;
         let (account_requests, resolver_inbox) = store.as_ref().map(|_| mpsc::channel(resolver::BATCH_MAX)).unzip();
         let logins = Logins { identity: identity.clone(), resolver: account_requests };
         let (peer_ports, topology_changed) = (PeerPorts::take(&options)?, Arc::new(Notify::new()));
-        let settings =
-            PeerSettings::new(&options, &view, peer_ports.addresses(&options, address)).map_err(ViewError::from)?;
+        let settings = PeerSettings::new(&options, &view, peer_ports.addresses(&options, &client_ports))
+            .map_err(ViewError::from)?;
         let changed = Arc::clone(&topology_changed);
         let peering =
             Arc::new(Peering::new(settings, Arc::clone(&accounts.directory), Rng::from_system(), move || {
@@ -313,14 +314,14 @@ impl Hub {
             readiness.subscribe(),
             Arc::clone(&jetstream),
         );
-        let hub = Self {
+        Ok(Self {
             operator: OperatorAccounts::new(loaded, &options, now),
             resolver: store.zip(resolver_inbox),
             options,
             reload,
             identity,
             accounts,
-            address,
+            client_ports,
             peer_ports,
             topology_changed,
             shared,
@@ -335,8 +336,7 @@ impl Hub {
             requests: Some(requests),
             jetstream,
             recovery: None,
-        };
-        Ok((hub, port))
+        })
     }
 
     /// Starts JetStream and waits for its streams, but not for longer than `recovery_wait`.
@@ -382,21 +382,18 @@ impl Hub {
         }
     }
 
-    /// Starts a thread for each socket of the client port. The first one also accepts other servers.
+    /// Starts a thread for each socket of the client port. The first one also accepts on all other ports.
     fn start_network_threads(
         &mut self,
         listeners: Vec<std::net::TcpListener>,
-        mut peer_listeners: Vec<(PortKind, std::net::TcpListener)>,
+        mut others: Vec<(ConnectionSetup, std::net::TcpListener)>,
     ) -> Result<Arc<[NetworkThread]>, StartError> {
         let (doors, receivers): (Vec<_>, Vec<_>) = listeners.iter().map(|_| NetworkThread::new()).unzip();
         let doors: Arc<[NetworkThread]> = doors.into();
         for (index, (receiver, listener)) in receivers.into_iter().zip(listeners).enumerate() {
             let (shared, doors) = (Arc::clone(&self.shared), Arc::clone(&doors));
             let (mut running, readiness) = (self.running.subscribe(), self.readiness.subscribe());
-            let for_peers = peer_listeners
-                .drain(..)
-                .map(|(kind, listener)| (ConnectionSetup::Peer(PeerSetup::Accepted(kind)), listener));
-            let ports: Vec<_> = for_peers.chain([(ConnectionSetup::Client, listener)]).collect();
+            let ports: Vec<_> = others.drain(..).chain([(ConnectionSetup::Client, listener)]).collect();
             self.start_part(format!("network-{index}"), move || async move {
                 let number = u16::try_from(index + 1).unwrap_or(u16::MAX);
                 let context = ThreadContext::new(number, shared, doors[index].clone());
@@ -468,7 +465,7 @@ impl Hub {
         doors: Arc<[NetworkThread]>,
     ) -> Result<(), ServerFault> {
         crate::signal::listen(self.commands.clone(), early);
-        tracing::info!("Listening for client connections on {}", self.address);
+        tracing::info!("Listening for client connections on {}", self.client_ports.standard());
         if self.shared.proxy_protocol {
             tracing::info!("PROXY protocol enabled for client connections");
         }
@@ -537,30 +534,6 @@ fn thread_count() -> usize {
     std::thread::available_parallelism().map_or(2, usize::from)
 }
 
-fn take_client_port(options: &Options) -> Result<ClosedPort, StartError> {
-    let (host, port) = (options.server.host.as_str(), options.server.port.to_bind());
-    let host_error = |source| StartError::Host { host: host.to_owned(), source };
-    let address = crate::listen::address_of(host, port).map_err(host_error)?;
-    ClosedPort::take(address).map_err(|source| listen_error(options, source))
-}
-
-fn listen_error(options: &Options, source: std::io::Error) -> StartError {
-    StartError::Listen { address: format!("{}:{}", options.server.host, options.server.port.to_bind()), source }
-}
-
-/// What clients are told: the advertised address, or the one listened on.
-pub(crate) fn client_address(options: &Options, bound: SocketAddr) -> ClientAddress {
-    let (host, port) = (options.server.host.clone(), bound.port());
-    match options.server.client_advertise.as_deref() {
-        Some(advertised) => match advertised.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)))
-        {
-            Some((host, port)) => ClientAddress { host: host.to_owned(), port },
-            None => ClientAddress { host: advertised.to_owned(), port },
-        },
-        None => ClientAddress { host, port },
-    }
-}
-
 impl Hub {
     /// Forgets replies across accounts that are overdue, reports those that were measured, and drops unused accounts.
     fn sweep(&mut self, batch: &mut Batch) {
@@ -587,11 +560,11 @@ impl Hub {
             tracing::error!("Could not write pidfile: {path}: {error}");
         }
         if let Some(folder) = &process.ports_file_dir {
-            let scheme = if self.options.tls.block.is_some() { "tls" } else { "nats" };
-            let nats = process_files::urls_of(scheme, self.address);
+            let [nats, websocket] =
+                [ClientPort::Standard, ClientPort::Websocket].map(|port| self.client_ports.urls(port, &self.options));
             let [cluster, leafnodes] =
                 [PortKind::Route, PortKind::Leafnode].map(|kind| self.peer_ports.urls(kind, &self.options));
-            let ports = Ports { nats, cluster, leafnodes, monitoring: self.monitor_urls.clone() };
+            let ports = Ports { nats, cluster, leafnodes, websocket, monitoring: self.monitor_urls.clone() };
             match ports.write(folder) {
                 Ok(path) => self.ports_file = Some(path),
                 Err(error) => tracing::error!("Error writing ports file ({folder}): {error}"),

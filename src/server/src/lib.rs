@@ -4,6 +4,7 @@
 
 mod accounts;
 mod client_label;
+mod client_port;
 mod connection;
 mod events;
 
@@ -36,6 +37,7 @@ mod socket_link;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod websocket;
 
 pub use hub::{HubCommand, Reload, Server, ServerFault, Start, StartError};
 pub use identity::{EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};

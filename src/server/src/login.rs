@@ -125,7 +125,7 @@ fn request(shared: &Shared, connection: &Connection, callout: &Callout, user_key
             "host": connection.remote.ip().to_string(), "id": connection.id.0, "name": options["name"],
             "user": claimed.or(user.map(|user| user.subject.as_str())).or(options["auth_token"].as_str()),
             "name_tag": user.map(|user| &user.name), "tags": user.map(|user| &user.nats.tags),
-            "kind": connection.kind.name(), "type": connection.kind.client_type(), "nonce": callout.connect.nonce,
+            "kind": connection.kind.name(), "type": connection.client_type(), "nonce": callout.connect.nonce,
         },
         "connect_opts": options,
         "client_tls": { "version": details.tls_version, "cipher": details.tls_cipher, "verified_chains": certificate },

@@ -98,6 +98,8 @@ pub(crate) struct ThreadContext {
     pub(crate) scratch: RefCell<Box<[u8]>>,
     /// Where records are decrypted to; never borrowed across an await.
     pub(crate) plain: RefCell<Vec<u8>>,
+    /// Where compressed WebSocket messages are inflated to; empty until it is needed, and never borrowed across an await.
+    pub(crate) inflated: RefCell<Vec<u8>>,
     later: RefCell<Touched>,
     flush: Notify,
     flush_asked: Cell<bool>,
@@ -111,6 +113,7 @@ impl ThreadContext {
             batch: RefCell::new(Batch::new(index, Rng::from_system())),
             scratch: RefCell::new(vec![0; READ_START + READ_BYTES].into_boxed_slice()),
             plain: RefCell::new(Vec::new()),
+            inflated: RefCell::default(),
             later: RefCell::default(),
             flush: Notify::new(),
             flush_asked: Cell::new(false),

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use protocol::{ClosedReason, ServerError};
-use server_core::{Connection, ConnectionCommand, ConnectionId};
+use server_core::{Connection, ConnectionCommand, ConnectionId, ConnectionKind};
 
 /// What one is reckoned at, beside what it has sent.
 const EACH_BYTES: usize = 16 * 1024;
@@ -84,8 +84,8 @@ impl Newcomers {
     /// Makes room for `newest` by closing the one that has waited longest; `false` if nobody has waited longer.
     pub(crate) fn give_way(&self, newest: ConnectionId) -> bool {
         let mut waiting = self.waiting.lock();
-        // Other servers do not count towards the limit, so closing one makes no room.
-        let is_client = |_: &ConnectionId, waiting: &mut Newcomer| waiting.connection.kind.peer_index().is_none();
+        // Other connections do not count towards the limit, so closing one makes no room.
+        let is_client = |_: &ConnectionId, waiting: &mut Newcomer| waiting.connection.kind == ConnectionKind::Client;
         let Some((_, oldest)) = waiting.newcomers.extract_if(..newest, is_client).next() else { return false };
         waiting.bytes -= oldest.bytes;
         drop(waiting);
@@ -125,7 +125,7 @@ mod tests {
     use std::net::{Ipv4Addr, SocketAddr};
 
     use clock::Timestamp;
-    use server_core::{ConnectionKind, Link, Outbound};
+    use server_core::{Link, Outbound};
 
     use super::*;
 

@@ -8,6 +8,7 @@ use peering::{PeerSession, PortKind};
 use protocol::{ClosedReason, ProxyDecoded, ProxySource, ServerError, decode_proxy};
 use server_core::{ConnectionCommand, Greeting, LogLine};
 
+use crate::client_port::ClientPort;
 use crate::connection::{Driver, Event};
 use crate::network::{READ_BYTES, READ_START};
 use crate::session::Session;
@@ -28,9 +29,10 @@ impl Driver {
     /// # Errors
     /// Why it is closed instead.
     pub(crate) async fn open(&mut self) -> Result<(), ClosedReason> {
-        let shared = &self.context.shared;
+        let (shared, port) = (&self.context.shared, ClientPort::of(&self.connection));
         let (tls, hides_address) = match self.session.peer() {
-            None => (shared.tls.clients(), shared.proxy_protocol),
+            None if port == ClientPort::Websocket => return Box::pin(self.accept_upgrade()).await,
+            None => (shared.tls.of_clients(port), shared.proxy_protocol && port == ClientPort::Standard),
             Some(peer) if peer.dial().is_none() => (shared.tls.of_port(peer.kind()), false),
             // On the heap, so that it does not enlarge the task of every client.
             Some(_) => return Box::pin(self.open_solicited()).await,
@@ -72,6 +74,9 @@ impl Driver {
     /// Opens a connection that this server has made. Only leafnodes may read an INFO before the TLS handshake.
     async fn open_solicited(&mut self) -> Result<(), ClosedReason> {
         self.take_mail().await?;
+        if self.connection.is_websocket() {
+            return self.solicit_upgrade().await;
+        }
         let is_first = self.session.peer().and_then(PeerSession::dial).is_some_and(|dial| {
             dial.tls
                 .as_ref()
@@ -100,7 +105,7 @@ impl Driver {
         })
     }
 
-    async fn secure_solicited(&mut self) -> Result<Vec<u8>, ClosedReason> {
+    pub(crate) async fn secure_solicited(&mut self) -> Result<Vec<u8>, ClosedReason> {
         let (Some(dial), shared) = (self.session.peer().and_then(PeerSession::dial), &self.context.shared) else {
             return Err(ClosedReason::InternalClient);
         };
@@ -115,7 +120,7 @@ impl Driver {
     }
 
     /// Hands the connection to its session, with the bytes that have come meanwhile.
-    fn begin_session(&mut self, early: &[u8]) {
+    pub(crate) fn begin_session(&mut self, early: &[u8]) {
         self.session.handle_opened(self.now());
         if !early.is_empty() {
             let context = std::rc::Rc::clone(&self.context);
@@ -126,24 +131,24 @@ impl Driver {
         }
     }
 
-    fn now(&self) -> Moment {
+    pub(crate) fn now(&self) -> Moment {
         self.context.shared.clock.mono()
     }
 
-    fn greet(&mut self, greeting: Greeting) {
+    pub(crate) fn greet(&mut self, greeting: Greeting) {
         self.with_batch(|session, batch| session.greet(batch, greeting));
         self.flush_now();
     }
 
     /// Does what others have asked of the connection meanwhile.
-    async fn take_mail(&mut self) -> Result<(), ClosedReason> {
+    pub(crate) async fn take_mail(&mut self) -> Result<(), ClosedReason> {
         self.with_batch(Session::handle_mail);
         self.flush_now();
         self.handle_outputs().await.map_or(Ok(()), Err)
     }
 
     /// Reads once; `None` if nothing came in time. The bytes are in the scratch buffer.
-    async fn receive(&mut self, until: Moment) -> Result<Option<usize>, ClosedReason> {
+    pub(crate) async fn receive(&mut self, until: Moment) -> Result<Option<usize>, ClosedReason> {
         loop {
             self.set_timer_to(until);
             match self.next_event(true).await {
@@ -158,6 +163,8 @@ impl Driver {
                     self.take_mail().await?;
                 }
                 Event::Deadline => return Ok(None),
+                // Frames begin when the connection is open.
+                Event::FramesLeft => return Err(ClosedReason::InternalClient),
             }
         }
     }
@@ -224,7 +231,7 @@ impl Driver {
     }
 
     /// Puts TLS on; returns what the client has sent behind its part of the handshake.
-    async fn secure(
+    pub(crate) async fn secure(
         &mut self,
         tls: &Arc<ListenerTls>,
         greeting: Greeting,

@@ -12,7 +12,7 @@ use options::{AccountJetStreamOptions, Options};
 use server_core::{ConnectionCommand, ConnectionKind, ServerView, install_services};
 use tokio::sync::watch;
 
-use crate::hub::{Hub, client_address};
+use crate::hub::Hub;
 use crate::publish_view::{ViewError, authenticator, build_view};
 
 /// How long the first users of an account wait for routes and gateways to announce it, and how often the hub checks.
@@ -135,7 +135,7 @@ impl Hub {
     }
 
     fn install_accounts(&mut self, accounts: &Arc<TrustedAccounts>) -> Result<ServerView, ViewError> {
-        let (address, now) = (client_address(&self.options, self.address), self.shared.clock.wall());
+        let (address, now) = (self.client_ports.advertised(&self.options), self.shared.clock.wall());
         build_view(&self.options, &self.identity, &address, &mut self.accounts, accounts, now).inspect(install_services)
     }
 

@@ -28,6 +28,8 @@ pub(crate) struct Ports {
     pub(crate) cluster: Vec<String>,
     /// URLs of the leafnode port.
     pub(crate) leafnodes: Vec<String>,
+    /// `ws` or `wss` URLs of the WebSocket port.
+    pub(crate) websocket: Vec<String>,
 }
 
 impl Ports {
@@ -37,6 +39,7 @@ impl Ports {
             ("nats", &self.nats),
             ("monitoring", &self.monitoring),
             ("cluster", &self.cluster),
+            ("websocket", &self.websocket),
             ("leafnodes", &self.leafnodes),
         ];
         let fields = named.iter().filter(|(_, urls)| !urls.is_empty());

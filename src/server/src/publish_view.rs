@@ -5,16 +5,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use account::{
-    AccountConfig, AccountGraph, AccountName, AuthContext, AuthError, Authenticator, ConnectionType, GraphError,
-    Mapping, MappingDestination, OperatorMode, TrustedAccounts, TrustedProxies,
+    AccountConfig, AccountGraph, AccountName, AuthConfig, AuthContext, AuthError, Authenticator, ConnectionType,
+    GraphError, Mapping, MappingDestination, OperatorMode, TrustedAccounts, TrustedProxies,
 };
 use jetstream_api::api_subjects::{API_PREFIX, domain_mappings};
 use options::{LogLevelOptions, Options, WriteTimeoutPolicy};
 use protocol::{Info, InfoLine};
 use server_core::wire_trace::WireTrace;
-use server_core::{AccountEntry, ServerView, Settings};
+use server_core::{AccountEntry, ServerView, Settings, WebsocketSettings};
 
 use crate::accounts::Accounts;
+use crate::client_port::ClientPort;
 use crate::identity::{
     API_LEVEL, COMPILER, EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity,
 };
@@ -44,6 +45,8 @@ pub enum ViewError {
 pub(crate) struct ClientAddress {
     pub(crate) host: String,
     pub(crate) port: u16,
+    /// 0 if the WebSocket port is off.
+    pub(crate) websocket_port: u16,
 }
 
 /// Makes the view of `options`, and adds new accounts to `accounts`. In operator mode, it has the accounts of `loaded`.
@@ -82,7 +85,7 @@ pub(crate) fn build_view(
         .collect();
     let global_account = accounts.get_or_create(&AccountName::new(AccountName::GLOBAL));
     let system_account = system.and_then(|name| entries.get(&name).map(|entry| Arc::clone(&entry.state)));
-    let settings = settings(options);
+    let settings = settings(options, address);
     let info = info(options, identity, address, &authenticator, &settings);
     Ok(ServerView {
         info_line: InfoLine::new(&info),
@@ -104,6 +107,7 @@ pub(crate) fn authenticator(options: &Options, loaded: &Arc<TrustedAccounts>) ->
         is_authorization_defined: options.auth.has_block,
         certificate_mapped: certificate_mapped(options),
     };
+    let compile = |config: &AuthConfig| Authenticator::compile(config, &options.accounts.accounts, &context);
     let operator = options.operator.is_enabled().then(|| {
         let mut pinned_accounts = options.operator.pinned_accounts.clone();
         if !pinned_accounts.is_empty() {
@@ -115,7 +119,21 @@ pub(crate) fn authenticator(options: &Options, loaded: &Arc<TrustedAccounts>) ->
             default_sentinel: options.operator.default_sentinel.clone(),
         }
     });
-    Ok(Authenticator::compile(&options.auth.config, &options.accounts.accounts, &context)?.with_operator(operator))
+    let mut authenticator = compile(&options.auth.config)?;
+    if operator.is_some() {
+        return Ok(authenticator.with_operator(operator));
+    }
+    for port in ClientPort::enabled(options) {
+        if let Some(config) = port.own_users(options) {
+            authenticator = authenticator.with_port(port.connection_types(), compile(&config)?);
+        }
+    }
+    // Leafnodes only take the `no_auth_user` from the WebSocket port.
+    if let Some(user) = options.websocket.no_auth_user.clone().filter(|_| options.websocket.listen.port.is_some()) {
+        let config = AuthConfig { no_auth_user: Some(user), ..options.auth.config.clone() };
+        authenticator = authenticator.with_port(&[ConnectionType::LeafnodeWs], compile(&config)?);
+    }
+    Ok(authenticator)
 }
 
 /// The accounts as configured, with what JetStream adds to each: its API under the name of the domain. A mapping does that, so
@@ -163,22 +181,33 @@ fn account_configs<'a>(
 }
 
 fn certificate_mapped(options: &Options) -> Vec<ConnectionType> {
-    let listeners =
-        [(&options.tls.block, ConnectionType::Standard), (&options.leafnodes.tls, ConnectionType::Leafnode)];
-    listeners
-        .into_iter()
-        .filter(|(tls, _)| tls.as_ref().is_some_and(|tls| tls.verification.maps_to_user))
-        .map(|(_, kind)| kind)
-        .collect()
+    let clients = ClientPort::enabled(options).map(|port| (port.tls(options), port.connection_types()));
+    let leafnodes = (options.leafnodes.tls.as_ref(), &[ConnectionType::Leafnode, ConnectionType::LeafnodeWs][..]);
+    let mapped = clients.chain([leafnodes]).filter(|(tls, _)| tls.is_some_and(|tls| tls.verification.maps_to_user));
+    mapped.flat_map(|(_, types)| types).copied().collect()
 }
 
-fn settings(options: &Options) -> Settings {
+fn settings(options: &Options, address: &ClientAddress) -> Settings {
     let limits = &options.limits;
     let bytes = |bytes: u64| usize::try_from(bytes).unwrap_or(usize::MAX);
     // The handshake comes first and takes its own time.
     let default_timeout = options.tls.block.as_ref().map_or(AUTH_TIMEOUT, |tls| tls.timeout_or_default() + TLS_EXTRA);
     let auth_timeout = options.auth.config.timeout.unwrap_or(default_timeout);
+    let own_timeouts = ClientPort::enabled(options).filter_map(|port| Some((port, port.auth(options)?.0.timeout?)));
+    let port_auth_timeouts = own_timeouts
+        .filter(|(_, timeout)| !timeout.is_zero())
+        .flat_map(|(port, timeout)| port.connection_types().iter().map(move |own| (*own, timeout)))
+        .collect();
+    let websocket = WebsocketSettings {
+        host: options.websocket.listen.host.clone(),
+        port: address.websocket_port,
+        has_tls: options.websocket.tls.is_some(),
+        connect_urls: Vec::new(),
+        ping_interval: options.websocket.ping_interval.filter(|interval| !interval.is_zero()),
+    };
     Settings {
+        port_auth_timeouts,
+        websocket,
         control_line_max: bytes(limits.control_line_max),
         payload_max: limits.payload_max.map_or(usize::MAX, bytes),
         subscriptions_max: limits.subscriptions_max,

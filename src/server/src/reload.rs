@@ -6,7 +6,7 @@ use options::{ChangeKind, Loaded, ReloadPlan};
 use protocol::{ClosedReason, ServerError};
 use server_core::{ConnectionCommand, install_services};
 
-use crate::hub::{Hub, client_address};
+use crate::hub::Hub;
 use crate::publish_view::build_view;
 use crate::tls::PreparedTls;
 
@@ -22,7 +22,7 @@ impl Hub {
         let Loaded { options, digest, .. } = read()?;
         let options = Arc::new(options);
         let plan = ReloadPlan::between(&self.options, &options).map_err(|refused| refused.to_string())?;
-        let told = client_address(&options, self.address);
+        let told = self.client_ports.advertised(&options);
         let mut accounts = self.accounts.clone();
         let view = build_view(
             &options,
@@ -35,7 +35,7 @@ impl Hub {
         .map_err(|error| error.to_string())?;
         let mut view = crate::peers::with_facts(view, self.shared.peering.facts());
         view.gateways.clone_from(&self.shared.published.view().gateways);
-        let addresses = self.peer_ports.addresses(&options, self.address);
+        let addresses = self.peer_ports.addresses(&options, &self.client_ports);
         let peers = peering::PeerSettings::new(&options, &view, addresses).map_err(|error| error.to_string())?;
         let tls = PreparedTls::read(&options, &self.shared.clock).map_err(|error| error.to_string())?;
         if plan.has(|change| matches!(change, ChangeKind::LogLevel | ChangeKind::LogTarget)) {

@@ -1,15 +1,56 @@
 //! The session of a connection, whoever is at its other end. The kind costs one branch per read.
 
-use account::{Decision, PeerIdentity};
-use clock::Moment;
-use peering::{PeerSession, PeerSetup};
-use server_core::{Batch, ClientSession, Greeting, SessionOutput};
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 
-/// What a new connection is.
+use account::{ConnectionType, Decision, PeerIdentity};
+use clock::{Moment, Rng};
+use data_encoding::BASE64URL_NOPAD;
+use peering::{Compressor, PeerSession, PeerSetup};
+use server_core::{
+    Batch, ClientSession, Connection, ConnectionId, ConnectionKind, Greeting, Link, Outbound, SessionOutput,
+};
+
+use crate::client_label::ClientLabel;
+use crate::network::Shared;
+use crate::socket_link::{ConnectionLink, SocketLink};
+use crate::websocket::{UpgradeSession, WebsocketPort};
+
+/// Bytes that may wait for another server; above that, its connection is closed.
+const PEER_PENDING_MAX: usize = 256 * 1024 * 1024;
+
+/// Which session a new connection gets. Its port says so, or the path of its WebSocket upgrade.
 #[derive(Clone, Debug)]
 pub(crate) enum ConnectionSetup {
     Client,
     Peer(PeerSetup),
+    /// The upgrade decides.
+    Upgrade(Arc<WebsocketPort>),
+}
+
+impl ConnectionSetup {
+    /// Who is at the other end, and the type of its connection without and with WebSocket.
+    fn kind(&self) -> (ConnectionKind, [ConnectionType; 2]) {
+        match self {
+            Self::Client => (ConnectionKind::Client, [ConnectionType::Standard, ConnectionType::Websocket]),
+            Self::Peer(peer) => (peer.kind().connection_kind(), [ConnectionType::Leafnode, ConnectionType::LeafnodeWs]),
+            Self::Upgrade(_) => (ConnectionKind::Upgrading, [ConnectionType::Websocket; 2]),
+        }
+    }
+
+    /// Whether this server has opened the connection to a WebSocket URL.
+    pub(crate) fn solicits_websocket(&self) -> bool {
+        matches!(self, Self::Peer(PeerSetup::Solicited(solicited)) if solicited.0.websocket_remote().is_some())
+    }
+}
+
+/// Where a connection comes from.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Arrival {
+    pub(crate) id: ConnectionId,
+    pub(crate) remote: SocketAddr,
+    pub(crate) is_websocket: bool,
+    pub(crate) forwarded_for: Option<IpAddr>,
 }
 
 #[derive(Debug)]
@@ -17,20 +58,60 @@ pub(crate) enum ConnectionSetup {
 pub(crate) enum Session {
     Client(ClientSession),
     Peer(Box<PeerSession>),
+    Upgrade(Box<UpgradeSession>),
 }
 
 impl Session {
+    /// Creates a session and the part of its connection that other threads see.
+    pub(crate) fn new(
+        shared: &Shared,
+        link: &Arc<SocketLink>,
+        setup: ConnectionSetup,
+        arrival: Arrival,
+    ) -> (Self, Arc<Connection>) {
+        let (now, view, (kind, types)) = (shared.clock.now(), shared.published.view(), setup.kind());
+        let connect = |link: Box<dyn Link>, pending_max| {
+            let mut connection =
+                Connection::new(arrival.id, kind, arrival.remote, now.wall, Outbound::new(link, pending_max));
+            connection.connection_type = types[usize::from(arrival.is_websocket)];
+            connection.forwarded_for = arrival.forwarded_for;
+            connection.set_trace_log(log_trace);
+            Arc::new(connection)
+        };
+        let (published, socket_side) = (Arc::clone(&shared.published), ConnectionLink(Arc::clone(link)));
+        match setup {
+            ConnectionSetup::Client => {
+                let connection = connect(Box::new(socket_side), view.settings.pending_max);
+                shared.registry.insert(&connection);
+                let needs_nonce = view.authenticator.needs_nonce() || !view.trusted_proxies.is_empty();
+                let nonce = if needs_nonce { new_nonce() } else { String::new() };
+                (Self::Client(ClientSession::new(published, Arc::clone(&connection), nonce, now)), connection)
+            }
+            ConnectionSetup::Peer(setup) => {
+                let (compressor, peering) = (Compressor::default(), Arc::clone(&shared.peering));
+                let connection = connect(compressor.wrap(socket_side), PEER_PENDING_MAX);
+                let session =
+                    PeerSession::new(published, peering, Arc::clone(&connection), setup, compressor, new_nonce());
+                (Self::Peer(Box::new(session)), connection)
+            }
+            ConnectionSetup::Upgrade(port) => {
+                let connection = connect(Box::new(socket_side), websocket::HEAD_BYTES_MAX);
+                (Self::Upgrade(Box::new(UpgradeSession::new(port, Arc::clone(&connection)))), connection)
+            }
+        }
+    }
+
     /// Removes a part of a closed server's interest; `false` if nothing was left.
     pub(crate) fn remove_interest(&mut self, batch: &mut Batch) -> bool {
         match self {
-            Self::Client(_) => false,
+            Self::Client(_) | Self::Upgrade(_) => false,
             Self::Peer(peer) => peer.remove_interest(batch),
         }
     }
 
     pub(crate) fn peer(&self) -> Option<&PeerSession> {
         match self {
-            Self::Client(_) => None,
+            Self::Client(_) | Self::Upgrade(_) => None,
             Self::Peer(peer) => Some(peer),
         }
     }
@@ -40,6 +121,7 @@ impl Session {
         match self {
             Self::Client(client) => client.takes_bytes(),
             Self::Peer(peer) => peer.takes_bytes(),
+            Self::Upgrade(_) => true,
         }
     }
 
@@ -48,6 +130,7 @@ impl Session {
         match self {
             Self::Client(client) => client.has_to_log_in(),
             Self::Peer(peer) => peer.has_to_log_in(),
+            Self::Upgrade(_) => true,
         }
     }
 
@@ -56,6 +139,7 @@ impl Session {
         match self {
             Self::Client(client) => client.bytes_kept(),
             Self::Peer(peer) => peer.bytes_kept(),
+            Self::Upgrade(_) => 0,
         }
     }
 
@@ -64,6 +148,7 @@ impl Session {
         match self {
             Self::Client(client) => client.poll_output(),
             Self::Peer(peer) => peer.poll_output(),
+            Self::Upgrade(upgrade) => upgrade.poll_output(),
         }
     }
 
@@ -72,6 +157,7 @@ impl Session {
         match self {
             Self::Client(client) => client.next_deadline().map(|(at, _)| at),
             Self::Peer(peer) => peer.next_deadline(),
+            Self::Upgrade(_) => None,
         }
     }
 
@@ -80,6 +166,7 @@ impl Session {
         match self {
             Self::Client(client) => client.set_certificate(certificate),
             Self::Peer(peer) => peer.set_certificate(certificate),
+            Self::Upgrade(upgrade) => upgrade.set_certificate(certificate),
         }
     }
 
@@ -88,6 +175,7 @@ impl Session {
         match self {
             Self::Client(client) => client.greet(batch, greeting),
             Self::Peer(peer) => peer.greet(batch),
+            Self::Upgrade(_) => {}
         }
     }
 
@@ -96,6 +184,7 @@ impl Session {
         match self {
             Self::Client(client) => client.handle_opened(now),
             Self::Peer(peer) => peer.handle_opened(now),
+            Self::Upgrade(_) => {}
         }
     }
 
@@ -104,6 +193,7 @@ impl Session {
         match self {
             Self::Client(client) => client.handle_bytes(batch, bytes),
             Self::Peer(peer) => peer.handle_bytes(batch, bytes),
+            Self::Upgrade(_) => {}
         }
     }
 
@@ -112,6 +202,7 @@ impl Session {
         match self {
             Self::Client(client) => client.handle_mail(batch),
             Self::Peer(peer) => peer.handle_mail(batch),
+            Self::Upgrade(_) => {}
         }
     }
 
@@ -120,6 +211,7 @@ impl Session {
         match self {
             Self::Client(client) => client.handle_deadline(batch),
             Self::Peer(peer) => peer.handle_deadline(batch),
+            Self::Upgrade(_) => {}
         }
     }
 
@@ -128,6 +220,19 @@ impl Session {
         match self {
             Self::Client(client) => client.handle_password_checked(batch, decision),
             Self::Peer(peer) => peer.handle_password_checked(batch, decision),
+            Self::Upgrade(_) => {}
         }
     }
+}
+
+/// Logs what goes to and fro on a connection that is traced.
+fn log_trace(connection: &Connection, text: &str) {
+    tracing::trace!("{} - {text}", ClientLabel(connection));
+}
+
+/// Random bytes for users and proxies to sign, as text: unguessable, or a signature could be prepared.
+fn new_nonce() -> String {
+    let mut bytes = [0; 11];
+    Rng::secret_bytes(&mut bytes);
+    BASE64URL_NOPAD.encode(&bytes)
 }

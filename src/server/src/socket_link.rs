@@ -1,4 +1,5 @@
-//! The socket side of a connection: plain bytes at first, records once TLS has begun.
+//! The socket side of a connection: plain bytes at first, records once TLS has begun, and frames inside of either
+//! after a WebSocket upgrade.
 
 use std::io::{self, IoSlice};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,6 +10,7 @@ use parking_lot::{Mutex, RwLock};
 use rustix::net::SendFlags;
 use server_core::Link;
 use tokio::net::tcp::OwnedWriteHalf;
+use websocket::FrameWriter;
 
 use crate::tls::{Agreement, Progress, TlsStream};
 
@@ -49,6 +51,8 @@ impl OwnerWaker {
 pub(crate) struct SocketLink {
     socket: RwLock<Option<OwnedWriteHalf>>,
     tls: OnceLock<Box<TlsSide>>,
+    /// Its lock is held while framing and sending, and is taken before that of TLS.
+    frames: OnceLock<Box<Mutex<FrameWriter>>>,
     /// Wakes the owner.
     pub(crate) owner: OwnerWaker,
 }
@@ -69,7 +73,12 @@ pub(crate) struct HasTls;
 
 impl SocketLink {
     pub(crate) fn new(socket: OwnedWriteHalf) -> Self {
-        Self { socket: RwLock::new(Some(socket)), tls: OnceLock::new(), owner: OwnerWaker::default() }
+        Self {
+            socket: RwLock::new(Some(socket)),
+            tls: OnceLock::new(),
+            frames: OnceLock::new(),
+            owner: OwnerWaker::default(),
+        }
     }
 
     /// Closes the writing side; queues that still know the connection find it gone.
@@ -92,6 +101,18 @@ impl SocketLink {
     pub(crate) fn begin_tls(&self, stream: TlsStream) -> Result<(), HasTls> {
         let side = TlsSide { stream: Mutex::new(stream), has_waiting: AtomicBool::new(false) };
         self.tls.set(Box::new(side)).map_err(|_| HasTls)
+    }
+
+    /// From now on everything is written in WebSocket frames. Only the first call counts.
+    pub(crate) fn begin_frames(&self, writer: FrameWriter) {
+        self.frames.get_or_init(|| Box::new(Mutex::new(writer)));
+    }
+
+    /// Changes the writer of frames, if there is one. [`Self::flush`] sends the frames that this prepares.
+    pub(crate) fn with_frames(&self, change: impl FnOnce(&mut FrameWriter)) {
+        if let Some(frames) = self.frames.get() {
+            change(&mut frames.lock());
+        }
     }
 
     /// Whether TLS has begun.
@@ -131,9 +152,10 @@ impl SocketLink {
         Some((stream.agreement()?, look(&stream)))
     }
 
-    /// Whether records wait until the socket takes bytes.
+    /// Whether frames or records wait until the socket takes bytes.
     pub(crate) fn has_waiting(&self) -> bool {
-        self.tls.get().is_some_and(|side| side.has_waiting.load(Ordering::Acquire))
+        self.frames.get().is_some_and(|frames| frames.lock().has_waiting())
+            || self.tls.get().is_some_and(|side| side.has_waiting.load(Ordering::Acquire))
     }
 
     /// Says goodbye as TLS wants it, if that can be done without waiting.
@@ -144,6 +166,13 @@ impl SocketLink {
     }
 
     pub(crate) fn write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        match self.frames.get() {
+            None => self.write_stream(parts),
+            Some(frames) => frames.lock().write(parts, |parts| self.write_stream(parts)),
+        }
+    }
+
+    fn write_stream(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         let Some(side) = self.tls.get() else { return self.write_plain(parts) };
         let mut stream = side.stream.lock();
         let written = stream.write(parts, |records| self.send(records));
@@ -151,11 +180,14 @@ impl SocketLink {
         written
     }
 
-    /// Sends records that wait.
+    /// Sends frames and records that wait.
     ///
     /// # Errors
     /// `WouldBlock` when some are left. Anything else ends the connection.
     pub(crate) fn flush(&self) -> io::Result<()> {
+        if let Some(frames) = self.frames.get() {
+            frames.lock().flush(|parts| self.write_stream(parts))?;
+        }
         let Some(side) = self.tls.get().filter(|side| side.has_waiting.load(Ordering::Acquire)) else { return Ok(()) };
         let mut stream = side.stream.lock();
         let sent = stream.send_waiting(|records| self.send(records));

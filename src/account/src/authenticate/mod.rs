@@ -68,6 +68,8 @@ pub struct Authenticator {
     callout: Option<AuthCalloutConfig>,
     /// The configured accounts that a callout may assign, with their default permissions.
     callout_accounts: BTreeMap<AccountName, Option<PermissionsConfig>>,
+    /// Those that decide instead of this one about the connections of a port.
+    ports: Vec<(ConnectionType, Arc<Self>)>,
 }
 
 impl Authenticator {
@@ -103,6 +105,7 @@ impl Authenticator {
         let configured = accounts.iter().map(|account| (account.name.clone(), account.default_permissions.clone()));
         Ok(Self {
             operator: None,
+            ports: Vec::new(),
             callout: config.callout.clone(),
             callout_accounts: built_in.into_iter().chain(configured).take_while(|_| config.callout.is_some()).collect(),
             is_system_account_only: is_system_account_only(config, accounts, context),
@@ -120,6 +123,24 @@ impl Authenticator {
     #[must_use]
     pub fn with_operator(self, operator: Option<OperatorMode>) -> Self {
         Self { operator, ..self }
+    }
+
+    /// Leaves connections of some types to the authenticator of a port that has its own user, token or `no_auth_user`.
+    #[must_use]
+    pub fn with_port(mut self, types: &[ConnectionType], port: Self) -> Self {
+        let port = Arc::new(port);
+        self.ports.extend(types.iter().map(|connection_type| (*connection_type, Arc::clone(&port))));
+        self
+    }
+
+    /// The authenticator that decides about connections of a type. [`Self::authenticate`] and [`Self::renew`] find it themselves.
+    #[must_use]
+    pub fn of_type(&self, connection_type: ConnectionType) -> &Self {
+        self.port(connection_type).unwrap_or(self)
+    }
+
+    fn port(&self, connection_type: ConnectionType) -> Option<&Self> {
+        self.ports.iter().find(|(own, _)| *own == connection_type).map(|(_, port)| &**port)
     }
 
     /// Whether clients have to make themselves known at all.
@@ -154,6 +175,9 @@ impl Authenticator {
     /// Source: NATS documentation, "Authentication".
     #[must_use]
     pub fn authenticate(&self, evidence: &Evidence<'_>) -> Decision {
+        if let Some(port) = self.port(evidence.connection_type) {
+            return port.authenticate(evidence);
+        }
         if evidence.designates_account {
             return Decision::Denied(DenyReason::AccountDesignated);
         }
@@ -186,6 +210,9 @@ impl Authenticator {
     /// not kept for the comparison.
     #[must_use]
     pub fn renew(&self, grant: &Grant) -> Renewal {
+        if let Some(port) = self.port(grant.connection_type) {
+            return port.renew(grant);
+        }
         let mut evidence = Evidence::nothing(grant.connection_type);
         evidence.proxy = if grant.came_by_proxy { ProxyEvidence::Trusted } else { ProxyEvidence::None };
         let Some(old) = &grant.entry else { return self.renew_anonymous(grant, &evidence) };

@@ -601,7 +601,6 @@ fn unbuilt_subsystems_are_named_with_their_lines() {
         [
             "test.conf:1:1: \"cluster\" is enabled together with \"jetstream\", but this server does not support it yet",
             "test.conf:2:13: \"jetstream.tpm\" is enabled, but this server does not support it yet",
-            "test.conf:3:1: \"websocket\" is enabled, but this server does not support it yet",
             "test.conf:7:1: \"prof_block_rate\" is enabled, but this server does not support it yet",
         ]
     );

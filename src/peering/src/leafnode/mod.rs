@@ -70,6 +70,10 @@ impl Leafnode {
         self.remote.is_none().then(|| wire.view.settings.payload_max.min(of_account.unwrap_or(usize::MAX)))
     }
 
+    pub(crate) fn remote_payload_max(&self) -> Option<usize> {
+        usize::try_from(self.info.max_payload).ok().filter(|max| *max > 0)
+    }
+
     pub(crate) fn handle_info(&mut self, wire: &mut Wire, batch: &mut Batch, info: PeerInfo) -> Handled {
         let (Some(remote), Some(dial)) = (self.remote.clone(), &wire.dial) else {
             if wire.exchange.is_none() {
@@ -80,7 +84,9 @@ impl Leafnode {
         };
         if !self.has_sent_connect {
             wire.check_port(&info)?;
-            let wants_tls = info.tls_required || dial.tls.is_some() || dial.url.scheme == "tls";
+            // With WebSocket, TLS has come before the upgrade or not at all.
+            let wants_tls =
+                (info.tls_required || dial.tls.is_some() || dial.url.scheme == "tls") && !dial.url.is_websocket();
             self.info = Arc::new(info);
             if wants_tls && wire.compression.offered.is_none() && wire.connection.details().tls_version.is_empty() {
                 wire.pause_for(SessionOutput::StartTls);
@@ -90,8 +96,12 @@ impl Leafnode {
         }
         // The first INFO may precede TLS, so only later ones are trusted with URLs.
         if !remote.ignores_discovered_servers
-            && let Some(urls) = &info.leafnode_urls
+            && let Some(urls) = info
+                .leafnode_urls
+                .as_ref()
+                .or(Some(&info.ws_connect_urls).filter(|urls| dial.url.is_websocket() && !urls.is_empty()))
         {
+            let urls = if dial.url.is_websocket() { &info.ws_connect_urls } else { urls };
             wire.peering.change(|topology| topology.discover_hubs(dial.target, urls));
         }
         if info.connect_info || info.import.is_some() || info.export.is_some() {
@@ -408,7 +418,11 @@ pub(crate) fn delay_after(error: &str) -> Option<Duration> {
 }
 
 fn greeting(wire: &Wire) -> PeerInfo {
-    PeerInfo { client_id: wire.connection.id.0, nonce: wire.nonce.clone(), ..wire.own_info() }
+    let mut info = PeerInfo { client_id: wire.connection.id.0, nonce: wire.nonce.clone(), ..wire.own_info() };
+    if wire.compression.is_excluded {
+        info.compression.clear();
+    }
+    info
 }
 
 fn check_connect(wire: &Wire, connect: &PeerConnect) -> Handled {

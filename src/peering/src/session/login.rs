@@ -1,6 +1,6 @@
 //! Who the server on an accepted connection is. All three ports decide it here.
 
-use account::{ConnectEvidence, ConnectionType, Decision, DenyReason, Evidence, Grant, PeerIdentity, Renewal};
+use account::{ConnectEvidence, Decision, DenyReason, Evidence, Grant, PeerIdentity, Renewal};
 use clock::{Moment, Now, Timestamp};
 use protocol::{ClosedReason, PeerConnect};
 
@@ -39,7 +39,7 @@ impl Login {
         let (proxy, proxy_key) = wire.view.trusted_proxies.check(&connect.proxy_sig, nonce);
         wire.connection.update_details(|details| proxy_key.unwrap_or_default().clone_into(&mut details.proxy_key));
         Some(authenticator.authenticate(&Evidence {
-            connection_type: ConnectionType::Leafnode,
+            connection_type: wire.connection.connection_type,
             user: &connect.user,
             password: &connect.pass,
             token: &connect.auth_token,

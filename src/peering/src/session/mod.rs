@@ -185,6 +185,18 @@ impl PeerSession {
         self.login.certificate = Some(certificate);
     }
 
+    /// Rules out S2, because WebSocket compresses the connection; before [`Self::greet`].
+    pub fn exclude_compression(&mut self) {
+        self.wire.compression.is_excluded = true;
+    }
+
+    /// The `max_payload` of the other side of a leafnode connection, if it has announced one.
+    #[must_use]
+    pub fn remote_payload_max(&self) -> Option<usize> {
+        let Role::Leafnode(leafnode) = &self.role else { return None };
+        leafnode.remote_payload_max()
+    }
+
     /// Sends what this server says first, if anything.
     pub fn greet(&mut self, batch: &mut Batch) {
         match &mut self.role {
@@ -431,7 +443,7 @@ impl PeerSession {
                 Failure { logged, ..Failure::sent(ClosedReason::StaleConnection, ServerError::StaleConnection) },
             );
         }
-        self.wire.timers.ping_at = Some(now + self.wire.port().ping_interval);
+        self.wire.timers.ping_at = Some(now + self.wire.ping_interval());
         self.wire.send_ping(batch);
     }
 

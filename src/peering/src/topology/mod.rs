@@ -50,6 +50,8 @@ pub struct ClusterFacts {
     pub name: String,
     /// Where they may connect.
     pub connect_urls: Vec<String>,
+    /// Where WebSocket clients may connect.
+    pub ws_connect_urls: Vec<String>,
 }
 
 /// The other servers as this one knows them.
@@ -119,6 +121,7 @@ impl Topology {
             }
             PortKind::Leafnode => {
                 info.cluster.clone_from(&self.cluster);
+                info.ws_connect_urls = self.client_urls(&[], |other| &other.ws_connect_urls);
                 info.leafnode_urls
                     .get_or_insert_default()
                     .extend(others.filter_map(|other| other.leafnode_urls.as_ref()?.first().cloned()));
@@ -127,16 +130,21 @@ impl Topology {
         info
     }
 
-    pub(crate) fn facts(&self) -> ClusterFacts {
-        let mut connect_urls = Vec::new();
-        if self.has_had_routes && !self.settings.options.cluster.no_advertise {
-            let own = self.settings.addresses.clients.iter().filter(|_| !self.is_lame_duck);
-            let others =
-                self.servers.values().filter(|server| !server.info.ldm).flat_map(|server| &server.info.connect_urls);
-            let mut seen = BTreeSet::new();
-            connect_urls.extend(own.chain(others).filter(|url| seen.insert(*url)).cloned());
+    /// The ports of one kind on which the servers of the cluster accept clients, beginning with `own`.
+    fn client_urls(&self, own: &[String], of_other: fn(&PeerInfo) -> &[String]) -> Vec<String> {
+        if !self.has_had_routes || self.settings.options.cluster.no_advertise {
+            return Vec::new();
         }
-        ClusterFacts { name: self.cluster.clone(), connect_urls }
+        let own = own.iter().filter(|_| !self.is_lame_duck);
+        let others = self.servers.values().filter(|server| !server.info.ldm).flat_map(|server| of_other(&server.info));
+        let mut seen = BTreeSet::new();
+        own.chain(others).filter(|url| seen.insert(*url)).cloned().collect()
+    }
+
+    pub(crate) fn facts(&self) -> ClusterFacts {
+        let connect_urls = self.client_urls(&self.settings.addresses.clients, |other| &other.connect_urls);
+        let ws_connect_urls = self.client_urls(&self.settings.addresses.websocket, |other| &other.ws_connect_urls);
+        ClusterFacts { name: self.cluster.clone(), connect_urls, ws_connect_urls }
     }
 
     pub(crate) fn enter_lame_duck_mode(&mut self) {

@@ -68,6 +68,12 @@ impl Dial {
         }
     }
 
+    /// The remote, if it is reached over WebSocket.
+    #[must_use]
+    pub fn websocket_remote(&self) -> Option<&Arc<RemoteLeafOptions>> {
+        if let Purpose::Leafnode(remote) = &self.purpose { self.url.is_websocket().then_some(remote) } else { None }
+    }
+
     /// Logs in with this server's own credentials, unless the URL has some.
     pub(super) fn or_login(mut self, auth: &PeerAuthOptions) -> Self {
         if self.url.user.is_none() {
@@ -167,8 +173,9 @@ impl Target {
         {
             (url.user, url.password) = (login.user.clone(), login.password.clone());
         }
-        if configured.iter().any(|other| other.scheme == "tls") {
-            "tls".clone_into(&mut url.scheme);
+        let schemes = if matches!(purpose, Purpose::Leafnode(_)) { &["wss", "ws", "tls"][..] } else { &["tls"] };
+        if let Some(scheme) = schemes.iter().find(|scheme| configured.iter().any(|other| other.scheme == **scheme)) {
+            (*scheme).clone_into(&mut url.scheme);
         }
         let tls_name =
             configured.iter().find(|other| is_address(&url) && !is_address(other)).map(|other| other.host.clone());

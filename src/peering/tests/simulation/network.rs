@@ -86,7 +86,7 @@ impl Network {
             let port = kind.listen(&options).port?.to_bind();
             Some(Listener { host: "127.0.0.1".to_owned(), port, bound_port: port, url: format!("127.0.0.1:{port}") })
         });
-        let settings = PeerSettings::new(&options, &view, OwnAddresses { clients: Vec::new(), listeners })
+        let settings = PeerSettings::new(&options, &view, OwnAddresses { listeners, ..OwnAddresses::default() })
             .expect("the settings are valid");
         let peering = Arc::new(Peering::new(settings, directory, Rng::seeded(self.rng.next_u64()), || {}));
         let (published, to_client) = (Arc::new(Published::new(view)), Pipe::default());

@@ -4,8 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use account::{
-    ConnectEvidence, ConnectionType, Decision, DenyReason, Evidence, Grant, JwtUser, PeerIdentity, ProxyEvidence,
-    ReplyPermits,
+    ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, PeerIdentity, ProxyEvidence, ReplyPermits,
 };
 use clock::Now;
 use protocol::{ClosedReason, ConnectOptions, ServerError};
@@ -30,7 +29,7 @@ impl ClientSession {
         if self.identity.account.is_some() || first.eq_ignore_ascii_case(&b'C') {
             return false;
         }
-        match self.view.authenticator.authenticate(&Evidence::nothing(ConnectionType::Standard)) {
+        match self.view.authenticator.authenticate(&Evidence::nothing(self.connection.connection_type)) {
             Decision::Allowed(grant) => {
                 self.connect_received(batch);
                 self.accept(batch, grant);
@@ -53,7 +52,7 @@ impl ClientSession {
         }
         self.identity.proxy_key = proxy_key.map(Box::from);
         let evidence = Evidence {
-            connection_type: ConnectionType::Standard,
+            connection_type: self.connection.connection_type,
             user: &options.user,
             password: &options.pass,
             token: &options.auth_token,
@@ -102,7 +101,7 @@ impl ClientSession {
             token: &secrets.token,
             certificate: self.identity.certificate.as_deref(),
             proxy,
-            ..Evidence::nothing(ConnectionType::Standard)
+            ..Evidence::nothing(self.connection.connection_type)
         }))
     }
 

@@ -25,6 +25,24 @@ pub struct Greeting {
     pub hides_address: bool,
 }
 
+/// Credentials from the cookies of a WebSocket upgrade. They fill the fields that the first CONNECT leaves empty.
+pub struct CookieCredentials {
+    /// For `jwt`.
+    pub jwt: String,
+    /// For `user`.
+    pub user: String,
+    /// For `pass`.
+    pub password: String,
+    /// For `auth_token`.
+    pub token: String,
+}
+
+impl std::fmt::Debug for CookieCredentials {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.write_str("CookieCredentials([redacted])")
+    }
+}
+
 /// In what an INFO differs from what the server tells everybody.
 #[derive(Debug, Clone, Copy)]
 struct InfoChange {
@@ -42,7 +60,23 @@ impl ClientSession {
 
     /// The connection is ready for the client's first operation: from now on it has to come in time.
     pub fn handle_opened(&mut self, now: Moment) {
-        self.timers = Timers::new(self.identity.account.is_none().then_some(self.view.settings.auth_timeout), now);
+        let auth_timeout = self.view.settings.auth_timeout_of(self.connection.connection_type);
+        self.timers = Timers::new(self.identity.account.is_none().then_some(auth_timeout), now);
+    }
+
+    /// Notes the cookies of the client; before CONNECT.
+    pub fn set_cookies(&mut self, cookies: CookieCredentials) {
+        self.identity.cookies = Some(Box::new(cookies));
+    }
+
+    fn use_cookies(&mut self) {
+        let (Some(cookies), options) = (self.identity.cookies.take(), &mut self.options) else { return };
+        let CookieCredentials { jwt, user, password, token } = *cookies;
+        let fields = [&mut options.jwt, &mut options.user, &mut options.pass, &mut options.auth_token];
+        for (field, value) in fields.into_iter().zip([jwt, user, password, token]).filter(|(field, _)| field.is_empty())
+        {
+            *field = value;
+        }
     }
 
     pub(super) fn send_connect_info(&mut self, batch: &mut Batch) {
@@ -72,6 +106,20 @@ impl ClientSession {
         let max_payload = i64::try_from(self.limits.payload_max).unwrap_or(i64::MAX);
         let tls_required = common.tls_required || change.requires_tls;
         let ldm = common.ldm || change.is_lame_duck;
+        if self.connection.is_websocket() {
+            let port = &self.view.settings.websocket;
+            return Some(Info {
+                host: port.host.clone(),
+                port: port.port,
+                auth_required: self.view.authenticator.of_type(self.connection.connection_type).is_required(),
+                tls_required: port.has_tls,
+                tls_available: port.has_tls,
+                connect_urls: port.connect_urls.clone(),
+                max_payload,
+                ldm,
+                ..common.clone()
+            });
+        }
         let is_common = (max_payload, tls_required, ldm) == (common.max_payload, common.tls_required, common.ldm);
         (!is_common).then(|| Info { max_payload, tls_required, ldm, ..common.clone() })
     }
@@ -84,6 +132,7 @@ impl ClientSession {
             self.fail(batch, None, ClosedReason::ProtocolViolation);
             return;
         }
+        self.use_cookies();
         self.connection.note_activity(batch.now.wall);
         self.note_description();
         // Without trusted operators a JWT proves nothing.

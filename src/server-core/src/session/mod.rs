@@ -33,7 +33,7 @@ use subscription_table::SubscriptionTable;
 use timers::Timers;
 
 pub use commands::expiry_error;
-pub use connect::Greeting;
+pub use connect::{CookieCredentials, Greeting};
 
 /// What only the shell can do for a session.
 #[derive(Debug)]
@@ -129,6 +129,8 @@ struct Identity {
     /// The password is checked because of a new configuration.
     is_judged_anew: bool,
     certificate: Option<Box<PeerIdentity>>,
+    /// What the cookies of a WebSocket upgrade contained, until CONNECT.
+    cookies: Option<Box<CookieCredentials>>,
     /// The trusted proxy that has signed the connection.
     proxy_key: Option<Box<str>>,
 }
@@ -152,8 +154,9 @@ impl ClientSession {
     pub fn new(published: Arc<Published>, connection: Arc<Connection>, nonce: String, now: Now) -> Self {
         let view_generation = published.generation();
         let view = published.view();
-        let auth_required = view.authenticator.is_required();
-        let timers = Timers::new(auth_required.then_some(view.settings.auth_timeout), now.mono);
+        let auth_required = view.authenticator.of_type(connection.connection_type).is_required();
+        let auth_timeout = view.settings.auth_timeout_of(connection.connection_type);
+        let timers = Timers::new(auth_required.then_some(auth_timeout), now.mono);
         let limits = DecoderLimits {
             control_line_max: view.settings.control_line_max,
             payload_max: view.settings.payload_max,

@@ -80,9 +80,13 @@ impl ClientSession {
         let now = batch.now.mono;
         self.timers.auth_until = None;
         self.note_rtt(now.since(self.timers.start));
-        let wait = self.view.settings.ping_interval.min(FIRST_PING_MAX);
+        let wait = self.ping_interval().min(FIRST_PING_MAX);
         let spread = u64::try_from(wait.as_nanos() / 5).unwrap_or(u64::MAX);
         self.timers.ping_at = now + wait + Duration::from_nanos(batch.rng.below(spread));
+    }
+
+    fn ping_interval(&self) -> Duration {
+        self.view.settings.ping_interval_of(&self.connection, self.view.settings.ping_interval)
     }
 
     fn note_rtt(&self, rtt: Duration) {
@@ -130,7 +134,7 @@ impl ClientSession {
     }
 
     fn ping_due(&mut self, batch: &mut Batch, now: Moment) {
-        let interval = self.view.settings.ping_interval;
+        let interval = self.ping_interval();
         self.timers.ping_at = now + interval;
         let rtt_due = self.timers.ping_sent.is_none_or(|sent| now.since(sent) > RTT_INTERVAL);
         if now.since(self.timers.last_input) < interval && !rtt_due {

@@ -177,7 +177,7 @@ fn client_info(connection: &Connection, account: &AccountState, stop: Option<Tim
         },
         credentials: ClientCredentials {
             kind: connection.kind.name().to_owned(),
-            client_type: connection.kind.client_type().to_owned(),
+            client_type: connection.client_type().to_owned(),
             ..claims
         },
     }

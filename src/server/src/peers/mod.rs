@@ -2,6 +2,7 @@
 
 mod ports;
 mod solicit;
+mod tunnel;
 
 use std::sync::Arc;
 
@@ -37,7 +38,10 @@ pub(crate) async fn follow_topology(shared: Arc<Shared>, threads: Arc<[NetworkTh
 /// Publishes a view with the current name and client ports of the cluster; `false` if they are unchanged.
 pub(crate) fn publish_facts(shared: &Shared) -> bool {
     let (view, facts) = (shared.published.view(), shared.peering.facts());
-    if view.info.cluster == facts.name && view.info.connect_urls == facts.connect_urls {
+    if view.info.cluster == facts.name
+        && view.info.connect_urls == facts.connect_urls
+        && view.settings.websocket.connect_urls == facts.ws_connect_urls
+    {
         return false;
     }
     let source = &shared.published.event_source;
@@ -50,6 +54,7 @@ pub(crate) fn publish_facts(shared: &Shared) -> bool {
 /// A view whose INFO describes the cluster.
 pub(crate) fn with_facts(mut view: ServerView, facts: ClusterFacts) -> ServerView {
     (view.info.cluster, view.info.connect_urls) = (facts.name, facts.connect_urls);
+    view.settings.websocket.connect_urls = facts.ws_connect_urls;
     view.info_line = InfoLine::new(&view.info);
     view
 }

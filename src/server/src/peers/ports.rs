@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr, TcpListener};
 use options::{Options, ServerUrl};
 use peering::{Listener, OwnAddresses, PortKind};
 
+use crate::client_port::{ClientPort, ClientPorts};
 use crate::hub::StartError;
 use crate::listen::{ClosedPort, address_of};
 use crate::process_files;
@@ -50,8 +51,8 @@ impl PeerPorts {
         self.bound[kind as usize].map(|address| process_files::urls_of(scheme, address)).unwrap_or_default()
     }
 
-    /// Where other servers and their clients find this server, whose client port is `clients`.
-    pub(crate) fn addresses(&self, options: &Options, clients: SocketAddr) -> OwnAddresses {
+    /// Where other servers and their clients find this server.
+    pub(crate) fn addresses(&self, options: &Options, clients: &ClientPorts) -> OwnAddresses {
         let listeners = PortKind::ALL.map(|kind| {
             let advertised = match kind {
                 PortKind::Route => &options.cluster.advertise,
@@ -63,12 +64,13 @@ impl PeerPorts {
             Some(listener)
         });
         let has_routes = self.bound[PortKind::Route as usize].is_some();
-        let clients = if has_routes {
-            advertise(options.server.client_advertise.as_deref(), &options.server.host, clients).1
-        } else {
-            Vec::new()
+        let urls = |port: ClientPort, advertised: &Option<String>| {
+            let bound = clients.address(port).filter(|_| has_routes);
+            bound.map(|bound| advertise(advertised.as_deref(), &port.listen(options).host, bound).1).unwrap_or_default()
         };
-        OwnAddresses { clients, listeners }
+        let clients = urls(ClientPort::Standard, &options.server.client_advertise);
+        let websocket = urls(ClientPort::Websocket, &options.websocket.advertise);
+        OwnAddresses { clients, websocket, listeners }
     }
 }
 

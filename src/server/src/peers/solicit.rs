@@ -4,13 +4,15 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use clock::Rng;
-use options::{LEAFNODE_PORT, LeafIdentity};
+use options::{LEAFNODE_PORT, LeafIdentity, ServerUrl};
 use peering::{Credentials, Dial, PeerSetup, PortKind, Purpose};
 use tokio::net::TcpStream;
 
 use crate::connection::Accepted;
 use crate::network::{NetworkThread, Shared};
 use crate::session::ConnectionSetup;
+
+const HTTP_PORT: u16 = 80;
 
 /// Connects, and hands the socket to the network thread with the fewest connections.
 pub(super) async fn solicit(shared: Arc<Shared>, threads: Arc<[NetworkThread]>, dial: Dial) {
@@ -47,10 +49,19 @@ fn report(shared: &Shared, dial: &Dial, cause: &str) {
 async fn connect(dial: &Dial) -> Result<Accepted, String> {
     let credentials = credentials(dial)?;
     let mut cause = "it is this server itself".to_owned();
-    for remote in addresses(dial).await? {
-        let connected = tokio::time::timeout(dial.timeout, TcpStream::connect(remote))
-            .await
-            .unwrap_or_else(|late| Err(late.into()));
+    let proxy = dial.websocket_remote().map(|remote| &remote.proxy);
+    let proxy = proxy.and_then(|proxy| Some((proxy, proxy.url.as_ref()?)));
+    let timeout =
+        proxy.and_then(|(proxy, _)| proxy.timeout).filter(|timeout| !timeout.is_zero()).unwrap_or(dial.timeout);
+    for remote in addresses(dial, proxy.map_or(&dial.url, |(_, url)| url)).await? {
+        let connect = async {
+            let mut socket = TcpStream::connect(remote).await?;
+            if let Some((proxy, _)) = proxy {
+                super::tunnel::open(&mut socket, proxy, &dial.url).await?;
+            }
+            Ok::<_, std::io::Error>(socket)
+        };
+        let connected = tokio::time::timeout(timeout, connect).await.unwrap_or_else(|late| Err(late.into()));
         match connected.and_then(|socket| socket.set_nodelay(true).and_then(|()| socket.into_std())) {
             Ok(socket) => {
                 let setup = ConnectionSetup::Peer(PeerSetup::Solicited(Box::new((dial.clone(), credentials))));
@@ -59,25 +70,27 @@ async fn connect(dial: &Dial) -> Result<Accepted, String> {
             Err(error) => cause = error.to_string(),
         }
     }
-    Err(format!(
-        "{}: {cause}; check that the server is running and that this is its {} port",
-        dial.url.authority(),
-        dial.kind().name()
-    ))
+    let (server, port) =
+        (dial.url.authority(), if dial.websocket_remote().is_some() { "WebSocket" } else { dial.kind().name() });
+    Err(match proxy {
+        Some((_, url)) => {
+            format!("{server} through the proxy {}: {cause}; check the proxy block of the remote", url.authority())
+        }
+        None => format!("{server}: {cause}; check that the server is running and that this is its {port} port"),
+    })
 }
 
-/// The addresses to try, beginning with a random one.
-async fn addresses(dial: &Dial) -> Result<Vec<SocketAddr>, String> {
-    let host = dial.url.host.clone();
-    let port =
-        dial.url.port.or((dial.kind() == PortKind::Leafnode).then_some(LEAFNODE_PORT)).filter(|_| !host.is_empty());
+/// The addresses of `url`, which is that of the server or of its proxy, beginning with a random one.
+async fn addresses(dial: &Dial, url: &ServerUrl) -> Result<Vec<SocketAddr>, String> {
+    let host = url.host.clone();
+    let default = if url.scheme == "http" { HTTP_PORT } else { LEAFNODE_PORT };
+    let port = url.port.or((dial.kind() == PortKind::Leafnode).then_some(default)).filter(|_| !host.is_empty());
     let port = port.ok_or("a URL lacks its host or port; write nats://host:port")?;
     if let Some(address) = dial.address.or(host.parse::<IpAddr>().ok().map(|ip| SocketAddr::new(ip, port))) {
         return Ok(vec![address]);
     }
     let found = threads::tasks::run_alone("resolver", move || crate::listen::addresses_of(&host, port)).await.flatten();
-    let found =
-        found.map_err(|error| format!("lookup for host {:?}: {error}; check the name in the URL", dial.url.host))?;
+    let found = found.map_err(|error| format!("lookup for host {:?}: {error}; check the name in the URL", url.host))?;
     let mut found: Vec<_> = found.filter(|address| !dial.own_addresses.contains(address)).collect();
     let first = usize::from(Rng::from_system().next_u64() as u16).checked_rem(found.len()).unwrap_or(0);
     found.rotate_left(first);

@@ -31,7 +31,7 @@ pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRe
     ConnectionRecord {
         cid: connection.id.0,
         kind: connection.kind.name(),
-        client_type: connection.kind.client_type(),
+        client_type: connection.client_type(),
         ip: connection.remote.ip().to_string(),
         port: connection.remote.port(),
         start: connection.start,

@@ -29,6 +29,7 @@ use options::Options;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use crate::client_port::ClientPort;
 use crate::identity::Identity;
 use crate::network::Shared;
 use crate::process_stats::ProcessStats;
@@ -52,14 +53,15 @@ struct Configured {
     options: Arc<Options>,
     digest: String,
     loaded_at: Timestamp,
-    certificate_expiry: Option<Timestamp>,
+    /// When the certificates of the ports for clients expire, in the order of [`ClientPort::ALL`].
+    certificate_expiry: [Option<Timestamp>; ClientPort::ALL.len()],
     /// The same for the ports of other servers.
     peer_certificate_expiry: [Option<Timestamp>; 3],
 }
 
 impl Configured {
     fn new(digest: String, options: Arc<Options>, loaded_at: Timestamp) -> Self {
-        let certificate_expiry = certificate::expiry(options.tls.block.as_ref());
+        let certificate_expiry = ClientPort::ALL.map(|port| certificate::expiry(port.tls(&options)));
         let peer_certificate_expiry = peering::PortKind::ALL.map(|kind| certificate::expiry(kind.tls(&options)));
         Self { options, digest, loaded_at, certificate_expiry, peer_certificate_expiry }
     }

@@ -117,6 +117,6 @@ fn tls_timeout(block: Option<&TlsOptions>) -> f64 {
     block.map_or(TLS_TIMEOUT, TlsOptions::timeout_or_default).as_secs_f64()
 }
 
-fn checks_ocsp(block: Option<&TlsOptions>) -> bool {
+pub(super) fn checks_ocsp(block: Option<&TlsOptions>) -> bool {
     block.and_then(|tls| tls.verification.ocsp.as_ref()).is_some_and(|ocsp| ocsp.verify)
 }

@@ -14,6 +14,7 @@ use server_core::ServerView;
 
 use super::accountz::system_account;
 use super::{Configured, Reports};
+use crate::client_port::ClientPort;
 use crate::identity::{COMPILER, EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
 
 /// Optional features of JetStream that configurations may name, and whether they are on by themselves.
@@ -40,7 +41,7 @@ impl Reports {
             gateway: self.gateway_varz(),
             leaf: self.leafnode_varz(),
             mqtt: mqtt(&options.mqtt),
-            websocket: websocket(&options.websocket),
+            websocket: websocket(&view, &configured),
             process: self.varz_process(options),
             traffic: self.varz_traffic(&view),
             configuration: self.varz_configuration(&view, &configured),
@@ -151,7 +152,7 @@ impl Reports {
                 .trusted_proxies
                 .as_ref()
                 .map(|keys| ProxiesVarz { trusted: keys.iter().map(|key| ProxyInfo { key: key.clone() }).collect() }),
-            tls_cert_not_after: configured.certificate_expiry,
+            tls_cert_not_after: configured.certificate_expiry[ClientPort::Standard as usize],
             ..VarzStatistics::default()
         }
     }
@@ -179,6 +180,7 @@ fn varz_listener(view: &ServerView, options: &Options) -> VarzListener {
         tls_verify: view.info.tls_verify,
         tls_ocsp_peer_verify: verification.and_then(|checks| checks.ocsp.as_ref()).is_some_and(|ocsp| ocsp.verify),
         connect_urls: view.info.connect_urls.clone(),
+        ws_connect_urls: view.settings.websocket.connect_urls.clone(),
         ..VarzListener::default()
     }
 }
@@ -251,10 +253,13 @@ fn mqtt(mqtt: &MqttOptions) -> MqttVarz {
     }
 }
 
-fn websocket(websocket: &WebsocketOptions) -> WebsocketVarz {
-    let default = WebsocketOptions::default();
+fn websocket(view: &ServerView, configured: &Configured) -> WebsocketVarz {
+    let (websocket, default) = (&configured.options.websocket, WebsocketOptions::default());
+    let (port, checks) = (view.settings.websocket.port, websocket.tls.as_ref().map(|tls| &tls.verification));
     let has_own_timeout = websocket.handshake_timeout != default.handshake_timeout;
     WebsocketVarz {
+        host: if port == 0 { String::new() } else { websocket.listen.host.clone() },
+        port: port.into(),
         advertise: websocket.advertise.clone().unwrap_or_default(),
         no_auth_user: websocket.no_auth_user.clone().unwrap_or_default(),
         jwt_cookie: websocket.cookies.jwt.clone().unwrap_or_default(),
@@ -264,6 +269,9 @@ fn websocket(websocket: &WebsocketOptions) -> WebsocketVarz {
         same_origin: websocket.same_origin,
         allowed_origins: websocket.allowed_origins.clone(),
         compression: websocket.compression,
-        ..WebsocketVarz::default()
+        tls_map: checks.is_some_and(|checks| checks.maps_to_user),
+        tls_pinned_certs: checks.iter().flat_map(|checks| &checks.pinned_certs).cloned().collect(),
+        tls_ocsp_peer_verify: super::peer_ports::checks_ocsp(websocket.tls.as_ref()),
+        tls_cert_not_after: configured.certificate_expiry[ClientPort::Websocket as usize],
     }
 }

@@ -161,7 +161,7 @@ pub(crate) struct ListenerTls {
 /// # Errors
 /// Files, keys and names that can't be used.
 pub fn check_tls(options: &options::Options) -> Result<(), TlsError> {
-    for listener in std::iter::once(options.tls.clone()).chain(published::peer_listeners(options)) {
+    for listener in published::client_listeners(options).into_iter().chain(published::peer_listeners(options)) {
         let Some(block) = &listener.block else { continue };
         let offer = provider::offer(&block.protocol)?;
         client_config(block, &offer, &Arc::new(load_certificates(&listener, block, &offer)?))?;

@@ -13,13 +13,14 @@ use tokio::sync::mpsc;
 
 use super::ocsp::Renewed;
 use super::{ListenerTls, SolicitingTls, TlsError};
+use crate::client_port::ClientPort;
 use crate::hub::HubCommand;
 use crate::registry::Registry;
 
 /// What new connections get.
 #[derive(Debug, Default)]
 pub(crate) struct PublishedTls {
-    clients: ArcSwapOption<ListenerTls>,
+    clients: ArcSwap<ClientTls>,
     peers: ArcSwap<PeerTls>,
     monitor: Arc<ArcSwapOption<ServerConfig>>,
 }
@@ -27,10 +28,13 @@ pub(crate) struct PublishedTls {
 /// Settings that were read and found good, but are not in force yet.
 #[derive(Debug)]
 pub(crate) struct PreparedTls {
-    clients: Option<Arc<ListenerTls>>,
+    clients: ClientTls,
     peers: PeerTls,
     monitor: Option<Arc<ServerConfig>>,
 }
+
+/// The settings of the ports for clients, in the order of [`ClientPort::ALL`].
+type ClientTls = [Option<Arc<ListenerTls>>; ClientPort::ALL.len()];
 
 /// The settings for other servers.
 #[derive(Debug, Default)]
@@ -38,6 +42,25 @@ struct PeerTls {
     /// In the order of [`PortKind::ALL`].
     listeners: [Option<Arc<ListenerTls>>; 3],
     soliciting: Vec<Arc<SolicitingTls>>,
+}
+
+/// The listeners for clients. Only on the standard port may INFO precede the handshake.
+pub(super) fn client_listeners(options: &Options) -> [ClientTlsOptions; ClientPort::ALL.len()] {
+    ClientPort::ALL.map(|port| {
+        if port == ClientPort::Standard {
+            return options.tls.clone();
+        }
+        let block = port.listen(options).port.and(port.tls(options)).map(|block| TlsOptions {
+            handshake_first: HandshakeFirst::Always,
+            timeout: if port == ClientPort::Websocket {
+                Some(options.websocket.handshake_timeout)
+            } else {
+                block.timeout
+            },
+            ..block.clone()
+        });
+        ClientTlsOptions { block, allows_plain: false, ..options.tls.clone() }
+    })
 }
 
 /// The listeners for other servers, in the form of the one for clients. Routes and gateways begin with the handshake.
@@ -74,19 +97,22 @@ impl PreparedTls {
         let build = |listener: &ClientTlsOptions| {
             ListenerTls::build(listener, options.jetstream.store_dir.as_deref(), clock).map(|tls| tls.map(Arc::new))
         };
-        let clients = build(&options.tls)?;
+        let mut clients = ClientTls::default();
+        for (place, listener) in clients.iter_mut().zip(client_listeners(options)) {
+            *place = build(&listener)?;
+        }
         let [routes, gateways, leafnodes] = peer_listeners(options).each_ref().map(build);
         let peers =
             PeerTls { listeners: [routes?, gateways?, leafnodes?], soliciting: read_soliciting(options, clock)? };
-        let monitor = clients.as_ref().map(|tls| tls.monitoring_config()).transpose()?;
+        let monitor = clients[ClientPort::Standard as usize].as_ref().map(|tls| tls.monitoring_config()).transpose()?;
         Ok(Self { clients, peers, monitor })
     }
 }
 
 impl PublishedTls {
-    /// The settings for clients; `None` if they do without.
-    pub(crate) fn clients(&self) -> Option<Arc<ListenerTls>> {
-        self.clients.load_full()
+    /// The settings of a port for clients; `None` if it has no TLS.
+    pub(crate) fn of_clients(&self, port: ClientPort) -> Option<Arc<ListenerTls>> {
+        self.clients.load()[port as usize].clone()
     }
 
     /// The settings of a port for other servers.
@@ -109,14 +135,18 @@ impl PublishedTls {
         let peers = self.peers.load();
         for record in peering.records().iter().filter(|record| !record.is_solicited || !record.peer.kind.is_leafnode())
         {
-            if let Some(tls) = &peers.listeners[record.peer.kind.index()] {
-                close_if_unpinned(tls, &record.peer.connection);
-            }
+            let connection = &record.peer.connection;
+            let tls = if connection.is_websocket() {
+                self.of_clients(ClientPort::Websocket)
+            } else {
+                peers.listeners[record.peer.kind.index()].clone()
+            };
+            tls.inspect(|tls| close_if_unpinned(tls, connection));
         }
     }
 
     fn listeners(&self) -> Vec<Arc<ListenerTls>> {
-        self.peers.load().listeners.iter().flatten().cloned().chain(self.clients()).collect()
+        self.peers.load().listeners.iter().chain(self.clients.load().iter()).flatten().cloned().collect()
     }
 
     /// The settings for the monitoring port, which follow every reload.
@@ -126,9 +156,11 @@ impl PublishedTls {
 
     /// Puts settings in force: new handshakes get them, connections whose certificate is no longer pinned are closed.
     pub(crate) fn publish(&self, prepared: PreparedTls, registry: &Registry) {
-        if let Some(tls) = &prepared.clients {
-            tls.warn();
-            registry.open().iter().for_each(|connection| close_if_unpinned(tls, connection));
+        prepared.clients.iter().flatten().for_each(|tls| tls.warn());
+        for connection in registry.open() {
+            prepared.clients[ClientPort::of(&connection) as usize]
+                .as_ref()
+                .inspect(|tls| close_if_unpinned(tls, &connection));
         }
         if prepared.peers.soliciting.iter().any(|tls| tls.block.verification.is_insecure) {
             tracing::warn!(
@@ -136,13 +168,13 @@ impl PublishedTls {
             );
         }
         self.peers.store(Arc::new(prepared.peers));
-        self.clients.store(prepared.clients);
+        self.clients.store(Arc::new(prepared.clients));
         self.monitor.store(prepared.monitor);
     }
 
     /// Tells the log what clients have to do.
     pub(crate) fn announce(&self) {
-        let Some(tls) = self.clients() else { return };
+        let Some(tls) = self.of_clients(ClientPort::Standard) else { return };
         let is_first_only = tls.handshake_first == HandshakeFirst::Always;
         let need = if tls.allows_plain && !is_first_only { "available" } else { "required" };
         tracing::info!("TLS {need} for client connections");

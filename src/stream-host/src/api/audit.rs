@@ -108,7 +108,7 @@ fn client_info(connection: &Connection, served: &str, server: &str) -> ClientInf
         },
         credentials: ClientCredentials {
             kind: connection.kind.name().to_owned(),
-            client_type: connection.kind.client_type().to_owned(),
+            client_type: connection.client_type().to_owned(),
             ..ClientCredentials::default()
         },
     }
