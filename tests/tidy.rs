@@ -39,6 +39,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("threads", 3),
     ("stream-host", 4),
     ("peering", 4),
+    ("mqtt", 4),
     ("server", 5),
     ("tui", 4),
     ("cli-base", 4),

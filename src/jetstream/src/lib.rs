@@ -13,7 +13,9 @@ mod input;
 mod outputs;
 mod stream;
 
-pub use consumer::{Consumer, ConsumerParts, Delivered, Lifetime, Pause, Upstream, consumer_store_config};
+pub use consumer::{
+    Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, consumer_store_config,
+};
 pub use environment::{BatchKind, Environment, InterestWatch, PublishLimits, Turn};
 pub use input::{Input, InputKind};
 pub use outputs::{OutputMessage, Outputs};

@@ -37,6 +37,8 @@ pub struct MqttOptions {
     pub rejects_qos2_publish: bool,
     /// QoS 2 subscriptions become QoS 1.
     pub downgrades_qos2_subscribe: bool,
+    /// The keep alive of clients with MQTT 5 that ask for none, or for a longer one. nats-server has no such option.
+    pub keep_alive_max: Option<Duration>,
 }
 
 impl Default for MqttOptions {
@@ -55,6 +57,7 @@ impl Default for MqttOptions {
             consumer_inactive_threshold: None,
             rejects_qos2_publish: false,
             downgrades_qos2_subscribe: false,
+            keep_alive_max: None,
         }
     }
 }
@@ -129,6 +132,12 @@ pub(crate) const MQTT: &[Field<MqttOptions>] = &[
         FieldKind::Duration,
         "Remove consumers after this time without use (never).",
         |o, e, r| r.some_duration_to(e, &mut o.consumer_inactive_threshold),
+    ),
+    Field::new(
+        &["max_keep_alive"],
+        FieldKind::Duration,
+        "Longest keep alive that clients with MQTT 5 are granted (no limit).",
+        |o, e, r| r.some_duration_to(e, &mut o.keep_alive_max),
     ),
     Field::new(&["reject_qos2_publish"], FieldKind::Boolean, "Reject messages with QoS 2 (false).", |o, e, r| {
         r.boolean_to(e, &mut o.rejects_qos2_publish);

@@ -17,8 +17,6 @@ pub enum Subsystem {
     GatewayJetStream,
     /// Keys of JetStream's stores from a TPM.
     Tpm,
-    /// The MQTT listener.
-    Mqtt,
     /// Trusted keys instead of operator JWTs.
     TrustedKeys,
     /// An account resolver without an operator.
@@ -31,11 +29,10 @@ pub enum Subsystem {
 
 impl Subsystem {
     /// What this server does not have yet.
-    pub const UNBUILT: [Self; 8] = [
+    pub const UNBUILT: [Self; 7] = [
         Self::ClusteredJetStream,
         Self::GatewayJetStream,
         Self::Tpm,
-        Self::Mqtt,
         Self::TrustedKeys,
         Self::ResolverAlone,
         Self::Profiling,
@@ -49,7 +46,6 @@ impl Subsystem {
             Self::ClusteredJetStream => "cluster",
             Self::GatewayJetStream => "gateway",
             Self::Tpm => "jetstream.tpm",
-            Self::Mqtt => "mqtt",
             Self::TrustedKeys => "trusted",
             Self::ResolverAlone => "resolver",
             Self::Profiling => "prof_port",
@@ -76,7 +72,6 @@ impl Subsystem {
             Self::ClusteredJetStream => &["cluster"],
             Self::GatewayJetStream => &["gateway"],
             Self::Tpm => &["jetstream.tpm"],
-            Self::Mqtt => &["mqtt"],
             Self::TrustedKeys => &["trusted"],
             Self::ResolverAlone => &["resolver"],
             Self::Profiling => &["prof_port"],
@@ -91,7 +86,6 @@ impl Subsystem {
             Self::ClusteredJetStream => options.jetstream.is_enabled && options.cluster.listen.port.is_some(),
             Self::GatewayJetStream => options.jetstream.is_enabled && options.gateway.listen.port.is_some(),
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
-            Self::Mqtt => options.mqtt.listen.port.is_some(),
             Self::TrustedKeys => !options.operator.trusted_keys.is_empty(),
             Self::ResolverAlone => {
                 options.operator.operators.is_empty()

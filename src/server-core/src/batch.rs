@@ -226,6 +226,23 @@ impl Batch {
         }
     }
 
+    /// Appends the two parts of what a [`crate::Translator`] has written: so many messages, with so many bytes of headers
+    /// and payloads.
+    pub fn append_translated(
+        &mut self,
+        connection: &Arc<Connection>,
+        parts: [&[u8]; 2],
+        (messages, bytes): (u64, u64),
+    ) {
+        let (count, marks) = (MessageCount { messages, bytes }, (self.number, self.flush_at()));
+        if let Appended::Queued { first, full } =
+            connection.outbound.append_translated(parts, count, marks, &mut self.pool)
+        {
+            self.out.add(messages, bytes);
+            self.note_delivered(connection, first, full);
+        }
+    }
+
     /// Lists an owner whose inbox was empty and now holds something.
     #[inline]
     pub fn touch_owner(&mut self, owner: Arc<dyn Owner>) {

@@ -15,6 +15,7 @@ use protocol::ClosedReason;
 
 use crate::account_state::AccountState;
 use crate::outbound::Outbound;
+use crate::translator::Translator;
 use crate::view::ServerView;
 
 /// The number of a connection, unique in the life of a server.
@@ -141,6 +142,8 @@ pub struct ConnectionDetails {
     pub proxy_key: String,
     /// The user, if a JWT describes it.
     pub jwt_user: Option<Arc<account::JwtUser>>,
+    /// The client ID of an MQTT client.
+    pub mqtt_client: String,
 }
 
 /// A certificate as monitoring shows it.
@@ -233,6 +236,7 @@ pub struct Connection {
     pub has_reply_permits: AtomicBool,
     details: Mutex<ConnectionDetails>,
     trace_log: OnceLock<TraceLog>,
+    translator: OnceLock<Arc<dyn Translator>>,
     commands: Mutex<VecDeque<ConnectionCommand>>,
     ended_subscriptions: Mutex<Vec<Box<[u8]>>>,
     has_mail: AtomicBool,
@@ -276,6 +280,7 @@ impl Connection {
             has_reply_permits: AtomicBool::new(false),
             details: Mutex::new(ConnectionDetails::default()),
             trace_log: OnceLock::new(),
+            translator: OnceLock::new(),
             commands: Mutex::new(VecDeque::new()),
             ended_subscriptions: Mutex::new(Vec::new()),
             has_mail: AtomicBool::new(false),
@@ -322,6 +327,16 @@ impl Connection {
     /// Where the lines of a traced connection go, whichever thread they come from. Only the first time counts.
     pub fn set_trace_log(&self, log: TraceLog) {
         let _ = self.trace_log.set(log);
+    }
+
+    /// Has messages written in another protocol; before the first subscription. Only the first time counts.
+    pub fn set_translator(&self, translator: Arc<dyn Translator>) {
+        let _ = self.translator.set(translator);
+    }
+
+    #[inline]
+    pub(crate) fn translator(&self) -> Option<&Arc<dyn Translator>> {
+        self.translator.get()
     }
 
     /// Tells the log of one operation, in or out.
@@ -386,6 +401,7 @@ impl Connection {
             info.connection.id = self.id.0;
             info.connection.user = if details.nkey.is_empty() { details.user } else { details.nkey };
             info.connection.name = details.name;
+            info.credentials.mqtt_client = details.mqtt_client;
             info.connection.lang = details.lang;
             info.connection.version = details.version;
             info.connection.server.clone_from(&server.server_name);

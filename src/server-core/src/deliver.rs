@@ -16,6 +16,7 @@ use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
 use crate::peer::Ingress;
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 use crate::trace::{Trace, disable};
+use crate::translator::translate;
 use crate::view::ServerView;
 use crate::wire_trace;
 
@@ -240,6 +241,9 @@ impl Delivery<'_> {
     ) -> bool {
         if !self.from.admits(batch, subscription, connection, (self.message.subject, self.message.shown)) {
             return false;
+        }
+        if connection.translator().is_some() {
+            return translate(batch, self.from, (subscription, connection), std::iter::once(*self.message));
         }
         if !self.message.reply.is_empty() && connection.has_reply_permits.load(Ordering::Relaxed) {
             grant_reply(connection, self.message.reply, batch.now.mono);

@@ -25,6 +25,7 @@ mod run;
 mod session;
 mod subscription;
 mod trace;
+mod translator;
 mod view;
 pub mod wire_trace;
 
@@ -53,7 +54,8 @@ pub use peer::{
 };
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;
-pub use session::{ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, expiry_error};
+pub use session::{Admission, ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, expiry_error};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};
 pub use trace::{StreamVerdict, Trace};
+pub use translator::{Recipient, Translator};
 pub use view::{AccountEntry, Published, ServerCounters, ServerView, Settings, WebsocketSettings};

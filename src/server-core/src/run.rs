@@ -18,6 +18,7 @@ use crate::interest::Matches;
 use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
 use crate::peer::{Destination, append_to_peer, wire_message};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
+use crate::translator::translate;
 
 /// A run is delivered when it holds so many bytes.
 const RUN_BYTES_MAX: usize = 32 * 1024;
@@ -216,7 +217,9 @@ pub(crate) fn deliver_run(batch: &mut Batch, from: &Publisher<'_>, input: &[u8])
 
 /// Whether a connection takes messages in runs: nothing is to be done for a single one.
 fn takes_runs(connection: &Connection) -> bool {
-    !connection.traced.load(Ordering::Relaxed) && !connection.has_reply_permits.load(Ordering::Relaxed)
+    !connection.traced.load(Ordering::Relaxed)
+        && !connection.has_reply_permits.load(Ordering::Relaxed)
+        && connection.translator().is_none()
 }
 
 /// A run to the only connection that gets it, message by message.
@@ -246,6 +249,11 @@ fn run_to_subscription(
         Receiver::Connection(connection) if subscription.importing.is_none() && takes_runs(connection) => {
             if from.admits(batch, subscription, connection, (&run.subjects, &run.subjects)) {
                 run_to_connection(batch, run, input, subscription, connection);
+            }
+        }
+        Receiver::Connection(connection) if subscription.importing.is_none() && connection.translator().is_some() => {
+            if from.admits(batch, subscription, connection, (&run.subjects, &run.subjects)) {
+                translate(batch, from, (subscription, connection), run.messages(input).map(|(_, message, _)| message));
             }
         }
         Receiver::Connection(_) | Receiver::Service(_) | Receiver::Internal(_) => {

@@ -43,6 +43,7 @@ pub struct Subscription {
     /// Set if some subjects that match are denied to the receiver.
     is_filtered: AtomicBool,
     has_shadows: AtomicBool,
+    is_exempt: AtomicBool,
     delivered: AtomicU64,
     deliveries_max: AtomicU64,
     /// Set if this stands in an exporting account for a subscription of an importing one.
@@ -68,6 +69,7 @@ impl Subscription {
             closed: AtomicBool::new(false),
             is_filtered: AtomicBool::new(false),
             has_shadows: AtomicBool::new(false),
+            is_exempt: AtomicBool::new(false),
             delivered: AtomicU64::new(0),
             deliveries_max: AtomicU64::new(0),
             importing: None,
@@ -168,6 +170,15 @@ impl Subscription {
 
     pub(crate) fn note_shadows(&self) {
         self.has_shadows.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether it belongs to the server, so that the permissions of its connection do not apply.
+    pub(crate) fn is_exempt(&self) -> bool {
+        self.is_exempt.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn exempt_from_permissions(&self) {
+        self.is_exempt.store(true, Ordering::Relaxed);
     }
 
     /// Messages delivered so far.

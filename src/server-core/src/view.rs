@@ -52,6 +52,8 @@ pub struct Settings {
     pub has_match_cache: bool,
     /// The times to authenticate of ports that have their own.
     pub port_auth_timeouts: Vec<(ConnectionType, Duration)>,
+    /// The MQTT port that is open; 0 if it is off.
+    pub mqtt_port: u16,
     /// What differs for WebSocket connections.
     pub websocket: WebsocketSettings,
 }
@@ -105,6 +107,7 @@ impl Default for Settings {
             retries_slow_writes: false,
             has_match_cache: true,
             port_auth_timeouts: Vec::new(),
+            mqtt_port: 0,
             websocket: WebsocketSettings::default(),
         }
     }

@@ -34,6 +34,9 @@ impl fmt::Display for ClientLabel<'_> {
             return Ok(());
         }
         let details = self.0.details();
+        if !details.mqtt_client.is_empty() {
+            write!(out, " - {:?}", details.mqtt_client)?;
+        }
         let Some(account) = &details.account else { return Ok(()) };
         let library = library(&details);
         if !library.is_empty() {

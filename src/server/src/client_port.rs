@@ -21,11 +21,12 @@ use crate::websocket::WebsocketPort;
 pub(crate) enum ClientPort {
     Standard,
     Websocket,
+    Mqtt,
 }
 
 impl ClientPort {
     /// All of them, in the order of their numbers.
-    pub(crate) const ALL: [Self; 2] = [Self::Standard, Self::Websocket];
+    pub(crate) const ALL: [Self; 3] = [Self::Standard, Self::Websocket, Self::Mqtt];
 
     /// Those that are on.
     pub(crate) fn enabled(options: &Options) -> impl Iterator<Item = Self> {
@@ -34,13 +35,20 @@ impl ClientPort {
 
     /// The port that has accepted a client, and whose TLS it has.
     pub(crate) fn of(connection: &Connection) -> Self {
-        if connection.is_websocket() { Self::Websocket } else { Self::Standard }
+        if connection.is_websocket() {
+            Self::Websocket
+        } else if connection.connection_type == ConnectionType::Mqtt {
+            Self::Mqtt
+        } else {
+            Self::Standard
+        }
     }
 
     pub(crate) fn listen(self, options: &Options) -> ListenOptions {
         match self {
             Self::Standard => ListenOptions { host: options.server.host.clone(), port: Some(options.server.port) },
             Self::Websocket => options.websocket.listen.clone(),
+            Self::Mqtt => options.mqtt.listen.clone(),
         }
     }
 
@@ -48,6 +56,7 @@ impl ClientPort {
         match self {
             Self::Standard => options.tls.block.as_ref(),
             Self::Websocket => options.websocket.tls.as_ref(),
+            Self::Mqtt => options.mqtt.tls.as_ref(),
         }
     }
 
@@ -56,6 +65,7 @@ impl ClientPort {
         match self {
             Self::Standard => None,
             Self::Websocket => Some((&options.websocket.auth, &options.websocket.no_auth_user)),
+            Self::Mqtt => Some((&options.mqtt.auth, &options.mqtt.no_auth_user)),
         }
     }
 
@@ -64,6 +74,7 @@ impl ClientPort {
         match self {
             Self::Standard => &[ConnectionType::Standard],
             Self::Websocket => &[ConnectionType::Websocket],
+            Self::Mqtt => &[ConnectionType::Mqtt, ConnectionType::MqttWs],
         }
     }
 
@@ -72,6 +83,7 @@ impl ClientPort {
         match self {
             Self::Standard => ConnectionSetup::Client,
             Self::Websocket => ConnectionSetup::Upgrade(Arc::new(WebsocketPort::new(options))),
+            Self::Mqtt => ConnectionSetup::Mqtt,
         }
     }
 
@@ -80,6 +92,7 @@ impl ClientPort {
         let (name, schemes) = match self {
             Self::Standard => ("NATS", ["nats", "tls"]),
             Self::Websocket => ("websocket", ["ws", "wss"]),
+            Self::Mqtt => ("MQTT", ["mqtt", "tls"]),
         };
         (name, schemes[usize::from(self.tls(options).is_some())])
     }
@@ -164,7 +177,8 @@ impl ClientPorts {
         let both =
             text.and_then(|text| text.rsplit_once(':')).and_then(|(host, port)| Some((host, port.parse().ok()?)));
         let (host, port) = both.unwrap_or((text.unwrap_or(&options.server.host), self.standard().port()));
-        let websocket_port = self.address(ClientPort::Websocket).map_or(0, |address| address.port());
-        ClientAddress { host: host.to_owned(), port, websocket_port }
+        let [websocket_port, mqtt_port] =
+            [ClientPort::Websocket, ClientPort::Mqtt].map(|own| self.address(own).map_or(0, |address| address.port()));
+        ClientAddress { host: host.to_owned(), port, websocket_port, mqtt_port }
     }
 }

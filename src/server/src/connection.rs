@@ -637,6 +637,10 @@ impl Driver {
                 *subscriptions = client.handle_closed(batch);
                 None
             }
+            Session::Mqtt(mqtt) => {
+                *subscriptions = mqtt.handle_closed(batch, reason);
+                None
+            }
             Session::Peer(peer) => Some(peer.handle_closed(batch, reason)),
             Session::Upgrade(_) => None,
         });

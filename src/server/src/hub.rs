@@ -302,8 +302,19 @@ impl Hub {
         }
         let proxy_protocol = options.server.proxy_protocol;
         let newcomers = Newcomers::default();
-        let shared =
-            Arc::new(Shared { published, registry, newcomers, clock, tls, proxy_protocol, events, logins, peering });
+        let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options)));
+        let shared = Arc::new(Shared {
+            published,
+            registry,
+            newcomers,
+            clock,
+            tls,
+            proxy_protocol,
+            events,
+            logins,
+            peering,
+            mqtt,
+        });
         let readiness = watch::Sender::new(Readiness::Starting);
         let jetstream = Arc::new(JetStreamSwitch::default());
         let reports = Reports::new(
@@ -545,6 +556,9 @@ impl Hub {
         let view = published.view();
         for account in self.accounts.iter() {
             sweep_replies(batch, &published.counters, &view, account);
+        }
+        for problem in self.shared.mqtt.sweep(batch) {
+            tracing::error!("{problem}");
         }
         batch.flush();
         self.accounts.drop_unused();

@@ -126,6 +126,7 @@ fn request(shared: &Shared, connection: &Connection, callout: &Callout, user_key
             "user": claimed.or(user.map(|user| user.subject.as_str())).or(options["auth_token"].as_str()),
             "name_tag": user.map(|user| &user.name), "tags": user.map(|user| &user.nats.tags),
             "kind": connection.kind.name(), "type": connection.client_type(), "nonce": callout.connect.nonce,
+            "mqtt_id": details.mqtt_client,
         },
         "connect_opts": options,
         "client_tls": { "version": details.tls_version, "cipher": details.tls_cipher, "verified_chains": certificate },

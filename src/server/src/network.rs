@@ -50,6 +50,8 @@ pub(crate) struct Shared {
     pub(crate) logins: crate::login::Logins,
     /// The other servers.
     pub(crate) peering: Arc<peering::Peering>,
+    /// What MQTT sessions share.
+    pub(crate) mqtt: Arc<mqtt::Mqtt>,
 }
 
 /// The door to one network thread.

@@ -47,6 +47,8 @@ pub(crate) struct ClientAddress {
     pub(crate) port: u16,
     /// 0 if the WebSocket port is off.
     pub(crate) websocket_port: u16,
+    /// 0 if MQTT is off.
+    pub(crate) mqtt_port: u16,
 }
 
 /// Makes the view of `options`, and adds new accounts to `accounts`. In operator mode, it has the accounts of `loaded`.
@@ -207,6 +209,7 @@ fn settings(options: &Options, address: &ClientAddress) -> Settings {
     };
     Settings {
         port_auth_timeouts,
+        mqtt_port: address.mqtt_port,
         websocket,
         control_line_max: bytes(limits.control_line_max),
         payload_max: limits.payload_max.map_or(usize::MAX, bytes),

@@ -53,6 +53,7 @@ impl Hub {
         self.shared.tls.publish(tls, &self.shared.registry);
         self.shared.tls.close_unpinned(&self.shared.peering);
         self.shared.peering.configure(peers);
+        self.shared.mqtt.configure(Arc::clone(&self.options));
         self.tell_connections(&plan);
         self.move_process_files(&plan);
         for change in &plan.changes {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use account::{ConnectionType, Decision, PeerIdentity};
 use clock::{Moment, Rng};
 use data_encoding::BASE64URL_NOPAD;
+use mqtt::MqttSession;
 use peering::{Compressor, PeerSession, PeerSetup};
 use server_core::{
     Batch, ClientSession, Connection, ConnectionId, ConnectionKind, Greeting, Link, Outbound, SessionOutput,
@@ -23,6 +24,7 @@ const PEER_PENDING_MAX: usize = 256 * 1024 * 1024;
 #[derive(Clone, Debug)]
 pub(crate) enum ConnectionSetup {
     Client,
+    Mqtt,
     Peer(PeerSetup),
     /// The upgrade decides.
     Upgrade(Arc<WebsocketPort>),
@@ -33,6 +35,7 @@ impl ConnectionSetup {
     fn kind(&self) -> (ConnectionKind, [ConnectionType; 2]) {
         match self {
             Self::Client => (ConnectionKind::Client, [ConnectionType::Standard, ConnectionType::Websocket]),
+            Self::Mqtt => (ConnectionKind::Client, [ConnectionType::Mqtt, ConnectionType::MqttWs]),
             Self::Peer(peer) => (peer.kind().connection_kind(), [ConnectionType::Leafnode, ConnectionType::LeafnodeWs]),
             Self::Upgrade(_) => (ConnectionKind::Upgrading, [ConnectionType::Websocket; 2]),
         }
@@ -57,6 +60,7 @@ pub(crate) struct Arrival {
 #[expect(clippy::large_enum_variant, reason = "nearly all connections are clients")]
 pub(crate) enum Session {
     Client(ClientSession),
+    Mqtt(Box<MqttSession>),
     Peer(Box<PeerSession>),
     Upgrade(Box<UpgradeSession>),
 }
@@ -87,6 +91,12 @@ impl Session {
                 let nonce = if needs_nonce { new_nonce() } else { String::new() };
                 (Self::Client(ClientSession::new(published, Arc::clone(&connection), nonce, now)), connection)
             }
+            ConnectionSetup::Mqtt => {
+                let connection = connect(Box::new(socket_side), view.settings.pending_max);
+                shared.registry.insert(&connection);
+                let session = MqttSession::new(Arc::clone(&shared.mqtt), Arc::clone(&connection), now);
+                (Self::Mqtt(Box::new(session)), connection)
+            }
             ConnectionSetup::Peer(setup) => {
                 let (compressor, peering) = (Compressor::default(), Arc::clone(&shared.peering));
                 let connection = connect(compressor.wrap(socket_side), PEER_PENDING_MAX);
@@ -104,14 +114,14 @@ impl Session {
     /// Removes a part of a closed server's interest; `false` if nothing was left.
     pub(crate) fn remove_interest(&mut self, batch: &mut Batch) -> bool {
         match self {
-            Self::Client(_) | Self::Upgrade(_) => false,
+            Self::Client(_) | Self::Mqtt(_) | Self::Upgrade(_) => false,
             Self::Peer(peer) => peer.remove_interest(batch),
         }
     }
 
     pub(crate) fn peer(&self) -> Option<&PeerSession> {
         match self {
-            Self::Client(_) | Self::Upgrade(_) => None,
+            Self::Client(_) | Self::Mqtt(_) | Self::Upgrade(_) => None,
             Self::Peer(peer) => Some(peer),
         }
     }
@@ -120,6 +130,7 @@ impl Session {
     pub(crate) fn takes_bytes(&self) -> bool {
         match self {
             Self::Client(client) => client.takes_bytes(),
+            Self::Mqtt(mqtt) => mqtt.takes_bytes(),
             Self::Peer(peer) => peer.takes_bytes(),
             Self::Upgrade(_) => true,
         }
@@ -129,6 +140,7 @@ impl Session {
     pub(crate) fn has_to_log_in(&self) -> bool {
         match self {
             Self::Client(client) => client.has_to_log_in(),
+            Self::Mqtt(mqtt) => mqtt.has_to_log_in(),
             Self::Peer(peer) => peer.has_to_log_in(),
             Self::Upgrade(_) => true,
         }
@@ -138,6 +150,7 @@ impl Session {
     pub(crate) fn bytes_kept(&self) -> usize {
         match self {
             Self::Client(client) => client.bytes_kept(),
+            Self::Mqtt(mqtt) => mqtt.bytes_kept(),
             Self::Peer(peer) => peer.bytes_kept(),
             Self::Upgrade(_) => 0,
         }
@@ -147,6 +160,7 @@ impl Session {
     pub(crate) fn poll_output(&mut self) -> Option<SessionOutput> {
         match self {
             Self::Client(client) => client.poll_output(),
+            Self::Mqtt(mqtt) => mqtt.poll_output(),
             Self::Peer(peer) => peer.poll_output(),
             Self::Upgrade(upgrade) => upgrade.poll_output(),
         }
@@ -156,6 +170,7 @@ impl Session {
     pub(crate) fn next_deadline(&self) -> Option<Moment> {
         match self {
             Self::Client(client) => client.next_deadline().map(|(at, _)| at),
+            Self::Mqtt(mqtt) => mqtt.next_deadline(),
             Self::Peer(peer) => peer.next_deadline(),
             Self::Upgrade(_) => None,
         }
@@ -165,6 +180,7 @@ impl Session {
     pub(crate) fn set_certificate(&mut self, certificate: PeerIdentity) {
         match self {
             Self::Client(client) => client.set_certificate(certificate),
+            Self::Mqtt(mqtt) => mqtt.set_certificate(certificate),
             Self::Peer(peer) => peer.set_certificate(certificate),
             Self::Upgrade(upgrade) => upgrade.set_certificate(certificate),
         }
@@ -175,7 +191,7 @@ impl Session {
         match self {
             Self::Client(client) => client.greet(batch, greeting),
             Self::Peer(peer) => peer.greet(batch),
-            Self::Upgrade(_) => {}
+            Self::Mqtt(_) | Self::Upgrade(_) => {}
         }
     }
 
@@ -183,6 +199,7 @@ impl Session {
     pub(crate) fn handle_opened(&mut self, now: Moment) {
         match self {
             Self::Client(client) => client.handle_opened(now),
+            Self::Mqtt(mqtt) => mqtt.handle_opened(now),
             Self::Peer(peer) => peer.handle_opened(now),
             Self::Upgrade(_) => {}
         }
@@ -192,6 +209,7 @@ impl Session {
     pub(crate) fn handle_bytes(&mut self, batch: &mut Batch, bytes: &[u8]) {
         match self {
             Self::Client(client) => client.handle_bytes(batch, bytes),
+            Self::Mqtt(mqtt) => mqtt.handle_bytes(batch, bytes),
             Self::Peer(peer) => peer.handle_bytes(batch, bytes),
             Self::Upgrade(_) => {}
         }
@@ -201,6 +219,7 @@ impl Session {
     pub(crate) fn handle_mail(&mut self, batch: &mut Batch) {
         match self {
             Self::Client(client) => client.handle_mail(batch),
+            Self::Mqtt(mqtt) => mqtt.handle_mail(batch),
             Self::Peer(peer) => peer.handle_mail(batch),
             Self::Upgrade(_) => {}
         }
@@ -210,6 +229,7 @@ impl Session {
     pub(crate) fn handle_deadline(&mut self, batch: &mut Batch) {
         match self {
             Self::Client(client) => client.handle_deadline(batch),
+            Self::Mqtt(mqtt) => mqtt.handle_deadline(batch),
             Self::Peer(peer) => peer.handle_deadline(batch),
             Self::Upgrade(_) => {}
         }
@@ -219,6 +239,7 @@ impl Session {
     pub(crate) fn handle_password_checked(&mut self, batch: &mut Batch, decision: Decision) {
         match self {
             Self::Client(client) => client.handle_password_checked(batch, decision),
+            Self::Mqtt(mqtt) => mqtt.handle_password_checked(batch, decision),
             Self::Peer(peer) => peer.handle_password_checked(batch, decision),
             Self::Upgrade(_) => {}
         }

@@ -9,6 +9,7 @@ mod config;
 mod connect;
 mod documents;
 mod headers;
+mod mqtt_packets;
 mod nkeys;
 mod peers;
 mod proxy;
@@ -39,6 +40,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "subjects", run: subjects::run, words: subjects::WORDS },
     Target { name: "transform", run: transform::run, words: transform::WORDS },
     Target { name: "proxy", run: proxy::run, words: proxy::WORDS },
+    Target { name: "mqtt", run: mqtt_packets::run, words: mqtt_packets::WORDS },
     Target { name: "nkeys", run: nkeys::run, words: nkeys::WORDS },
     Target { name: "jwt", run: tokens::run, words: tokens::WORDS },
     Target { name: "value", run: documents::run_value, words: documents::VALUE_WORDS },

@@ -162,6 +162,14 @@ impl Authenticator {
         self.is_required() && self.no_auth_user.is_none()
     }
 
+    /// Whether a configured user that has published to a subject earlier still exists, and may still do so. `true` if the
+    /// configuration does not list all users.
+    #[must_use]
+    pub fn may_still_publish(&self, user: &str, subject: &[u8]) -> bool {
+        let entry = self.table.user(user).or_else(|| self.table.nkey(user));
+        entry.map_or(self.takes_jwts() || !self.table.has_users(), |entry| entry.permissions.may_publish(subject))
+    }
+
     /// Whether connections need a nonce to sign for the users. Trusted proxies need one too.
     #[must_use]
     pub fn needs_nonce(&self) -> bool {

@@ -17,6 +17,10 @@ use crate::environment::Turn;
 /// Why a message that is out is given up: it left the stream.
 const REASON_VANISHED: &str = "Unacknowledged message was deleted";
 
+/// Sent for the stream sequence 0, this has a consumer deliver all unacknowledged messages again, in order. MQTT sessions
+/// use it when their client returns; nats-server ignores it.
+pub const REDELIVER_ALL: &[u8] = b"-NAK all";
+
 impl Consumer {
     /// Whether deliveries are to be acknowledged.
     #[must_use]
@@ -45,6 +49,11 @@ impl Consumer {
         }
         let kind = AckKind::parse(body);
         if ack.stream_seq == 0 {
+            if body == REDELIVER_ALL {
+                self.redelivery.clear();
+                self.redeliver_all(upstream, turn);
+                return answer_now(reply, turn);
+            }
             // Observed: nats-server 2.15.1 has no such message and answers all the same, if only acknowledgements of limits.
             let is_ack = matches!(kind, Some(AckKind::Ack | AckKind::Term(_)));
             if is_ack && self.settings.ack_policy == store::AckPolicy::Explicit && !upstream.asks_consumers() {

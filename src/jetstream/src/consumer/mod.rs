@@ -41,6 +41,7 @@ use redelivery::Redelivery;
 use settings::Settings;
 use waiting::Waiting;
 
+pub use ack::REDELIVER_ALL;
 pub use delivery::Delivered;
 pub use pause::Pause;
 pub use settings::consumer_store_config;

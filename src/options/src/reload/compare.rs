@@ -324,6 +324,7 @@ impl<'a> Comparison<'a> {
         rest.stream_replicas = old.stream_replicas;
         rest.consumers_in_memory = old.consumers_in_memory;
         rest.consumer_inactive_threshold = old.consumer_inactive_threshold;
+        rest.keep_alive_max = old.keep_alive_max;
         self.refuse_block("MQTT", old, &rest);
         for (name, before, after) in [
             ("ack_wait", format_duration(old.ack_wait), format_duration(new.ack_wait)),
@@ -334,6 +335,11 @@ impl<'a> Comparison<'a> {
                 "consumer_inactive_threshold",
                 format_duration(old.consumer_inactive_threshold.unwrap_or_default()),
                 format_duration(new.consumer_inactive_threshold.unwrap_or_default()),
+            ),
+            (
+                "max_keep_alive",
+                format_duration(old.keep_alive_max.unwrap_or_default()),
+                format_duration(new.keep_alive_max.unwrap_or_default()),
             ),
         ] {
             self.change(before != after, ChangeKind::Mqtt, || format!("Reloaded: MQTT {name} = {after}"));

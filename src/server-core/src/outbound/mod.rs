@@ -57,11 +57,15 @@ pub struct BufferPool {
 const POOLED_MAX: usize = 64;
 
 impl BufferPool {
-    fn take(&mut self) -> Vec<u8> {
+    /// An empty buffer.
+    #[inline]
+    pub fn take(&mut self) -> Vec<u8> {
         self.buffers.pop().unwrap_or_else(|| Vec::with_capacity(2 * 1024))
     }
 
-    fn put(&mut self, mut buffer: Vec<u8>) {
+    /// Keeps a buffer for the next use, unless it is large or there are enough.
+    #[inline]
+    pub fn put(&mut self, mut buffer: Vec<u8>) {
         if self.buffers.len() < POOLED_MAX && buffer.capacity() <= 2 * CHUNK_BYTES {
             buffer.clear();
             self.buffers.push(buffer);
@@ -361,6 +365,24 @@ impl Outbound {
         state.messages += count.messages;
         state.bytes += count.bytes;
         (self.appended(&mut state, size, batch, flush_at), count)
+    }
+
+    /// Appends messages in another protocol.
+    pub(crate) fn append_translated(
+        &self,
+        parts: [&[u8]; 2],
+        count: MessageCount,
+        (batch, flush_at): (u64, usize),
+        pool: &mut BufferPool,
+    ) -> Appended {
+        let (mut state, size) = (self.state.lock(), parts[0].len() + parts[1].len());
+        if let Some(refused) = self.check(&mut state, size) {
+            return refused;
+        }
+        state.messages += count.messages;
+        state.bytes += count.bytes;
+        state.extend(&parts, pool);
+        self.appended(&mut state, size, batch, flush_at)
     }
 
     /// Appends protocol bytes that are no message.

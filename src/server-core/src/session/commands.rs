@@ -134,7 +134,7 @@ impl ClientSession {
 
     /// Removes subscriptions that are no longer allowed and notifies the client; the new permissions apply to the others.
     fn recheck_subscriptions(&mut self, batch: &mut Batch) {
-        let subscriptions: Vec<_> = self.subscriptions.iter().cloned().collect();
+        let subscriptions: Vec<_> = self.subscriptions.iter().filter(|own| !own.is_exempt()).cloned().collect();
         for subscription in subscriptions {
             let queue = subscription.queue().map(str::as_bytes);
             let verdict = self.may_subscribe(subscription.subject().as_bytes(), queue);

@@ -60,7 +60,11 @@ impl ClientSession {
 
     /// The connection is ready for the client's first operation: from now on it has to come in time.
     pub fn handle_opened(&mut self, now: Moment) {
-        let auth_timeout = self.view.settings.auth_timeout_of(self.connection.connection_type);
+        let (settings, connection_type) = (&self.view.settings, self.connection.connection_type);
+        // No PING finds out whether a translated client is gone that never logs in.
+        let is_open = self.is_translated && !self.view.authenticator.of_type(connection_type).is_required();
+        let auth_timeout = settings.auth_timeout_of(connection_type);
+        let auth_timeout = if is_open { auth_timeout.max(settings.ping_interval) } else { auth_timeout };
         self.timers = Timers::new(self.identity.account.is_none().then_some(auth_timeout), now);
     }
 

@@ -13,6 +13,7 @@ mod subscription_table;
 mod timers;
 mod traced_publish;
 mod tracing;
+mod translated;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -34,6 +35,7 @@ use timers::Timers;
 
 pub use commands::expiry_error;
 pub use connect::{CookieCredentials, Greeting};
+pub use translated::Admission;
 
 /// What only the shell can do for a session.
 #[derive(Debug)]
@@ -101,6 +103,8 @@ pub struct ClientSession {
     limits: DecoderLimits,
     phase: Phase,
     traced: bool,
+    /// The client speaks another protocol, see `translated.rs`.
+    is_translated: bool,
     rest: Vec<u8>,
     read: ReadCounters,
     subscriptions: SubscriptionTable,
@@ -172,6 +176,7 @@ impl ClientSession {
             limits,
             phase: Phase::AwaitingConnect,
             traced: false,
+            is_translated: false,
             rest: Vec::new(),
             read: ReadCounters::default(),
             subscriptions: SubscriptionTable::default(),
@@ -215,13 +220,19 @@ impl ClientSession {
         self.rest.len()
     }
 
-    /// Takes what was read.
-    pub fn handle_bytes(&mut self, batch: &mut Batch, input: &[u8]) {
+    /// Notes that bytes have come, and takes over a new state of the server before they are handled.
+    #[inline]
+    pub fn begin_input(&mut self, batch: &mut Batch) {
         // A client that always has bytes never waits for its timer.
         if self.published.generation() != self.view_generation || self.timers.has_expired(batch.now.mono) {
             self.refresh_view(batch);
         }
         self.timers.note_input(batch.now.mono);
+    }
+
+    /// Takes what was read.
+    pub fn handle_bytes(&mut self, batch: &mut Batch, input: &[u8]) {
+        self.begin_input(batch);
         let mut input = input;
         if !self.rest.is_empty() {
             input = self.finish_rest(batch, input);
@@ -363,7 +374,8 @@ impl ClientSession {
         self.fail(batch, Some(error), reason);
     }
 
-    fn close(&mut self, reason: ClosedReason) {
+    /// Asks the shell to close the connection, unless that has happened.
+    pub fn close(&mut self, reason: ClosedReason) {
         if self.phase != Phase::Closed {
             self.phase = Phase::Closed;
             self.rest = Vec::new();
@@ -371,11 +383,15 @@ impl ClientSession {
         }
     }
 
-    fn log(&mut self, line: LogLine) {
+    /// Asks the shell to log a line with the name of the client.
+    pub fn log(&mut self, line: LogLine) {
         self.outputs.push_back(SessionOutput::Log(line));
     }
 
     fn send_error(&mut self, batch: &mut Batch, error: &ServerError) {
+        if self.is_translated {
+            return;
+        }
         let mut line = Vec::new();
         protocol::write_error(&mut line, &error.to_string());
         self.trace_sent("-ERR", &error.to_string());
@@ -388,7 +404,7 @@ impl ClientSession {
     }
 
     /// Adds what this read brought to the counters that others look at.
-    fn publish_counters(&mut self, batch: &mut Batch) {
+    pub fn publish_counters(&mut self, batch: &mut Batch) {
         let read = std::mem::take(&mut self.read);
 
         if read.messages > 0 || read.interest_changed {

@@ -74,9 +74,9 @@ impl ClientSession {
         true
     }
 
-    /// Delivers what was gathered.
+    /// Delivers the messages that were gathered from `input`.
     #[inline]
-    pub(super) fn finish_run(&mut self, batch: &mut Batch, input: &[u8]) {
+    pub fn finish_run(&mut self, batch: &mut Batch, input: &[u8]) {
         if batch.run.is_empty() {
             return;
         }
@@ -97,13 +97,7 @@ impl ClientSession {
             deliver_run(batch, &publisher(account, &self.connection, &self.options, &self.view, None), input);
         }
         let mut publish = *publish;
-        let may_be_mapped = self.identity.mappings.is_some() && !self.is_known_unmapped(publish.subject, account);
-        let mapped = match &self.identity.mappings {
-            Some(entry) if may_be_mapped => {
-                entry.mappings().map(publish.subject, self.view.cluster(), batch.rng.next_u64())
-            }
-            Some(_) | None => Mapped::Unchanged,
-        };
+        let mapped = self.map_subject(batch, publish.subject, account);
         match &mapped {
             Mapped::Unchanged => {}
             Mapped::To(subject) => {
@@ -125,6 +119,15 @@ impl ClientSession {
         }
     }
 
+    #[inline]
+    pub(super) fn map_subject(&mut self, batch: &mut Batch, subject: &[u8], account: &AccountState) -> Mapped {
+        let may_be_mapped = self.identity.mappings.is_some() && !self.is_known_unmapped(subject, account);
+        match &self.identity.mappings {
+            Some(entry) if may_be_mapped => entry.mappings().map(subject, self.view.cluster(), batch.rng.next_u64()),
+            Some(_) | None => Mapped::Unchanged,
+        }
+    }
+
     /// Whether the cache says that no mapping concerns a subject, which spares looking for one with each message.
     #[inline]
     fn is_known_unmapped(&mut self, subject: &[u8], account: &AccountState) -> bool {
@@ -134,7 +137,7 @@ impl ClientSession {
 
     /// Refuses subjects and replies that belong to servers.
     #[inline]
-    fn publish_reserved(
+    pub(super) fn publish_reserved(
         &mut self,
         batch: &mut Batch,
         publish: &Publish<'_>,
@@ -172,11 +175,8 @@ impl ClientSession {
         trace: Option<&Trace>,
     ) -> Option<bool> {
         let verbose = self.options.verbose;
+        self.create_cache(batch);
         let from = publisher(account, &self.connection, &self.options, &self.view, trace);
-        if self.cache.is_none() && self.view.settings.has_match_cache {
-            self.cache = Some(Box::new(MatchCache::new()));
-            self.timers.cache_created(batch.now.mono);
-        }
         if let Some(known) = self.cache.as_mut().and_then(|cache| cache.find(message.subject, &account.interest)) {
             if known.allowed {
                 if verbose {
@@ -197,12 +197,30 @@ impl ClientSession {
         None
     }
 
+    #[inline]
+    fn create_cache(&mut self, batch: &Batch) {
+        if self.cache.is_none() && self.view.settings.has_match_cache {
+            self.cache = Some(Box::new(MatchCache::new()));
+            self.timers.cache_created(batch.now.mono);
+        }
+    }
+
+    /// Delivers a message whose permission has been checked.
+    pub(super) fn deliver_permitted(&mut self, batch: &mut Batch, account: &Arc<AccountState>, message: &Message<'_>) {
+        self.create_cache(batch);
+        let from = publisher(account, &self.connection, &self.options, &self.view, None);
+        match self.cache.as_mut().and_then(|cache| cache.find(message.subject, &account.interest)) {
+            Some(known) => deliver(batch, &from, message, &known.receivers.matches),
+            None => self.publish_uncached(batch, account, message, None),
+        };
+    }
+
     pub(super) fn may_publish_uncached(&self, subject: &[u8]) -> bool {
         self.identity.permissions.as_ref().is_none_or(|permissions| permissions.may_publish(subject))
     }
 
     /// Uses a temporary right to answer a request, if there is one.
-    fn spend_reply_permit(&self, batch: &Batch, subject: &[u8]) -> bool {
+    pub(super) fn spend_reply_permit(&self, batch: &Batch, subject: &[u8]) -> bool {
         let mut permits = self.connection.reply_permits.lock();
         permits.as_mut().is_some_and(|permits| permits.spend(subject, batch.now.mono))
     }

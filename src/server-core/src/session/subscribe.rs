@@ -18,23 +18,10 @@ const SYSTEM_QUEUE: &[u8] = b"_sys_";
 impl ClientSession {
     pub(super) fn handle_subscribe(&mut self, batch: &mut Batch, subject: &[u8], queue: Option<&[u8]>, sid: &[u8]) {
         self.read.interest_changed = true;
-        let verdict = self.may_subscribe(subject, queue);
-        if verdict == SubscribeVerdict::Denied || queue == Some(SYSTEM_QUEUE) {
-            self.refuse_subscribe(batch, subject, queue, sid);
-            return;
-        }
-        if let Some(max) = self.view.settings.subscription_tokens_max
-            && subject::subject::tokens(subject).count() > max
-        {
-            let subject = String::from_utf8_lossy(subject).into_owned();
-            self.send_error(batch, &ServerError::TooManyTokens(subject));
-            return;
-        }
-        if self.subscriptions_max().is_some_and(|max| self.subscriptions.len() as u64 >= max) {
-            self.log(LogLine::Error("maximum subscriptions exceeded".to_owned()));
-            self.send_error(batch, &ServerError::MaximumSubscriptionsExceeded);
-            return;
-        }
+        let verdict = match self.subscription_verdict(subject, queue, sid, 1) {
+            Ok(verdict) => verdict,
+            Err(error) => return self.send_error(batch, &error),
+        };
         // An id whose subscription got its last message is free again, though nobody has cleared it away yet.
         if self.subscriptions.get(sid).is_some_and(|old| old.is_closed()) {
             self.remove_subscription(batch, sid);
@@ -48,6 +35,30 @@ impl ClientSession {
         }
     }
 
+    /// Checks the permission for a subscription, and that the limits allow `added` more. Logs a refusal.
+    pub(super) fn subscription_verdict(
+        &mut self,
+        subject: &[u8],
+        queue: Option<&[u8]>,
+        sid: &[u8],
+        added: usize,
+    ) -> Result<SubscribeVerdict, ServerError> {
+        let verdict = self.may_subscribe(subject, queue);
+        if verdict == SubscribeVerdict::Denied || queue == Some(SYSTEM_QUEUE) {
+            return Err(self.refuse_subscribe(subject, queue, sid));
+        }
+        if let Some(max) = self.view.settings.subscription_tokens_max
+            && subject::subject::tokens(subject).count() > max
+        {
+            return Err(ServerError::TooManyTokens(String::from_utf8_lossy(subject).into_owned()));
+        }
+        if self.subscriptions_max().is_some_and(|max| (self.subscriptions.len() + added) as u64 > max) {
+            self.log(LogLine::Error("maximum subscriptions exceeded".to_owned()));
+            return Err(ServerError::MaximumSubscriptionsExceeded);
+        }
+        Ok(verdict)
+    }
+
     pub(super) fn may_subscribe(&self, subject: &[u8], queue: Option<&[u8]>) -> SubscribeVerdict {
         self.identity
             .permissions
@@ -55,14 +66,13 @@ impl ClientSession {
             .map_or(SubscribeVerdict::Allowed, |permissions| permissions.may_subscribe(subject, queue))
     }
 
-    fn refuse_subscribe(&mut self, batch: &mut Batch, subject: &[u8], queue: Option<&[u8]>, sid: &[u8]) {
+    fn refuse_subscribe(&mut self, subject: &[u8], queue: Option<&[u8]>, sid: &[u8]) -> ServerError {
         let subject = String::from_utf8_lossy(subject).into_owned();
         let queue = queue.map(|queue| String::from_utf8_lossy(queue).into_owned());
         let group = queue.as_ref().map(|queue| format!(", Queue: {queue:?}")).unwrap_or_default();
         let sid = String::from_utf8_lossy(sid);
         self.log(LogLine::Error(format!("Subscription Violation - Subject {subject:?}{group}, SID {sid}")));
-        let error = ServerError::SubscriptionViolation { subject, queue };
-        self.send_error(batch, &error);
+        ServerError::SubscriptionViolation { subject, queue }
     }
 
     pub(super) fn subscriptions_max(&self) -> Option<u64> {

@@ -79,6 +79,10 @@ impl ClientSession {
     pub(super) fn connect_received(&mut self, batch: &mut Batch) {
         let now = batch.now.mono;
         self.timers.auth_until = None;
+        if self.is_translated {
+            self.timers.ping_at = now + self.ping_interval();
+            return;
+        }
         self.note_rtt(now.since(self.timers.start));
         let wait = self.ping_interval().min(FIRST_PING_MAX);
         let spread = u64::try_from(wait.as_nanos() / 5).unwrap_or(u64::MAX);
@@ -137,7 +141,7 @@ impl ClientSession {
         let interval = self.ping_interval();
         self.timers.ping_at = now + interval;
         let rtt_due = self.timers.ping_sent.is_none_or(|sent| now.since(sent) > RTT_INTERVAL);
-        if now.since(self.timers.last_input) < interval && !rtt_due {
+        if self.is_translated || (now.since(self.timers.last_input) < interval && !rtt_due) {
             return;
         }
         if self.timers.pings_out + 1 > self.view.settings.pings_out_max {

@@ -178,6 +178,7 @@ fn client_info(connection: &Connection, account: &AccountState, stop: Option<Tim
         credentials: ClientCredentials {
             kind: connection.kind.name().to_owned(),
             client_type: connection.client_type().to_owned(),
+            mqtt_client: details.mqtt_client,
             ..claims
         },
     }

@@ -56,14 +56,16 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let options = Arc::new(loaded.options.clone());
     let clock = Clock::real();
     let identity = Identity::new(Some("unit"), clock.wall());
-    let address = ClientAddress { host: "127.0.0.1".to_owned(), port: 4222, websocket_port: 0 };
+    let address = ClientAddress { host: "127.0.0.1".to_owned(), port: 4222, websocket_port: 0, mqtt_port: 0 };
     let view = build_view(&options, &identity, &address, &mut Accounts::default(), &Arc::default(), clock.wall())
         .expect("accounts that fit together");
     install_services(&view);
     let settings = peering::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
+    let published = Arc::new(Published::new(view));
     let shared = Arc::new(Shared {
+        mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options))),
         peering: Arc::new(peering::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
-        published: Arc::new(Published::new(view)),
+        published,
         registry: Registry::new(10),
         newcomers: crate::newcomers::Newcomers::default(),
         clock,

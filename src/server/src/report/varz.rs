@@ -40,7 +40,7 @@ impl Reports {
             cluster: self.cluster_varz(&view),
             gateway: self.gateway_varz(),
             leaf: self.leafnode_varz(),
-            mqtt: mqtt(&options.mqtt),
+            mqtt: mqtt(&view, &configured),
             websocket: websocket(&view, &configured),
             process: self.varz_process(options),
             traffic: self.varz_traffic(&view),
@@ -241,15 +241,23 @@ pub(crate) fn feature_flags(options: &Options) -> BTreeMap<String, bool> {
     FEATURE_FLAGS.into_iter().map(|(name, is_on)| (name.to_owned(), *configured.get(name).unwrap_or(&is_on))).collect()
 }
 
-fn mqtt(mqtt: &MqttOptions) -> MqttVarz {
-    let default = MqttOptions::default();
+fn mqtt(view: &ServerView, configured: &Configured) -> MqttVarz {
+    let (mqtt, default) = (&configured.options.mqtt, MqttOptions::default());
+    let (port, checks) = (view.settings.mqtt_port, mqtt.tls.as_ref().map(|tls| &tls.verification));
+    let tls_timeout = mqtt.tls.as_ref().map_or(TLS_TIMEOUT, TlsOptions::timeout_or_default);
     MqttVarz {
+        host: if port == 0 { String::new() } else { mqtt.listen.host.clone() },
+        port: port.into(),
+        tls_timeout_seconds: timeout((port != 0).then_some(tls_timeout)),
+        tls_map: checks.is_some_and(|checks| checks.maps_to_user),
+        tls_pinned_certs: checks.iter().flat_map(|checks| &checks.pinned_certs).cloned().collect(),
+        tls_ocsp_peer_verify: super::peer_ports::checks_ocsp(mqtt.tls.as_ref()),
+        tls_cert_not_after: configured.certificate_expiry[ClientPort::Mqtt as usize],
         no_auth_user: mqtt.no_auth_user.clone().unwrap_or_default(),
         auth_timeout_seconds: timeout(mqtt.auth.timeout),
         js_domain: mqtt.jetstream_domain.clone().unwrap_or_default(),
         ack_wait: if mqtt.ack_wait == default.ack_wait { Duration::ZERO } else { mqtt.ack_wait },
         max_ack_pending: if mqtt.ack_pending_max == default.ack_pending_max { 0 } else { mqtt.ack_pending_max },
-        ..MqttVarz::default()
     }
 }
 

@@ -50,13 +50,15 @@ pub(super) fn client_listeners(options: &Options) -> [ClientTlsOptions; ClientPo
         if port == ClientPort::Standard {
             return options.tls.clone();
         }
-        let block = port.listen(options).port.and(port.tls(options)).map(|block| TlsOptions {
+        let block = port.listen(options).port.and(port.tls(options));
+        if port == ClientPort::Mqtt {
+            // It has no greeting, and `allow_non_tls` applies to it too.
+            let block = block.map(|block| TlsOptions { handshake_first: HandshakeFirst::Off, ..block.clone() });
+            return ClientTlsOptions { block, ..options.tls.clone() };
+        }
+        let block = block.map(|block| TlsOptions {
             handshake_first: HandshakeFirst::Always,
-            timeout: if port == ClientPort::Websocket {
-                Some(options.websocket.handshake_timeout)
-            } else {
-                block.timeout
-            },
+            timeout: Some(options.websocket.handshake_timeout),
             ..block.clone()
         });
         ClientTlsOptions { block, allows_plain: false, ..options.tls.clone() }

@@ -42,23 +42,22 @@ impl WebsocketPort {
     }
 }
 
-/// The session that the path of an upgrade selects, if this server has such sessions.
-fn setup_of(endpoint: Endpoint) -> Option<ConnectionSetup> {
+/// The session that the path of an upgrade selects.
+fn setup_of(endpoint: Endpoint) -> ConnectionSetup {
     match endpoint {
-        Endpoint::Client => Some(ConnectionSetup::Client),
-        Endpoint::Leafnode => Some(ConnectionSetup::Peer(PeerSetup::Accepted(PortKind::Leafnode))),
-        Endpoint::Mqtt => None,
+        Endpoint::Client => ConnectionSetup::Client,
+        Endpoint::Leafnode => ConnectionSetup::Peer(PeerSetup::Accepted(PortKind::Leafnode)),
+        Endpoint::Mqtt => ConnectionSetup::Mqtt,
     }
 }
 
 /// A path exists only if the port of its protocol is on, too.
 fn is_configured(endpoint: Endpoint, options: &Options) -> bool {
-    let has_port = match endpoint {
+    match endpoint {
         Endpoint::Client => true,
         Endpoint::Leafnode => options.leafnodes.listen.port.is_some(),
         Endpoint::Mqtt => options.mqtt.listen.port.is_some(),
-    };
-    has_port && setup_of(endpoint).is_some()
+    }
 }
 
 /// The session of a connection until its upgrade selects the real one. It sends nothing, and can only be closed.

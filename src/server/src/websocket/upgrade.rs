@@ -27,7 +27,7 @@ impl Driver {
             None => Vec::new(),
         };
         let upgrade = self.read_request(&port, &mut input).await?;
-        self.replace_session(&upgrade)?;
+        self.replace_session(&upgrade);
         if self.session.has_to_log_in() {
             self.note_newcomer(0);
         }
@@ -55,8 +55,8 @@ impl Driver {
     }
 
     /// The new connection has the number of the old one, and what the TLS handshake has found out.
-    fn replace_session(&mut self, upgrade: &Upgrade) -> Result<(), ClosedReason> {
-        let setup = setup_of(upgrade.endpoint).ok_or(ClosedReason::InternalClient)?;
+    fn replace_session(&mut self, upgrade: &Upgrade) {
+        let setup = setup_of(upgrade.endpoint);
         let (id, remote) = (self.connection.id, self.connection.remote.address());
         let arrival = Arrival { id, remote, is_websocket: true, forwarded_for: upgrade.forwarded_for };
         self.set_known();
@@ -75,7 +75,6 @@ impl Driver {
             client.set_cookies(CookieCredentials { jwt, user, password, token });
         }
         self.log_creation();
-        Ok(())
     }
 
     /// Opens a leafnode connection to a `ws://` or `wss://` URL. A `tls` block turns TLS on for both.

@@ -1,0 +1,29 @@
+//! MQTT 3.1.1 and 5, without sockets.
+//!
+//! An [`MqttSession`] translates for a [`server_core::ClientSession`], which decides about logins, permissions, mappings
+//! and imports as it does for NATS clients. Sessions, retained messages and messages with QoS 1 and 2 are stored in the
+//! JetStream of the account, under the names that nats-server uses. [`Mqtt`] is what the sessions of a server share.
+//!
+//! **Invariants:** no thread waits for JetStream; responses arrive in a mailbox. A client ID has one holder at a time, and
+//! the next one starts after the last one's writes have ended. Locks are taken in this order: a session without a
+//! connection, a connection's outgoing messages, then the account's directory, a mailbox or an `Outbound`.
+
+mod account_sessions;
+pub mod codec;
+mod directory;
+mod mailbox;
+mod names;
+mod offline;
+mod outgoing;
+mod properties;
+mod publication;
+mod requests;
+mod retained;
+mod service;
+mod session;
+mod sparkplug;
+mod stored;
+pub mod topic;
+
+pub use service::Mqtt;
+pub use session::MqttSession;

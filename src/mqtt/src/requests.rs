@@ -1,0 +1,205 @@
+//! The requests of a session to JetStream. They are the server's own, so no permission of the client applies.
+
+use std::sync::Arc;
+
+use jetstream_api::ApiError;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use server_core::{Batch, Message, publish_all};
+
+use crate::account_sessions::AccountSessions;
+use crate::mailbox::{Mailbox, Reader};
+use crate::names::RESPONSES;
+use crate::properties::{LINE_END, number};
+
+/// What a request is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// A step of a stored session.
+    Step,
+    /// Storing a message for consumers.
+    Message,
+    /// Storing a retained message.
+    Retained,
+    /// Storing a message with QoS 2 until its release.
+    Unreleased,
+    /// Deleting such a message after its release.
+    Deletion,
+    /// Storing a PUBREL.
+    Release,
+    /// Acknowledging the message of a PUBREL.
+    Confirmation,
+    /// Reading retained messages.
+    Page,
+}
+
+impl Purpose {
+    const ALL: [Self; 8] = [
+        Self::Step,
+        Self::Message,
+        Self::Retained,
+        Self::Unreleased,
+        Self::Deletion,
+        Self::Release,
+        Self::Confirmation,
+        Self::Page,
+    ];
+}
+
+/// How a response is recognized.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Tag(pub(crate) Purpose, pub(crate) u64);
+
+impl Tag {
+    /// The mailbox and the tag in the last token of a reply subject.
+    pub(crate) fn read(subject: &[u8]) -> Option<(u64, Self)> {
+        let mut parts = subject.rsplit(|byte| matches!(byte, b'_' | b'.')).map(number::<u64>);
+        let (count, purpose, mailbox) = (parts.next()??, parts.next()??, parts.next()??);
+        Some((mailbox, Self(*Purpose::ALL.get(usize::try_from(purpose).ok()?)?, count)))
+    }
+}
+
+/// A tag, and the kind of request that nats-server puts into reply subjects.
+pub(crate) type Reply<'a> = Option<(&'a str, Tag)>;
+
+#[derive(Debug)]
+pub(crate) struct Response {
+    pub(crate) tag: Tag,
+    pub(crate) headers: Vec<u8>,
+    pub(crate) payload: Vec<u8>,
+}
+
+/// Why a request has failed.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Error {
+    #[error("{0}")]
+    Refused(ApiError),
+    #[error("JetStream has not responded within js_api_timeout")]
+    Timeout,
+    #[error("JetStream has responded with the status {0}")]
+    Status(u16),
+    #[error("JetStream has responded with invalid JSON: {0}")]
+    Json(#[from] serde_json::Error),
+}
+
+impl Response {
+    /// The code in the first line of the headers.
+    pub(crate) fn status(&self) -> Option<u16> {
+        number(self.headers.strip_prefix(b"NATS/1.0 ")?.get(..3)?)
+    }
+
+    /// Fails if the response is an error.
+    pub(crate) fn check(&self) -> Result<(), Error> {
+        #[derive(Deserialize)]
+        struct Outcome {
+            error: Option<ApiError>,
+        }
+        // The acknowledgement of a stored message; an error would come first.
+        if self.payload.starts_with(b"{\"stream\":") {
+            return Ok(());
+        }
+        if let Some(status) = self.status().filter(|_| self.payload.is_empty()) {
+            return Err(Error::Status(status));
+        }
+        serde_json::from_slice::<Outcome>(&self.payload)?.error.map_or(Ok(()), |error| Err(Error::Refused(error)))
+    }
+
+    pub(crate) fn decode<T: DeserializeOwned>(&self) -> Result<T, Error> {
+        self.check()?;
+        Ok(serde_json::from_slice(&self.payload)?)
+    }
+}
+
+/// Sends requests whose responses go to one mailbox.
+#[derive(Debug)]
+pub(crate) struct Requests {
+    pub(crate) account: Arc<AccountSessions>,
+    pub(crate) mailbox: Arc<Mailbox>,
+}
+
+impl Requests {
+    pub(crate) fn new(batch: &mut Batch, account: Arc<AccountSessions>, reader: Reader) -> Self {
+        let mailbox = Arc::new(Mailbox::new(batch.rng.next_u64(), reader));
+        account.directory.add_mailbox(&mailbox);
+        Self { account, mailbox }
+    }
+
+    /// Calls the JetStream API; `request` is the subject after `$JS.API.`.
+    pub(crate) fn call(&self, batch: &mut Batch, request: &str, reply: Reply<'_>, body: &[u8]) {
+        self.send(batch, [self.account.api_prefix.as_bytes(), request.as_bytes()], reply, |_| {}, body);
+    }
+
+    /// Deletes a message from a stream.
+    pub(crate) fn delete_message(&self, batch: &mut Batch, stream: &str, seq: u64, tag: Option<Tag>) {
+        let body = format!("{{\"seq\":{seq},\"no_erase\":true}}");
+        self.call(batch, &format!("STREAM.MSG.DELETE.{stream}"), tag.map(|tag| ("MD", tag)), body.as_bytes());
+    }
+
+    /// Responds to the delivery of a consumer.
+    pub(crate) fn acknowledge(&self, batch: &mut Batch, subject: &[u8], tag: Option<Tag>, body: &[u8]) {
+        self.send(batch, [subject, b""], tag.map(|tag| ("MA", tag)), |_| {}, body);
+    }
+
+    /// Publishes to a subject in two parts. `write_headers` appends a header block, or nothing.
+    pub(crate) fn send(
+        &self,
+        batch: &mut Batch,
+        subject: [&[u8]; 2],
+        reply: Reply<'_>,
+        write_headers: impl FnOnce(&mut Vec<u8>),
+        payload: &[u8],
+    ) {
+        self.publish(batch, subject, reply, write_headers, payload, true);
+    }
+
+    /// Publishes to a subject that a client has chosen, so that JetStream and the system account do not obey it.
+    pub(crate) fn announce(
+        &self,
+        batch: &mut Batch,
+        subject: &[u8],
+        write_headers: impl FnOnce(&mut Vec<u8>),
+        payload: &[u8],
+    ) {
+        self.publish(batch, [subject, b""], None, write_headers, payload, false);
+    }
+
+    fn publish(
+        &self,
+        batch: &mut Batch,
+        subject: [&[u8]; 2],
+        reply: Reply<'_>,
+        write_headers: impl FnOnce(&mut Vec<u8>),
+        payload: &[u8],
+        is_request: bool,
+    ) {
+        let server = &self.account.server;
+        let mut bytes = batch.pool.take();
+        subject.iter().for_each(|part| bytes.extend_from_slice(part));
+        let subject_end = bytes.len();
+        if let Some((kind, Tag(purpose, count))) = reply {
+            for part in [RESPONSES, server.hash.as_str(), ".", kind] {
+                bytes.extend_from_slice(part.as_bytes());
+            }
+            for (separator, part) in [(b'.', self.mailbox.id), (b'_', purpose as u64), (b'_', count)] {
+                bytes.push(separator);
+                bytes.extend_from_slice(itoa::Buffer::new().format(part).as_bytes());
+            }
+        }
+        let reply_end = bytes.len();
+        write_headers(&mut bytes);
+        let header_length = Some(bytes.len() - reply_end).filter(|length| *length > 0);
+        bytes.extend_from_slice(payload);
+        bytes.extend_from_slice(LINE_END);
+        let message =
+            Message::new(&bytes[..subject_end], &bytes[subject_end..reply_end], header_length, &bytes[reply_end..]);
+        let (published, messages) = (&server.published, std::iter::once((message, is_request)));
+        publish_all(batch, &published.counters, &published.view(), &self.account.state, messages);
+        batch.pool.put(bytes);
+    }
+}
+
+impl Drop for Requests {
+    fn drop(&mut self) {
+        self.account.directory.remove_mailbox(&self.mailbox);
+    }
+}

@@ -1,0 +1,234 @@
+//! The retained messages of new subscriptions, read from their stream one page at a time.
+//!
+//! Only messages that were stored before the subscription are sent; later ones reach it like all others. The next page is
+//! requested when the client has taken the last one, so no more than a page is in memory.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Moment;
+use data_encoding::BASE64;
+use jetstream_api::headers::{NUM_PENDING, SEQUENCE, SUBJECT};
+use protocol::HeaderBlock;
+use serde::Deserialize;
+use serde_json::json;
+use server_core::{Batch, Connection};
+
+use crate::codec::Qos;
+use crate::names::{RETAINED, RETAINED_STREAM, header};
+use crate::outgoing::{Item, Outgoing, Rule};
+use crate::properties::number;
+use crate::requests::{Error, Purpose, Requests, Response, Tag};
+
+const PAGE_MESSAGES_MAX: usize = 1024;
+const PAGE_BYTES_MAX: usize = 256 * 1024;
+
+/// The wait between two pages, in which the thread serves its other connections.
+const PAGE_PAUSE: Duration = Duration::from_micros(100);
+
+/// The wait while the client has not read the last page.
+const BACKLOG_PAUSE: Duration = Duration::from_millis(5);
+
+/// The statuses of a direct get.
+const END_OF_BATCH: u16 = 204;
+const NOT_FOUND: u16 = 404;
+
+#[derive(Debug)]
+struct Scan {
+    rule: Arc<Rule>,
+    next_seq: u64,
+    /// The last sequence of the stream at the time of the subscription, once it is known.
+    last_seq: Option<u64>,
+}
+
+#[derive(Debug)]
+struct Retained {
+    subject: Vec<u8>,
+    headers: Vec<u8>,
+    payload: Vec<u8>,
+    qos: Qos,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Request {
+    LastSequence,
+    /// A page of the first scan.
+    Page,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct RetainedScans {
+    scans: VecDeque<Scan>,
+    /// Messages of the first scan.
+    page: VecDeque<Retained>,
+    /// With its deadline.
+    request: Option<(Request, Moment)>,
+    number: u64,
+    not_before: Option<Moment>,
+}
+
+impl RetainedScans {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.scans.is_empty()
+    }
+
+    /// Whether JetStream is being waited for, and not the client.
+    #[inline]
+    pub(crate) fn is_reading(&self) -> bool {
+        self.request.is_some()
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Moment> {
+        self.request.map(|(_, at)| at).or(self.not_before)
+    }
+
+    pub(crate) fn start(&mut self, rule: Arc<Rule>) {
+        self.cancel(&rule.id);
+        // A sequence that was asked for earlier could miss messages.
+        self.request.take_if(|(request, _)| *request == Request::LastSequence);
+        self.scans.push_back(Scan { rule, next_seq: 1, last_seq: None });
+    }
+
+    pub(crate) fn cancel(&mut self, id: &str) {
+        if self.scans.front().is_some_and(|scan| *scan.rule.id == *id) {
+            (self.page, self.request, self.not_before) = (VecDeque::new(), None, None);
+        }
+        self.scans.retain(|scan| *scan.rule.id != *id);
+    }
+
+    fn abandon(&mut self, error: Error) -> Error {
+        *self = Self { number: self.number, ..Self::default() };
+        error
+    }
+
+    pub(crate) fn check_deadline(&mut self, now: Moment) -> Result<(), Error> {
+        if self.request.is_some_and(|(_, at)| at <= now) { Err(self.abandon(Error::Timeout)) } else { Ok(()) }
+    }
+
+    /// Sends what the client takes, and requests more.
+    pub(crate) fn advance(
+        &mut self,
+        batch: &mut Batch,
+        requests: &Requests,
+        outgoing: &Outgoing,
+        connection: &Arc<Connection>,
+    ) {
+        self.not_before.take_if(|at| *at <= batch.now.mono);
+        while self.request.is_none()
+            && let Some(scan) = self.scans.front()
+        {
+            if self.scans.back().is_some_and(|last| last.last_seq.is_none()) {
+                return self.send(
+                    batch,
+                    requests,
+                    Request::LastSequence,
+                    &json!({"last_by_subj": format!("{RETAINED}>")}),
+                );
+            }
+            let items = self.page.iter().map(|Retained { subject, headers, payload, qos }| {
+                (Item { subject, reply: b"", headers, payload, ack: b"" }, *qos)
+            });
+            let done = outgoing.lock().send_retained(batch, connection, &scan.rule, items);
+            self.page.drain(..done);
+            if !self.page.is_empty() || self.not_before.is_some() {
+                return;
+            }
+            if scan.last_seq.is_some_and(|last| scan.next_seq > last) {
+                self.scans.pop_front();
+                self.page = VecDeque::new();
+            } else if scan.next_seq > 1
+                && connection.outbound.pending_bytes() > PAGE_BYTES_MAX.min(connection.outbound.stall_mark() / 2)
+            {
+                self.not_before = Some(batch.now.mono + BACKLOG_PAUSE);
+                return;
+            } else {
+                let filter = format!("{RETAINED}{}", scan.rule.subject);
+                let bytes_max = PAGE_BYTES_MAX.min(connection.outbound.pending_max() / 4);
+                let body = json!({"seq": scan.next_seq, "next_by_subj": filter, "batch": PAGE_MESSAGES_MAX, "max_bytes": bytes_max});
+                self.send(batch, requests, Request::Page, &body);
+            }
+        }
+    }
+
+    fn send(&mut self, batch: &mut Batch, requests: &Requests, request: Request, body: &serde_json::Value) {
+        self.number += 1;
+        self.request = Some((request, batch.now.mono + requests.account.server.timeout));
+        let reply = Some(("MG", Tag(Purpose::Page, self.number)));
+        requests.call(batch, &format!("DIRECT.GET.{RETAINED_STREAM}"), reply, body.to_string().as_bytes());
+    }
+
+    /// Takes a message or the end of a page. After an error, all scans have ended.
+    pub(crate) fn handle_response(
+        &mut self,
+        response: Response,
+        requests: &Requests,
+        now: Moment,
+    ) -> Result<(), Error> {
+        let Some((request, _)) = self.request.filter(|_| response.tag.1 == self.number) else { return Ok(()) };
+        let headers = HeaderBlock::new(&response.headers);
+        let (status, seq) = (response.status(), headers.get(SEQUENCE).and_then(number::<u64>));
+        if !matches!(status, Some(END_OF_BATCH | NOT_FOUND)) && seq.is_none() {
+            return Err(self.abandon(response.check().err().unwrap_or(Error::Status(status.unwrap_or_default()))));
+        }
+        if request == Request::LastSequence {
+            self.request = None;
+            self.scans.iter_mut().for_each(|scan| scan.last_seq = scan.last_seq.or(Some(seq.unwrap_or(0))));
+            return Ok(());
+        }
+        let Some(scan) = self.scans.front_mut() else { return Ok(()) };
+        if let Some(seq) = seq {
+            scan.next_seq = seq.saturating_add(1);
+            if scan.last_seq.is_some_and(|last| seq <= last) && self.page.len() < PAGE_MESSAGES_MAX {
+                self.page.extend(read(response, requests));
+            }
+            return Ok(());
+        }
+        self.request = None;
+        if headers.get(NUM_PENDING).and_then(number::<u64>).is_some_and(|left| left > 0) {
+            self.not_before = Some(now + PAGE_PAUSE);
+        } else {
+            scan.last_seq = Some(0);
+        }
+        Ok(())
+    }
+}
+
+/// A retained message as nats-server has stored it before it used headers.
+#[derive(Deserialize)]
+struct Legacy {
+    msg: String,
+    #[serde(default)]
+    flags: u8,
+}
+
+/// The message in a response; `None` if it marks a deletion, or its publisher has lost the permission for it.
+fn read(response: Response, requests: &Requests) -> Option<Retained> {
+    let Response { headers, mut payload, .. } = response;
+    let (mut subject, mut flags, mut origin, mut user) = (None, None, None, None);
+    for (name, value) in HeaderBlock::new(&headers).fields() {
+        match std::str::from_utf8(name).unwrap_or_default() {
+            SUBJECT => subject = value.strip_prefix(RETAINED.as_bytes()),
+            header::RETAINED_FLAGS => flags = std::str::from_utf8(value).ok(),
+            header::RETAINED_ORIGIN => origin = Some(value),
+            header::RETAINED_SOURCE => user = std::str::from_utf8(value).ok(),
+            _ => {}
+        }
+    }
+    let (subject, server) = (subject?.to_vec(), &requests.account.server);
+    if let Some(user) = user.filter(|_| origin == Some(server.hash.as_bytes())) {
+        // A certificate is published for the topic of its birth message.
+        let published = subject.strip_prefix(crate::sparkplug::CERTIFICATES).unwrap_or(&subject);
+        server.published.view().authenticator.may_still_publish(user, published).then_some(())?;
+    }
+    let flags = match flags {
+        Some(flags) => u8::from_str_radix(flags, 16).ok()?,
+        None => {
+            let legacy: Legacy = serde_json::from_slice(&payload).ok()?;
+            payload = BASE64.decode(legacy.msg.as_bytes()).ok()?;
+            legacy.flags
+        }
+    };
+    let qos = Qos::from_number(flags >> 1 & 3).filter(|_| !payload.is_empty())?;
+    Some(Retained { subject, headers, payload, qos })
+}

@@ -1,0 +1,90 @@
+//! What the MQTT sessions of a server share.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use account::AccountName;
+use arc_swap::{ArcSwap, Guard};
+use jetstream_api::short_hash;
+use options::Options;
+use parking_lot::Mutex;
+use server_core::{AccountState, Batch, Published};
+
+use crate::account_sessions::AccountSessions;
+
+/// Lines that may wait for the log; more are dropped.
+const PROBLEMS_MAX: usize = 16;
+
+/// The MQTT part of a server.
+#[derive(Debug)]
+pub struct Mqtt {
+    pub(crate) server: Arc<Server>,
+    accounts: Mutex<BTreeMap<AccountName, Arc<AccountSessions>>>,
+}
+
+/// What sessions know of the server.
+#[derive(Debug)]
+pub(crate) struct Server {
+    pub(crate) published: Arc<Published>,
+    /// The hash of its name.
+    pub(crate) hash: String,
+    /// `js_api_timeout`, which no reload changes.
+    pub(crate) timeout: Duration,
+    options: ArcSwap<Options>,
+    problems: Mutex<Vec<String>>,
+}
+
+impl Mqtt {
+    /// The MQTT part of the server that `published` describes.
+    #[must_use]
+    pub fn new(published: Arc<Published>, options: Arc<Options>) -> Self {
+        let (hash, timeout) = (short_hash(&published.view().info.server_name), options.mqtt.api_timeout);
+        let server = Server { published, hash, timeout, options: ArcSwap::new(options), problems: Mutex::default() };
+        Self { server: Arc::new(server), accounts: Mutex::default() }
+    }
+
+    /// Takes reloaded options. They apply to new streams and consumers; `max_ack_pending` also to open sessions.
+    pub fn configure(&self, options: Arc<Options>) {
+        self.server.options.store(options);
+    }
+
+    /// Does what is due for sessions without a connection: delayed wills, expiry, timeouts. The shell calls this once a
+    /// second, flushes the batch, and logs the returned errors.
+    #[must_use]
+    pub fn sweep(&self, batch: &mut Batch) -> Vec<String> {
+        let view = self.server.published.view();
+        let accounts: Vec<_> = {
+            let mut accounts = self.accounts.lock();
+            accounts.retain(|name, sessions| Arc::strong_count(sessions) > 1 || view.accounts.contains_key(name));
+            accounts.values().cloned().collect()
+        };
+        accounts.iter().for_each(|account| account.sweep(batch));
+        std::mem::take(&mut self.server.problems.lock())
+    }
+
+    pub(crate) fn account(&self, state: &Arc<AccountState>) -> Arc<AccountSessions> {
+        let mut accounts = self.accounts.lock();
+        // An account that was removed and added again has another state.
+        if let Some(known) = accounts.get(&state.name).filter(|known| Arc::ptr_eq(&known.state, state)) {
+            return Arc::clone(known);
+        }
+        let new = Arc::new(AccountSessions::new(Arc::clone(&self.server), Arc::clone(state)));
+        accounts.insert(state.name.clone(), Arc::clone(&new));
+        new
+    }
+}
+
+impl Server {
+    pub(crate) fn options(&self) -> Guard<Arc<Options>> {
+        self.options.load()
+    }
+
+    /// Keeps an error for the log that has no connection to be logged with.
+    pub(crate) fn report(&self, problem: String) {
+        let mut problems = self.problems.lock();
+        if problems.len() < PROBLEMS_MAX {
+            problems.push(problem);
+        }
+    }
+}

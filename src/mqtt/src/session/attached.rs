@@ -1,0 +1,468 @@
+//! A client that has logged in, with its stored session: packets, responses and deadlines.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Moment;
+use jetstream_api::short_hash;
+use protocol::ClosedReason;
+use server_core::{Batch, ClientSession, LogLine};
+
+use super::connect::Hello;
+use super::publish::{Topics, Workspace};
+use super::subscribe::Subscribing;
+use super::{Refusal, trace};
+use crate::account_sessions::AccountSessions;
+use crate::codec::{AckKind, Packet, Reason, Version, encode};
+use crate::directory::Remains;
+use crate::mailbox::{Mail, Reader};
+use crate::names::{RELEASES, header};
+use crate::offline::{Duty, Offline, OfflineSession};
+use crate::outgoing::{Outgoing, Received};
+use crate::properties::{FIRST_LINE, LINE_END, add};
+use crate::requests::{Error, Purpose, Requests, Response, Tag};
+use crate::retained::RetainedScans;
+use crate::stored::publications::{Publications, Receipt};
+use crate::stored::{Failure, StoredSession};
+
+/// Has a consumer deliver a message again, to any member of its group.
+pub(super) const NAK: &[u8] = b"-NAK";
+
+/// What the session is in the middle of. Without a deadline of its own, a task continues when the requests have ended.
+#[derive(Debug)]
+pub(super) enum Task {
+    Starting,
+    /// The client ID has just been taken over.
+    Flapping(Moment),
+    /// The last holder of the client ID has not ended.
+    Claiming(Moment),
+    Loading,
+    Saving {
+        is_present: bool,
+    },
+    Resuming {
+        is_present: bool,
+    },
+    /// The only task in which packets are handled.
+    Serving,
+    /// The next packet waits until the earlier ones are stored.
+    Draining,
+    Subscribing(Box<Subscribing>),
+    /// This UNSUBACK is sent when the record is stored.
+    Unsubscribing(Vec<u8>),
+    /// The message with this packet ID is being loaded for its release.
+    Releasing(u16),
+}
+
+/// Whether a packet has been handled, or has to be decoded again later.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Taken {
+    Yes,
+    Later,
+}
+
+/// Why the connection ends, as far as its will and its successor are concerned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Ending {
+    Unknown,
+    Disconnect,
+    TakenOver { is_clean: bool },
+}
+
+#[derive(Debug)]
+pub(super) struct Attached {
+    pub(super) hello: Hello,
+    pub(super) task: Task,
+    pub(super) stored: StoredSession,
+    pub(super) publications: Publications,
+    pub(super) outgoing: Arc<Outgoing>,
+    pub(super) retained: RetainedScans,
+    pub(super) topics: Topics,
+    /// What happens to the stored session at the end.
+    pub(super) duty: Duty,
+    /// PUBRELs that wait until the acknowledgement of their message is durable, each with its deadline.
+    confirming: VecDeque<(u16, Moment)>,
+    last_input: Moment,
+    ending: Ending,
+}
+
+impl Attached {
+    pub(super) fn new(batch: &mut Batch, client: &ClientSession, account: Arc<AccountSessions>, hello: Hello) -> Self {
+        let connection = client.connection();
+        let requests = Requests::new(batch, account, Reader::Connection(Arc::downgrade(connection)));
+        let hash = short_hash(&hello.client_id);
+        let outgoing = Arc::new(Outgoing::new(hello.limits, Arc::clone(&requests.mailbox), &hash));
+        connection.set_translator(Arc::<Outgoing>::clone(&outgoing));
+        Self {
+            publications: Publications::new(hello.limits.version, client.configured_user().unwrap_or_default()),
+            hello,
+            task: Task::Starting,
+            stored: StoredSession::new(requests, hash),
+            outgoing,
+            retained: RetainedScans::default(),
+            topics: Topics::default(),
+            duty: Duty::None,
+            confirming: VecDeque::new(),
+            last_input: batch.now.mono,
+            ending: Ending::Unknown,
+        }
+    }
+
+    #[inline]
+    pub(super) fn takes_packets(&self) -> bool {
+        matches!(self.task, Task::Serving) && !self.publications.is_full() && !self.retained.is_reading()
+    }
+
+    /// Whether CONNACK has been sent.
+    pub(super) fn is_connected(&self) -> bool {
+        matches!(
+            self.task,
+            Task::Serving | Task::Draining | Task::Subscribing(_) | Task::Unsubscribing(_) | Task::Releasing(_)
+        )
+    }
+
+    pub(super) fn version(&self) -> Version {
+        self.hello.limits.version
+    }
+
+    pub(super) fn note_input(&mut self, now: Moment) {
+        self.last_input = now;
+    }
+
+    /// One and a half times the keep alive after the last bytes. Time in which the session reads nothing does not count.
+    fn silence_deadline(&self) -> Option<Moment> {
+        let seconds = Some(self.hello.keep_alive_seconds).filter(|seconds| *seconds > 0 && self.takes_packets())?;
+        Some(self.last_input + Duration::from_millis(u64::from(seconds) * 1500))
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Moment> {
+        let of_task = if let Task::Flapping(at) | Task::Claiming(at) = self.task { Some(at) } else { None };
+        let confirming = self.confirming.front().map(|(_, at)| *at);
+        let of_requests = [self.stored.deadline(), self.publications.deadline(), self.retained.deadline(), confirming];
+        of_requests.into_iter().chain([of_task, self.silence_deadline()]).flatten().min()
+    }
+
+    #[inline]
+    pub(super) fn handle_packet(
+        &mut self,
+        batch: &mut Batch,
+        client: &mut ClientSession,
+        workspace: &mut Workspace,
+        packet: Packet<'_>,
+    ) -> Result<Taken, Refusal> {
+        if let Packet::Publish(publish) = &packet {
+            return self.handle_publish(batch, client, workspace, publish).map(|()| Taken::Yes);
+        }
+        workspace.deliver(batch, client);
+        if let Packet::Disconnect { keeps_will, session_expiry } = packet {
+            self.note_disconnect(keeps_will, session_expiry)?;
+        }
+        if !matches!(packet, Packet::Ack { .. } | Packet::Ping) && !self.publications.is_empty() {
+            self.task = Task::Draining;
+            return Ok(Taken::Later);
+        }
+        match packet {
+            Packet::Ack { kind, id, is_refusal } => {
+                trace(client.connection(), "<<-", kind.name(), || format!("pi={id}"));
+                self.handle_ack(batch, client, kind, id, is_refusal);
+            }
+            Packet::Subscribe { id, filters } => self.handle_subscribe(batch, client, id, &filters)?,
+            Packet::Unsubscribe { id, filters } => self.handle_unsubscribe(batch, client, id, &filters),
+            Packet::Ping => {
+                trace(client.connection(), "<<-", "PINGREQ", String::new);
+                self.publications.respond(Receipt::Ping);
+            }
+            Packet::Disconnect { .. } => {
+                trace(client.connection(), "<<-", "DISCONNECT", String::new);
+                client.close(ClosedReason::ClientClosed);
+            }
+            // The decoder returns no second CONNECT.
+            Packet::Connect(_) | Packet::Publish(_) => {}
+        }
+        Ok(Taken::Yes)
+    }
+
+    fn note_disconnect(&mut self, keeps_will: bool, session_expiry: Option<u32>) -> Result<(), Refusal> {
+        if let Some(seconds) = session_expiry {
+            if seconds > 0 && self.stored.record.is_clean {
+                return Err(Refusal::new(
+                    Reason::ProtocolError,
+                    "DISCONNECT cannot extend a session expiry interval of 0",
+                ));
+            }
+            self.stored.record.set_expiry(seconds);
+            self.duty = Duty::Close { is_changed: true };
+        }
+        self.hello.will.take_if(|_| !keeps_will);
+        self.ending = Ending::Disconnect;
+        Ok(())
+    }
+
+    fn handle_ack(&mut self, batch: &mut Batch, client: &ClientSession, kind: AckKind, id: u16, is_refusal: bool) {
+        let settled = match kind {
+            AckKind::Released => return self.handle_release(id),
+            AckKind::Received if !is_refusal => return self.handle_received(batch, client, id),
+            AckKind::Acknowledged | AckKind::Received => self.outgoing.lock().in_flight.remove(id),
+            AckKind::Complete => self.outgoing.lock().in_flight.complete(id),
+        };
+        if let Some(subject) = settled {
+            self.stored.requests.acknowledge(batch, &subject, None, b"");
+        }
+    }
+
+    /// PUBREC: stores a PUBREL, which comes back from its consumer.
+    fn handle_received(&mut self, batch: &mut Batch, client: &ClientSession, id: u16) {
+        let received = self.outgoing.lock().in_flight.handle_received(id);
+        match received {
+            Received::Store(ack) => {
+                let headers = |out: &mut Vec<u8>| {
+                    out.extend_from_slice(FIRST_LINE);
+                    add(out, header::RELEASE, itoa::Buffer::new().format(id).as_bytes());
+                    if !ack.is_empty() {
+                        add(out, header::ACK, &ack);
+                    }
+                    out.extend_from_slice(LINE_END);
+                };
+                let (subject, tag) =
+                    ([RELEASES.as_bytes(), self.stored.hash.as_bytes()], Tag(Purpose::Release, id.into()));
+                self.stored.requests.send(batch, subject, Some(("MS", tag)), headers, b"");
+            }
+            Received::Wait => {}
+            Received::Repeat => self.write_release(batch, client, id, Reason::Success),
+            Received::Unknown => self.write_release(batch, client, id, Reason::PacketIdNotFound),
+        }
+    }
+
+    /// Acknowledges the message of a stored PUBREL. After the PUBREL, the client would take a repetition for a new
+    /// message, so that waits until no restart can cause one.
+    fn confirm(&mut self, batch: &mut Batch, client: &ClientSession, id: u16) {
+        let (message, requests) = (self.outgoing.lock().in_flight.released_message(id), &self.stored.requests);
+        let waits = message.is_some() && !self.stored.record.is_clean;
+        if let Some(subject) = message {
+            requests.acknowledge(batch, &subject, waits.then_some(Tag(Purpose::Confirmation, id.into())), b"");
+        }
+        if !waits {
+            self.send_release(batch, client, id);
+        } else if !self.confirming.iter().any(|(other, _)| *other == id) {
+            self.confirming.push_back((id, batch.now.mono + requests.account.server.timeout));
+        }
+    }
+
+    fn send_release(&self, batch: &mut Batch, client: &ClientSession, id: u16) {
+        let was_sent = self.outgoing.lock().in_flight.note_release_sent(id);
+        if was_sent.is_some_and(|was_sent| !was_sent || self.version() == Version::V3) {
+            self.write_release(batch, client, id, Reason::Success);
+        }
+    }
+
+    fn write_release(&self, batch: &mut Batch, client: &ClientSession, id: u16, reason: Reason) {
+        let mut packet = Vec::new();
+        encode::ack(&mut packet, self.version(), AckKind::Released, id, reason);
+        batch.append_protocol(client.connection(), &packet);
+        trace(client.connection(), "->>", "PUBREL", || format!("pi={id}"));
+    }
+
+    /// Handles all mail, also after the first that ends the connection.
+    pub(super) fn handle_mail(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<(), Refusal> {
+        let (mut result, mail) = (Ok(()), self.stored.requests.mailbox.take());
+        if !mail.is_empty() && !self.takes_packets() {
+            self.last_input = batch.now.mono;
+        }
+        for mail in mail {
+            result = result.and(match mail {
+                Mail::Response(response) => self.handle_response(batch, client, response),
+                Mail::Granted => {
+                    self.task = self.load();
+                    Ok(())
+                }
+                Mail::TakenOver { is_clean } => self.yield_session(client, is_clean, "another connection"),
+                Mail::StoredElsewhere(seq) if seq > self.stored.seq && self.duty != Duty::None => {
+                    self.duty = Duty::None;
+                    self.yield_session(client, false, "a connection to another server")
+                }
+                Mail::StoredElsewhere(_) => Ok(()),
+                Mail::Settled(subject) => {
+                    self.stored.requests.acknowledge(batch, &subject, None, b"");
+                    Ok(())
+                }
+                Mail::Release(id) => {
+                    self.confirm(batch, client, id);
+                    Ok(())
+                }
+            });
+        }
+        result
+    }
+
+    fn yield_session(&mut self, client: &mut ClientSession, is_clean: bool, successor: &str) -> Result<(), Refusal> {
+        let has_left = self.ending == Ending::Disconnect;
+        self.ending = if has_left && self.hello.will.is_none() { self.ending } else { Ending::TakenOver { is_clean } };
+        if has_left {
+            client.close(ClosedReason::ClientClosed);
+            return Ok(());
+        }
+        let text = format!("{successor} has taken over the client ID");
+        Err(Refusal { reason: Reason::SessionTakenOver, closed: ClosedReason::DuplicateClientId, text })
+    }
+
+    fn handle_response(
+        &mut self,
+        batch: &mut Batch,
+        client: &mut ClientSession,
+        response: Response,
+    ) -> Result<(), Refusal> {
+        let requests = &self.stored.requests;
+        match response.tag {
+            Tag(Purpose::Step, _) => self.stored.handle_response(&response)?,
+            Tag(Purpose::Message | Purpose::Retained | Purpose::Unreleased | Purpose::Deletion, _) => {
+                match self.publications.handle_response(batch, requests, &response) {
+                    Some(problem) if problem.is_fatal => return Err(problem.failure.into()),
+                    Some(problem) => client.log(LogLine::Error(problem.failure.to_string())),
+                    None => {}
+                }
+            }
+            Tag(Purpose::Release, _) => {
+                response.check().map_err(|source| Failure { action: "store a PUBREL".to_owned(), source })?;
+            }
+            Tag(Purpose::Confirmation, number) => {
+                let place = self.confirming.iter().position(|(id, _)| u64::from(*id) == number);
+                if let Some((id, _)) = place.and_then(|place| self.confirming.remove(place)) {
+                    self.send_release(batch, client, id);
+                }
+            }
+            Tag(Purpose::Page, _) => {
+                log_scan(client, self.retained.handle_response(response, requests, batch.now.mono))
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn handle_deadline(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<(), Refusal> {
+        let now = batch.now.mono;
+        self.stored.check_deadline(now)?;
+        self.publications.check_deadline(now, &self.stored.requests)?;
+        log_scan(client, self.retained.check_deadline(now));
+        // A consumer does not respond if it has forgotten the delivery in a kill, and has not repeated it yet.
+        while let Some((id, _)) = self.confirming.pop_front_if(|(_, at)| *at <= now) {
+            self.send_release(batch, client, id);
+        }
+        if self.retained.is_empty() {
+            self.outgoing.lock().release_memory();
+            self.confirming.shrink_to_fit();
+        }
+        if matches!(self.task, Task::Flapping(at) if at <= now) {
+            self.task = self.end_flapping(batch)?;
+        }
+        if matches!(self.task, Task::Claiming(at) if at <= now) {
+            return Err(Failure { action: "take over the session".to_owned(), source: Error::Timeout }.into());
+        }
+        if self.silence_deadline().is_some_and(|at| at <= now) {
+            // Observed: nats-server 2.15.1 reports a read error.
+            let text = "the keep alive has passed without a packet".to_owned();
+            return Err(Refusal { reason: Reason::KeepAliveTimeout, closed: ClosedReason::ReadError, text });
+        }
+        Ok(())
+    }
+
+    /// Sends what is due, and continues the task if its requests have ended.
+    pub(super) fn advance(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<(), Refusal> {
+        self.send_receipts(batch, client);
+        while self.stored.is_idle() && self.continue_task(batch, client)? {}
+        self.stored.advance(batch);
+        if !self.is_connected() {
+            return Ok(());
+        }
+        self.send_receipts(batch, client);
+        let (requests, connection) = (&self.stored.requests, client.connection());
+        let window = self.hello.limits.receive_max.min(requests.account.server.options().mqtt.ack_pending_max);
+        self.outgoing.lock().window = window.into();
+        self.retained.advance(batch, requests, &self.outgoing, connection);
+        let has_dropped = self.outgoing.lock().advance(batch, connection, self.retained.is_empty());
+        if has_dropped {
+            self.stored.redeliver(batch);
+        }
+        Ok(())
+    }
+
+    /// Takes the next step of the task; `false` if it has none now.
+    fn continue_task(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<bool, Refusal> {
+        self.task = match &mut self.task {
+            Task::Serving | Task::Flapping(_) | Task::Claiming(_) => return Ok(false),
+            Task::Draining if !self.publications.is_empty() => return Ok(false),
+            Task::Draining => Task::Serving,
+            Task::Starting => self.claim(batch)?,
+            Task::Loading => self.open(batch)?,
+            &mut Task::Saving { is_present } => {
+                self.stored.resume(batch);
+                Task::Resuming { is_present }
+            }
+            &mut Task::Resuming { is_present } => {
+                self.accept(batch, client, is_present);
+                Task::Serving
+            }
+            Task::Subscribing(subscribing) => {
+                let subscribing = std::mem::take(subscribing);
+                self.finish_subscribe(batch, client, subscribing)
+            }
+            Task::Unsubscribing(packet) => {
+                batch.append_protocol(client.connection(), packet);
+                trace(client.connection(), "->>", "UNSUBACK", String::new);
+                self.stored.take_findings();
+                Task::Serving
+            }
+            &mut Task::Releasing(id) => {
+                self.finish_release(batch, client, id);
+                Task::Serving
+            }
+        };
+        Ok(true)
+    }
+
+    fn send_receipts(&mut self, batch: &mut Batch, client: &ClientSession) {
+        if self.publications.is_empty() {
+            return;
+        }
+        let (mut packets, connection) = (batch.pool.take(), client.connection());
+        self.publications.write_receipts(&mut packets, |receipt| match receipt {
+            Receipt::None => {}
+            Receipt::Ack(kind, id, _) => trace(connection, "->>", kind.name(), || format!("pi={id}")),
+            Receipt::Ping => trace(connection, "->>", "PINGRESP", String::new),
+        });
+        if !packets.is_empty() {
+            batch.append_protocol(connection, &packets);
+        }
+        batch.pool.put(packets);
+    }
+
+    /// Hands the stored session and the will over to the account.
+    pub(super) fn detach(mut self, batch: &mut Batch, client: &mut ClientSession) {
+        self.send_receipts(batch, client);
+        let (in_flight, shared) = self.outgoing.lock().close();
+        shared.iter().for_each(|subject| self.stored.requests.acknowledge(batch, subject, None, NAK));
+        let was_replaced = matches!(self.ending, Ending::TakenOver { .. });
+        // Observed: nats-server 2.15.1 drops the will in a takeover. MQTT 5 has the will delay for that.
+        let has_will = self.is_connected() && !(was_replaced && self.version() == Version::V3);
+        let (record, now) = (&self.stored.record, batch.now.mono);
+        let lifetime = if record.is_clean { 0 } else { record.expiry_seconds.unwrap_or(u32::MAX) };
+        let will = self.hello.will.filter(|_| has_will).and_then(|mut will| {
+            will.subject = super::publish::admit(batch, client, &will.subject, b"").ok()?.into_owned();
+            Some((now + will.delay.min(Duration::from_secs(lifetime.into())), will))
+        });
+        let in_flight = in_flight.filter(|_| self.duty != Duty::None);
+        let remains = Remains { in_flight, expiry: None, was_replaced };
+        let mut offline =
+            Offline { stored: self.stored, publications: self.publications, will, duty: self.duty, remains };
+        if let Ending::TakenOver { is_clean } = self.ending {
+            offline.end_will_delay(is_clean, now);
+        }
+        OfflineSession::start(batch, offline);
+    }
+}
+
+/// A subscription goes on without its retained messages if they cannot be read.
+fn log_scan(client: &mut ClientSession, result: Result<(), Error>) {
+    if let Err(error) = result {
+        client.log(LogLine::Error(format!("unable to read retained messages: {error}")));
+    }
+}

@@ -1,0 +1,333 @@
+//! The connection of one MQTT client: its bytes, its login and its end.
+
+mod attached;
+mod connect;
+mod publish;
+mod subscribe;
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use account::{Decision, PeerIdentity};
+use clock::{Moment, Now};
+use protocol::ClosedReason;
+use server_core::{Batch, ClientSession, Connection, LogLine, SessionOutput, SubscriptionRef, wire_trace};
+
+use crate::codec::{self, Packet, Reason, Version, encode};
+use crate::service::Mqtt;
+use crate::stored::Failure;
+use attached::{Attached, Taken};
+use connect::Hello;
+pub(crate) use connect::is_valid_client_id;
+use publish::Workspace;
+
+/// Bytes of a packet besides its payload and properties, at most: a topic and a packet ID.
+const PUBLISH_HEAD_BYTES_MAX: usize = 2 + u16::MAX as usize + 2;
+
+/// Why the server closes a connection.
+#[derive(Debug)]
+struct Refusal {
+    reason: Reason,
+    closed: ClosedReason,
+    /// For the log, and for clients with MQTT 5 unless it is about JetStream.
+    text: String,
+}
+
+impl Refusal {
+    fn new(reason: Reason, text: impl Into<String>) -> Self {
+        let closed = if reason == Reason::PacketTooLarge {
+            ClosedReason::MaxPayloadExceeded
+        } else {
+            ClosedReason::ProtocolViolation
+        };
+        Self { reason, closed, text: text.into() }
+    }
+}
+
+impl From<Failure> for Refusal {
+    fn from(failure: Failure) -> Self {
+        Self::new(Reason::ServerUnavailable, failure.to_string())
+    }
+}
+
+impl From<codec::Error> for Refusal {
+    fn from(error: codec::Error) -> Self {
+        let reason = match error {
+            codec::Error::Malformed(_) => Reason::MalformedPacket,
+            codec::Error::Protocol(_) => Reason::ProtocolError,
+            codec::Error::TooLarge { .. } => Reason::PacketTooLarge,
+            codec::Error::Version(_) => Reason::UnsupportedVersion,
+        };
+        Self::new(reason, error.to_string())
+    }
+}
+
+#[derive(Debug)]
+enum Phase {
+    AwaitingConnect,
+    LoggingIn(Box<Hello>),
+    Attached(Box<Attached>),
+    Closed,
+}
+
+/// The session of an MQTT client. The shell drives it like a [`ClientSession`].
+#[derive(Debug)]
+pub struct MqttSession {
+    client: ClientSession,
+    service: Arc<Mqtt>,
+    phase: Phase,
+    /// Known from the start of CONNECT on.
+    version: Option<Version>,
+    /// The client's Maximum Packet Size.
+    packet_bytes_max: usize,
+    /// Received bytes that have not been handled.
+    rest: Vec<u8>,
+    /// No deadline is earlier. It only moves back when it has come, so that few reads set the timer.
+    check_at: Option<Moment>,
+    refusal: Option<Refusal>,
+}
+
+impl MqttSession {
+    /// A session for a connection that has just been accepted.
+    #[must_use]
+    pub fn new(service: Arc<Mqtt>, connection: Arc<Connection>, now: Now) -> Self {
+        let client = ClientSession::translated(Arc::clone(&service.server.published), connection, now);
+        Self {
+            client,
+            service,
+            phase: Phase::AwaitingConnect,
+            version: None,
+            packet_bytes_max: usize::MAX,
+            rest: Vec::new(),
+            check_at: None,
+            refusal: None,
+        }
+    }
+
+    /// Whether the session takes bytes now; while it waits for JetStream or a login, they stay in the socket.
+    #[must_use]
+    #[inline]
+    pub fn takes_bytes(&self) -> bool {
+        self.client.takes_bytes()
+            && match &self.phase {
+                Phase::AwaitingConnect => true,
+                Phase::Attached(attached) => attached.takes_packets(),
+                Phase::LoggingIn(_) | Phase::Closed => false,
+            }
+    }
+
+    /// Whether the client has no account yet.
+    #[must_use]
+    pub fn has_to_log_in(&self) -> bool {
+        self.client.has_to_log_in()
+    }
+
+    /// Received bytes that have not been handled.
+    #[must_use]
+    pub fn bytes_kept(&self) -> usize {
+        self.rest.len()
+    }
+
+    /// The next effect, in the order they must happen.
+    pub fn poll_output(&mut self) -> Option<SessionOutput> {
+        self.client.poll_output()
+    }
+
+    /// When the session wants [`MqttSession::handle_deadline`].
+    #[must_use]
+    pub fn next_deadline(&self) -> Option<Moment> {
+        self.client.next_deadline().map(|(at, _)| at).into_iter().chain(self.check_at).min()
+    }
+
+    /// Notes whom the client's verified certificate names; before CONNECT.
+    pub fn set_certificate(&mut self, certificate: PeerIdentity) {
+        self.client.set_certificate(certificate);
+    }
+
+    /// The connection is ready: from now on, CONNECT has to come in time.
+    pub fn handle_opened(&mut self, now: Moment) {
+        self.client.handle_opened(now);
+    }
+
+    /// Takes what was read.
+    pub fn handle_bytes(&mut self, batch: &mut Batch, input: &[u8]) {
+        self.client.begin_input(batch);
+        if let Phase::Attached(attached) = &mut self.phase {
+            attached.note_input(batch.now.mono);
+        }
+        let taken = if self.rest.is_empty() { self.decode(batch, input) } else { 0 };
+        self.rest.extend_from_slice(&input[taken..]);
+        self.advance(batch);
+    }
+
+    /// Handles the responses of JetStream, and the commands in the connection's mailbox.
+    pub fn handle_mail(&mut self, batch: &mut Batch) {
+        self.client.handle_mail(batch);
+        if let Phase::Attached(attached) = &mut self.phase {
+            let result = attached.handle_mail(batch, &mut self.client);
+            self.check(result);
+        }
+        self.advance(batch);
+    }
+
+    /// Does what is due.
+    pub fn handle_deadline(&mut self, batch: &mut Batch) {
+        self.check_at = None;
+        self.client.handle_deadline(batch);
+        if let Phase::Attached(attached) = &mut self.phase {
+            let result = attached.handle_deadline(batch, &mut self.client);
+            self.check(result);
+        }
+        self.advance(batch);
+    }
+
+    /// Continues with the decision of a password check, an account resolver or an auth callout.
+    pub fn handle_password_checked(&mut self, batch: &mut Batch, decision: Decision) {
+        self.client.handle_password_checked(batch, decision);
+        self.advance(batch);
+    }
+
+    /// Tells the client the reason if its protocol can, and leaves the will and the stored session to the account. The
+    /// shell calls this once. Returns the subscriptions that there were, for monitoring.
+    pub fn handle_closed(&mut self, batch: &mut Batch, closed: ClosedReason) -> Vec<SubscriptionRef> {
+        let mut is_connected = false;
+        let subscriptions = self.client.handle_closed(batch);
+        if let Phase::Attached(attached) = std::mem::replace(&mut self.phase, Phase::Closed) {
+            is_connected = attached.is_connected();
+            attached.detach(batch, &mut self.client);
+        }
+        self.rest = Vec::new();
+        let (reason, text) = match &self.refusal {
+            Some(Refusal { reason: Reason::ServerUnavailable, .. }) => (Some(Reason::ServerUnavailable), String::new()),
+            Some(refusal) => (Some(refusal.reason), refusal.text.clone()),
+            None => (reason_for(closed), closed.to_string()),
+        };
+        if let Some(reason) = reason {
+            let packet = |text| encode::refuse(self.version.unwrap_or(Version::V3), is_connected, reason, text);
+            let packet =
+                Some(packet(&text)).filter(|full| full.len() <= self.packet_bytes_max).unwrap_or_else(|| packet(""));
+            if !packet.is_empty() {
+                batch.append_protocol(self.client.connection(), &packet);
+            }
+        }
+        subscriptions
+    }
+
+    /// Continues as far as possible with what has waited: the login, requests, received packets.
+    fn advance(&mut self, batch: &mut Batch) {
+        while !self.client.is_closed() {
+            if matches!(self.phase, Phase::LoggingIn(_))
+                && let Some(account) = self.client.account().map(|state| self.service.account(state))
+                && let Phase::LoggingIn(hello) = std::mem::replace(&mut self.phase, Phase::Closed)
+            {
+                self.phase = Phase::Attached(Box::new(Attached::new(batch, &self.client, account, *hello)));
+            }
+            if let Phase::Attached(attached) = &mut self.phase {
+                let result = attached.advance(batch, &mut self.client);
+                self.check_at = self.check_at.into_iter().chain(attached.next_deadline()).min();
+                self.check(result);
+            }
+            if self.rest.is_empty() || !self.takes_bytes() {
+                break;
+            }
+            let rest = std::mem::take(&mut self.rest);
+            match self.decode(batch, &rest) {
+                0 => {
+                    self.rest = rest;
+                    // A packet that has to wait changes what the session waits for.
+                    if self.takes_bytes() {
+                        break;
+                    }
+                }
+                taken => self.rest = rest[taken..].to_vec(),
+            }
+        }
+    }
+
+    /// Handles the packets at the front of `input`; returns how many bytes they took.
+    fn decode(&mut self, batch: &mut Batch, input: &[u8]) -> usize {
+        let (mut workspace, mut taken) = (Workspace::new(batch), 0);
+        while self.takes_bytes() {
+            match self.decode_one(batch, &mut workspace, &input[taken..]) {
+                Ok(0) => break,
+                Ok(length) => taken += length,
+                Err(refusal) => {
+                    workspace.deliver(batch, &mut self.client);
+                    self.check(Err(refusal));
+                }
+            }
+        }
+        workspace.finish(batch, &mut self.client);
+        taken
+    }
+
+    /// Returns the length of the packet; 0 if it is incomplete or has to wait.
+    #[inline]
+    fn decode_one(&mut self, batch: &mut Batch, workspace: &mut Workspace, input: &[u8]) -> Result<usize, Refusal> {
+        let payload_max = self.client.payload_max();
+        if let Phase::Attached(attached) = &mut self.phase {
+            let length_max = payload_max.saturating_add(PUBLISH_HEAD_BYTES_MAX);
+            let Some((packet, length)) = codec::decode(input, self.version, length_max)? else { return Ok(0) };
+            let taken = attached.handle_packet(batch, &mut self.client, workspace, packet)?;
+            return Ok(if taken == Taken::Yes { length } else { 0 });
+        }
+        self.version = codec::version_of(input);
+        let Some((Packet::Connect(connect), length)) = codec::decode(input, None, payload_max)? else { return Ok(0) };
+        let hello = Hello::new(batch, &connect, &self.service.server.options().mqtt)?;
+        self.packet_bytes_max = hello.limits.packet_bytes_max;
+        let connection = self.client.connection();
+        connection.update_details(|details| details.mqtt_client.clone_from(&hello.client_id));
+        trace(connection, "<<-", "CONNECT", || {
+            format!("clientID={} keepAlive={}s", hello.client_id, connect.keep_alive)
+        });
+        self.phase = Phase::LoggingIn(Box::new(hello));
+        let user = String::from_utf8_lossy(connect.user.unwrap_or_default());
+        self.client.log_in(batch, &user, &String::from_utf8_lossy(connect.password));
+        Ok(length)
+    }
+
+    fn check(&mut self, result: Result<(), Refusal>) {
+        if let Err(refusal) = result
+            && !self.client.is_closed()
+        {
+            let line = if refusal.closed == ClosedReason::ReadError { LogLine::Debug } else { LogLine::Error };
+            self.client.log(line(refusal.text.clone()));
+            self.client.close(refusal.closed);
+            self.refusal = Some(refusal);
+        }
+    }
+}
+
+/// What a client is told when something other than its packets ends the connection.
+fn reason_for(closed: ClosedReason) -> Option<Reason> {
+    use ClosedReason as Closed;
+    let reasons: [(&[Closed], Reason); 5] = [
+        (
+            &[
+                Closed::AuthenticationFailure,
+                Closed::AuthenticationExpired,
+                Closed::Revocation,
+                Closed::MissingAccount,
+                Closed::ProxyRequired,
+                Closed::ProxyNotTrusted,
+            ],
+            Reason::NotAuthorized,
+        ),
+        (
+            &[Closed::MaxConnectionsExceeded, Closed::MaxAccountConnectionsExceeded, Closed::MaxSubscriptionsExceeded],
+            Reason::QuotaExceeded,
+        ),
+        (&[Closed::ServerShutdown], Reason::ServerShuttingDown),
+        (&[Closed::Kicked], Reason::AdministrativeAction),
+        (&[Closed::DuplicateClientId], Reason::SessionTakenOver),
+    ];
+    reasons.into_iter().find(|(causes, _)| causes.contains(&closed)).map(|(_, reason)| reason)
+}
+
+/// Logs a packet of a traced connection.
+#[inline]
+fn trace(connection: &Connection, arrow: &str, name: &str, arguments: impl FnOnce() -> String) {
+    if connection.traced.load(Ordering::Relaxed) {
+        connection.log_trace(&wire_trace::operation(arrow, name, arguments().escape_debug().to_string().as_bytes()));
+    }
+}

@@ -1,0 +1,254 @@
+//! PUBLISH and PUBREL of a client.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use server_core::{Admission, Batch, ClientSession, LogLine, Message};
+
+use super::Refusal;
+use super::attached::{Attached, Task};
+use crate::codec::encode::Flags;
+use crate::codec::{AckKind, Publish, Qos, Reason, Version};
+use crate::names::{RESERVED, header};
+use crate::outgoing::{ALIASES_MAX, ReplyInbox, Source, trace_publish};
+use crate::properties::{self, LINE_END};
+use crate::publication::Publication;
+use crate::stored::publications::{IN_PROGRESS_MAX, Receipt};
+use crate::{sparkplug, topic};
+
+/// Translated messages are delivered when they have this many bytes.
+const GATHERED_BYTES_MAX: usize = 32 * 1024;
+
+/// A longer response topic is only passed on in its header.
+const REPLY_BYTES_MAX: usize = 2048;
+
+/// The buffers of one read, borrowed from the thread.
+pub(super) struct Workspace {
+    subject: Vec<u8>,
+    /// The bodies of the messages that wait for their common delivery.
+    bodies: Vec<u8>,
+}
+
+impl Workspace {
+    pub(super) fn new(batch: &mut Batch) -> Self {
+        Self { subject: batch.pool.take(), bodies: batch.pool.take() }
+    }
+
+    /// Delivers the messages that wait; anything that must not overtake them calls this first.
+    #[inline]
+    pub(super) fn deliver(&mut self, batch: &mut Batch, client: &mut ClientSession) {
+        client.finish_run(batch, &self.bodies);
+        self.bodies.clear();
+    }
+
+    pub(super) fn finish(mut self, batch: &mut Batch, client: &mut ClientSession) {
+        self.deliver(batch, client);
+        client.publish_counters(batch);
+        batch.pool.put(self.subject);
+        batch.pool.put(self.bodies);
+    }
+}
+
+/// What the topics of a client with MQTT 5 refer to.
+#[derive(Debug, Default)]
+pub(super) struct Topics {
+    /// The subject of each alias, from alias 1 on; empty if it is not set.
+    aliases: Vec<Vec<u8>>,
+    inbox: Option<Arc<ReplyInbox>>,
+}
+
+impl Topics {
+    #[inline]
+    fn find_subject(&mut self, publish: &Publish<'_>, subject: &mut Vec<u8>) -> Result<(), Refusal> {
+        let alias = publish.properties.as_ref().and_then(|properties| properties.topic_alias);
+        if (alias.is_none() || !publish.topic.is_empty()) && !topic::to_subject(publish.topic, subject) {
+            let reason = if publish.topic.is_empty() { Reason::ProtocolError } else { Reason::TopicNameInvalid };
+            let text = "a topic must not be empty or longer than 48 KiB, or contain white space, '+' or '#'";
+            return Err(Refusal::new(reason, text));
+        }
+        let Some(alias) = alias else { return Ok(()) };
+        if !(1..=ALIASES_MAX).contains(&alias) {
+            return Err(Refusal::new(Reason::TopicAliasInvalid, format!("a topic alias must be 1 to {ALIASES_MAX}")));
+        }
+        self.aliases.resize(self.aliases.len().max(alias.into()), Vec::new());
+        match &mut self.aliases[usize::from(alias) - 1] {
+            known if !publish.topic.is_empty() => known.clone_from(subject),
+            known if known.is_empty() => return Err(Refusal::new(Reason::ProtocolError, "the topic alias is not set")),
+            known => subject.clone_from(known),
+        }
+        Ok(())
+    }
+}
+
+/// The subject that a message goes to after mappings, or the reason code for a message that goes nowhere.
+pub(super) fn admit<'a>(
+    batch: &mut Batch,
+    client: &mut ClientSession,
+    subject: &'a [u8],
+    reply: &[u8],
+) -> Result<Cow<'a, [u8]>, Reason> {
+    if is_reserved(subject) || is_reserved(reply) {
+        let subject = String::from_utf8_lossy(if is_reserved(subject) { subject } else { reply });
+        client.log(LogLine::Error(format!("Publish Violation - Subject {subject:?}")));
+        return Err(Reason::NotAuthorized);
+    }
+    match client.admit(batch, subject, reply) {
+        Admission::Unchanged => Ok(subject.into()),
+        Admission::Mapped(subject) => Ok(subject.into()),
+        Admission::Dropped => Err(Reason::Success),
+        Admission::Denied => Err(Reason::NotAuthorized),
+    }
+}
+
+fn is_reserved(subject: &[u8]) -> bool {
+    subject.starts_with(RESERVED.as_bytes())
+}
+
+impl Attached {
+    #[inline]
+    pub(super) fn handle_publish(
+        &mut self,
+        batch: &mut Batch,
+        client: &mut ClientSession,
+        workspace: &mut Workspace,
+        publish: &Publish<'_>,
+    ) -> Result<(), Refusal> {
+        let &Publish { qos, is_retained, id, payload, .. } = publish;
+        if client.connection().traced.load(Ordering::Relaxed) {
+            let flags = Flags { qos, is_retained, id, is_duplicate: false };
+            trace_publish(client.connection(), "<<-", publish.topic.as_bytes(), flags, payload.len());
+        }
+        self.topics.find_subject(publish, &mut workspace.subject)?;
+        let (mut lines, mut reply) = (Vec::new(), Vec::new());
+        if let Some(asked) = &publish.properties {
+            lines = properties::to_lines(asked)
+                .ok_or_else(|| Refusal::new(Reason::TopicNameInvalid, "the response topic is not valid"))?;
+            properties::add_expiry(&mut lines, asked.message_expiry, batch.now.wall);
+            reply = self.reply_subject(batch, client, &lines);
+        }
+        let is_plain = qos == Qos::AtMostOnce
+            && !is_retained
+            && reply.is_empty()
+            && !is_reserved(&workspace.subject)
+            && !sparkplug::is_birth(&workspace.subject);
+        if !is_plain || workspace.bodies.len() >= GATHERED_BYTES_MAX {
+            workspace.deliver(batch, client);
+        }
+        let Workspace { subject, bodies } = workspace;
+        let message = Publication { subject, qos, is_retained, lines: &lines, payload };
+        let start = bodies.len();
+        let header_length = write_body(&message, bodies);
+        let (size, max) = (header_length + payload.len(), client.payload_max());
+        if size > max {
+            return Err(Refusal::new(Reason::PacketTooLarge, format!("maximum payload exceeded: {size} vs {max}")));
+        }
+        let live = Message::new(subject, &reply, Some(header_length), &bodies[start..]);
+        if is_plain {
+            client.publish_in_run(batch, &live, bodies);
+            return Ok(());
+        }
+        client.count_received(size);
+        self.publish_with_receipt(batch, client, &message, &live, id)
+    }
+
+    /// Publishes a message that is stored or acknowledged, or has a reply subject.
+    fn publish_with_receipt(
+        &mut self,
+        batch: &mut Batch,
+        client: &mut ClientSession,
+        message: &Publication<'_>,
+        live: &Message<'_>,
+        id: u16,
+    ) -> Result<(), Refusal> {
+        let receipt = |reason| match message.qos {
+            Qos::AtMostOnce => Receipt::None,
+            Qos::AtLeastOnce => Receipt::Ack(AckKind::Acknowledged, id, reason),
+            Qos::ExactlyOnce => Receipt::Ack(AckKind::Received, id, reason),
+        };
+        if message.qos == Qos::ExactlyOnce {
+            self.check_exactly_once(id)?;
+        }
+        let subject = match admit(batch, client, message.subject, live.reply) {
+            Ok(subject) => subject,
+            Err(reason) => {
+                self.publications.respond(receipt(reason));
+                return Ok(());
+            }
+        };
+        let mapped = Publication { subject: &subject, ..*message };
+        if message.qos == Qos::ExactlyOnce {
+            self.publications.store_unreleased(batch, &self.stored, (&mapped, message.subject), id);
+        } else {
+            // Stored first, so that a subscription that misses the live message finds the retained one.
+            self.publications.store(batch, &self.stored, &mapped, receipt(Reason::Success), None);
+            client.publish_admitted(batch, &Message::new(&subject, live.reply, live.header_length, live.body));
+        }
+        Ok(())
+    }
+
+    fn check_exactly_once(&self, id: u16) -> Result<(), Refusal> {
+        if self.stored.requests.account.server.options().mqtt.rejects_qos2_publish {
+            return Err(Refusal::new(Reason::QosNotSupported, "QoS=2 is disabled for PUBLISH messages"));
+        }
+        let unreleased = &self.publications.unreleased;
+        if self.version() == Version::V5 && unreleased.len() >= IN_PROGRESS_MAX.into() && !unreleased.contains(&id) {
+            return Err(Refusal::new(Reason::ReceiveMaxExceeded, "too many messages with QoS 2 are not released"));
+        }
+        Ok(())
+    }
+
+    /// The reply subject that NATS subscribers see; empty for none.
+    fn reply_subject(&mut self, batch: &mut Batch, client: &mut ClientSession, lines: &[u8]) -> Vec<u8> {
+        let response = properties::find(lines, header::RESPONSE).filter(|response| response.len() <= REPLY_BYTES_MAX);
+        let Some(response) = response else { return Vec::new() };
+        let Some(correlation) = properties::find(lines, header::CORRELATION) else { return response.to_vec() };
+        let inbox = self.topics.inbox.get_or_insert_with(|| {
+            let inbox = Arc::new(ReplyInbox::new(&mut batch.rng));
+            let filter = inbox.filter();
+            self.outgoing.lock().add_source(&filter, Source::Replies(Arc::clone(&inbox)));
+            client.subscribe_unchecked(batch, &filter, None);
+            inbox
+        });
+        inbox.reply_subject(response, &properties::unescape(correlation)).unwrap_or_else(|| response.to_vec())
+    }
+
+    /// PUBREL: loads the message. Later packets wait for that, so that they do not overtake it.
+    pub(super) fn handle_release(&mut self, id: u16) {
+        if self.publications.is_releasing(id) {
+            return self.publications.respond(Receipt::Ack(AckKind::Complete, id, Reason::Success));
+        }
+        self.stored.load_unreleased(id);
+        self.task = Task::Releasing(id);
+    }
+
+    pub(super) fn finish_release(&mut self, batch: &mut Batch, client: &mut ClientSession, id: u16) {
+        self.publications.unreleased.remove(&id);
+        let Some(loaded) = self.stored.take_findings().message else {
+            return self.publications.respond(Receipt::Ack(AckKind::Complete, id, Reason::PacketIdNotFound));
+        };
+        let receipt = Receipt::Ack(AckKind::Complete, id, Reason::Success);
+        let message = Publication::read_unreleased(&loaded.headers, &loaded.data);
+        let Some(message) =
+            message.filter(|message| !is_reserved(message.subject) && client.may_still_publish(message.subject))
+        else {
+            return self.publications.discard(batch, &self.stored.requests, loaded.seq, receipt);
+        };
+        self.publications.store(batch, &self.stored, &message, receipt, Some(loaded.seq));
+        let (reply, mut body) = (self.reply_subject(batch, client, message.lines), Vec::new());
+        let header_length = write_body(&message, &mut body);
+        client.publish_admitted(batch, &Message::new(message.subject, &reply, Some(header_length), &body));
+        client.publish_counters(batch);
+    }
+}
+
+/// Appends headers, payload and CR LF; returns the length of the headers.
+#[inline]
+fn write_body(message: &Publication<'_>, out: &mut Vec<u8>) -> usize {
+    let start = out.len();
+    message.write_live(out);
+    let header_length = out.len() - start;
+    out.extend_from_slice(message.payload);
+    out.extend_from_slice(LINE_END);
+    header_length
+}

@@ -1,0 +1,245 @@
+//! SUBSCRIBE and UNSUBSCRIBE. The record and its consumers change first, then the NATS subscriptions.
+
+use std::sync::Arc;
+
+use protocol::ServerError;
+use server_core::{Batch, ClientSession, LogLine};
+
+use super::attached::{Attached, NAK, Task};
+use super::{Refusal, trace};
+use crate::codec::{Qos, Reason, RetainHandling, SubscriptionOptions, Version, encode};
+use crate::names::RESERVED;
+use crate::outgoing::{Rule, Source};
+use crate::stored::record::{Record, subscription_key, targets};
+use crate::topic;
+
+/// A shared subscription is `$share/<group>/<filter>`.
+const SHARE_PREFIX: &str = "$share/";
+const GROUP_BYTES_MAX: usize = 255;
+
+/// A SUBSCRIBE whose requests are running.
+#[derive(Debug, Default)]
+pub(super) struct Subscribing {
+    id: u16,
+    results: Vec<Result<Granted, Reason>>,
+}
+
+#[derive(Debug)]
+struct Granted {
+    key: String,
+    qos: Qos,
+    wants_retained: bool,
+}
+
+/// The key of the subscription to a topic filter, and whether it is shared.
+fn key_of(filter: &str, version: Version) -> Result<(String, bool), Reason> {
+    let (group, filter) = match filter.strip_prefix(SHARE_PREFIX).filter(|_| version == Version::V5) {
+        Some(rest) => {
+            rest.split_once('/').map(|(group, filter)| (Some(group), filter)).ok_or(Reason::TopicFilterInvalid)?
+        }
+        None => (None, filter),
+    };
+    let is_name = |group: &str| group.len() <= GROUP_BYTES_MAX && topic::to_subject(group, &mut Vec::new());
+    let is_valid = group.is_none_or(is_name) && (version == Version::V3 || topic::has_whole_wildcards(filter));
+    let subject = topic::filter_to_subject(filter).filter(|_| is_valid).ok_or(Reason::TopicFilterInvalid)?;
+    if subject.starts_with(RESERVED) {
+        return Err(Reason::NotAuthorized);
+    }
+    Ok((subscription_key(subject, group), group.is_some()))
+}
+
+/// Checks permissions and limits, for a subscription that brings the number of new NATS subscriptions to `added`.
+fn check(client: &mut ClientSession, key: &str, added: usize) -> Result<(), Reason> {
+    targets(key).try_for_each(|target| client.check_subscription(target.subject, target.group, added)).map_err(
+        |error| {
+            if error == ServerError::MaximumSubscriptionsExceeded {
+                Reason::QuotaExceeded
+            } else {
+                Reason::NotAuthorized
+            }
+        },
+    )
+}
+
+impl Attached {
+    pub(super) fn handle_subscribe(
+        &mut self,
+        batch: &mut Batch,
+        client: &mut ClientSession,
+        id: u16,
+        filters: &[(&str, SubscriptionOptions)],
+    ) -> Result<(), Refusal> {
+        trace(client.connection(), "<<-", "SUBSCRIBE", || {
+            let filters: Vec<_> =
+                filters.iter().map(|(filter, options)| format!("{filter} QoS={}", options.qos as u8)).collect();
+            format!("[{}] pi={id}", filters.join(", "))
+        });
+        let settings = self.stored.requests.account.server.options();
+        let (mut record, mut results, mut added) = (self.stored.record.clone(), Vec::new(), 0);
+        for &(filter, mut options) in filters {
+            let found = key_of(filter, self.version());
+            if options.no_local && matches!(found, Ok((_, true))) {
+                return Err(Refusal::new(Reason::ProtocolError, "a shared subscription cannot have No Local"));
+            }
+            if settings.mqtt.downgrades_qos2_subscribe {
+                options.qos = options.qos.min(Qos::AtLeastOnce);
+            }
+            results.push(found.and_then(|(key, is_shared)| {
+                let is_new = record.subscription(&key).is_none();
+                // A subscription with a consumer takes a second one for its deliveries.
+                let count = targets(&key).count() * if is_shared || options.qos.is_acknowledged() { 2 } else { 1 };
+                check(client, &key, if is_new { added + count } else { 0 })?;
+                if !record.subscribe(&key, options, &settings.mqtt, &mut batch.rng) {
+                    let text =
+                        format!("unable to subscribe to {key:?}: max_ack_pending of all consumers would exceed 65535");
+                    client.log(LogLine::Error(text));
+                    return Err(Reason::QuotaExceeded);
+                }
+                added += if is_new { count } else { 0 };
+                let wants_retained = match options.retain_handling {
+                    RetainHandling::Always => !is_shared,
+                    RetainHandling::IfNew => !is_shared && is_new,
+                    RetainHandling::Never => false,
+                };
+                Ok(Granted { key, qos: options.qos, wants_retained })
+            }));
+        }
+        self.change_record(batch, client, record, results.iter().flatten().map(|granted| granted.key.as_str()));
+        self.task = Task::Subscribing(Box::new(Subscribing { id, results }));
+        Ok(())
+    }
+
+    /// Takes back the subscriptions whose consumers are missing; if there are none, starts the others and sends SUBACK.
+    pub(super) fn finish_subscribe(
+        &mut self,
+        batch: &mut Batch,
+        client: &mut ClientSession,
+        mut subscribing: Box<Subscribing>,
+    ) -> Task {
+        let refused = self.stored.take_findings().refused;
+        if !refused.is_empty() {
+            refused.iter().for_each(|(_, failure)| client.log(LogLine::Error(failure.to_string())));
+            let is_refused = |name: &str| refused.iter().any(|(other, _)| other == name);
+            let (mut record, mut failed) = (self.stored.record.clone(), Vec::new());
+            let lacks_releases = record.releases.take_if(|config| is_refused(&config.durable_name)).is_some();
+            for result in &mut subscribing.results {
+                let Ok(Granted { key, qos, .. }) = result else { continue };
+                let lacks_own = targets(key)
+                    .filter_map(|target| self.stored.record.consumer(&target))
+                    .any(|config| is_refused(&config.durable_name));
+                if lacks_own || (lacks_releases && *qos == Qos::ExactlyOnce) {
+                    record.unsubscribe(key);
+                    failed.push(std::mem::take(key));
+                    *result = Err(Reason::Unspecified);
+                }
+            }
+            self.change_record(batch, client, record, failed.iter().map(String::as_str));
+            return Task::Subscribing(subscribing);
+        }
+        self.outgoing.lock().pause();
+        self.listen_for_releases(batch, client);
+        for granted in subscribing.results.iter().flatten() {
+            self.listen(batch, client, &granted.key, granted.wants_retained);
+        }
+        let results = subscribing
+            .results
+            .iter()
+            .map(|result| result.as_ref().map(|granted| granted.qos).map_err(|reason| *reason));
+        batch.append_protocol(client.connection(), &encode::subscribed(self.version(), subscribing.id, results));
+        trace(client.connection(), "->>", "SUBACK", || format!("pi={}", subscribing.id));
+        Task::Serving
+    }
+
+    pub(super) fn handle_unsubscribe(
+        &mut self,
+        batch: &mut Batch,
+        client: &mut ClientSession,
+        id: u16,
+        filters: &[&str],
+    ) {
+        trace(client.connection(), "<<-", "UNSUBSCRIBE", || format!("[{}] pi={id}", filters.join(", ")));
+        let mut record = self.stored.record.clone();
+        let keys: Vec<_> = filters.iter().map(|filter| key_of(filter, self.version()).map(|(key, _)| key)).collect();
+        let result = |key: &Result<String, Reason>| match key {
+            Ok(key) if record.unsubscribe(key) => Reason::Success,
+            Ok(_) => Reason::NoSubscriptionExisted,
+            Err(reason) => *reason,
+        };
+        let results: Vec<_> = keys.iter().map(result).collect();
+        self.change_record(batch, client, record, keys.iter().flatten().map(String::as_str));
+        self.task = Task::Unsubscribing(encode::unsubscribed(self.version(), id, &results));
+    }
+
+    /// Stores a record that differs in the subscriptions with these keys, and stops listening to what it drops.
+    fn change_record<'a>(
+        &mut self,
+        batch: &mut Batch,
+        client: &mut ClientSession,
+        new: Record,
+        keys: impl Iterator<Item = &'a str>,
+    ) {
+        let old = &self.stored.record;
+        if new == *old {
+            return;
+        }
+        for (key, target) in keys.flat_map(|key| targets(key).map(move |target| (key, target))) {
+            if let Some(config) = old.consumer(&target).filter(|config| new.consumer(&target) != Some(config)) {
+                client.unsubscribe(batch, &config.deliver_subject);
+                let mut deliveries = self.outgoing.lock();
+                deliveries.remove_source(&config.deliver_subject);
+                // In MQTT 5, they count towards the client's limit until it acknowledges them.
+                deliveries.in_flight.forget(&config.durable_name, self.hello.limits.version == Version::V5);
+                let shared = deliveries.drop_held(&target.id);
+                drop(deliveries);
+                shared.iter().for_each(|subject| self.stored.requests.acknowledge(batch, subject, None, NAK));
+            }
+            match new.subscription(key) {
+                None => {
+                    client.unsubscribe(batch, &target.id);
+                    self.outgoing.lock().remove_source(&target.id);
+                    self.retained.cancel(&target.id);
+                }
+                // From now on, all messages come on the subject itself.
+                Some(options) if new.consumer(&target).is_none() => {
+                    self.outgoing.lock().add_source(&target.id, Source::Live(Arc::new(Rule::new(&target, options))));
+                }
+                Some(_) => {}
+            }
+        }
+        self.stored.replace(new);
+    }
+
+    /// Starts the subscriptions of a resumed session. Those that are no longer permitted stay in its record.
+    pub(super) fn restore_subscriptions(&mut self, batch: &mut Batch, client: &mut ClientSession) {
+        self.listen_for_releases(batch, client);
+        for key in self.stored.record.keys().cloned().collect::<Vec<_>>() {
+            let is_valid = targets(&key).all(|target| subject::subject::is_valid_subject(target.subject));
+            if is_valid && !key.starts_with(RESERVED) && check(client, &key, 1).is_ok() {
+                self.listen(batch, client, &key, false);
+            }
+        }
+    }
+
+    fn listen_for_releases(&self, batch: &mut Batch, client: &mut ClientSession) {
+        if let Some(config) = &self.stored.record.releases {
+            self.outgoing.lock().add_source(&config.deliver_subject, Source::Releases);
+            client.subscribe_unchecked(batch, &config.deliver_subject, None);
+        }
+    }
+
+    fn listen(&mut self, batch: &mut Batch, client: &mut ClientSession, key: &str, wants_retained: bool) {
+        let Some(options) = self.stored.record.subscription(key) else { return };
+        for target in targets(key) {
+            let rule = Arc::new(Rule::new(&target, options));
+            self.outgoing.lock().add_source(&target.id, Source::Live(Arc::clone(&rule)));
+            client.subscribe(batch, target.subject, target.group, &target.id);
+            if let Some(config) = self.stored.record.consumer(&target) {
+                self.outgoing.lock().add_source(&config.deliver_subject, Source::Stored(Arc::clone(&rule)));
+                client.subscribe_unchecked(batch, &config.deliver_subject, target.group);
+            }
+            if wants_retained {
+                self.retained.start(rule);
+            }
+        }
+    }
+}

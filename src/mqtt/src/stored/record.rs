@@ -1,0 +1,234 @@
+//! The record of a session in `$MQTT_sess`: its subscriptions and their consumers.
+//!
+//! Observed: nats-server 2.15.1 writes `origin`, `id`, `clean`, `subs`, `cons` and `pubrel`, and ignores other fields.
+
+use std::collections::BTreeMap;
+
+use clock::{Rng, Timestamp};
+use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, short_hash};
+use options::MqttOptions;
+use serde::{Deserialize, Serialize};
+
+use crate::codec::{Qos, SubscriptionOptions};
+use crate::names::{
+    ID_LENGTH, MESSAGE_DELIVERIES, MESSAGES, PARENT_SUFFIX, RELEASE_DELIVERIES, RELEASES, RELEASES_CONSUMER,
+    SHARED_CONSUMER,
+};
+use crate::topic;
+
+/// Separates subject and group in the key of a shared subscription.
+const GROUP_MARK: &str = " share:";
+
+/// A session. The key of a subscription is its subject; that of a shared one also has its group.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Record {
+    /// The hash of the server that has written it.
+    pub(crate) origin: String,
+    #[serde(rename = "id")]
+    pub(crate) client_id: String,
+    /// The session ends with its connection.
+    #[serde(rename = "clean", skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_clean: bool,
+    #[serde(rename = "subs", skip_serializing_if = "BTreeMap::is_empty")]
+    subscriptions: BTreeMap<String, u8>,
+    /// By the ID of their target.
+    #[serde(rename = "cons", skip_serializing_if = "BTreeMap::is_empty")]
+    consumers: Consumers,
+    #[serde(rename = "pubrel", skip_serializing_if = "Option::is_none")]
+    pub(crate) releases: Option<Box<ConsumerConfig>>,
+    /// For how long the session outlives its connection; `None` without a limit.
+    #[serde(rename = "expiry", skip_serializing_if = "Option::is_none")]
+    pub(crate) expiry_seconds: Option<u32>,
+    /// When it expires, in nanoseconds since 1970; only noted when the connection has ended.
+    #[serde(rename = "expires", skip_serializing_if = "Option::is_none")]
+    expires_at: Option<i64>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    options: BTreeMap<String, StoredOptions>,
+    #[serde(rename = "shared_subs", skip_serializing_if = "BTreeMap::is_empty")]
+    shared_subscriptions: BTreeMap<String, u8>,
+    #[serde(rename = "shared_cons", skip_serializing_if = "BTreeMap::is_empty")]
+    shared_consumers: Consumers,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct StoredOptions {
+    no_local: bool,
+    retain_as_published: bool,
+    identifier: u32,
+}
+
+/// One subject of a subscription. A filter with `#` has a second one, its parent.
+#[derive(Clone, Debug)]
+pub(crate) struct Target<'a> {
+    /// Unique in the session.
+    pub(crate) id: String,
+    pub(crate) subject: &'a str,
+    pub(crate) group: Option<&'a str>,
+}
+
+/// The key of a subscription.
+pub(crate) fn subscription_key(subject: String, group: Option<&str>) -> String {
+    match group {
+        None => subject,
+        Some(group) => format!("{subject}{GROUP_MARK}{group}"),
+    }
+}
+
+/// The subjects of the subscription with this key.
+pub(crate) fn targets(key: &str) -> impl Iterator<Item = Target<'_>> {
+    let (subject, group) = key.split_once(GROUP_MARK).map_or((key, None), |(subject, group)| (subject, Some(group)));
+    let parent = topic::parent(subject).map(|subject| Target {
+        id: subscription_key(subject.to_owned(), group) + PARENT_SUFFIX,
+        subject,
+        group,
+    });
+    parent.into_iter().chain([Target { id: key.to_owned(), subject, group }])
+}
+
+impl Record {
+    /// Takes the session expiry interval of MQTT 5: 0 ends the session with its connection, the largest value never.
+    pub(crate) fn set_expiry(&mut self, seconds: u32) {
+        self.is_clean = seconds == 0;
+        self.expiry_seconds = Some(seconds).filter(|seconds| !matches!(*seconds, 0 | u32::MAX));
+    }
+
+    pub(crate) fn expires_at(&self) -> Option<Timestamp> {
+        self.expires_at.map(Timestamp::from_nanos)
+    }
+
+    pub(crate) fn set_expires_at(&mut self, at: Option<Timestamp>) {
+        self.expires_at = at.map(Timestamp::nanos);
+    }
+
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &String> {
+        self.subscriptions.keys().chain(self.shared_subscriptions.keys())
+    }
+
+    pub(crate) fn subscription(&self, key: &str) -> Option<SubscriptionOptions> {
+        let qos = Qos::from_number(*self.subscriptions.get(key).or(self.shared_subscriptions.get(key))?)?;
+        let StoredOptions { no_local, retain_as_published, identifier } =
+            self.options.get(key).copied().unwrap_or_default();
+        Some(SubscriptionOptions { qos, no_local, retain_as_published, identifier, ..SubscriptionOptions::default() })
+    }
+
+    pub(crate) fn consumer(&self, target: &Target<'_>) -> Option<&ConsumerConfig> {
+        if target.group.is_some() { &self.shared_consumers } else { &self.consumers }.get(&target.id)?.as_deref()
+    }
+
+    pub(crate) fn consumers(&self) -> impl Iterator<Item = &ConsumerConfig> {
+        let of_subscriptions = self.consumers.values().chain(self.shared_consumers.values());
+        std::iter::once(&self.releases).chain(of_subscriptions).filter_map(Option::as_deref)
+    }
+
+    /// Adds or changes a subscription. `false`, without a change, if its consumers could have more messages in flight
+    /// than there are packet IDs.
+    pub(crate) fn subscribe(
+        &mut self,
+        key: &str,
+        options: SubscriptionOptions,
+        settings: &MqttOptions,
+        rng: &mut Rng,
+    ) -> bool {
+        let is_shared = key.contains(GROUP_MARK);
+        // All members of a group use its consumer, or a message would reach one with QoS 0 and another one.
+        let is_stored = is_shared || options.qos.is_acknowledged();
+        let missing: Vec<_> = targets(key).filter(|target| is_stored && self.consumer(target).is_none()).collect();
+        let lacks_releases = options.qos == Qos::ExactlyOnce && self.releases.is_none();
+        let count = missing.len() + usize::from(lacks_releases);
+        let limits = self.consumers().map(|config| usize::try_from(config.max_ack_pending).unwrap_or(0));
+        let total = limits.fold(count * usize::from(settings.ack_pending_max), usize::saturating_add);
+        if count > 0 && total > u16::MAX.into() {
+            return false;
+        }
+        let hash = short_hash(&self.client_id);
+        if lacks_releases {
+            let names = [RELEASES_CONSUMER, RELEASES, RELEASE_DELIVERIES].map(|prefix| format!("{prefix}{hash}"));
+            self.releases = Some(consumer(names, None, settings));
+        }
+        let (subscriptions, consumers) = self.tables(is_shared);
+        for target in missing {
+            let (name, inbox) = if is_shared {
+                // Twice the length, so that no other filter can be found that has the same name.
+                let name = short_hash(&target.id) + &short_hash(&format!(" {}", target.id));
+                (format!("{SHARED_CONSUMER}{name}"), name)
+            } else {
+                (format!("{hash}_{}", rng.alphanumeric(ID_LENGTH)), rng.alphanumeric(ID_LENGTH))
+            };
+            let names = [name, format!("{MESSAGES}{}", target.subject), format!("{MESSAGE_DELIVERIES}{inbox}")];
+            consumers.insert(target.id, Some(consumer(names, target.group, settings)));
+        }
+        for target in targets(key).filter(|_| !is_stored) {
+            consumers.remove(&target.id);
+        }
+        subscriptions.insert(key.to_owned(), options.qos as u8);
+        let SubscriptionOptions { no_local, retain_as_published, identifier, .. } = options;
+        match (StoredOptions { no_local, retain_as_published, identifier }) {
+            stored if stored == StoredOptions::default() => self.options.remove(key),
+            stored => self.options.insert(key.to_owned(), stored),
+        };
+        true
+    }
+
+    /// Removes a subscription; `false` if there was none.
+    pub(crate) fn unsubscribe(&mut self, key: &str) -> bool {
+        self.options.remove(key);
+        let (subscriptions, consumers) = self.tables(key.contains(GROUP_MARK));
+        for target in targets(key) {
+            consumers.remove(&target.id);
+        }
+        subscriptions.remove(key).is_some()
+    }
+
+    fn tables(&mut self, is_shared: bool) -> (&mut BTreeMap<String, u8>, &mut Consumers) {
+        if is_shared {
+            (&mut self.shared_subscriptions, &mut self.shared_consumers)
+        } else {
+            (&mut self.subscriptions, &mut self.consumers)
+        }
+    }
+}
+
+type Consumers = BTreeMap<String, Option<Box<ConsumerConfig>>>;
+
+fn consumer(names: [String; 3], group: Option<&str>, settings: &MqttOptions) -> Box<ConsumerConfig> {
+    let [durable_name, filter_subject, deliver_subject] = names;
+    let nanos = |span: std::time::Duration| Nanos::new(i64::try_from(span.as_nanos()).unwrap_or(i64::MAX));
+    Box::new(ConsumerConfig {
+        durable_name,
+        filter_subject,
+        deliver_subject,
+        deliver_group: group.unwrap_or_default().to_owned(),
+        deliver_policy: DeliverPolicy::New,
+        ack_policy: AckPolicy::Explicit,
+        ack_wait: nanos(settings.ack_wait),
+        max_ack_pending: settings.ack_pending_max.into(),
+        mem_storage: settings.consumers_in_memory,
+        inactive_threshold: nanos(settings.consumer_inactive_threshold.unwrap_or_default()),
+        ..ConsumerConfig::default()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_consumers_of_a_session_stay_within_the_packet_ids() {
+        let settings = MqttOptions { ack_pending_max: 20_000, ..MqttOptions::default() };
+        let (mut record, mut rng) = (Record { client_id: "sub1".to_owned(), ..Record::default() }, Rng::seeded(1));
+        let mut subscribe = |record: &mut Record, key, qos| {
+            record.subscribe(key, SubscriptionOptions { qos, ..SubscriptionOptions::default() }, &settings, &mut rng)
+        };
+        assert!(subscribe(&mut record, "a.>", Qos::ExactlyOnce));
+        let json = serde_json::to_value(&record).unwrap();
+        assert_eq!(json["subs"], serde_json::json!({"a.>": 2}));
+        assert_eq!(json["cons"]["a fwc"]["filter_subject"], "$MQTT.msgs.a");
+        assert_eq!(json["pubrel"]["durable_name"], "$MQTT_PUBREL_UH4PAlxE");
+        assert!(!subscribe(&mut record, "b", Qos::AtLeastOnce));
+        assert_eq!(serde_json::from_value::<Record>(json).unwrap(), record);
+        assert!(subscribe(&mut record, "a.>", Qos::AtMostOnce) && subscribe(&mut record, "b", Qos::AtLeastOnce));
+        assert_eq!(record.consumers().count(), 2);
+    }
+}

@@ -1,0 +1,43 @@
+//! The five streams of an account.
+
+use serde_json::{Value, json};
+
+use crate::account_sessions::AccountSessions;
+use crate::names::{
+    MESSAGES, MESSAGES_STREAM, OUT, RELEASES_STREAM, RETAINED, RETAINED_STREAM, SESSIONS_STREAM, UNRELEASED,
+    UNRELEASED_STREAM,
+};
+
+pub(super) const ALL: [&str; 5] =
+    [SESSIONS_STREAM, MESSAGES_STREAM, UNRELEASED_STREAM, RELEASES_STREAM, RETAINED_STREAM];
+
+/// The configuration of a new stream.
+pub(super) fn config(name: &str, account: &AccountSessions) -> Value {
+    let (prefix, mut config) = match name {
+        SESSIONS_STREAM => (account.record_prefix.as_str(), json!({"max_msgs_per_subject": 1})),
+        MESSAGES_STREAM => (MESSAGES, json!({"retention": "interest"})),
+        RELEASES_STREAM => (OUT, json!({"retention": "interest"})),
+        UNRELEASED_STREAM => {
+            (UNRELEASED, json!({"max_msgs_per_subject": 1, "discard": "new", "discard_new_per_subject": true}))
+        }
+        _ => (RETAINED, json!({"max_msgs_per_subject": 1})),
+    };
+    config["name"] = json!(name);
+    config["subjects"] = json!([format!("{prefix}>")]);
+    config["storage"] = json!("file");
+    config["num_replicas"] = json!(account.server.options().mqtt.stream_replicas.max(1));
+    upgrade(name, &mut config);
+    config
+}
+
+/// Enables what nats-server's streams lack: message expiry, and reading retained messages in batches. `false` if nothing
+/// was missing.
+pub(super) fn upgrade(name: &str, config: &mut Value) -> bool {
+    let needed: &[&str] = match name {
+        MESSAGES_STREAM => &["allow_msg_ttl"],
+        RETAINED_STREAM => &["allow_msg_ttl", "allow_direct"],
+        _ => &[],
+    };
+    let Value::Object(fields) = config else { return false };
+    needed.iter().filter(|field| fields.insert((**field).to_owned(), json!(true)) != Some(json!(true))).count() > 0
+}
