@@ -15,11 +15,13 @@ pub fn to_subject(topic: &str, subject: &mut Vec<u8>) -> bool {
     convert(topic, false, subject)
 }
 
-/// The subject of a topic filter, if it has one.
+/// The subject of a topic filter. It has none if a wildcard is not a whole level, or a level is a wildcard of NATS only.
 #[must_use]
 pub fn filter_to_subject(filter: &str) -> Option<String> {
     let mut subject = Vec::new();
-    let is_valid = convert(filter, true, &mut subject) && is_valid_shape(&subject);
+    let is_level =
+        |level: &str| if level.len() == 1 { !matches!(level, "*" | ">") } else { !level.contains(['+', '#']) };
+    let is_valid = filter.split('/').all(is_level) && convert(filter, true, &mut subject) && is_valid_shape(&subject);
     String::from_utf8(subject).ok().filter(|_| is_valid)
 }
 
@@ -66,11 +68,6 @@ pub fn from_subject(subject: &[u8], topic: &mut Vec<u8>) -> bool {
     (1..=usize::from(u16::MAX)).contains(&topic.len()) && crate::codec::as_text(topic).is_some()
 }
 
-/// Whether each wildcard of a filter is a whole level. nats-server accepts others from MQTT 3.1.1 clients.
-pub(crate) fn has_whole_wildcards(filter: &str) -> bool {
-    filter.split('/').all(|level| level.len() == 1 || !level.contains(['+', '#']))
-}
-
 /// Whether a filter begins with a wildcard, and therefore does not match topics that begin with `$`.
 pub(crate) fn hides_dollar_topics(filter: &str) -> bool {
     matches!(filter.split('.').next(), Some("*" | ">"))
@@ -95,7 +92,7 @@ mod tests {
             assert_eq!(subject, expected.as_bytes());
         }
         assert_eq!(filter_to_subject("+//#").as_deref(), Some("*./.>"));
-        assert_eq!(filter_to_subject("a/#/b"), None);
+        assert_eq!(["a/#/b", "a/b#", "+a", "a/*", ">"].map(filter_to_subject), [const { None }; 5]);
     }
 
     #[test]

@@ -167,7 +167,7 @@ impl Authenticator {
     #[must_use]
     pub fn may_still_publish(&self, user: &str, subject: &[u8]) -> bool {
         let entry = self.table.user(user).or_else(|| self.table.nkey(user));
-        entry.map_or(self.takes_jwts() || !self.table.has_users(), |entry| entry.permissions.may_publish(subject))
+        self.takes_jwts() || entry.map_or(!self.table.has_users(), |entry| entry.permissions.may_publish(subject))
     }
 
     /// Whether connections need a nonce to sign for the users. Trusted proxies need one too.

@@ -95,7 +95,7 @@ impl Attached {
         let outgoing = Arc::new(Outgoing::new(hello.limits, Arc::clone(&requests.mailbox), &hash));
         connection.set_translator(Arc::<Outgoing>::clone(&outgoing));
         Self {
-            publications: Publications::new(hello.limits.version, client.configured_user().unwrap_or_default()),
+            publications: Publications::new(hello.limits.version, client.user_name()),
             hello,
             task: Task::Starting,
             stored: StoredSession::new(requests, hash),

@@ -172,6 +172,7 @@ impl Attached {
         }
         record.origin.clone_from(&account.server.hash);
         record.client_id.clone_from(&self.hello.client_id);
+        record.add_missing_consumers(&account.server.options().mqtt, &mut batch.rng);
         record.set_expires_at(None);
         record.set_expiry(self.hello.expiry_seconds);
         self.stored.replace(record);

@@ -40,8 +40,8 @@ fn key_of(filter: &str, version: Version) -> Result<(String, bool), Reason> {
         None => (None, filter),
     };
     let is_name = |group: &str| group.len() <= GROUP_BYTES_MAX && topic::to_subject(group, &mut Vec::new());
-    let is_valid = group.is_none_or(is_name) && (version == Version::V3 || topic::has_whole_wildcards(filter));
-    let subject = topic::filter_to_subject(filter).filter(|_| is_valid).ok_or(Reason::TopicFilterInvalid)?;
+    let subject =
+        topic::filter_to_subject(filter).filter(|_| group.is_none_or(is_name)).ok_or(Reason::TopicFilterInvalid)?;
     if subject.starts_with(RESERVED) {
         return Err(Reason::NotAuthorized);
     }
@@ -86,16 +86,15 @@ impl Attached {
             }
             results.push(found.and_then(|(key, is_shared)| {
                 let is_new = record.subscription(&key).is_none();
-                // A subscription with a consumer takes a second one for its deliveries.
-                let count = targets(&key).count() * if is_shared || options.qos.is_acknowledged() { 2 } else { 1 };
-                check(client, &key, if is_new { added + count } else { 0 })?;
+                let count = if is_new { targets(&key).count() } else { 0 };
+                check(client, &key, added + count)?;
                 if !record.subscribe(&key, options, &settings.mqtt, &mut batch.rng) {
                     let text =
                         format!("unable to subscribe to {key:?}: max_ack_pending of all consumers would exceed 65535");
                     client.log(LogLine::Error(text));
                     return Err(Reason::QuotaExceeded);
                 }
-                added += if is_new { count } else { 0 };
+                added += count;
                 let wants_retained = match options.retain_handling {
                     RetainHandling::Always => !is_shared,
                     RetainHandling::IfNew => !is_shared && is_new,
@@ -214,7 +213,7 @@ impl Attached {
         self.listen_for_releases(batch, client);
         for key in self.stored.record.keys().cloned().collect::<Vec<_>>() {
             let is_valid = targets(&key).all(|target| subject::subject::is_valid_subject(target.subject));
-            if is_valid && !key.starts_with(RESERVED) && check(client, &key, 1).is_ok() {
+            if is_valid && !key.starts_with(RESERVED) && check(client, &key, targets(&key).count()).is_ok() {
                 self.listen(batch, client, &key, false);
             }
         }

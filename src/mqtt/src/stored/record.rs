@@ -171,6 +171,16 @@ impl Record {
         true
     }
 
+    /// Completes a record of nats-server, which does not store every consumer that it creates.
+    pub(crate) fn add_missing_consumers(&mut self, settings: &MqttOptions, rng: &mut Rng) {
+        let acknowledged = self.subscriptions.iter().filter(|(_, qos)| **qos > 0).map(|(key, _)| key.clone());
+        for key in acknowledged.collect::<Vec<_>>() {
+            if let Some(options) = self.subscription(&key) {
+                self.subscribe(&key, options, settings, rng);
+            }
+        }
+    }
+
     /// Removes a subscription; `false` if there was none.
     pub(crate) fn unsubscribe(&mut self, key: &str) -> bool {
         self.options.remove(key);

@@ -52,7 +52,7 @@ impl ClientSession {
         {
             return Err(ServerError::TooManyTokens(String::from_utf8_lossy(subject).into_owned()));
         }
-        if self.subscriptions_max().is_some_and(|max| (self.subscriptions.len() + added) as u64 > max) {
+        if self.subscriptions_max().is_some_and(|max| (self.subscription_count() + added) as u64 > max) {
             self.log(LogLine::Error("maximum subscriptions exceeded".to_owned()));
             return Err(ServerError::MaximumSubscriptionsExceeded);
         }
@@ -73,6 +73,14 @@ impl ClientSession {
         let sid = String::from_utf8_lossy(sid);
         self.log(LogLine::Error(format!("Subscription Violation - Subject {subject:?}{group}, SID {sid}")));
         ServerError::SubscriptionViolation { subject, queue }
+    }
+
+    /// The subscriptions that count towards the limit.
+    pub(super) fn subscription_count(&self) -> usize {
+        if self.is_translated {
+            return self.subscriptions.iter().filter(|subscription| !subscription.is_exempt()).count();
+        }
+        self.subscriptions.len()
     }
 
     pub(super) fn subscriptions_max(&self) -> Option<u64> {

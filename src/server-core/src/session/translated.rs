@@ -59,14 +59,12 @@ impl ClientSession {
         self.identity.account.as_ref()
     }
 
-    /// The name of the user, if the configuration has it.
+    /// The name of the configured user, or else the one that the client has sent.
     #[must_use]
-    pub fn configured_user(&self) -> Option<&str> {
-        match &self.identity.grant.as_ref()?.login {
-            Login::SingleUser(name) | Login::User(name) | Login::Certificate(name) | Login::NoAuthUser(name) => {
-                Some(name)
-            }
-            Login::Open | Login::SystemAccountOnly | Login::Token | Login::Nkey(_) | Login::Jwt(_) => None,
+    pub fn user_name(&self) -> &str {
+        match self.identity.grant.as_ref().map(|grant| &grant.login) {
+            Some(Login::Certificate(name) | Login::NoAuthUser(name)) => name,
+            Some(_) | None => &self.options.user,
         }
     }
 
@@ -146,8 +144,8 @@ impl ClientSession {
         }
     }
 
-    /// Adds a subscription that the server needs for the client, unless it exists. No permission applies to it, now or
-    /// after a reload. Its ID is its subject.
+    /// Adds a subscription that the server needs for the client, unless it exists. No permission or limit applies to it,
+    /// now or after a reload. Its ID is its subject.
     pub fn subscribe_unchecked(&mut self, batch: &mut Batch, subject: &str, queue: Option<&str>) {
         let sid = subject.as_bytes();
         if self.subscriptions.get(sid).is_none() {
