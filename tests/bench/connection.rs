@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rustls::ClientConfig;
-use support::Stream;
+use support::{OFFERS_DEFLATE, Stream};
 
 use crate::error::BenchError;
 
@@ -35,9 +35,18 @@ impl Connection {
     /// # Errors
     /// Any error of the socket or the server.
     pub fn open(address: SocketAddr, tls: Option<&Arc<ClientConfig>>) -> Result<Self, BenchError> {
-        let stream = Stream::connect(address)?;
-        stream.socket().set_read_timeout(Some(SOCKET_TIMEOUT)).map_err(BenchError::io("setting a timeout"))?;
-        stream.socket().set_write_timeout(Some(SOCKET_TIMEOUT)).map_err(BenchError::io("setting a timeout"))?;
+        Self::log_in(connect(address)?, tls)
+    }
+
+    /// Does the same over WebSocket without TLS.
+    ///
+    /// # Errors
+    /// Any error of the socket or the server.
+    pub fn open_websocket(address: SocketAddr, offers_deflate: bool) -> Result<Self, BenchError> {
+        Self::log_in(connect(address)?.into_websocket("/", if offers_deflate { OFFERS_DEFLATE } else { "" })?, None)
+    }
+
+    fn log_in(stream: Stream, tls: Option<&Arc<ClientConfig>>) -> Result<Self, BenchError> {
         let mut connection = Self { stream, inbox: Inbox::new() };
         connection.wait_for(|frame| matches!(frame, Frame::Info))?;
         if let Some(config) = tls {
@@ -79,6 +88,13 @@ impl Connection {
             self.inbox.fill(&mut self.stream)?;
         }
     }
+}
+
+fn connect(address: SocketAddr) -> Result<Stream, BenchError> {
+    let stream = Stream::connect(address)?;
+    stream.socket().set_read_timeout(Some(SOCKET_TIMEOUT)).map_err(BenchError::io("setting a timeout"))?;
+    stream.socket().set_write_timeout(Some(SOCKET_TIMEOUT)).map_err(BenchError::io("setting a timeout"))?;
+    Ok(stream)
 }
 
 /// One thing that the server says.

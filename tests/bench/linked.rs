@@ -73,7 +73,7 @@ pub fn run(
             }
         }
     }
-    let round = &Round { server: &servers[0], peers: &servers[1..], tls: None, number, scale };
+    let round = &Round { server: &servers[0], peers: &servers[1..], tls: None, websocket: None, number, scale };
     for peer in round.peers {
         await_interest(round.server, peer)?;
         await_interest(peer, round.server)?;

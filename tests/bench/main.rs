@@ -29,6 +29,7 @@ mod requests;
 mod round;
 mod scenario;
 mod summary;
+mod websocket;
 mod wildcards;
 
 use std::fs;

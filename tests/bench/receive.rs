@@ -118,6 +118,10 @@ impl Reader {
                 let count = read_some(socket, &mut self.wire)?;
                 return counter.take_in(&self.wire[..count]);
             }
+            Stream::Websocket(framed) => {
+                let count = read_some(framed, &mut self.wire)?;
+                return counter.take_in(&self.wire[..count]);
+            }
             Stream::Tls(tls) => tls,
         };
         // rustls would read 4 KiB at a time; one large read keeps the load generator lighter than the server.

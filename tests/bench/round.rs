@@ -1,5 +1,6 @@
 //! One round: a fresh server, one scenario, its figures.
 
+use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +14,7 @@ use crate::js::Sync;
 use crate::measure::Figures;
 use crate::requests::Inboxes;
 use crate::scenario::{Scenario, Work};
-use crate::{churn, connecting, delivery, linked, memory, paced, requests, wildcards};
+use crate::{churn, connecting, delivery, linked, memory, paced, requests, websocket, wildcards};
 
 /// A folder in memory, for rows that would otherwise measure the disk.
 const TMPFS: &str = "/dev/shm";
@@ -29,6 +30,8 @@ pub struct Round<'a> {
     pub peers: &'a [Server],
     /// TLS settings of the clients, if they use TLS.
     pub tls: Option<Arc<ClientConfig>>,
+    /// The port that the clients use instead of the standard one, and whether they compress.
+    pub websocket: Option<(SocketAddr, bool)>,
     /// The number of the round, from 1; seeds the random numbers.
     pub number: u64,
     /// Fraction of the defined message counts.
@@ -41,7 +44,7 @@ impl Round<'_> {
     /// # Errors
     /// Any error of the socket or the server.
     pub fn connect(&self) -> Result<Connection, BenchError> {
-        Connection::open(self.server.address(), self.tls.as_ref())
+        self.connect_to(self.server)
     }
 
     /// Opens a connection for a subscriber: to the other servers in turn, or to the only server.
@@ -49,8 +52,14 @@ impl Round<'_> {
     /// # Errors
     /// Any error of the socket or the server.
     pub fn connect_subscriber(&self, index: usize) -> Result<Connection, BenchError> {
-        let server = self.peers.iter().cycle().nth(index).unwrap_or(self.server);
-        Connection::open(server.address(), self.tls.as_ref())
+        self.connect_to(self.peers.iter().cycle().nth(index).unwrap_or(self.server))
+    }
+
+    fn connect_to(&self, server: &Server) -> Result<Connection, BenchError> {
+        match self.websocket {
+            Some((address, offers_deflate)) => Connection::open_websocket(address, offers_deflate),
+            None => Connection::open(server.address(), self.tls.as_ref()),
+        }
     }
 
     /// Waits until the first server knows the subscriptions of the others.
@@ -105,6 +114,7 @@ pub fn run(
     }
     match scenario.work {
         Work::Linked(topology, task) => return linked::run(implementation, topology, task, number, scale),
+        Work::Websocket(task) => return websocket::run(implementation, task, number, scale),
         Work::JetStream(work) => {
             launch = launch.config(work.sync.config(implementation));
             if work.sync == Sync::Lazy && work.task.is_on_tmpfs() && Path::new(TMPFS).is_dir() {
@@ -142,9 +152,9 @@ fn perform(
     (tls, number, scale): (Option<Arc<ClientConfig>>, u64, f64),
     work: Work,
 ) -> Result<Figures, BenchError> {
-    let round = &Round { server, peers: &[], tls, number, scale };
+    let round = &Round { server, peers: &[], tls, websocket: None, number, scale };
     match work {
-        Work::Linked(..) => unreachable!("these scenarios start their own servers"),
+        Work::Linked(..) | Work::Websocket(_) => unreachable!("these scenarios start their own servers"),
         Work::Reopen(reopening) => reopening.run(server, scale),
         Work::Recover(recovery) => {
             recovery.load(round)?;

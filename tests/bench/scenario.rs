@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::delivery::{Delivery, Routing};
 use crate::js::{ApiTask, CrowdTask, Ending, JsWork, Publish, Recovery, Reopening, Storage, Subjects, Sync, Task};
 use crate::linked::{LinkedTask, Topology};
+use crate::websocket::WebsocketTask;
 
 /// One row of the report.
 #[derive(Clone, Debug)]
@@ -68,6 +69,8 @@ pub enum Work {
     },
     /// Several servers.
     Linked(Topology, LinkedTask),
+    /// Clients over WebSocket.
+    Websocket(WebsocketTask),
     /// Streams, consumers, buckets.
     JetStream(JsWork),
     /// Starting again on a stream that is there.
@@ -114,6 +117,7 @@ pub fn all() -> Vec<Scenario> {
     rows.extend(delivering());
     rows.extend(others());
     rows.extend(over_tls());
+    rows.extend(over_websocket());
     rows.extend(stream_publishing());
     rows.extend(stream_reading());
     rows.extend(stream_requests());
@@ -195,6 +199,22 @@ fn over_tls() -> Vec<Scenario> {
         ("tls.connect", Work::Connect { threads: 1, each: 1000 }, 0.45),
     ]
     .map(|(name, work, goal)| Scenario { name, work, is_tls: true, goal: cpu(goal) })
+    .into()
+}
+
+fn over_websocket() -> Vec<Scenario> {
+    let deliver =
+        |is_compressed| WebsocketTask::Deliver { delivery: Delivery::one_to_one(128, 2_000_000), is_compressed };
+    [
+        ("ws.1to1.128", deliver(false), cpu(0.4)),
+        ("ws.deflate.1to1.128", deliver(true), cpu(0.6)),
+        (
+            "ws.mem.conn2000",
+            WebsocketTask::Idle { count: 2000 },
+            Goal { item_bytes: Some(8.0 * 1024.0), ..Goal::default() },
+        ),
+    ]
+    .map(|(name, task, goal)| plain(name, Work::Websocket(task), goal))
     .into()
 }
 

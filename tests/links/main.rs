@@ -31,4 +31,5 @@ mod routes;
 mod samples;
 mod system;
 mod tls;
+mod websocket;
 mod wire;

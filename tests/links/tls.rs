@@ -13,7 +13,7 @@ use crate::network::{MIXES, ROUTES_PER_PEER, eventually, in_mixes, run, wide_mix
 use crate::routes::await_mesh;
 
 /// The certificate, key and trusted authority of one server.
-struct Identity {
+pub struct Identity {
     directory: TempDir,
     certificate: Certificate,
 }
@@ -26,11 +26,11 @@ impl Identity {
         Self { directory, certificate }
     }
 
-    fn of(authority: &TestAuthority) -> Self {
+    pub fn of(authority: &TestAuthority) -> Self {
         Self::new(authority, "127.0.0.1", authority)
     }
 
-    fn block(&self, more: &str) -> String {
+    pub fn block(&self, more: &str) -> String {
         let [own, key, ca] = ["own.pem", "own-key.pem", "ca.pem"].map(|name| self.directory.path().join(name));
         format!("tls {{ cert_file: {own:?}, key_file: {key:?}, ca_file: {ca:?}, timeout: 60\n{more} }}")
     }
@@ -48,7 +48,7 @@ impl Identity {
     }
 }
 
-fn authority(name: &str) -> TestAuthority {
+pub fn authority(name: &str) -> TestAuthority {
     TestAuthority::new(name).unwrap()
 }
 

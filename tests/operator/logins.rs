@@ -2,11 +2,11 @@
 
 use nkeys::KeyPair;
 use serde_json::json;
-use support::ReservedPort;
+use support::{Peer, ReservedPort, Stream};
 
 use crate::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::tokens::{Operator, User, account_keys, base64, merged, now, sign, user};
-use crate::{eventually, on_both, other, start};
+use crate::{PATIENCE, eventually, on_both, other, start};
 
 #[test]
 fn valid_and_invalid_claims() {
@@ -69,6 +69,33 @@ fn valid_and_invalid_claims() {
             format!("{}.{old}.{}", base64(r#"{"typ":"jwt","alg":"ed25519"}"#), base64(a.sign(old.as_bytes()).unwrap()));
         assert_eq!(Client::login(&server, &User { key, jwt })?.run("SUB a 1\r\n")?, "", "version 1");
         assert!(!server.log().contains(&bearer));
+        Ok(())
+    });
+}
+
+#[test]
+fn a_browser_sends_its_jwt_in_a_cookie() {
+    let (operator, [a]) = (Operator::new(), account_keys());
+    let bearer = |types: &[&str]| user(&a, json!({"bearer_token": true, "allowed_connection_types": types})).jwt;
+    let cases = [
+        (bearer(&["WEBSOCKET"]), String::new(), ACCEPTED),
+        (bearer(&["STANDARD"]), String::new(), REJECTED),
+        (user(&a, json!({})).jwt, String::new(), REJECTED),
+        ("a.b.c".to_owned(), bearer(&[]), ACCEPTED),
+    ];
+    let accounts = [operator.account(&a, json!({}))];
+    on_both(|implementation| {
+        let port = ReservedPort::new()?;
+        let block = format!("listen: \"{}\", no_tls: true, jwt_cookie: id, handshake_timeout: \"60s\"", port.address());
+        let _server =
+            start(implementation, &operator.config(&format!("resolver: MEMORY\nwebsocket {{ {block} }}"), &accounts))?;
+        for (cookie, jwt, expected) in &cases {
+            let stream = Stream::connect(port.address())?.into_websocket("/", &format!("Cookie: id={cookie}\r\n"))?;
+            let mut client = Client(Peer::over(stream, port.address()));
+            client.0.set_patience(PATIENCE);
+            client.0.send(format!("CONNECT {}\r\nPING\r\n", json!({"verbose": false, "jwt": jwt})))?;
+            assert_eq!(client.line()?, *expected);
+        }
         Ok(())
     });
 }

@@ -16,6 +16,7 @@
 //! | `mount.rs` | a disk whose power can be cut |
 //! | `stream.rs` | a socket, plain or with TLS on it |
 //! | `tls.rs` | a throw-away certificate authority and client settings |
+//! | `websocket.rs` | frames, and a stream of bytes in them |
 //! | `http.rs` | one GET of a monitoring endpoint |
 //! | `wait.rs` | the one polling loop |
 //! | `port.rs` | free and reserved ports |
@@ -35,6 +36,7 @@ mod server;
 mod stream;
 mod tls;
 mod wait;
+mod websocket;
 
 pub use error::{Error, Result};
 pub use http::{HttpResponse, http_get, http_get_tls};
@@ -50,3 +52,4 @@ pub use server::Server;
 pub use stream::Stream;
 pub use tls::{Certificate, TestAuthority, trusting_client, unverifying_client};
 pub use wait::wait_until;
+pub use websocket::{Frame, Framed, OFFERS_DEFLATE, deflate, inflate, upgrade_request};

@@ -9,7 +9,7 @@ use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
 use socket2::{Domain, Socket, Type};
 
-use crate::{Error, Result};
+use crate::{Error, Framed, Result};
 
 /// How long connecting may take.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(10);
@@ -24,6 +24,8 @@ pub enum Stream {
     Plain(TcpStream),
     /// Bytes through TLS.
     Tls(Box<StreamOwned<ClientConnection, TcpStream>>),
+    /// Bytes in WebSocket frames, on one of the others.
+    Websocket(Box<Framed>),
 }
 
 impl Stream {
@@ -55,14 +57,14 @@ impl Stream {
         connect().map_err(Error::io(format!("connecting to {address}")))
     }
 
-    /// Puts TLS on the connection and performs the handshake. Nothing changes if TLS is already on it.
+    /// Puts TLS on the connection and performs the handshake. Nothing changes if TLS or WebSocket is already on it.
     ///
     /// # Errors
     /// [`Error::Tls`] or [`Error::Io`] when the handshake fails.
     pub fn into_tls(self, config: &Arc<ClientConfig>, server_name: &str) -> Result<Self> {
         let mut socket = match self {
             Self::Plain(socket) => socket,
-            tls @ Self::Tls(_) => return Ok(tls),
+            other @ (Self::Tls(_) | Self::Websocket(_)) => return Ok(other),
         };
         let name = ServerName::try_from(server_name.to_owned())
             .map_err(|_| rustls::Error::General(format!("\"{server_name}\" is no server name")))?;
@@ -78,6 +80,7 @@ impl Stream {
         match self {
             Self::Plain(socket) => socket,
             Self::Tls(tls) => &tls.sock,
+            Self::Websocket(framed) => framed.below.socket(),
         }
     }
 
@@ -86,6 +89,7 @@ impl Stream {
         match self {
             Self::Plain(_) => None,
             Self::Tls(tls) => Some(&tls.conn),
+            Self::Websocket(framed) => framed.below.tls(),
         }
     }
 }
@@ -95,6 +99,7 @@ impl Read for Stream {
         match self {
             Self::Plain(socket) => socket.read(buffer),
             Self::Tls(tls) => tls.read(buffer),
+            Self::Websocket(framed) => framed.read(buffer),
         }
     }
 }
@@ -104,6 +109,7 @@ impl Write for Stream {
         match self {
             Self::Plain(socket) => socket.write(bytes),
             Self::Tls(tls) => tls.write(bytes),
+            Self::Websocket(framed) => framed.write(bytes),
         }
     }
 
@@ -111,6 +117,7 @@ impl Write for Stream {
         match self {
             Self::Plain(socket) => socket.flush(),
             Self::Tls(tls) => tls.flush(),
+            Self::Websocket(framed) => framed.flush(),
         }
     }
 }

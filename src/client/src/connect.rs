@@ -124,6 +124,10 @@ fn connect_options(
     if context.tls_first {
         options = options.tls_first();
     }
+    // The library would take the advertised WebSocket ports of a cluster for ordinary ones.
+    if parse_servers(context)?.iter().any(ServerAddr::is_websocket) {
+        options = options.ignore_discovered_servers();
+    }
     if !context.inbox_prefix.is_empty() {
         options = options.custom_inbox_prefix(&context.inbox_prefix);
     }

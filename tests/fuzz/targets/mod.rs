@@ -16,6 +16,7 @@ mod state_files;
 mod subjects;
 mod tokens;
 mod transform;
+mod websocket;
 
 /// A function to be fuzzed.
 #[derive(Clone, Copy, Debug)]
@@ -33,6 +34,8 @@ pub const TARGETS: &[Target] = &[
     Target { name: "client", run: client::run, words: client::WORDS },
     Target { name: "peer", run: peers::run_operations, words: peers::WORDS },
     Target { name: "s2", run: peers::run_chunks, words: &[] },
+    Target { name: "websocket_frames", run: websocket::run_frames, words: &[] },
+    Target { name: "websocket_upgrade", run: websocket::run_upgrade, words: websocket::WORDS },
     Target { name: "headers", run: headers::run, words: headers::WORDS },
     Target { name: "connect", run: connect::run, words: connect::WORDS },
     Target { name: "config", run: config::run, words: config::WORDS },
