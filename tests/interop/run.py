@@ -2,7 +2,7 @@
 
     NATS_RS_BIN=… NATS_SERVER=… tests/interop/run.py [--client NAME]... [SCENARIO]...
 
-What is expected stands in scenarios.py, what each client does in its own folder. Where `clients.SCENARIO` stands in tests/differences.md,
+What is expected stands in scenarios.py and websocket.py, what each client does in its own folder. Where `clients.SCENARIO` stands in tests/differences.md,
 nats-server must come to something else. A client is one process (the runner), which is told line by line, as
 JSON, which scenario to run on which server; see nats_py/runner.py. A scenario that fails on nats-server is a fault of the scenario, and
 fails too.
@@ -24,6 +24,7 @@ import time
 
 import nkeys
 import trustme
+import websocket
 from scenarios import EXCEPTIONS, LANGUAGES, SCENARIOS
 from server import Server
 
@@ -31,6 +32,10 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 # How long a runner may be silent; a scenario ends itself before.
 SILENCE_MAX_SECONDS = 90
+ALL_SCENARIOS = {**SCENARIOS, **websocket.BROWSER}
+ALL_CLIENTS = [*LANGUAGES, *websocket.CLIENTS]
+# Several runners need the Node packages.
+INSTALLING = threading.Lock()
 
 
 class Runner:
@@ -126,15 +131,22 @@ def runner(client):
     if client == "async-nats":
         return Runner([program("ASYNC_NATS_RUNNER", "build it with `cargo build -p tests --bin async_nats_scenarios`")], {})
     node = program("NODE", "./tests/run finds or installs it")
-    return Runner([node, str(HERE / "transport_node" / "runner.mjs")], {"NODE_PACKAGES": node_packages()})
+    with INSTALLING:
+        environment = {"NODE_PACKAGES": node_packages()}
+    if client == "chromium":
+        chromium = shutil.which("chromium") or sys.exit("tests/interop: chromium is not on the PATH (Debian: apt-get install chromium)")
+        return Runner([sys.executable, str(HERE / "browser" / "runner.py"), chromium], environment)
+    return Runner([node, str(HERE / "transport_node" / "runner.mjs")], environment)
 
 
-def outcome_of(client, scenario, command, folder):
-    seed, config = make_seed(), SCENARIOS[scenario][0]
+def outcome_of(client, scenario, command, folder, over_websocket):
+    seed, config = make_seed(), (websocket.block(scenario) if over_websocket else "") + ALL_SCENARIOS[scenario][0]
     server = Server(command, config.replace("$NKEY", nkeys.from_seed(seed.encode()).public_key.decode()), folder)
     request = {"certificates": str(folder), "seed": seed, "stranger_seed": make_seed()}
     try:
         server.start()
+        if over_websocket:
+            request["websocket"] = f"ws://127.0.0.1:{server.websocket_port}"
         return client.run(scenario, server, request)
     finally:
         server.close()
@@ -142,7 +154,7 @@ def outcome_of(client, scenario, command, folder):
 
 def expectation(client, scenario):
     """What is expected, as JSON."""
-    return json.loads(json.dumps(SCENARIOS[scenario][1]).replace("$LANGUAGE", LANGUAGES[client]))
+    return json.loads(json.dumps(ALL_SCENARIOS[scenario][1]).replace("$LANGUAGE", LANGUAGES.get(client, "")))
 
 
 def meant_differences():
@@ -156,15 +168,16 @@ def meant_differences():
 
 def run_client(name, scenarios, servers, folder, differences):
     """Runs a client's scenarios on both servers; gives how many failed."""
-    process = runner(name)
-    needed = set(SCENARIOS) - {scenario for client, scenario in EXCEPTIONS if client == name}
-    if needed != process.scenarios:
-        lacks, has = sorted(needed - process.scenarios), sorted(process.scenarios - needed)
+    client, repeated = websocket.CLIENTS.get(name, (name, []))
+    process = runner(client)
+    needed = set(repeated) or set(SCENARIOS) - {scenario for client, scenario in EXCEPTIONS if client == name}
+    lacks, has = sorted(needed - process.scenarios), [] if repeated else sorted(process.scenarios - needed)
+    if lacks or has:
         raise SystemExit(f"tests/interop: {name} lacks the scenarios {lacks}, and has {has}, which it isn't asked for")
     failed = 0
-    for scenario in [scenario for scenario in scenarios if scenario in process.scenarios]:
+    for scenario in [scenario for scenario in scenarios if scenario in needed]:
         begin, expected = time.monotonic(), expectation(name, scenario)
-        got = {side: outcome_of(process, scenario, command, folder) for side, command in servers.items()}
+        got = {side: outcome_of(process, scenario, command, folder, bool(repeated)) for side, command in servers.items()}
         wrong = {
             side: outcome
             for side, outcome in got.items()
@@ -186,11 +199,11 @@ def report(client, scenario, expected, wrong, seconds):
 
 def arguments():
     parser = argparse.ArgumentParser(description="Runs the scenarios of the official clients on nats-server and on ours.")
-    parser.add_argument("--client", action="append", choices=list(LANGUAGES), help="only this client")
+    parser.add_argument("--client", action="append", choices=ALL_CLIENTS, help="only this client")
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO", help="only these scenarios")
     asked = parser.parse_args()
     for scenario in asked.scenarios:
-        if scenario not in SCENARIOS:
+        if scenario not in ALL_SCENARIOS:
             parser.error(f"there is no scenario {scenario}")
     return asked
 
@@ -201,11 +214,11 @@ def main():
         "nats-server": [program("NATS_SERVER", "./tests/run installs it")],
         "nats-rs": [program("NATS_RS_BIN", "build it with `cargo build -p nats-rs`"), "serve"],
     }
-    clients, differences = asked.client or list(LANGUAGES), meant_differences()
+    clients, differences = asked.client or ALL_CLIENTS, meant_differences()
     with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
         make_certificates(pathlib.Path(folder))
         work = [
-            pool.submit(run_client, client, asked.scenarios or list(SCENARIOS), servers, pathlib.Path(folder), differences)
+            pool.submit(run_client, client, asked.scenarios or list(ALL_SCENARIOS), servers, pathlib.Path(folder), differences)
             for client in clients
         ]
         failed = sum(done.result() for done in work)

@@ -54,12 +54,13 @@ class Server:
         self.choose_ports(config)
 
     def choose_ports(self, config):
-        self.port, self.monitor_port = free_port(), free_port()
+        self.port, self.monitor_port, self.websocket_port = free_port(), free_port(), free_port()
         self.config = config
         self.write_config(config)
 
     def write_config(self, config):
         head = f'listen: "127.0.0.1:{self.port}"\nhttp: "127.0.0.1:{self.monitor_port}"\nserver_name: S1\n'
+        config = config.replace("$WEBSOCKET_PORT", str(self.websocket_port))
         self.config_file.write_text(head + config.replace("$CERTIFICATES", str(self.certificates)).replace("$STORE", self.folder.name))
 
     def start(self):

@@ -153,7 +153,7 @@ fn browsers_get_small_frames_and_only_longer_writes_are_compressed() {
     const CHROME: &str = "User-Agent: Mozilla/5.0 Chrome/120 Safari/537.36\r\n";
     const SAFARI: &str = "User-Agent: Mozilla/5.0 Version/17 Safari/605.1\r\n";
     let mut random = Random::new(1);
-    let text: String = (0..30_000).map(|_| char::from(b'a' + random.below(16) as u8)).collect();
+    let text: String = (0..4000).map(|_| format!("{{\"number\":{}}}", random.below(100_000))).collect();
     on_both(|implementation| {
         let server = Running::start(implementation, "compression: true", "")?;
         for (agent, offer, has_large_frames) in [

@@ -22,7 +22,9 @@ fn reports(implementation: Implementation, block: &str, rest: &str, tls: Option<
     }
     peer.send(CONNECT)?;
     flush(&mut peer)?;
-    let (varz, listed) = (server.get("/varz")?, server.get("/connz")?["connections"][0].take());
+    let (mut varz, listed) = (server.get("/varz")?, server.get("/connz")?["connections"][0].take());
+    // These certificates expire after the last time that nats-rs can show.
+    varz["websocket"]["tls_cert_not_after"] = json!(varz["websocket"]["tls_cert_not_after"].is_string());
     let connection = ["kind", "type", "ip", "tls_version", "tls_first"].map(|key| listed[key].clone());
     let mut ports = Value::Null;
     eventually("the ports file", || {

@@ -108,7 +108,8 @@ pub(crate) struct Driver {
     blocked: Option<Blocked>,
     /// Whether the peer has let a write deadline pass and was spared; it is told apart in the log.
     is_slow_consumer: bool,
-    turn_bytes: usize,
+    /// What the connection has handled since it last let others have their turn.
+    pub(crate) turn_bytes: usize,
     /// While the client has to log in: how many of its bytes were last told to be kept.
     newcomer: Option<usize>,
     /// The peer's side of the socket is closed.

@@ -14,6 +14,8 @@ pub(crate) struct Server {
     pub(crate) seed: String,
     pub(crate) stranger_seed: String,
     certificates: PathBuf,
+    /// The URL to use instead of the standard port.
+    websocket: Option<String>,
 }
 
 impl Server {
@@ -23,11 +25,17 @@ impl Server {
         let port =
             request["port"].as_u64().and_then(|port| u16::try_from(port).ok()).ok_or("the request lacks the port")?;
         let certificates = PathBuf::from(text("certificates")?);
-        Ok(Self { port, seed: text("seed")?, stranger_seed: text("stranger_seed")?, certificates })
+        Ok(Self {
+            port,
+            seed: text("seed")?,
+            stranger_seed: text("stranger_seed")?,
+            certificates,
+            websocket: text("websocket").ok(),
+        })
     }
 
     pub(crate) fn url(&self) -> String {
-        format!("nats://127.0.0.1:{}", self.port)
+        self.websocket.clone().unwrap_or_else(|| format!("nats://127.0.0.1:{}", self.port))
     }
 
     /// The path of a file with a certificate or a key.

@@ -31,13 +31,14 @@ class Server:
 
     def __init__(self, request):
         self.port = request["port"]
+        self.websocket = request.get("websocket")
         self.certificates = request["certificates"]
         self.seed = request["seed"]
         self.stranger_seed = request["stranger_seed"]
         self.clients = []
 
     def url(self, scheme="nats"):
-        return f"{scheme}://127.0.0.1:{self.port}"
+        return self.websocket or f"{scheme}://127.0.0.1:{self.port}"
 
     async def connect(self, servers=None, **options):
         """Connects; what is connected here is closed after the scenario. Doesn't reconnect unless told to."""

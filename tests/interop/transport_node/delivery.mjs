@@ -56,7 +56,7 @@ export async function binary_and_empty_payloads(server) {
   client.publish("bytes", every);
   client.publish("bytes");
   const [first, second] = [await inbox.next(), await inbox.next()];
-  return { "every byte": Buffer.compare(first.data, every) === 0, empty: second.data.length };
+  return { "every byte": first.data.join() === every.join(), empty: second.data.length };
 }
 
 export async function subjects_beyond_ascii(server) {

@@ -37,6 +37,7 @@ const FILES: &[(&str, &str)] = &[
     ("accounts.conf", include_str!("../../../../configs/accounts.conf")),
     ("mappings.conf", include_str!("../../../../configs/mappings.conf")),
     ("monitoring.conf", include_str!("../../../../configs/monitoring.conf")),
+    ("websocket.conf", include_str!("../../../../configs/websocket.conf")),
     ("logging.conf", include_str!("../../../../configs/logging.conf")),
 ];
 

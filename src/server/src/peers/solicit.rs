@@ -83,8 +83,13 @@ async fn connect(dial: &Dial) -> Result<Accepted, String> {
 /// The addresses of `url`, which is that of the server or of its proxy, beginning with a random one.
 async fn addresses(dial: &Dial, url: &ServerUrl) -> Result<Vec<SocketAddr>, String> {
     let host = url.host.clone();
-    let default = if url.scheme == "http" { HTTP_PORT } else { LEAFNODE_PORT };
-    let port = url.port.or((dial.kind() == PortKind::Leafnode).then_some(default)).filter(|_| !host.is_empty());
+    let default = match url.scheme.as_str() {
+        "http" => Some(HTTP_PORT),
+        // The connection to a proxy has no TLS, so port 443 would not do.
+        "https" => None,
+        _ => Some(LEAFNODE_PORT),
+    };
+    let port = url.port.or(default.filter(|_| dial.kind() == PortKind::Leafnode)).filter(|_| !host.is_empty());
     let port = port.ok_or("a URL lacks its host or port; write nats://host:port")?;
     if let Some(address) = dial.address.or(host.parse::<IpAddr>().ok().map(|ip| SocketAddr::new(ip, port))) {
         return Ok(vec![address]);
