@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::{io, thread};
 
 use serde_json::{Value, json};
-use support::{Peer, Stream};
+use support::{Peer, Stream, matches_pattern};
 
 use crate::client::{exchange_as, sync};
 use crate::comparison::{Observations, compare};
@@ -49,6 +49,7 @@ fn every_kind_of_framing_carries_a_leafnode() {
     let cases = [
         ("compression: true", "ws_compression: true, compression: s2_fast", "off"),
         ("", "compression: off", "off"),
+        ("", "compression: s2_better", "s2_*"),
         ("", "ws_compression: true, ws_no_masking: true, compression: s2_fast", "s2_fast"),
         ("compression: true", "ws_compression: true, ws_no_masking: true", "off"),
     ];
@@ -57,7 +58,8 @@ fn every_kind_of_framing_carries_a_leafnode() {
         let b = network.start("B", &[ACCOUNTS, &spoke_to("ws://one:pw@<A.ws>/behind/proxy", remote)]);
         exchange(&a, &b, 150_000);
         for node in [&a, &b] {
-            assert_eq!(node.get("/leafz")["leafs"][0]["compression"], compression, "{}", node.name);
+            let shown = node.get("/leafz")["leafs"][0]["compression"].take();
+            assert!(matches_pattern(compression, shown.as_str().unwrap()), "{}: {shown}", node.name);
             assert!(node.logged("- lid_ws:") > 0);
         }
     });

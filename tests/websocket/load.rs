@@ -170,7 +170,8 @@ fn a_pong_never_interrupts_a_frame() -> Result<()> {
                     0xc2 => received.extend(support::inflate(&frame.payload).expect("a valid message")),
                     other => panic!("a frame begins with {other:#x}"),
                 }
-                is_complete |= received.len() >= expected.len() && without_pings(&received).len() == expected.len();
+                is_complete = is_complete
+                    || (received.len() >= expected.len() && without_pings(&received).len() == expected.len());
             }
         }
         assert!(without_pings(&received).as_bytes() == expected, "{subject}");

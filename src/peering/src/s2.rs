@@ -7,6 +7,8 @@
 //! | 4 | 4 | masked CRC-32C of the plain content, little endian |
 //! | 8 | | content |
 //!
+//! On a WebSocket connection, nats-server compresses the frames with their headers, so the stream is outside of them.
+//!
 //! Source: Snappy framing format; S2 uses it with another identifier and larger chunks.
 
 use std::borrow::Cow;
@@ -100,6 +102,8 @@ struct State {
     written: u64,
     /// How many bytes precede the stream.
     start: Option<u64>,
+    /// Below WebSocket frames: whether the bytes that precede the stream are written.
+    has_reached_start: bool,
     has_identifier: bool,
     /// The end of a chunk that the socket has not taken.
     waiting: Vec<u8>,
@@ -110,6 +114,23 @@ impl Compressor {
     #[must_use]
     pub fn wrap(&self, link: impl Link + 'static) -> Box<dyn Link> {
         Box::new(CompressingLink { compressor: self.clone(), link })
+    }
+
+    /// Does the same for a link that makes WebSocket frames and writes them to [`Self::below_frames`].
+    #[must_use]
+    pub fn wrap_framing(&self, link: impl Link + 'static) -> Box<dyn Link> {
+        Box::new(FramingLink { compressor: self.clone(), link })
+    }
+
+    /// The link that compresses frames on their way to `link`.
+    pub fn below_frames(&self, link: impl Link) -> impl Link {
+        BelowFrames(CompressingLink { compressor: self.clone(), link })
+    }
+
+    /// Whether a part of a chunk waits for the socket.
+    #[must_use]
+    pub fn has_waiting(&self) -> bool {
+        !self.0.lock().waiting.is_empty()
     }
 
     /// The current level, as reports name it.
@@ -146,6 +167,12 @@ impl<L: Link> CompressingLink<L> {
         Ok(())
     }
 
+    fn compress(&self, state: &mut State, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        self.send_waiting(state)?;
+        let content = front(parts, WRITE_BYTES_MAX);
+        self.write_chunk(state, content).map(|()| content.len())
+    }
+
     /// Writes one chunk, and keeps what the socket does not take.
     fn write_chunk(&self, state: &mut State, content: &[u8]) -> io::Result<()> {
         let encoded = ENCODER.with_borrow_mut(|encoder| match state.level {
@@ -174,20 +201,26 @@ impl<L: Link> CompressingLink<L> {
     }
 }
 
+impl State {
+    /// The bytes that still precede the stream, once that is known.
+    fn plain_left(&self) -> Option<usize> {
+        self.start.map(|start| usize::try_from(start.saturating_sub(self.written)).unwrap_or(usize::MAX))
+    }
+}
+
+/// At most `bytes_max` bytes of the first part that has any.
+fn front<'a>(parts: &'a [IoSlice<'_>], bytes_max: usize) -> &'a [u8] {
+    parts.iter().find(|part| !part.is_empty()).map_or(&[], |part| &part[..part.len().min(bytes_max)])
+}
+
 impl<L: Link> Link for CompressingLink<L> {
     fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         let state = &mut *self.compressor.0.lock();
-        let first: &[u8] = parts.iter().find(|part| !part.is_empty()).map_or(&[], |part| part);
-        let count =
-            match state.start.map(|start| usize::try_from(start.saturating_sub(state.written)).unwrap_or(usize::MAX)) {
-                None => self.link.try_write(parts)?,
-                Some(0) => {
-                    self.send_waiting(state)?;
-                    let content = &first[..first.len().min(WRITE_BYTES_MAX)];
-                    return self.write_chunk(state, content).map(|()| content.len());
-                }
-                Some(plain) => self.link.try_write(&[IoSlice::new(&first[..first.len().min(plain)])])?,
-            };
+        let count = match state.plain_left() {
+            None => self.link.try_write(parts)?,
+            Some(0) => return self.compress(state, parts),
+            Some(plain) => self.link.try_write(&[IoSlice::new(front(parts, plain))])?,
+        };
         state.written += count as u64;
         Ok(count)
     }
@@ -199,6 +232,56 @@ impl<L: Link> Link for CompressingLink<L> {
 
     fn wake(&self) {
         self.link.wake();
+    }
+}
+
+/// Finds the start of the stream in the bytes that become frames. It ends a frame there, and holds no lock while writing.
+struct FramingLink<L> {
+    compressor: Compressor,
+    link: L,
+}
+
+impl<L: Link> Link for FramingLink<L> {
+    fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        let (plain_left, has_reached_start) = {
+            let state = self.compressor.0.lock();
+            (state.plain_left(), state.has_reached_start)
+        };
+        if plain_left == Some(0) && !has_reached_start {
+            self.link.try_flush()?;
+            self.compressor.0.lock().has_reached_start = true;
+        }
+        let count = match plain_left {
+            None | Some(0) => self.link.try_write(parts)?,
+            Some(plain) => self.link.try_write(&[IoSlice::new(front(parts, plain))])?,
+        };
+        self.compressor.0.lock().written += count as u64;
+        Ok(count)
+    }
+
+    fn try_flush(&self) -> io::Result<()> {
+        self.link.try_flush()
+    }
+
+    fn wake(&self) {
+        self.link.wake();
+    }
+}
+
+struct BelowFrames<L>(CompressingLink<L>);
+
+impl<L: Link> Link for BelowFrames<L> {
+    fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        let state = &mut *self.0.compressor.0.lock();
+        if state.has_reached_start { self.0.compress(state, parts) } else { self.0.link.try_write(parts) }
+    }
+
+    fn try_flush(&self) -> io::Result<()> {
+        self.0.try_flush()
+    }
+
+    fn wake(&self) {
+        self.0.wake();
     }
 }
 

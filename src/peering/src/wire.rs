@@ -147,6 +147,11 @@ impl Wire {
         self.settings.port(self.kind)
     }
 
+    /// Whether the session receives S2 chunks. Around WebSocket frames, the shell has removed them.
+    pub(crate) fn reads_chunks(&self) -> bool {
+        self.compression.has_begun && !self.connection.is_websocket()
+    }
+
     pub(crate) fn ping_interval(&self) -> Duration {
         self.view.settings.ping_interval_of(&self.connection, self.port().ping_interval)
     }

@@ -89,7 +89,12 @@ impl Session {
             }
             ConnectionSetup::Peer(setup) => {
                 let (compressor, peering) = (Compressor::default(), Arc::clone(&shared.peering));
-                let connection = connect(compressor.wrap(socket_side), PEER_PENDING_MAX);
+                let link = if arrival.is_websocket {
+                    compressor.wrap_framing(socket_side)
+                } else {
+                    compressor.wrap(socket_side)
+                };
+                let connection = connect(link, PEER_PENDING_MAX);
                 let session =
                     PeerSession::new(published, peering, Arc::clone(&connection), setup, compressor, new_nonce());
                 (Self::Peer(Box::new(session)), connection)

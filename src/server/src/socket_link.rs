@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use std::task::Waker;
 
 use parking_lot::{Mutex, RwLock};
+use peering::Compressor;
 use rustix::net::SendFlags;
 use server_core::Link;
 use tokio::net::tcp::OwnedWriteHalf;
@@ -51,8 +52,7 @@ impl OwnerWaker {
 pub(crate) struct SocketLink {
     socket: RwLock<Option<OwnedWriteHalf>>,
     tls: OnceLock<Box<TlsSide>>,
-    /// Its lock is held while framing and sending, and is taken before that of TLS.
-    frames: OnceLock<Box<Mutex<FrameWriter>>>,
+    frames: OnceLock<Box<FrameSide>>,
     /// Wakes the owner.
     pub(crate) owner: OwnerWaker,
 }
@@ -64,6 +64,15 @@ struct TlsSide {
     stream: Mutex<TlsStream>,
     /// Whether records wait for the socket, to spare the lock those who only ask.
     has_waiting: AtomicBool,
+}
+
+/// The WebSocket side of a socket.
+#[derive(Debug)]
+struct FrameSide {
+    /// Its lock is held while framing and sending, and is taken before those of the compressor and of TLS.
+    writer: Mutex<FrameWriter>,
+    /// Of a leafnode: S2, which encloses the frames.
+    compressor: Option<Compressor>,
 }
 
 /// A connection that has got TLS already.
@@ -104,14 +113,14 @@ impl SocketLink {
     }
 
     /// From now on everything is written in WebSocket frames. Only the first call counts.
-    pub(crate) fn begin_frames(&self, writer: FrameWriter) {
-        self.frames.get_or_init(|| Box::new(Mutex::new(writer)));
+    pub(crate) fn begin_frames(&self, writer: FrameWriter, compressor: Option<Compressor>) {
+        self.frames.get_or_init(|| Box::new(FrameSide { writer: Mutex::new(writer), compressor }));
     }
 
     /// Changes the writer of frames, if there is one. [`Self::flush`] sends the frames that this prepares.
     pub(crate) fn with_frames(&self, change: impl FnOnce(&mut FrameWriter)) {
         if let Some(frames) = self.frames.get() {
-            change(&mut frames.lock());
+            change(&mut frames.writer.lock());
         }
     }
 
@@ -154,8 +163,9 @@ impl SocketLink {
 
     /// Whether frames or records wait until the socket takes bytes.
     pub(crate) fn has_waiting(&self) -> bool {
-        self.frames.get().is_some_and(|frames| frames.lock().has_waiting())
-            || self.tls.get().is_some_and(|side| side.has_waiting.load(Ordering::Acquire))
+        self.frames.get().is_some_and(|frames| {
+            frames.writer.lock().has_waiting() || frames.compressor.as_ref().is_some_and(Compressor::has_waiting)
+        }) || self.tls.get().is_some_and(|side| side.has_waiting.load(Ordering::Acquire))
     }
 
     /// Says goodbye as TLS wants it, if that can be done without waiting.
@@ -168,7 +178,14 @@ impl SocketLink {
     pub(crate) fn write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         match self.frames.get() {
             None => self.write_stream(parts),
-            Some(frames) => frames.lock().write(parts, |parts| self.write_stream(parts)),
+            Some(frames) => frames.writer.lock().write(parts, |parts| self.write_frames(frames, parts)),
+        }
+    }
+
+    fn write_frames(&self, frames: &FrameSide, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        match &frames.compressor {
+            None => self.write_stream(parts),
+            Some(compressor) => compressor.below_frames(StreamLink(self)).try_write(parts),
         }
     }
 
@@ -186,8 +203,15 @@ impl SocketLink {
     /// `WouldBlock` when some are left. Anything else ends the connection.
     pub(crate) fn flush(&self) -> io::Result<()> {
         if let Some(frames) = self.frames.get() {
-            frames.lock().flush(|parts| self.write_stream(parts))?;
+            frames.writer.lock().flush(|parts| self.write_frames(frames, parts))?;
+            if let Some(compressor) = &frames.compressor {
+                return compressor.below_frames(StreamLink(self)).try_flush();
+            }
         }
+        self.flush_records()
+    }
+
+    fn flush_records(&self) -> io::Result<()> {
         let Some(side) = self.tls.get().filter(|side| side.has_waiting.load(Ordering::Acquire)) else { return Ok(()) };
         let mut stream = side.stream.lock();
         let sent = stream.send_waiting(|records| self.send(records));
@@ -208,6 +232,23 @@ impl SocketLink {
             _ => rustix::io::writev(stream, parts),
         };
         Ok(written?)
+    }
+}
+
+/// The link below the frames.
+struct StreamLink<'a>(&'a SocketLink);
+
+impl Link for StreamLink<'_> {
+    fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        self.0.write_stream(parts)
+    }
+
+    fn try_flush(&self) -> io::Result<()> {
+        self.0.flush_records()
+    }
+
+    fn wake(&self) {
+        self.0.owner.wake();
     }
 }
 

@@ -46,10 +46,10 @@ impl Input {
 
 impl PeerSession {
     pub(super) fn take_input(&mut self, batch: &mut Batch, mut bytes: &[u8]) {
-        if !self.wire.compression.has_begun {
+        if !self.wire.reads_chunks() {
             bytes = self.take_content(batch, bytes);
         }
-        if self.wire.compression.has_begun && !self.wire.is_paused && !bytes.is_empty() {
+        if self.wire.reads_chunks() && !self.wire.is_paused && !bytes.is_empty() {
             // A server that rejects the handshake sends its error without compression.
             if !std::mem::replace(&mut self.input.has_chunks, true)
                 && self.wire.dial.is_some()
@@ -72,13 +72,22 @@ impl PeerSession {
         self.take_input(batch, &held);
     }
 
+    /// The largest content of an S2 chunk now.
+    #[must_use]
+    pub fn chunk_bytes_max(&self) -> usize {
+        if self.has_to_log_in() { EARLY_CHUNK_BYTES_MAX } else { CHUNK_BYTES_MAX }
+    }
+
+    /// Whether the handshake has agreed on S2. On a WebSocket connection, the shell decodes the chunks.
+    #[must_use]
+    pub fn has_agreed_on_s2(&self) -> bool {
+        self.wire.compression.has_begun
+    }
+
     fn decode_chunks(&mut self, batch: &mut Batch, bytes: &[u8]) -> Progress {
         let mut taken = 0;
         while !self.wire.is_paused {
-            match decode_chunk(
-                &bytes[taken..],
-                if self.has_to_log_in() { EARLY_CHUNK_BYTES_MAX } else { CHUNK_BYTES_MAX },
-            ) {
+            match decode_chunk(&bytes[taken..], self.chunk_bytes_max()) {
                 Ok(Chunk::Partial(needed)) => return Progress { taken, needed: Some(needed) },
                 Ok(Chunk::Complete(content, length)) => {
                     taken += length;
@@ -107,8 +116,8 @@ impl PeerSession {
     }
 
     fn decode_operations(&mut self, batch: &mut Batch, input: &[u8]) -> Result<Progress, Failure> {
-        let (mut taken, was_compressed) = (0, self.wire.compression.has_begun);
-        while !self.wire.is_paused && self.wire.compression.has_begun == was_compressed {
+        let (mut taken, was_compressed) = (0, self.wire.reads_chunks());
+        while !self.wire.is_paused && self.wire.reads_chunks() == was_compressed {
             self.check_order(input.get(taken))?;
             match self.publish_messages(batch, input, &mut taken)? {
                 PeerDecoded::Partial { needed } => return Ok(Progress { taken, needed: Some(needed) }),

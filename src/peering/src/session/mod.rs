@@ -185,6 +185,12 @@ impl PeerSession {
         self.login.certificate = Some(certificate);
     }
 
+    /// The compressor of the connection.
+    #[must_use]
+    pub fn compressor(&self) -> &Compressor {
+        &self.wire.compression.compressor
+    }
+
     /// Rules out S2, because WebSocket compresses the connection; before [`Self::greet`].
     pub fn exclude_compression(&mut self) {
         self.wire.compression.is_excluded = true;

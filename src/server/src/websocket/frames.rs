@@ -9,6 +9,7 @@ use protocol::ClosedReason;
 use server_core::{LogLine, Stall};
 use websocket::{Close, Event, FrameError, FrameReader, Framing, MessageLimits, Status};
 
+use super::chunks::Chunks;
 use crate::connection::{Driver, TURN_BYTES};
 use crate::network::ThreadContext;
 
@@ -28,6 +29,8 @@ pub(crate) struct FrameInput {
     reader: FrameReader,
     /// Bytes that wait for another turn, and how many of them are handled. The reader may have work even if none are left.
     left: Option<(Vec<u8>, usize)>,
+    /// Of a leafnode, once its S2 stream has begun.
+    chunks: Option<Chunks>,
     /// Why the connection ends once nothing is left.
     end: Option<ClosedReason>,
     /// The response to a CLOSE frame or to a faulty one.
@@ -37,12 +40,22 @@ pub(crate) struct FrameInput {
 impl FrameInput {
     pub(super) fn new(framing: Framing, early: &[u8]) -> Self {
         let left = (!early.is_empty()).then(|| (early.to_vec(), 0));
-        Self { reader: FrameReader::new(framing), left, end: None, close: None }
+        Self { reader: FrameReader::new(framing), left, chunks: None, end: None, close: None }
     }
 
     /// The memory that frames take which are not handled yet.
     pub(crate) fn bytes_kept(&self) -> usize {
-        self.reader.bytes_kept() + self.left.as_ref().map_or(0, |(bytes, _)| bytes.len())
+        let left = self.left.as_ref().map_or(0, |(bytes, _)| bytes.len());
+        self.reader.bytes_kept() + left + self.chunks.as_ref().map_or(0, Chunks::bytes_kept)
+    }
+
+    /// Ends the connection in the next turn, whatever else has come.
+    fn stop(&mut self, reason: ClosedReason, close: Option<Close>) {
+        (self.end, self.close, self.chunks) = (Some(reason), close, None);
+    }
+
+    fn has_chunks(&self) -> bool {
+        self.chunks.as_ref().is_some_and(Chunks::may_have_content)
     }
 
     /// The last frame to send. A connection that is lost gets one only as a response.
@@ -55,7 +68,7 @@ impl FrameInput {
 impl Driver {
     #[inline]
     pub(crate) fn has_frames_left(&self) -> bool {
-        self.frames.as_ref().is_some_and(|frames| frames.left.is_some() || frames.end.is_some())
+        self.frames.as_ref().is_some_and(|frames| frames.left.is_some() || frames.has_chunks() || frames.end.is_some())
     }
 
     /// Notes that the other side has ended TLS, if frames are left that come before that.
@@ -69,6 +82,13 @@ impl Driver {
 
     /// Handles the frames of a read. If they end the connection, the next turn does so, after the outputs of the session.
     pub(crate) fn handle_frames(&mut self, context: &ThreadContext, bytes: &mut [u8]) -> Stall {
+        // A server that rejects the handshake sends its error without S2.
+        if let (Some(frames), Some(peer)) = (&mut self.frames, self.session.peer())
+            && (frames.chunks.is_some() || (peer.has_agreed_on_s2() && Chunks::begin_with(bytes)))
+        {
+            frames.chunks.get_or_insert_default().push(bytes);
+            return self.handle_frames_left(context).0;
+        }
         let (stall, taken) = self.take_turn(context, bytes);
         if let (Some(frames), Some(taken)) = (&mut self.frames, taken) {
             frames.left = Some((bytes[taken..].to_vec(), 0));
@@ -78,6 +98,7 @@ impl Driver {
 
     /// Continues with the frames of an earlier read.
     pub(crate) fn handle_frames_left(&mut self, context: &ThreadContext) -> (Stall, Option<ClosedReason>) {
+        self.decode_chunks();
         let Some((mut bytes, start)) = self.frames.as_mut().and_then(|frames| frames.left.take()) else {
             return (Stall::None, self.frames.as_ref().and_then(|frames| frames.end));
         };
@@ -86,6 +107,22 @@ impl Driver {
             frames.left = Some((bytes, start + taken));
         }
         (stall, None)
+    }
+
+    /// Takes the frames for the next turn out of the S2 stream, if there is one.
+    fn decode_chunks(&mut self) {
+        let (Some(frames), Some(peer)) = (&mut self.frames, self.session.peer()) else { return };
+        let Some(chunks) = frames.chunks.as_mut().filter(|chunks| frames.left.is_none() && chunks.may_have_content())
+        else {
+            return;
+        };
+        match chunks.decode(peer.chunk_bytes_max(), TURN_BYTES) {
+            Ok(content) => frames.left = Some((content, 0)),
+            Err(error) => {
+                frames.stop(ClosedReason::ProtocolViolation, None);
+                self.log(&LogLine::Error(error.to_string()));
+            }
+        }
     }
 
     /// Handles frames for one turn. If another one must follow, it also returns how many bytes it has used up.
@@ -123,7 +160,7 @@ impl Driver {
                 }
             };
             if let Some(frames) = &mut self.frames {
-                (frames.end, frames.close) = (Some(reason), close);
+                frames.stop(reason, close);
             }
             return (stall, None);
         }

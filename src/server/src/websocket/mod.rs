@@ -1,5 +1,6 @@
 //! WebSocket connections: the upgrade, and frames between the socket and the session. The crate `websocket` has their bytes.
 
+mod chunks;
 mod frames;
 mod upgrade;
 

@@ -138,7 +138,10 @@ impl Driver {
 
     /// Sends the response, if this side has one, and starts the session. `early` are frames that have come already.
     fn begin_frames(&mut self, framing: Framing, response: Vec<u8>, early: &[u8]) -> Result<(), ClosedReason> {
-        self.link.begin_frames(FrameWriter::new(framing, response));
+        self.link.begin_frames(
+            FrameWriter::new(framing, response),
+            self.session.peer().map(PeerSession::compressor).cloned(),
+        );
         self.frames = Some(Box::new(FrameInput::new(framing, early)));
         if let Session::Peer(peer) = &mut self.session
             && framing.has_deflate
