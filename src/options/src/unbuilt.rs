@@ -15,14 +15,8 @@ pub enum Subsystem {
     ClusteredJetStream,
     /// JetStream on a server with gateways.
     GatewayJetStream,
-    /// A leafnode remote with a WebSocket URL.
-    WebsocketRemote,
     /// Keys of JetStream's stores from a TPM.
     Tpm,
-    /// The WebSocket listener.
-    Websocket,
-    /// The MQTT listener.
-    Mqtt,
     /// Trusted keys instead of operator JWTs.
     TrustedKeys,
     /// An account resolver without an operator.
@@ -35,13 +29,10 @@ pub enum Subsystem {
 
 impl Subsystem {
     /// What this server does not have yet.
-    pub const UNBUILT: [Self; 10] = [
+    pub const UNBUILT: [Self; 7] = [
         Self::ClusteredJetStream,
         Self::GatewayJetStream,
-        Self::WebsocketRemote,
         Self::Tpm,
-        Self::Websocket,
-        Self::Mqtt,
         Self::TrustedKeys,
         Self::ResolverAlone,
         Self::Profiling,
@@ -54,10 +45,7 @@ impl Subsystem {
         match self {
             Self::ClusteredJetStream => "cluster",
             Self::GatewayJetStream => "gateway",
-            Self::WebsocketRemote => "leafnodes",
             Self::Tpm => "jetstream.tpm",
-            Self::Websocket => "websocket",
-            Self::Mqtt => "mqtt",
             Self::TrustedKeys => "trusted",
             Self::ResolverAlone => "resolver",
             Self::Profiling => "prof_port",
@@ -70,8 +58,6 @@ impl Subsystem {
     pub fn description(self) -> String {
         let how = if matches!(self, Self::ClusteredJetStream | Self::GatewayJetStream) {
             " together with \"jetstream\""
-        } else if self == Self::WebsocketRemote {
-            " over WebSocket"
         } else if self == Self::ResolverAlone {
             " without \"operator\""
         } else {
@@ -85,10 +71,7 @@ impl Subsystem {
         match self {
             Self::ClusteredJetStream => &["cluster"],
             Self::GatewayJetStream => &["gateway"],
-            Self::WebsocketRemote => &["leafnodes"],
             Self::Tpm => &["jetstream.tpm"],
-            Self::Websocket => &["websocket"],
-            Self::Mqtt => &["mqtt"],
             Self::TrustedKeys => &["trusted"],
             Self::ResolverAlone => &["resolver"],
             Self::Profiling => &["prof_port"],
@@ -102,14 +85,7 @@ impl Subsystem {
         match self {
             Self::ClusteredJetStream => options.jetstream.is_enabled && options.cluster.listen.port.is_some(),
             Self::GatewayJetStream => options.jetstream.is_enabled && options.gateway.listen.port.is_some(),
-            Self::WebsocketRemote => options
-                .leafnodes
-                .remotes
-                .iter()
-                .any(|remote| !remote.is_disabled && remote.urls.iter().any(|url| url.is_websocket())),
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
-            Self::Websocket => options.websocket.listen.port.is_some(),
-            Self::Mqtt => options.mqtt.listen.port.is_some(),
             Self::TrustedKeys => !options.operator.trusted_keys.is_empty(),
             Self::ResolverAlone => {
                 options.operator.operators.is_empty()

@@ -111,6 +111,8 @@ pub(crate) struct Negotiation {
     pub(crate) offered: Option<String>,
     /// Whether the S2 stream has begun.
     pub(crate) has_begun: bool,
+    /// Whether S2 is off whatever the two servers prefer.
+    pub(crate) is_excluded: bool,
 }
 
 #[derive(Debug, Default)]
@@ -150,6 +152,15 @@ pub(crate) struct Wire {
 impl Wire {
     pub(crate) fn port(&self) -> &PortSettings {
         self.settings.port(self.kind)
+    }
+
+    /// Whether the session receives S2 chunks. Around WebSocket frames, the shell has removed them.
+    pub(crate) fn reads_chunks(&self) -> bool {
+        self.compression.has_begun && !self.connection.is_websocket()
+    }
+
+    pub(crate) fn ping_interval(&self) -> Duration {
+        self.view.settings.ping_interval_of(&self.connection, self.port().ping_interval)
     }
 
     /// This server's INFO on this kind of connection.
@@ -234,6 +245,7 @@ impl Wire {
         if self.compression.offered.is_some() {
             return Ok(false);
         }
+        let offered = if self.compression.is_excluded { Level::Off.name() } else { offered };
         let level = Level::agree(mode, offered, self.measure_rtt(batch.now.mono));
         let level = level.ok_or_else(|| {
             Failure::sent(ClosedReason::ProtocolViolation, format!("unsupported route compression mode {offered:?}"))
@@ -287,7 +299,7 @@ impl Wire {
         self.is_confirmed = true;
         self.measure_rtt(now);
         self.timers.handshake_until = None;
-        self.timers.ping_at = Some(now + FIRST_PING_MAX.min(self.port().ping_interval));
+        self.timers.ping_at = Some(now + FIRST_PING_MAX.min(self.ping_interval()));
         self.record(info);
         if let Some(dial) = &self.dial {
             self.peering.change(|topology| topology.dial_succeeded(dial.target));

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use account::{Permissions, ReplyPermits};
+use account::{ConnectionType, Permissions, ReplyPermits};
 use arc_swap::ArcSwapOption;
 use clock::Timestamp;
 use parking_lot::Mutex;
@@ -15,6 +15,7 @@ use protocol::ClosedReason;
 
 use crate::account_state::AccountState;
 use crate::outbound::Outbound;
+use crate::translator::Translator;
 use crate::view::ServerView;
 
 /// The number of a connection, unique in the life of a server.
@@ -42,6 +43,8 @@ pub enum ConnectionKind {
     Gateway,
     /// A leafnode or a hub.
     Leafnode,
+    /// Not known before its WebSocket upgrade, after which another connection takes its place.
+    Upgrading,
 }
 
 impl ConnectionKind {
@@ -55,13 +58,8 @@ impl ConnectionKind {
             Self::Route => "Router",
             Self::Gateway => "Gateway",
             Self::Leafnode => "Leafnode",
+            Self::Upgrading => "WebSocket",
         }
-    }
-
-    /// The protocol of a client in reports and events; empty for servers.
-    #[must_use]
-    pub const fn client_type(self) -> &'static str {
-        if self.peer_index().is_some() { "" } else { "nats" }
     }
 
     /// As [`crate::PeerKind::index`], if it is another server.
@@ -71,7 +69,7 @@ impl ConnectionKind {
             Self::Route => Some(0),
             Self::Gateway => Some(1),
             Self::Leafnode => Some(2),
-            Self::Client | Self::System | Self::Account => None,
+            Self::Client | Self::System | Self::Account | Self::Upgrading => None,
         }
     }
 }
@@ -144,6 +142,8 @@ pub struct ConnectionDetails {
     pub proxy_key: String,
     /// The user, if a JWT describes it.
     pub jwt_user: Option<Arc<account::JwtUser>>,
+    /// The client ID of an MQTT client.
+    pub mqtt_client: String,
 }
 
 /// A certificate as monitoring shows it.
@@ -212,6 +212,10 @@ pub struct Connection {
     pub id: ConnectionId,
     /// Who is at the other end.
     pub kind: ConnectionKind,
+    /// Its protocol and transport, as `allowed_connection_types` names them. All other servers count as leafnodes.
+    pub connection_type: ConnectionType,
+    /// The address that a WebSocket upgrade has claimed in `X-Forwarded-For`. Only the log shows it.
+    pub forwarded_for: Option<IpAddr>,
     /// Where the peer connects from; behind a proxy, what the proxy said.
     pub remote: PeerAddress,
     /// When it was accepted.
@@ -232,6 +236,7 @@ pub struct Connection {
     pub has_reply_permits: AtomicBool,
     details: Mutex<ConnectionDetails>,
     trace_log: OnceLock<TraceLog>,
+    translator: OnceLock<Arc<dyn Translator>>,
     commands: Mutex<VecDeque<ConnectionCommand>>,
     ended_subscriptions: Mutex<Vec<Box<[u8]>>>,
     has_mail: AtomicBool,
@@ -258,6 +263,12 @@ impl Connection {
         Self {
             id,
             kind,
+            connection_type: if kind.peer_index().is_some() {
+                ConnectionType::Leafnode
+            } else {
+                ConnectionType::Standard
+            },
+            forwarded_for: None,
             remote: PeerAddress::new(remote),
             start,
             outbound,
@@ -269,9 +280,25 @@ impl Connection {
             has_reply_permits: AtomicBool::new(false),
             details: Mutex::new(ConnectionDetails::default()),
             trace_log: OnceLock::new(),
+            translator: OnceLock::new(),
             commands: Mutex::new(VecDeque::new()),
             ended_subscriptions: Mutex::new(Vec::new()),
             has_mail: AtomicBool::new(false),
+        }
+    }
+
+    /// Whether its bytes travel in WebSocket frames.
+    pub fn is_websocket(&self) -> bool {
+        matches!(self.connection_type, ConnectionType::Websocket | ConnectionType::LeafnodeWs | ConnectionType::MqttWs)
+    }
+
+    /// The protocol of a client in reports and events; empty for servers.
+    pub fn client_type(&self) -> &'static str {
+        match self.connection_type {
+            ConnectionType::Standard | ConnectionType::InProcess => "nats",
+            ConnectionType::Websocket => "websocket",
+            ConnectionType::Mqtt | ConnectionType::MqttWs => "mqtt",
+            ConnectionType::Leafnode | ConnectionType::LeafnodeWs => "",
         }
     }
 
@@ -300,6 +327,16 @@ impl Connection {
     /// Where the lines of a traced connection go, whichever thread they come from. Only the first time counts.
     pub fn set_trace_log(&self, log: TraceLog) {
         let _ = self.trace_log.set(log);
+    }
+
+    /// Has messages written in another protocol; before the first subscription. Only the first time counts.
+    pub fn set_translator(&self, translator: Arc<dyn Translator>) {
+        let _ = self.translator.set(translator);
+    }
+
+    #[inline]
+    pub(crate) fn translator(&self) -> Option<&Arc<dyn Translator>> {
+        self.translator.get()
     }
 
     /// Tells the log of one operation, in or out.
@@ -364,12 +401,13 @@ impl Connection {
             info.connection.id = self.id.0;
             info.connection.user = if details.nkey.is_empty() { details.user } else { details.nkey };
             info.connection.name = details.name;
+            info.credentials.mqtt_client = details.mqtt_client;
             info.connection.lang = details.lang;
             info.connection.version = details.version;
             info.connection.server.clone_from(&server.server_name);
             info.connection.cluster.clone_from(&server.cluster);
             info.credentials.kind = self.kind.name().to_owned();
-            info.credentials.client_type = self.kind.client_type().to_owned();
+            info.credentials.client_type = self.client_type().to_owned();
         }
         info
     }

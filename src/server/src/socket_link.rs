@@ -1,4 +1,5 @@
-//! The socket side of a connection: plain bytes at first, records once TLS has begun.
+//! The socket side of a connection: plain bytes at first, records once TLS has begun, and frames inside of either
+//! after a WebSocket upgrade.
 
 use std::io::{self, IoSlice};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -6,9 +7,11 @@ use std::sync::{Arc, OnceLock};
 use std::task::Waker;
 
 use parking_lot::{Mutex, RwLock};
+use peering::Compressor;
 use rustix::net::SendFlags;
 use server_core::Link;
 use tokio::net::tcp::OwnedWriteHalf;
+use websocket::FrameWriter;
 
 use crate::tls::{Agreement, Progress, TlsStream};
 
@@ -49,6 +52,7 @@ impl OwnerWaker {
 pub(crate) struct SocketLink {
     socket: RwLock<Option<OwnedWriteHalf>>,
     tls: OnceLock<Box<TlsSide>>,
+    frames: OnceLock<Box<FrameSide>>,
     /// Wakes the owner.
     pub(crate) owner: OwnerWaker,
 }
@@ -62,6 +66,15 @@ struct TlsSide {
     has_waiting: AtomicBool,
 }
 
+/// The WebSocket side of a socket.
+#[derive(Debug)]
+struct FrameSide {
+    /// Its lock is held while framing and sending, and is taken before those of the compressor and of TLS.
+    writer: Mutex<FrameWriter>,
+    /// Of a leafnode: S2, which encloses the frames.
+    compressor: Option<Compressor>,
+}
+
 /// A connection that has got TLS already.
 #[derive(Debug, thiserror::Error)]
 #[error("TLS has begun already")]
@@ -69,7 +82,12 @@ pub(crate) struct HasTls;
 
 impl SocketLink {
     pub(crate) fn new(socket: OwnedWriteHalf) -> Self {
-        Self { socket: RwLock::new(Some(socket)), tls: OnceLock::new(), owner: OwnerWaker::default() }
+        Self {
+            socket: RwLock::new(Some(socket)),
+            tls: OnceLock::new(),
+            frames: OnceLock::new(),
+            owner: OwnerWaker::default(),
+        }
     }
 
     /// Closes the writing side; queues that still know the connection find it gone.
@@ -92,6 +110,18 @@ impl SocketLink {
     pub(crate) fn begin_tls(&self, stream: TlsStream) -> Result<(), HasTls> {
         let side = TlsSide { stream: Mutex::new(stream), has_waiting: AtomicBool::new(false) };
         self.tls.set(Box::new(side)).map_err(|_| HasTls)
+    }
+
+    /// From now on everything is written in WebSocket frames. Only the first call counts.
+    pub(crate) fn begin_frames(&self, writer: FrameWriter, compressor: Option<Compressor>) {
+        self.frames.get_or_init(|| Box::new(FrameSide { writer: Mutex::new(writer), compressor }));
+    }
+
+    /// Changes the writer of frames, if there is one. [`Self::flush`] sends the frames that this prepares.
+    pub(crate) fn with_frames(&self, change: impl FnOnce(&mut FrameWriter)) {
+        if let Some(frames) = self.frames.get() {
+            change(&mut frames.writer.lock());
+        }
     }
 
     /// Whether TLS has begun.
@@ -131,9 +161,11 @@ impl SocketLink {
         Some((stream.agreement()?, look(&stream)))
     }
 
-    /// Whether records wait until the socket takes bytes.
+    /// Whether frames or records wait until the socket takes bytes.
     pub(crate) fn has_waiting(&self) -> bool {
-        self.tls.get().is_some_and(|side| side.has_waiting.load(Ordering::Acquire))
+        self.frames.get().is_some_and(|frames| {
+            frames.writer.lock().has_waiting() || frames.compressor.as_ref().is_some_and(Compressor::has_waiting)
+        }) || self.tls.get().is_some_and(|side| side.has_waiting.load(Ordering::Acquire))
     }
 
     /// Says goodbye as TLS wants it, if that can be done without waiting.
@@ -144,6 +176,20 @@ impl SocketLink {
     }
 
     pub(crate) fn write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        match self.frames.get() {
+            None => self.write_stream(parts),
+            Some(frames) => frames.writer.lock().write(parts, |parts| self.write_frames(frames, parts)),
+        }
+    }
+
+    fn write_frames(&self, frames: &FrameSide, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        match &frames.compressor {
+            None => self.write_stream(parts),
+            Some(compressor) => compressor.below_frames(StreamLink(self)).try_write(parts),
+        }
+    }
+
+    fn write_stream(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         let Some(side) = self.tls.get() else { return self.write_plain(parts) };
         let mut stream = side.stream.lock();
         let written = stream.write(parts, |records| self.send(records));
@@ -151,11 +197,21 @@ impl SocketLink {
         written
     }
 
-    /// Sends records that wait.
+    /// Sends frames and records that wait.
     ///
     /// # Errors
     /// `WouldBlock` when some are left. Anything else ends the connection.
     pub(crate) fn flush(&self) -> io::Result<()> {
+        if let Some(frames) = self.frames.get() {
+            frames.writer.lock().flush(|parts| self.write_frames(frames, parts))?;
+            if let Some(compressor) = &frames.compressor {
+                return compressor.below_frames(StreamLink(self)).try_flush();
+            }
+        }
+        self.flush_records()
+    }
+
+    fn flush_records(&self) -> io::Result<()> {
         let Some(side) = self.tls.get().filter(|side| side.has_waiting.load(Ordering::Acquire)) else { return Ok(()) };
         let mut stream = side.stream.lock();
         let sent = stream.send_waiting(|records| self.send(records));
@@ -176,6 +232,23 @@ impl SocketLink {
             _ => rustix::io::writev(stream, parts),
         };
         Ok(written?)
+    }
+}
+
+/// The link below the frames.
+struct StreamLink<'a>(&'a SocketLink);
+
+impl Link for StreamLink<'_> {
+    fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        self.0.write_stream(parts)
+    }
+
+    fn try_flush(&self) -> io::Result<()> {
+        self.0.flush_records()
+    }
+
+    fn wake(&self) {
+        self.0.owner.wake();
     }
 }
 

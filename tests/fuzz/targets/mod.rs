@@ -9,6 +9,7 @@ mod config;
 mod connect;
 mod documents;
 mod headers;
+mod mqtt_packets;
 mod nkeys;
 mod peers;
 mod proxy;
@@ -16,6 +17,7 @@ mod state_files;
 mod subjects;
 mod tokens;
 mod transform;
+mod websocket;
 
 /// A function to be fuzzed.
 #[derive(Clone, Copy, Debug)]
@@ -33,12 +35,15 @@ pub const TARGETS: &[Target] = &[
     Target { name: "client", run: client::run, words: client::WORDS },
     Target { name: "peer", run: peers::run_operations, words: peers::WORDS },
     Target { name: "s2", run: peers::run_chunks, words: &[] },
+    Target { name: "websocket_frames", run: websocket::run_frames, words: &[] },
+    Target { name: "websocket_upgrade", run: websocket::run_upgrade, words: websocket::WORDS },
     Target { name: "headers", run: headers::run, words: headers::WORDS },
     Target { name: "connect", run: connect::run, words: connect::WORDS },
     Target { name: "config", run: config::run, words: config::WORDS },
     Target { name: "subjects", run: subjects::run, words: subjects::WORDS },
     Target { name: "transform", run: transform::run, words: transform::WORDS },
     Target { name: "proxy", run: proxy::run, words: proxy::WORDS },
+    Target { name: "mqtt", run: mqtt_packets::run, words: mqtt_packets::WORDS },
     Target { name: "nkeys", run: nkeys::run, words: nkeys::WORDS },
     Target { name: "jwt", run: tokens::run, words: tokens::WORDS },
     Target { name: "value", run: documents::run_value, words: documents::VALUE_WORDS },

@@ -37,6 +37,7 @@ const FILES: &[(&str, &str)] = &[
     ("accounts.conf", include_str!("../../../../configs/accounts.conf")),
     ("mappings.conf", include_str!("../../../../configs/mappings.conf")),
     ("monitoring.conf", include_str!("../../../../configs/monitoring.conf")),
+    ("websocket.conf", include_str!("../../../../configs/websocket.conf")),
     ("logging.conf", include_str!("../../../../configs/logging.conf")),
 ];
 
@@ -601,7 +602,6 @@ fn unbuilt_subsystems_are_named_with_their_lines() {
         [
             "test.conf:1:1: \"cluster\" is enabled together with \"jetstream\", but this server does not support it yet",
             "test.conf:2:13: \"jetstream.tpm\" is enabled, but this server does not support it yet",
-            "test.conf:3:1: \"websocket\" is enabled, but this server does not support it yet",
             "test.conf:7:1: \"prof_block_rate\" is enabled, but this server does not support it yet",
         ]
     );

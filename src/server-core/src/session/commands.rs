@@ -70,7 +70,7 @@ impl ClientSession {
             self.renew_grant(batch);
         }
         self.apply_limits();
-        let has_too_many = self.subscriptions_max().is_some_and(|max| self.subscriptions.len() as u64 > max);
+        let has_too_many = self.subscriptions_max().is_some_and(|max| self.subscription_count() as u64 > max);
         if self.phase == Phase::Active && has_too_many {
             let told = Some(ServerError::MaximumSubscriptionsExceeded);
             self.fail(batch, told, ClosedReason::MaxSubscriptionsExceeded);
@@ -134,7 +134,7 @@ impl ClientSession {
 
     /// Removes subscriptions that are no longer allowed and notifies the client; the new permissions apply to the others.
     fn recheck_subscriptions(&mut self, batch: &mut Batch) {
-        let subscriptions: Vec<_> = self.subscriptions.iter().cloned().collect();
+        let subscriptions: Vec<_> = self.subscriptions.iter().filter(|own| !own.is_exempt()).cloned().collect();
         for subscription in subscriptions {
             let queue = subscription.queue().map(str::as_bytes);
             let verdict = self.may_subscribe(subscription.subject().as_bytes(), queue);

@@ -26,12 +26,13 @@ pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRe
         tags: claims.tags,
         is_global_account: account == AccountName::GLOBAL,
         proxy_key: details.proxy_key.clone(),
+        mqtt_client: details.mqtt_client.clone(),
         ..ConnectionOwner::default()
     };
     ConnectionRecord {
         cid: connection.id.0,
         kind: connection.kind.name(),
-        client_type: connection.kind.client_type(),
+        client_type: connection.client_type(),
         ip: connection.remote.ip().to_string(),
         port: connection.remote.port(),
         start: connection.start,

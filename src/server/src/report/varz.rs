@@ -14,6 +14,7 @@ use server_core::ServerView;
 
 use super::accountz::system_account;
 use super::{Configured, Reports};
+use crate::client_port::ClientPort;
 use crate::identity::{COMPILER, EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
 
 /// Optional features of JetStream that configurations may name, and whether they are on by themselves.
@@ -39,8 +40,8 @@ impl Reports {
             cluster: self.cluster_varz(&view),
             gateway: self.gateway_varz(),
             leaf: self.leafnode_varz(),
-            mqtt: mqtt(&options.mqtt),
-            websocket: websocket(&options.websocket),
+            mqtt: mqtt(&view, &configured),
+            websocket: websocket(&view, &configured),
             process: self.varz_process(options),
             traffic: self.varz_traffic(&view),
             configuration: self.varz_configuration(&view, &configured),
@@ -151,7 +152,7 @@ impl Reports {
                 .trusted_proxies
                 .as_ref()
                 .map(|keys| ProxiesVarz { trusted: keys.iter().map(|key| ProxyInfo { key: key.clone() }).collect() }),
-            tls_cert_not_after: configured.certificate_expiry,
+            tls_cert_not_after: configured.certificate_expiry[ClientPort::Standard as usize],
             ..VarzStatistics::default()
         }
     }
@@ -179,6 +180,7 @@ fn varz_listener(view: &ServerView, options: &Options) -> VarzListener {
         tls_verify: view.info.tls_verify,
         tls_ocsp_peer_verify: verification.and_then(|checks| checks.ocsp.as_ref()).is_some_and(|ocsp| ocsp.verify),
         connect_urls: view.info.connect_urls.clone(),
+        ws_connect_urls: view.settings.websocket.connect_urls.clone(),
         ..VarzListener::default()
     }
 }
@@ -239,22 +241,33 @@ pub(crate) fn feature_flags(options: &Options) -> BTreeMap<String, bool> {
     FEATURE_FLAGS.into_iter().map(|(name, is_on)| (name.to_owned(), *configured.get(name).unwrap_or(&is_on))).collect()
 }
 
-fn mqtt(mqtt: &MqttOptions) -> MqttVarz {
-    let default = MqttOptions::default();
+fn mqtt(view: &ServerView, configured: &Configured) -> MqttVarz {
+    let (mqtt, default) = (&configured.options.mqtt, MqttOptions::default());
+    let (port, checks) = (view.settings.mqtt_port, mqtt.tls.as_ref().map(|tls| &tls.verification));
+    let tls_timeout = mqtt.tls.as_ref().map_or(TLS_TIMEOUT, TlsOptions::timeout_or_default);
     MqttVarz {
+        host: if port == 0 { String::new() } else { mqtt.listen.host.clone() },
+        port: port.into(),
+        tls_timeout_seconds: timeout((port != 0).then_some(tls_timeout)),
+        tls_map: checks.is_some_and(|checks| checks.maps_to_user),
+        tls_pinned_certs: checks.iter().flat_map(|checks| &checks.pinned_certs).cloned().collect(),
+        tls_ocsp_peer_verify: super::peer_ports::checks_ocsp(mqtt.tls.as_ref()),
+        tls_cert_not_after: configured.certificate_expiry[ClientPort::Mqtt as usize],
         no_auth_user: mqtt.no_auth_user.clone().unwrap_or_default(),
         auth_timeout_seconds: timeout(mqtt.auth.timeout),
         js_domain: mqtt.jetstream_domain.clone().unwrap_or_default(),
         ack_wait: if mqtt.ack_wait == default.ack_wait { Duration::ZERO } else { mqtt.ack_wait },
         max_ack_pending: if mqtt.ack_pending_max == default.ack_pending_max { 0 } else { mqtt.ack_pending_max },
-        ..MqttVarz::default()
     }
 }
 
-fn websocket(websocket: &WebsocketOptions) -> WebsocketVarz {
-    let default = WebsocketOptions::default();
+fn websocket(view: &ServerView, configured: &Configured) -> WebsocketVarz {
+    let (websocket, default) = (&configured.options.websocket, WebsocketOptions::default());
+    let (port, checks) = (view.settings.websocket.port, websocket.tls.as_ref().map(|tls| &tls.verification));
     let has_own_timeout = websocket.handshake_timeout != default.handshake_timeout;
     WebsocketVarz {
+        host: if port == 0 { String::new() } else { websocket.listen.host.clone() },
+        port: port.into(),
         advertise: websocket.advertise.clone().unwrap_or_default(),
         no_auth_user: websocket.no_auth_user.clone().unwrap_or_default(),
         jwt_cookie: websocket.cookies.jwt.clone().unwrap_or_default(),
@@ -264,6 +277,9 @@ fn websocket(websocket: &WebsocketOptions) -> WebsocketVarz {
         same_origin: websocket.same_origin,
         allowed_origins: websocket.allowed_origins.clone(),
         compression: websocket.compression,
-        ..WebsocketVarz::default()
+        tls_map: checks.is_some_and(|checks| checks.maps_to_user),
+        tls_pinned_certs: checks.iter().flat_map(|checks| &checks.pinned_certs).cloned().collect(),
+        tls_ocsp_peer_verify: super::peer_ports::checks_ocsp(websocket.tls.as_ref()),
+        tls_cert_not_after: configured.certificate_expiry[ClientPort::Websocket as usize],
     }
 }
