@@ -21,6 +21,7 @@ mod js;
 mod linked;
 mod measure;
 mod memory;
+mod mqtt;
 mod paced;
 mod publish;
 mod receive;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::delivery::{Delivery, Routing};
 use crate::js::{ApiTask, CrowdTask, Ending, JsWork, Publish, Recovery, Reopening, Storage, Subjects, Sync, Task};
 use crate::linked::{LinkedTask, Topology};
+use crate::mqtt::{self, MqttTask};
 
 /// One row of the report.
 #[derive(Clone, Debug)]
@@ -68,6 +69,8 @@ pub enum Work {
     },
     /// Several servers.
     Linked(Topology, LinkedTask),
+    /// MQTT clients.
+    Mqtt(MqttTask),
     /// Streams, consumers, buckets.
     JetStream(JsWork),
     /// Starting again on a stream that is there.
@@ -118,6 +121,7 @@ pub fn all() -> Vec<Scenario> {
     rows.extend(stream_reading());
     rows.extend(stream_requests());
     rows.extend(beside_many());
+    rows.extend(mqtt::scenarios());
     rows.extend(recovering());
     rows.extend(memory());
     rows.extend(linked());

@@ -1,0 +1,193 @@
+//! mqtt: MQTT 3.1.1 publishers and subscribers, idle sessions, and retained messages.
+
+mod device;
+
+use std::net::SocketAddr;
+use std::path::Path;
+use std::thread;
+
+use support::{Implementation, Launch, ReservedPort, Server};
+
+use self::device::{Device, PUBACK, PUBLISH, Session, publish};
+use crate::error::BenchError;
+use crate::js::Sync;
+use crate::measure::{Figures, Memory, Span};
+use crate::memory::{SETTLE_AFTER, SETTLE_BEFORE};
+use crate::round::{TMPFS, scaled};
+use crate::scenario::{Goal, Scenario, Work};
+
+/// Messages that a publisher writes at once.
+const BURST: u16 = 100;
+const PAYLOAD_BYTES: usize = 128;
+/// All retained messages together must fit into `max_pending`, because nats-server queues them at once.
+const RETAINED_PAYLOAD_BYTES: usize = 256;
+const BUFFER_BYTES: usize = 64 * 1024;
+
+/// What the clients do.
+#[derive(Clone, Copy, Debug)]
+pub enum MqttTask {
+    /// Each publisher has its own topic, and each subscriber receives all of them.
+    Deliver {
+        /// Connections that publish.
+        publishers: u64,
+        /// Connections that subscribe.
+        subscribers: u64,
+        /// 0 or 1, for both of them.
+        qos: u8,
+        /// Bursts of each publisher.
+        bursts: u64,
+    },
+    /// Memory of connected, persistent sessions with one subscription each.
+    Idle {
+        /// How many.
+        sessions: u64,
+        /// The QoS of the subscription; with 1, it has a consumer.
+        qos: u8,
+    },
+    /// Time from a subscription to `#` until the first retained message.
+    FirstRetained {
+        /// Retained messages.
+        count: u64,
+    },
+    /// All retained messages for a subscriber that pauses after the first one; the memory is that during the pause.
+    AllRetained {
+        /// Retained messages.
+        count: u64,
+    },
+}
+
+/// Returns the rows with their goals.
+pub fn scenarios() -> Vec<Scenario> {
+    use MqttTask::{AllRetained, Deliver, FirstRetained, Idle};
+    let cpu = Goal { cpu_ratio: Some(0.4), ..Goal::default() };
+    let bytes = |most: f64| Goal { item_bytes: Some(most), ..Goal::default() };
+    [
+        ("mqtt.fanin100.128", Deliver { publishers: 100, subscribers: 1, qos: 0, bursts: 150 }, cpu),
+        ("mqtt.fanout100.128", Deliver { publishers: 1, subscribers: 100, qos: 0, bursts: 300 }, cpu),
+        ("mqtt.qos1.128", Deliver { publishers: 1, subscribers: 1, qos: 1, bursts: 600 }, cpu),
+        ("mqtt.qos1.fanin10.128", Deliver { publishers: 10, subscribers: 1, qos: 1, bursts: 60 }, cpu),
+        ("mqtt.qos1.fanout10.128", Deliver { publishers: 1, subscribers: 10, qos: 1, bursts: 150 }, cpu),
+        ("mqtt.idle10000", Idle { sessions: 10_000, qos: 0 }, bytes(12.0 * 1024.0)),
+        ("mqtt.idle10000.qos1", Idle { sessions: 10_000, qos: 1 }, bytes(12.0 * 1024.0)),
+        ("mqtt.retained100k.first", FirstRetained { count: 100_000 }, Goal { seconds: Some(0.1), ..Goal::default() }),
+        // A quarter of the payload: the server does not hold the messages in memory.
+        ("mqtt.retained100k.all", AllRetained { count: 100_000 }, bytes(64.0)),
+    ]
+    .map(|(name, task, goal)| Scenario { name, work: Work::Mqtt(task), is_tls: false, goal })
+    .into()
+}
+
+/// Starts a server and runs the task. Both servers sync their files every two minutes.
+///
+/// # Errors
+/// Any error of a socket or the server.
+pub fn run(implementation: Implementation, task: MqttTask, scale: f64) -> Result<Figures, BenchError> {
+    let port = ReservedPort::new()?;
+    let config = format!("{}\nmqtt {{ listen: \"{}\" }}", Sync::Lazy.config(implementation), port.address());
+    let mut launch = Launch::new(implementation).config(config);
+    if matches!(task, MqttTask::Idle { .. }) && Path::new(TMPFS).is_dir() {
+        launch = launch.parent(TMPFS);
+    }
+    let broker = Broker { server: launch.start()?, address: port.address() };
+    match task {
+        MqttTask::Deliver { publishers, subscribers, qos, bursts } => {
+            broker.deliver(publishers, subscribers, qos, scaled(bursts, scale))
+        }
+        MqttTask::Idle { sessions, qos } => broker.idle(scaled(sessions, scale), qos),
+        MqttTask::FirstRetained { count } => broker.first_retained(scaled(count, scale)),
+        MqttTask::AllRetained { count } => broker.all_retained(scaled(count, scale)),
+    }
+}
+
+/// A server with its MQTT port.
+struct Broker {
+    server: Server,
+    address: SocketAddr,
+}
+
+impl Broker {
+    fn connect(&self, id: &str) -> Result<Device, BenchError> {
+        Device::open(self.address, id, Session::Clean, BUFFER_BYTES)
+    }
+
+    fn deliver(&self, publishers: u64, subscribers: u64, qos: u8, bursts: u64) -> Result<Figures, BenchError> {
+        let mut receivers = Vec::new();
+        for index in 0..subscribers {
+            let mut device = self.connect(&format!("sub{index}"))?;
+            device.subscribe("bench/+", qos)?;
+            receivers.push(device);
+        }
+        let mut senders = Vec::new();
+        for index in 0..publishers {
+            let message = |id| publish(&format!("bench/{index}"), (qos > 0).then_some(id), false, PAYLOAD_BYTES);
+            senders.push((self.connect(&format!("pub{index}"))?, (1..=BURST).flat_map(message).collect::<Vec<u8>>()));
+        }
+        let per_burst = publishers * u64::from(BURST);
+        let span = Span::begin(&self.server)?;
+        for _ in 0..bursts {
+            for (device, burst) in &mut senders {
+                device.send(burst)?;
+            }
+            for device in &mut receivers {
+                device.receive(PUBLISH, per_burst)?;
+            }
+            for (device, _) in &mut senders {
+                device.receive(PUBACK, u64::from(BURST) * u64::from(qos))?;
+            }
+        }
+        span.end(bursts * per_burst * subscribers)
+    }
+
+    fn idle(&self, sessions: u64, qos: u8) -> Result<Figures, BenchError> {
+        // The first connection creates the streams, which are not part of a session's memory.
+        let mut devices = vec![self.connect("first")?];
+        thread::sleep(SETTLE_BEFORE);
+        let before_bytes = self.server.process().resident_bytes()?;
+        let span = Span::begin(&self.server)?;
+        for index in 0..sessions {
+            let mut device = Device::open(self.address, &format!("idle{index}"), Session::Persistent, 16)?;
+            device.subscribe(&format!("idle/{index}"), qos)?;
+            devices.push(device);
+        }
+        let figures = span.end(sessions)?;
+        thread::sleep(SETTLE_AFTER);
+        let memory = Memory { before_bytes, after_bytes: self.server.process().resident_bytes()?, items: sessions };
+        Ok(Figures { memory: Some(memory), ..figures })
+    }
+
+    /// Stores retained messages, and returns a connection without subscriptions.
+    fn retain(&self, count: u64) -> Result<Device, BenchError> {
+        let mut device = self.connect("pub")?;
+        for first in (0..count).step_by(BURST.into()) {
+            let numbers = first..count.min(first + u64::from(BURST));
+            let message = |(number, id): (u64, u16)| {
+                publish(&format!("state/{}/{number}", number % 100), Some(id), true, RETAINED_PAYLOAD_BYTES)
+            };
+            device.send(&numbers.clone().zip(1..).flat_map(message).collect::<Vec<u8>>())?;
+            device.receive(PUBACK, numbers.end - first)?;
+        }
+        thread::sleep(SETTLE_AFTER);
+        self.connect("sub")
+    }
+
+    fn first_retained(&self, count: u64) -> Result<Figures, BenchError> {
+        let mut device = self.retain(count)?;
+        let span = Span::begin(&self.server)?;
+        device.subscribe("#", 0)?;
+        device.receive(PUBLISH, 1)?;
+        span.end(1)
+    }
+
+    fn all_retained(&self, count: u64) -> Result<Figures, BenchError> {
+        let mut device = self.retain(count)?;
+        let before_bytes = self.server.process().resident_bytes()?;
+        let span = Span::begin(&self.server)?;
+        device.subscribe("#", 0)?;
+        device.receive(PUBLISH, 1)?;
+        thread::sleep(SETTLE_AFTER);
+        let memory = Memory { before_bytes, after_bytes: self.server.process().resident_bytes()?, items: count };
+        device.receive(PUBLISH, count - 1)?;
+        let figures = span.end(count)?;
+        Ok(Figures { memory: Some(memory), wall_seconds: figures.wall_seconds - SETTLE_AFTER.as_secs_f64(), ..figures })
+    }
+}
