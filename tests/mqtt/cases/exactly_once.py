@@ -1,0 +1,160 @@
+"""QoS 2, with the connection broken or the server killed at each packet of the handshake."""
+
+import packets
+from device import END
+from packets import PUBCOMP, PUBLISH, PUBREC, PUBREL
+from scene import both, both_with, ours, ours_with
+from waiting import same, wait_until
+
+PUBLISHER_STEPS = ["half of PUBLISH", "PUBLISH", "PUBREC", "PUBREL", "PUBCOMP"]
+SUBSCRIBER_STEPS = ["PUBLISH", "PUBREC", "PUBREL", "PUBCOMP"]
+
+
+def interrupt(broker, device, how):
+    if how == "broken":
+        device.vanish()
+    else:
+        broker.restart(killed=how == "killed")
+
+
+def publish_with_interruption(scene, how, step):
+    """The publisher is interrupted after it has sent or received the packet `step`, and then does what MQTT demands."""
+    broker = scene.start()
+    broker.connect("sub", clean=False).subscribe("t", 2).disconnect()
+    device, done = broker.connect("pub", clean=False), PUBLISHER_STEPS[: PUBLISHER_STEPS.index(step) + 1]
+    message = packets.publish("t", b"once", 2, 7)
+    device.send(message if "PUBLISH" in done else message[:6])
+    if "PUBREC" in done:
+        device.expect(PUBREC)
+    if "PUBREL" in done:
+        device.send(packets.ack(PUBREL, 7))
+    if "PUBCOMP" in done:
+        device.expect(PUBCOMP)
+    interrupt(broker, device, how)
+    device = broker.resume("pub")
+    if "PUBREC" not in done:
+        device.send(packets.publish("t", b"once", 2, 7, dup=True))
+        device.expect(PUBREC)
+    if "PUBCOMP" not in done:
+        device.respond(PUBREL, 7, PUBCOMP)
+    device.last_id = 6
+    device.publish("t", b"same packet ID", 2)
+    device.publish("t", END, 2)
+    same(broker.resume("sub").payloads(), [b"once", b"same packet ID"])
+
+
+@both_with(*PUBLISHER_STEPS)
+def the_connection_of_a_publisher_breaks_after(scene, step):
+    publish_with_interruption(scene, "broken", step)
+
+
+@ours_with(*PUBLISHER_STEPS)
+def the_server_of_a_publisher_is_killed_after(scene, step):
+    publish_with_interruption(scene, "killed", step)
+
+
+class Receiver:
+    """The receiving side of MQTT 3.1.1, figure 4.3, method B: it keeps a packet ID from PUBLISH until PUBREL."""
+
+    def __init__(self):
+        self.unreleased, self.payloads = set(), []
+
+    def handle(self, packet):
+        """Returns the response to a packet."""
+        if packet.kind == PUBREL:
+            self.unreleased.discard(packet.id)
+            return packets.ack(PUBCOMP, packet.id)
+        same((packet.kind, packet.qos), (PUBLISH, 2))
+        if packet.id not in self.unreleased:
+            self.unreleased.add(packet.id)
+            self.payloads.append(packet.payload)
+        return packets.ack(PUBREC, packet.id)
+
+    def run_until(self, device, payload):
+        while payload not in self.payloads or self.unreleased:
+            device.send(self.handle(device.next()))
+
+
+def subscribe_with_interruption(scene, how, step):
+    """nats-server sends nothing again before `ack_wait`, and forgets the packet IDs when it stops."""
+    broker = scene.start(mqtt='ack_wait: "1h"')
+    device, receiver = broker.connect("sub", clean=False).subscribe("t", 2), Receiver()
+    publisher, admin = broker.connect(), broker.nats()
+    # After these, the packet ID is not the one that a server would start with.
+    for payload in [b"first", b"second"]:
+        publisher.publish("t", payload, 2)
+        receiver.run_until(device, payload)
+    wait_until("they are acknowledged", lambda: admin.stored("$MQTT_msgs") + admin.stored("$MQTT_out") == 0)
+    publisher.publish("t", b"once", 2)
+    response = receiver.handle(device.next())
+    if step != "PUBLISH":
+        device.send(response)
+    if step in ("PUBREL", "PUBCOMP"):
+        response = receiver.handle(device.expect(PUBREL))
+    if step == "PUBCOMP":
+        device.send(response)
+    interrupt(broker, device, how)
+    device = broker.resume("sub")
+    broker.connect().publish("t", END, 2)
+    receiver.run_until(device, END)
+    same(receiver.payloads, [b"first", b"second", b"once", END])
+
+
+@ours_with(*SUBSCRIBER_STEPS)
+def the_connection_of_a_subscriber_breaks_after(scene, step):
+    subscribe_with_interruption(scene, "broken", step)
+
+
+@ours_with(*[(how, step) for how in ("stopped", "killed") for step in SUBSCRIBER_STEPS])
+def the_server_of_a_subscriber_is(scene, how, step):
+    subscribe_with_interruption(scene, how, step)
+
+
+@both
+def subscribers_receive_a_message_only_after_pubrel(scene):
+    broker = scene.start()
+    subscriber, device = broker.connect().subscribe("t"), broker.connect()
+    for payload, dup in [(b"first", False), (b"repeated", True), (b"repeated", False)]:
+        device.send(packets.publish("t", payload, 2, 7, dup=dup))
+        same(device.expect(PUBREC).id, 7)
+    device.publish("t", END)
+    same(subscriber.payloads(), [])
+    for _ in range(2):
+        device.respond(PUBREL, 7, PUBCOMP)
+    device.publish("t", END)
+    same(subscriber.payloads(), [b"first"])
+
+
+@both
+def pubrel_is_sent_again_after_ack_wait(scene):
+    broker = scene.start(mqtt='ack_wait: "200ms"')
+    device, admin = broker.connect().subscribe("t", 2), broker.nats()
+    broker.connect().publish("t", b"x", 2)
+    id = device.expect(PUBLISH).id
+    device.respond(PUBREC, id, PUBREL)
+    same(device.expect(PUBREL).id, id)
+    device.send(packets.ack(PUBCOMP, id))
+    wait_until("the release is acknowledged", lambda: admin.stored("$MQTT_out") == 0)
+
+
+@both
+def two_clients_may_use_the_same_packet_id(scene):
+    broker = scene.start()
+    subscriber, devices = broker.connect().subscribe("t", 2), {name: broker.connect(name) for name in "ab"}
+    for name, device in devices.items():
+        device.send(packets.publish("t", name, 2, 1))
+        device.expect(PUBREC)
+    for name, device in devices.items():
+        device.respond(PUBREL, 1, PUBCOMP)
+        same(subscriber.receive().payload, name.encode())
+
+
+@ours
+def a_clean_session_does_not_inherit_an_unreleased_message(scene):
+    broker = scene.start()
+    subscriber, device = broker.connect().subscribe("t", 2), broker.connect("c")
+    device.send(packets.publish("t", b"abandoned", 2, 1))
+    device.expect(PUBREC)
+    device.vanish()
+    broker.connect("c").publish("t", b"new", 2)
+    same(subscriber.receive().payload, b"new")

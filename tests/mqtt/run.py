@@ -1,0 +1,68 @@
+"""Runs the MQTT tests in cases/, side by side: those for MQTT 3.1.1 on nats-server and on nats-rs, those for MQTT 5 on nats-rs.
+
+    NATS_RS_BIN=… NATS_SERVER=… NODE=… NPM=… tests/mqtt/run.py [--side SERVER] [--jobs COUNT] [PART_OF_A_NAME]...
+
+A test that fails on nats-server is a fault of the test, and fails the run too.
+"""
+
+import argparse
+import concurrent.futures
+import importlib
+import pathlib
+import resource
+import sys
+import time
+import traceback
+
+sys.dont_write_bytecode = True
+
+from broker import GO, OURS, command  # noqa: E402
+from scene import CASES, Scene  # noqa: E402
+
+LOG_LINES = 12
+
+
+def run(case, is_verbose):
+    """Runs a test, and returns whether it has passed."""
+    begin, report = time.monotonic(), ""
+    with Scene(case.side) as scene:
+        try:
+            case.function(scene, *case.arguments)
+            for broker in scene.brokers:
+                assert "panic" not in broker.log(), "the server logs a panic"
+        except Exception:
+            report = "\n" + traceback.format_exc(limit=-6)
+            for broker in scene.brokers:
+                report += "".join(f"  {broker.name}: {line:.300}\n" for line in broker.log().splitlines()[-LOG_LINES:])
+    if report or is_verbose:
+        outcome = "FAIL" if report else "ok  "
+        print(f"{outcome}  {case.side}: {case.name} ({time.monotonic() - begin:.1f} s){report}\n", end="", flush=True)
+    return not report
+
+
+def main():
+    parser = argparse.ArgumentParser(description="Runs the MQTT tests on nats-server and on nats-rs.")
+    parser.add_argument("--side", choices=[GO, OURS], help="only this server")
+    parser.add_argument("--jobs", type=int, default=8, help="tests at the same time")
+    parser.add_argument("--verbose", action="store_true", help="also list the tests that pass")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="only tests whose names contain this")
+    asked = parser.parse_args()
+    for path in sorted(pathlib.Path(__file__).with_name("cases").glob("*.py")):
+        importlib.import_module(f"cases.{path.stem}")
+    cases = [case for case in CASES if asked.side in (None, case.side)]
+    cases = [case for case in cases if any(name in case.name for name in asked.names or [""])]
+    if not cases:
+        parser.error("there is no such test")
+    for side in {case.side for case in cases}:
+        command(side)
+    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    with concurrent.futures.ThreadPoolExecutor(asked.jobs) as pool:
+        failed = sum(not passed for passed in pool.map(lambda case: run(case, asked.verbose), cases))
+    counts = ", ".join(f"{sum(case.side == side for case in cases)} on {side}" for side in (GO, OURS))
+    print(f"MQTT tests: {counts}; {failed} failed")
+    sys.exit(failed > 0)
+
+
+if __name__ == "__main__":
+    main()

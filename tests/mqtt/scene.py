@@ -1,0 +1,75 @@
+"""The list of tests, and what one run of a test owns."""
+
+import contextlib
+import dataclasses
+import pathlib
+import socket
+import tempfile
+
+from broker import GO, HOST, OURS, Broker
+
+
+@dataclasses.dataclass
+class Case:
+    """A test on one server."""
+
+    name: str
+    side: str
+    function: object
+    arguments: tuple
+
+
+CASES = []
+
+
+def register(sides, variants):
+    def decorate(function):
+        name = f"{function.__module__.removeprefix('cases.')}.{function.__name__}"
+        for arguments in variants:
+            suffix = "".join(f".{argument}" for argument in arguments).replace(" ", "_")
+            CASES.extend(Case(name + suffix, side, function, arguments) for side in sides)
+        return function
+
+    return decorate
+
+
+# A test takes a `Scene`. `ours` is for MQTT 5, and for guarantees that nats-server does not give.
+both = register([GO, OURS], [()])
+ours = register([OURS], [()])
+
+
+def both_with(*values):
+    return register([GO, OURS], [value if isinstance(value, tuple) else (value,) for value in values])
+
+
+def ours_with(*values):
+    return register([OURS], [value if isinstance(value, tuple) else (value,) for value in values])
+
+
+class Scene(contextlib.ExitStack):
+    """The directory, ports, servers and connections of a test. They end with it."""
+
+    def __init__(self, side):
+        super().__init__()
+        self.side, self.is_ours, self.brokers = side, side == OURS, []
+        self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="mqtt-")))
+
+    def reserve_port(self):
+        """Returns a port that the system gives to nobody else, but on which servers can listen."""
+        holder = self.enter_context(socket.socket())
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind((HOST, 0))
+        return holder.getsockname()[1]
+
+    def prepare(self, config="", side=None, **parts):
+        """Returns a server that has not started."""
+        broker = Broker(self, f"S{len(self.brokers) + 1}", side or self.side)
+        self.brokers.append(broker)
+        self.callback(broker.kill)
+        broker.configure(config=config, **parts)
+        return broker
+
+    def start(self, config="", **parts):
+        broker = self.prepare(config, **parts)
+        broker.start()
+        return broker
