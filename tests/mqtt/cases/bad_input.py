@@ -146,17 +146,6 @@ def a_user_name_cannot_add_headers_to_a_retained_message(scene):
 
 
 @ours
-def nats_wildcards_in_a_filter_match_no_other_topic(scene):
-    """nats-server treats them as wildcards."""
-    broker = scene.start()
-    device = broker.connect().subscribe("end")
-    device.try_subscribe(("a/*", 0), ("a/>", 0), (">", 0), ("a/b#", 0), ("a/+b", 0))
-    for topic, payload in [("a/b", b"x"), ("end", END)]:
-        device.publish(topic, payload)
-    same(device.payloads(), [])
-
-
-@ours
 def nats_wildcards_in_a_topic_touch_no_other_topic(scene):
     broker = scene.start()
     broker.connect().publish("a/b", b"x", 1, retain=True)

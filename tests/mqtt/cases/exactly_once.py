@@ -1,10 +1,14 @@
 """QoS 2, with the connection broken or the server killed at each packet of the handshake."""
 
+import os
+import random
+import selectors
+
 import packets
 from device import END
 from packets import PUBCOMP, PUBLISH, PUBREC, PUBREL
 from scene import both, both_with, ours, ours_with
-from waiting import same, wait_until
+from waiting import PATIENCE_SECONDS, same, wait_until
 
 PUBLISHER_STEPS = ["half of PUBLISH", "PUBLISH", "PUBREC", "PUBREL", "PUBCOMP"]
 SUBSCRIBER_STEPS = ["PUBLISH", "PUBREC", "PUBREL", "PUBCOMP"]
@@ -108,6 +112,68 @@ def the_connection_of_a_subscriber_breaks_after(scene, step):
 @ours_with(*[(how, step) for how in ("stopped", "killed") for step in SUBSCRIBER_STEPS])
 def the_server_of_a_subscriber_is(scene, how, step):
     subscribe_with_interruption(scene, how, step)
+
+
+class Sender:
+    """The sending side of figure 4.3. It sends the numbers up to `count`, whose packet IDs repeat."""
+
+    def __init__(self, count, window):
+        self.numbers, self.window = iter(range(count)), window
+        # The packet ID and the packet that is sent again on a new connection.
+        self.open = {}
+
+    def fill(self):
+        """Returns PUBLISH packets for the free packet IDs."""
+        free = [id for id in range(1, self.window + 1) if id not in self.open]
+        new = {id: packets.publish(f"t/{n % 2}", str(n), 2, id) for id, n in zip(free, self.numbers)}
+        self.open |= {id: bytes([data[0] | 8]) + data[1:] for id, data in new.items()}
+        return b"".join(new.values())
+
+    def handle(self, packet):
+        """Returns the response to a packet."""
+        if packet.kind == PUBCOMP:
+            del self.open[packet.id]
+            return self.fill()
+        same(packet.kind, PUBREC)
+        self.open[packet.id] = packets.ack(PUBREL, packet.id)
+        return self.open[packet.id]
+
+
+@ours_with(*range(int(os.environ.get("MQTT_SEEDS", "2"))))
+def many_messages_arrive_once_despite_random_breaks_and_kills(scene, seed):
+    generator, broker, count = random.Random(seed), scene.start(mqtt='ack_wait: "1h"'), 120
+    sender, receiver = Sender(count, window=8), Receiver()
+    broker.connect("sub", clean=False).subscribe("t/0", 2).subscribe("t/1", 2).disconnect()
+    broker.connect("pub", clean=False).disconnect()
+    while sender.open or receiver.unreleased or len(set(receiver.payloads)) < count:
+        sides = {broker.resume("pub"): sender, broker.resume("sub"): receiver}
+        next(iter(sides)).send(b"".join(sender.open.values()) + sender.fill())
+        for _ in range(generator.randrange(20, 100)):
+            if not sender.open and not receiver.unreleased and len(set(receiver.payloads)) == count:
+                break
+            device = generator.choice(readable(sides))
+            device.send(sides[device].handle(device.next()))
+        if generator.random() < 0.5:
+            broker.restart(killed=True)
+        else:
+            for device in sides:
+                device.vanish()
+    device = broker.resume("sub")
+    for topic in ["t/0", "t/1"]:
+        broker.connect().publish(topic, topic, 2)
+        receiver.run_until(device, topic.encode())
+    same(sorted(int(payload) for payload in receiver.payloads[:-2]), list(range(count)))
+
+
+def readable(devices):
+    """Waits until some of the devices have received bytes."""
+    with selectors.DefaultSelector() as selector:
+        for device in devices:
+            selector.register(device.transport, selectors.EVENT_READ, device)
+        ready = [device for device in devices if device.buffer]
+        ready += [key.data for key, _ in selector.select(0 if ready else PATIENCE_SECONDS)]
+    assert ready, "the server sends nothing more"
+    return ready
 
 
 @both

@@ -107,7 +107,8 @@ def stored_state(broker):
 
 @ours
 def both_servers_store_the_same(scene):
-    broker, other = scene.start(side=GO), scene.prepare(side=OURS)
+    users = "authorization { users: [{ user: u }], timeout: 50 }\nno_auth_user: u"
+    broker, other = scene.start(users, side=GO), scene.prepare(users, side=OURS)
     other.name = broker.name
     other.configure()
     other.start()

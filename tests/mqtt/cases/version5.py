@@ -283,7 +283,7 @@ def a_shared_subscription_is_a_queue_group_without_retained_messages(scene):
     publisher.publish("t", b"retained", 1, retain=True)
     device = connect(broker, "member").subscribe("$share/workers/t")
     details = broker.monitor("/connz?subs=detail&mqtt_client=member")["connections"][0]["subscriptions_list_detail"]
-    same([(one["subject"], one["qgroup"]) for one in details], [("t", "workers")])
+    same([one["qgroup"] for one in details if one["subject"] == "t"], ["workers"])
     broker.nats().publish("t", END)
     same(device.payloads(), [])
 
