@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::delivery::{Delivery, Routing};
 use crate::js::{ApiTask, CrowdTask, Ending, JsWork, Publish, Recovery, Reopening, Storage, Subjects, Sync, Task};
 use crate::linked::{LinkedTask, Topology};
+use crate::mqtt::{self, MqttTask};
 use crate::websocket::WebsocketTask;
 
 /// One row of the report.
@@ -71,6 +72,8 @@ pub enum Work {
     Linked(Topology, LinkedTask),
     /// Clients over WebSocket.
     Websocket(WebsocketTask),
+    /// MQTT clients.
+    Mqtt(MqttTask),
     /// Streams, consumers, buckets.
     JetStream(JsWork),
     /// Starting again on a stream that is there.
@@ -122,6 +125,7 @@ pub fn all() -> Vec<Scenario> {
     rows.extend(stream_reading());
     rows.extend(stream_requests());
     rows.extend(beside_many());
+    rows.extend(mqtt::scenarios());
     rows.extend(recovering());
     rows.extend(memory());
     rows.extend(linked());
