@@ -8,6 +8,7 @@ mod error;
 mod graph;
 mod import_export;
 mod limits;
+mod map;
 mod mapping;
 mod matching;
 mod operator;
@@ -22,7 +23,7 @@ pub use account::{AccountConfig, AccountName, MessageTraceConfig};
 pub use authenticate::{
     AuthContext, Authenticator, CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply,
     CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, Login, OperatorMode,
-    PasswordCheck, PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, is_bcrypt,
+    PasswordCheck, PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user, is_bcrypt,
 };
 pub use error::{AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, Place, TranslationError};
 pub use graph::{AccountGraph, AccountView, ExportedService, ImportedService, ImportedStream, ShadowSubscription};
@@ -31,8 +32,11 @@ pub use import_export::{
     StreamImport,
 };
 pub use limits::{AccountLimits, ConnectionLimits};
+pub use map::AccountMap;
 pub use mapping::{Mapped, Mapping, MappingDestination, Mappings};
-pub use operator::{ClaimsError, TrustedAccount, TrustedAccounts, TrustedOperators, check_rights, unix_seconds};
+pub use operator::{
+    ClaimsError, Dependencies, TrustedAccount, TrustedAccounts, TrustedOperators, check_rights, unix_seconds,
+};
 pub use peer_rules::PeerRules;
 pub use permissions::{
     Permissions, PermissionsConfig, ResponsePermission, SubjectPermission, SubjectRule, SubscribeVerdict,

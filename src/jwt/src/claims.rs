@@ -53,6 +53,8 @@ pub struct Account {
     pub trace: Option<Trace>,
     /// Tags; templates use those of the form `name:value`.
     pub tags: Vec<String>,
+    /// The account that carries the replication of its streams: `system` or `owner`.
+    pub cluster_traffic: String,
 }
 
 impl ClaimsBody for Account {
@@ -377,6 +379,22 @@ impl ClaimsBody for Activation {
     const SUBJECT: KeyKind = KeyKind::Account;
 }
 
+/// The request of a server to an auth callout service.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct CalloutRequest {
+    /// The subject of the response and of its user.
+    pub user_nkey: String,
+    /// What the client has sent in CONNECT.
+    pub connect_opts: serde_json::Value,
+}
+
+impl ClaimsBody for CalloutRequest {
+    const TYPE: &'static str = "authorization_request";
+    const ISSUER: KeyKind = KeyKind::Server;
+    const SUBJECT: KeyKind = KeyKind::Account;
+}
+
 /// The response of an auth callout service.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
@@ -385,6 +403,8 @@ pub struct CalloutResponse {
     pub jwt: String,
     /// Why the client is rejected.
     pub error: String,
+    /// The account of the service, if a signing key is the issuer.
+    pub issuer_account: String,
 }
 
 impl ClaimsBody for CalloutResponse {

@@ -239,6 +239,20 @@ impl CurveKeyPair {
         Self(nkeys::XKey::new_from_raw(random))
     }
 
+    /// Reads a seed (`SX…`).
+    ///
+    /// # Errors
+    /// [`NkeyError::Malformed`] for every other text.
+    pub fn from_seed(seed: &str) -> Result<Self, NkeyError> {
+        nkeys::XKey::from_seed(seed).map(Self).map_err(|_| NkeyError::Malformed)
+    }
+
+    /// The text form of the secret.
+    #[must_use]
+    pub fn seed(&self) -> String {
+        self.0.seed().expect("both constructors keep the seed")
+    }
+
     /// The text form of the public half.
     #[must_use]
     pub fn public_key(&self) -> String {

@@ -80,7 +80,7 @@ impl<T: ClaimsBody> Claims<T> {
     /// Whether the JWT has become valid and has not expired.
     #[must_use]
     pub fn is_valid_at(&self, seconds: i64) -> bool {
-        self.not_before <= seconds && (self.expires <= 0 || seconds < self.expires)
+        self.not_before <= seconds && (self.expires == 0 || seconds < self.expires)
     }
 }
 
@@ -111,10 +111,11 @@ pub fn decode_token(token: &str) -> Result<Value, TokenError> {
     Ok(claims)
 }
 
-/// Signs claims, after setting their issuer, time, ID and version.
+/// Signs claims, after removing nulls and setting their issuer, time, ID and version.
 #[must_use]
 pub fn encode_token(claims: &Value, key: &KeyPair, issued_at: i64) -> String {
     let mut claims = Value::Object(claims.as_object().cloned().unwrap_or_default());
+    normalize(&mut claims, true);
     claims["iss"] = json!(key.public_key());
     claims["iat"] = json!(issued_at);
     if let Some(Value::Object(body)) = claims.get_mut("nats") {

@@ -154,6 +154,9 @@ pub(crate) fn check_tokens(options: &Options) -> Result<(), (&'static str, Strin
         if !version.is_empty() && parts.is_none_or(|parts| parts.len() != 3 || parts[..] > SERVER_VERSION[..]) {
             return Err(("operator", format!("operator {} requires server version {version:?}", operator.subject)));
         }
+        if !operator.nats.signing_keys.iter().all(|key| nkey::is_public_operator(key)) {
+            return Err(("operator", format!("operator {} has an invalid signing key", operator.subject)));
+        }
         system_accounts.extend(Some(operator.nats.system_account).filter(|key| !key.is_empty()));
     }
     let system = options.accounts.system_account.as_ref().filter(|_| !options.accounts.has_no_system_account);

@@ -172,13 +172,12 @@ impl Route {
         if matches!(slot, Slot::Pool(_)) {
             // Neither server withdraws the interest of an account that moves to a route of its own.
             let pinned = wire.peering.read(|topology| topology.pinned_accounts(&self.info.server_id));
-            exchange.interest.remove_if(
-                batch,
-                directory,
-                |account| pinned.contains(account) && !self.pinned.contains(account),
-                |_| true,
-            );
-            self.pinned = pinned;
+            if pinned != self.pinned {
+                let has_moved = |account: &str| pinned.contains(account) && !self.pinned.contains(account);
+                exchange.interest.remove_if(batch, directory, has_moved, |_| true);
+                exchange.announcing.forget_view();
+                self.pinned = pinned;
+            }
         }
         let is_carried = |account: &str| match slot {
             Slot::Only => true,

@@ -581,22 +581,30 @@ pub(crate) fn deliver_matching(batch: &mut Batch, publisher: &Publisher<'_>, mes
 
 /// Brings the service imports of every account in line with `view`.
 pub fn install_services(view: &ServerView) {
-    for entry in view.accounts.values() {
-        let wanted: Vec<_> = entry
-            .view
-            .service_imports()
-            .iter()
-            .filter_map(|import| {
-                let exporter = Arc::clone(&view.accounts.get(&import.account)?.state);
-                Some(Arc::new(ServiceRoute { import: Arc::clone(import), exporter }))
-            })
-            .collect();
-        replace_services(&entry.state, wanted);
-        let mapped = entry.view.config().mappings.iter().map(|mapping| mapping.source.clone());
-        entry.state.announce_to_leafnodes(
-            mapped.chain(view.gateways.as_ref().map(|_| crate::peer::GATEWAY_REPLY_INTEREST.to_owned())).collect(),
-        );
-    }
+    view.accounts.values().for_each(|entry| install_services_of(view, entry));
+}
+
+/// Brings the service imports of one account in line with `view`.
+pub fn install_services_of(view: &ServerView, entry: &crate::view::AccountEntry) {
+    let wanted: Vec<_> = entry
+        .view
+        .service_imports()
+        .iter()
+        .filter_map(|import| {
+            let exporter = Arc::clone(&view.accounts.get(&import.account)?.state);
+            Some(Arc::new(ServiceRoute { import: Arc::clone(import), exporter }))
+        })
+        .collect();
+    replace_services(&entry.state, wanted);
+    let mapped = entry.view.config().mappings.iter().map(|mapping| mapping.source.clone());
+    entry.state.announce_to_leafnodes(
+        mapped.chain(view.gateways.as_ref().map(|_| crate::peer::GATEWAY_REPLY_INTEREST.to_owned())).collect(),
+    );
+}
+
+/// Ends the service imports of an account that has been removed.
+pub fn remove_services(account: &AccountState) {
+    replace_services(account, Vec::new());
 }
 
 /// Subscriptions under a local subject that is still wanted stay where they are, or requests would be lost that are just

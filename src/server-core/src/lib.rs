@@ -39,7 +39,8 @@ pub use content_encoding::encode_json;
 pub use deliver::{Message, Publisher, deliver};
 pub use event_source::EventSource;
 pub use imports::{
-    ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, install_services, sweep_replies,
+    ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, install_services, install_services_of,
+    remove_services, sweep_replies,
 };
 pub use interest::{Interest, InterestKey, Matches, RemoteEntry, Scope};
 pub use interest_watch::InterestWatch;

@@ -2,12 +2,11 @@
 //!
 //! The hub publishes a new [`ServerView`] whenever options or accounts change; connections notice it by the generation.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use account::{AccountLimits, AccountName, AccountView, Authenticator, TrustedProxies};
+use account::{AccountLimits, AccountMap, AccountView, Authenticator, TrustedProxies};
 use arc_swap::ArcSwap;
 use protocol::{Info, InfoLine};
 
@@ -94,7 +93,7 @@ pub struct ServerView {
     /// The same with gaps for what each connection is told of itself.
     pub info_line: InfoLine,
     /// Every account by name.
-    pub accounts: BTreeMap<AccountName, AccountEntry>,
+    pub accounts: AccountMap<AccountEntry>,
     /// Decides who is let in.
     pub authenticator: Arc<Authenticator>,
     /// Proxies that may vouch for connections.
@@ -112,6 +111,13 @@ impl ServerView {
     #[must_use]
     pub fn cluster(&self) -> Option<&str> {
         Some(self.info.cluster.as_str()).filter(|name| !name.is_empty())
+    }
+
+    /// Whether the clients of an account see no difference in another view. A reload resolves all accounts again.
+    #[must_use]
+    pub fn is_same_for(&self, other: &Self, account: &AccountState) -> bool {
+        let entries = self.accounts.get(&account.name).zip(other.accounts.get(&account.name));
+        entries.is_some_and(|(one, other)| Arc::ptr_eq(&one.view, &other.view))
     }
 
     /// Whether `account` is the system account.

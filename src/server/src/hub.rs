@@ -497,16 +497,13 @@ impl Hub {
             match command {
                 None | Some(HubCommand::Stop | HubCommand::StopUnlessLeaving) => break,
                 Some(HubCommand::LameDuck) => {
-                    self.lame_duck(&mut inbox).await;
+                    self.lame_duck(&mut inbox, &mut batch).await;
                     break;
                 }
                 Some(HubCommand::Reload(answer)) => {
                     let _ = answer.send(self.reload());
                 }
-                Some(HubCommand::Accounts(accounts, done)) => match self.publish_accounts(accounts).await {
-                    Ok(()) => done.send(()).unwrap_or_default(),
-                    Err(error) => tracing::error!("Cannot update the accounts: {error}"),
-                },
+                Some(HubCommand::Accounts(accounts, done)) => self.handle_accounts(accounts, done).await,
                 Some(HubCommand::ReopenLog) => crate::log::reopen(),
                 Some(HubCommand::Recovered) => {
                     if !self.note_recovery() {
@@ -607,8 +604,16 @@ impl Hub {
         }
     }
 
-    /// Accepts nobody any more, tells clients to go elsewhere, closes them little by little.
-    async fn lame_duck(&mut self, inbox: &mut mpsc::Receiver<HubCommand>) {
+    async fn handle_accounts(&mut self, accounts: Arc<account::TrustedAccounts>, done: oneshot::Sender<()>) {
+        match self.publish_accounts(accounts).await {
+            Ok(()) => done.send(()).unwrap_or_default(),
+            Err(error) => tracing::error!("Cannot update the accounts: {error}"),
+        }
+    }
+
+    /// Accepts nobody any more, tells clients to go elsewhere, closes them little by little. Revocations and expiries
+    /// still apply.
+    async fn lame_duck(&mut self, inbox: &mut mpsc::Receiver<HubCommand>, batch: &mut Batch) {
         let settings = &self.options.limits.lame_duck;
         tracing::info!("Entering lame duck mode, stop accepting new clients");
         self.readiness.send_replace(Readiness::Leaving);
@@ -622,16 +627,28 @@ impl Hub {
         for connection in connections {
             connection.send(ConnectionCommand::LameDuck);
         }
-        let drain = self.drain(settings.grace_period, settings.duration);
-        tokio::select! {
-            () = drain => {}
-            () = stop_asked(inbox) => {}
+        let mut drain = std::pin::pin!(Self::drain(Arc::clone(&self.shared), settings.grace_period, settings.duration));
+        let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
+        loop {
+            tokio::select! {
+                () = &mut drain => return,
+                _ = sweep.tick() => self.sweep(batch),
+                command = inbox.recv() => match command {
+                    None | Some(HubCommand::Stop) => return,
+                    Some(HubCommand::LameDuck | HubCommand::StopUnlessLeaving | HubCommand::Recovered) => {}
+                    Some(HubCommand::Reload(answer)) => {
+                        let _ = answer.send(Err("the server is in lame duck mode".to_owned()));
+                    }
+                    Some(HubCommand::ReopenLog) => crate::log::reopen(),
+                    Some(HubCommand::Accounts(accounts, done)) => self.handle_accounts(accounts, done).await,
+                },
+            }
         }
     }
 
-    async fn drain(&self, grace: Duration, duration: Duration) {
+    async fn drain(shared: Arc<Shared>, grace: Duration, duration: Duration) {
         tokio::time::sleep(grace).await;
-        let connections = self.shared.registry.open();
+        let connections = shared.registry.open();
         let left = duration.saturating_sub(grace);
         let pause = left.checked_div(u32::try_from(connections.len()).unwrap_or(u32::MAX)).unwrap_or_default();
         tracing::info!("Closing existing clients");
@@ -666,21 +683,6 @@ impl Hub {
         let failed = self.threads.into_iter().filter_map(|thread| thread.join().ok()?.err()).count();
         tracing::info!("Server Exiting..");
         if failed == 0 { Ok(()) } else { Err(ServerFault) }
-    }
-}
-
-/// Waits for a command that ends lame duck mode before its time; others are refused.
-async fn stop_asked(inbox: &mut mpsc::Receiver<HubCommand>) {
-    while let Some(command) = inbox.recv().await {
-        match command {
-            HubCommand::Stop => return,
-            HubCommand::LameDuck | HubCommand::StopUnlessLeaving => {}
-            HubCommand::Reload(answer) => {
-                let _ = answer.send(Err("the server is in lame duck mode".to_owned()));
-            }
-            HubCommand::ReopenLog => crate::log::reopen(),
-            HubCommand::Recovered | HubCommand::Accounts(..) => {}
-        }
     }
 }
 

@@ -5,15 +5,18 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use account::{TrustedAccount, TrustedAccounts};
+use account::{AccountName, Dependencies, TrustedAccounts};
 use clock::Timestamp;
 use jwt::claims::{AccountLimits, JetStreamLimits};
 use options::{AccountJetStreamOptions, Options};
-use server_core::{ConnectionCommand, ConnectionKind, ServerView, install_services};
+use server_core::{ConnectionCommand, ConnectionKind, ServerView, install_services_of, remove_services};
 use tokio::sync::watch;
 
-use crate::hub::{Hub, client_address};
-use crate::publish_view::{ViewError, authenticator, build_view};
+use crate::hub::Hub;
+use crate::publish_view::{ViewError, authenticator, replace_accounts};
+
+/// Idle clients keep earlier views in memory. After this number of views, all are made to take the current one.
+const OLD_VIEWS_MAX: u64 = 2048;
 
 /// How long the first users of an account wait for routes and gateways to announce it, and how often the hub checks.
 const ANNOUNCE_WAIT: Duration = Duration::from_millis(500);
@@ -25,15 +28,15 @@ pub(crate) struct OperatorAccounts {
     pub(crate) accounts: Arc<TrustedAccounts>,
     /// Passes the options of a reload to the resolver.
     pub(crate) reloads: watch::Sender<Arc<Options>>,
-    /// When the imports of all accounts were last resolved.
-    resolved_at: Timestamp,
-    /// Idle clients keep earlier views in memory.
-    has_old_views: bool,
+    dependencies: Dependencies,
+    /// The generation at which all connections were last notified.
+    notified_at: u64,
 }
 
 impl OperatorAccounts {
     pub(crate) fn new(accounts: Arc<TrustedAccounts>, options: &Arc<Options>, resolved_at: Timestamp) -> Self {
-        Self { accounts, reloads: watch::Sender::new(Arc::clone(options)), resolved_at, has_old_views: false }
+        let dependencies = Dependencies::new(&accounts, resolved_at);
+        Self { accounts, reloads: watch::Sender::new(Arc::clone(options)), dependencies, notified_at: 0 }
     }
 }
 
@@ -44,105 +47,107 @@ impl Hub {
             return Arc::clone(&self.options);
         }
         let mut options = Options::clone(&self.options);
-        let accounts =
-            self.operator.accounts.iter().filter(|(key, _)| self.options.accounts.system_account.as_ref() != Some(key));
-        options.accounts.jetstream = accounts
-            .filter_map(|(key, account)| Some((key.clone(), jetstream_limits(&account.claims.nats.limits)?)))
-            .collect();
+        options.accounts.jetstream =
+            self.operator.accounts.keys().filter_map(|key| Some((key.clone(), self.jetstream_of(key)?))).collect();
         Arc::new(options)
     }
 
-    /// Applies the JetStream limits of account JWTs, unless streams are still being recovered.
+    fn jetstream_of(&self, key: &AccountName) -> Option<AccountJetStreamOptions> {
+        let is_system = self.options.accounts.system_account.as_ref() == Some(key);
+        jetstream_limits(&self.operator.accounts.get(key).filter(|_| !is_system)?.claims.nats.limits)
+    }
+
+    /// Applies the JetStream limits of all account JWTs, after the streams have been recovered.
     pub(crate) fn configure_jetstream(&self) {
-        if let Some(jetstream) =
-            self.jetstream.get().filter(|_| self.recovery.is_none() && self.options.operator.is_enabled())
-        {
+        if let Some(jetstream) = self.jetstream.get().filter(|_| self.options.operator.is_enabled()) {
             jetstream.configure(&self.jetstream_options());
         }
     }
 
     /// Replaces the accounts. Changes apply at once; users of new accounts are accepted when JetStream and routes are ready.
+    ///
+    /// The cost depends on the changed accounts and their importers, not on the number of loaded ones.
     pub(crate) async fn publish_accounts(&mut self, accounts: Arc<TrustedAccounts>) -> Result<(), ViewError> {
+        let now = self.shared.clock.wall();
         let old = std::mem::replace(&mut self.operator.accounts, Arc::clone(&accounts));
-        let is_new = |key: &str| !old.contains_key(key) && accounts.contains_key(key);
-        let is_addition = !self.options.accounts.system_account.iter().any(|key| is_new(key.as_str()))
-            && old.iter().all(|(key, account)| {
-                accounts.get(key).is_some_and(|new| Arc::ptr_eq(account, new)) && !account.exporters().any(is_new)
-            });
-        if is_addition {
-            self.add_accounts(accounts.values().filter(|account| !old.contains_key(account.key())).collect())?;
-        } else {
-            let mut known = TrustedAccounts::clone(&accounts);
-            known.retain(|key, _| old.contains_key(key));
-            self.rebuild_accounts(&Arc::new(known))?;
-        }
-        self.configure_jetstream();
-        let added: Vec<_> = accounts.keys().filter(|key| !old.contains_key(*key)).collect();
+        let affected = self.operator.dependencies.replace(&old, &accounts, now);
+        let added: Vec<_> = affected.iter().filter(|key| !old.contains_key(*key)).collect();
+        let mut accepted = TrustedAccounts::clone(&accounts);
+        added.iter().for_each(|key| accepted.remove(key));
+        self.resolve_accounts(affected.clone(), &Arc::new(accepted), now)?;
         if !added.is_empty() {
             if self.options.has_peers() {
                 crate::events::Events::request_connections(&self.shared, &added);
+                self.wait_for_announcements().await;
             }
-            self.wait_for_announcements().await;
             let (published, authenticator) =
                 (&self.shared.published, Arc::new(authenticator(&self.options, &accounts)?));
             published.publish(ServerView { authenticator, ..ServerView::clone(&published.view()) });
-            self.operator.has_old_views = true;
         }
         Ok(())
     }
 
-    /// Applies activations that have expired or become valid, and frees earlier views.
+    /// Applies the activations and exporters that have expired or become valid.
     pub(crate) fn sweep_operator_accounts(&mut self) {
         let (accounts, now) = (Arc::clone(&self.operator.accounts), self.shared.clock.wall());
-        if accounts.values().filter_map(|account| account.next_change(self.operator.resolved_at)).any(|at| at <= now)
-            && let Err(error) = self.rebuild_accounts(&accounts)
+        let affected = self.operator.dependencies.take_due(&accounts, now);
+        if !affected.is_empty()
+            && let Err(error) = self.resolve_accounts(affected, &accounts, now)
         {
             tracing::error!("Cannot update the imports of accounts: {error}");
         }
-        if self.operator.has_old_views {
-            self.reauthorize_all();
-        }
     }
 
-    /// Resolves only new accounts and their exporters. No published account may import from a new one.
-    fn add_accounts(&mut self, new: Vec<&Arc<TrustedAccount>>) -> Result<(), ViewError> {
-        let all = Arc::clone(&self.operator.accounts);
-        let added: BTreeSet<_> = new.iter().map(|account| account.key().clone()).collect();
-        let mut open: Vec<_> =
-            new.into_iter().chain(self.options.accounts.system_account.iter().filter_map(|key| all.get(key))).collect();
-        let mut needed = TrustedAccounts::new();
-        while let Some(account) = open.pop() {
-            if needed.insert(account.key().clone(), Arc::clone(account)).is_none() {
-                open.extend(account.exporters().filter_map(|key| all.get(key)));
+    /// Resolves some accounts again, notifies their connections and streams, and accepts the users of `accepted`.
+    fn resolve_accounts(
+        &mut self,
+        mut affected: BTreeSet<AccountName>,
+        accepted: &Arc<TrustedAccounts>,
+        now: Timestamp,
+    ) -> Result<(), ViewError> {
+        let (old, loaded) = (self.shared.published.view(), &self.operator.accounts);
+        // Every account imports services of the system account.
+        if let Some(system) = old.system_account.as_ref().filter(|system| affected.contains(&system.name)) {
+            let exports = loaded.get(&system.name).map(|account| account.resolve(loaded, now).exports);
+            if old.accounts.get(&system.name).is_none_or(|old| old.view.config().exports != exports.unwrap_or_default())
+            {
+                affected.extend(old.accounts.keys().cloned());
             }
         }
-        let part = self.install_accounts(&Arc::new(needed))?;
-        let mut view = ServerView::clone(&self.shared.published.view());
-        view.accounts.extend(part.accounts.into_iter().filter(|(key, _)| added.contains(key)));
+        let view = ServerView {
+            authenticator: Arc::new(authenticator(&self.options, accepted)?),
+            accounts: replace_accounts(&self.options, &old.accounts, &mut self.accounts, (loaded, &affected), now),
+            ..ServerView::clone(&old)
+        };
+        for key in &affected {
+            match (view.accounts.get(key), old.accounts.get(key)) {
+                (Some(entry), _) => install_services_of(&view, entry),
+                (None, removed) => removed.into_iter().for_each(|entry| remove_services(&entry.state)),
+            }
+        }
         self.shared.published.publish(view);
+        if affected.iter().any(|key| old.accounts.contains_key(key)) {
+            self.reauthorize(|account| affected.contains(account));
+            crate::accounts::keep_limits(&self.shared);
+        }
+        let generation = self.shared.published.generation();
+        if generation - self.operator.notified_at >= OLD_VIEWS_MAX {
+            self.operator.notified_at = generation;
+            self.reauthorize(|_| true);
+        }
+        if let Some(jetstream) = self.jetstream.get().filter(|_| self.recovery.is_none()) {
+            jetstream.configure_accounts(&affected.iter().map(|key| (key.clone(), self.jetstream_of(key))).collect());
+        }
         Ok(())
     }
 
-    /// Resolves all accounts again, and accepts the users of `accepted`.
-    fn rebuild_accounts(&mut self, accepted: &Arc<TrustedAccounts>) -> Result<(), ViewError> {
-        self.operator.resolved_at = self.shared.clock.wall();
-        let accounts = self.install_accounts(&Arc::clone(&self.operator.accounts))?.accounts;
-        let (published, authenticator) = (&self.shared.published, Arc::new(authenticator(&self.options, accepted)?));
-        published.publish(ServerView { accounts, authenticator, ..ServerView::clone(&published.view()) });
-        self.reauthorize_all();
-        crate::accounts::keep_limits(&self.shared);
-        Ok(())
-    }
-
-    fn install_accounts(&mut self, accounts: &Arc<TrustedAccounts>) -> Result<ServerView, ViewError> {
-        let (address, now) = (client_address(&self.options, self.address), self.shared.clock.wall());
-        build_view(&self.options, &self.identity, &address, &mut self.accounts, accounts, now).inspect(install_services)
-    }
-
-    fn reauthorize_all(&mut self) {
-        self.operator.has_old_views = false;
+    /// Notifies the connections of some accounts, and those without an account: routes, gateways and running logins.
+    fn reauthorize(&self, is_affected: impl Fn(&AccountName) -> bool) {
         for connection in self.shared.registry.open().into_iter().chain(self.shared.peering.connections()) {
-            connection.send(ConnectionCommand::Reauthorize);
+            let has_account = matches!(connection.kind, ConnectionKind::Client | ConnectionKind::Leafnode);
+            if connection.account().filter(|_| has_account).is_none_or(|account| is_affected(&account.name)) {
+                connection.send(ConnectionCommand::Reauthorize);
+            }
         }
     }
 

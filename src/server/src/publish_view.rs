@@ -1,12 +1,12 @@
 //! From options to what connections see.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use account::{
-    AccountConfig, AccountGraph, AccountName, AuthContext, AuthError, Authenticator, ConnectionType, GraphError,
-    Mapping, MappingDestination, OperatorMode, TrustedAccounts, TrustedProxies,
+    AccountConfig, AccountGraph, AccountMap, AccountName, AuthContext, AuthError, Authenticator, ConnectionType,
+    GraphError, Mapping, MappingDestination, OperatorMode, TrustedAccounts, TrustedProxies,
 };
 use jetstream_api::api_subjects::{API_PREFIX, domain_mappings};
 use options::{LogLevelOptions, Options, WriteTimeoutPolicy};
@@ -71,7 +71,7 @@ pub(crate) fn build_view(
     };
     let authenticator = authenticator(options, loaded)?;
     let trusted = options.server.trusted_proxies.as_deref().unwrap_or_default();
-    let entries: BTreeMap<_, _> = graph
+    let entries: AccountMap<_> = graph
         .accounts()
         .map(|view| {
             let name = view.name();
@@ -95,6 +95,37 @@ pub(crate) fn build_view(
         global_account,
         system_account,
     })
+}
+
+/// The entries of `current`, with those of `affected` resolved again or removed. Only in operator mode.
+pub(crate) fn replace_accounts(
+    options: &Options,
+    current: &AccountMap<AccountEntry>,
+    accounts: &mut Accounts,
+    (loaded, affected): (&TrustedAccounts, &BTreeSet<AccountName>),
+    now: clock::Timestamp,
+) -> AccountMap<AccountEntry> {
+    let (system, mut entries, mut configs) = (options.system_account(), current.clone(), Vec::new());
+    for key in affected {
+        match loaded.get(key) {
+            Some(account) => configs.push(account.resolve(loaded, now)),
+            None if key.as_str() == AccountName::GLOBAL || system.as_ref() == Some(key) => {
+                configs.push(AccountConfig::empty(key.clone()));
+            }
+            None => entries.remove(key),
+        }
+    }
+    let mut configs = account_configs(options, &configs, system.as_ref()).into_owned();
+    configs.retain(|config| affected.contains(&config.name));
+    let view_of = |name: &AccountName| current.get(name).map(|entry| &*entry.view);
+    let (graph, errors) = AccountGraph::replace(&configs, system.as_ref(), &view_of);
+    errors.iter().for_each(|error| tracing::debug!("Account {}: {error}", error.account));
+    for view in graph.accounts() {
+        let state = accounts.get_or_create(view.name());
+        entries
+            .insert(view.name().clone(), AccountEntry { state, limits: view.config().limits, view: Arc::clone(view) });
+    }
+    entries
 }
 
 /// Accepts the configured users, or in operator mode those of `loaded`.

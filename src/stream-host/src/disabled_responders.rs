@@ -75,19 +75,34 @@ impl DisabledResponders {
             }
             stays
         });
-        let domain = context.settings().domain.clone();
-        let subjects = domain.map(|domain| format!("$JS.{domain}.API.>"));
-        let subjects: Vec<String> = subjects.into_iter().chain([format!("{API_PREFIX}.>")]).collect();
         for (name, state) in states {
-            doors.entry(name.to_owned()).or_insert_with(|| {
-                let listen = |subject: &String| {
-                    let receiver = Receiver::Internal(Arc::new(ClosedDoor(Arc::clone(context))));
-                    Arc::new(Subscription::new(receiver, subject, None, b"jetstream"))
-                };
-                let made: Vec<SubscriptionRef> = subjects.iter().map(listen).collect();
-                let installed = made.into_iter().filter(|subscription| state.interest.insert(subscription)).collect();
-                (Arc::clone(state), installed)
-            });
+            doors.entry(name.to_owned()).or_insert_with(|| subscribe(context, state));
         }
     }
+
+    /// Responds in one account if there is a `state`, and otherwise no longer.
+    pub(super) fn configure_account(
+        &self,
+        context: &Arc<JetStreamContext>,
+        name: &str,
+        state: Option<&Arc<AccountState>>,
+    ) {
+        let mut doors = self.0.lock();
+        if doors.get(name).zip(state).is_some_and(|((old, _), new)| Arc::ptr_eq(old, new)) {
+            return;
+        }
+        if let Some((old, mut subscriptions)) = doors.remove(name) {
+            close(&old, &mut subscriptions);
+        }
+        doors.extend(state.map(|state| (name.to_owned(), subscribe(context, state))));
+    }
+}
+
+fn subscribe(context: &Arc<JetStreamContext>, state: &Arc<AccountState>) -> Door {
+    let of_domain = context.settings().domain.as_ref().map(|domain| format!("$JS.{domain}.API.>"));
+    let made = of_domain.into_iter().chain([format!("{API_PREFIX}.>")]).map(|subject| {
+        let receiver = Receiver::Internal(Arc::new(ClosedDoor(Arc::clone(context))));
+        Arc::new(Subscription::new(receiver, &subject, None, b"jetstream"))
+    });
+    (Arc::clone(state), made.filter(|subscription| state.interest.insert(subscription)).collect())
 }

@@ -10,7 +10,7 @@ use disk::{DirLock, Disk, RealDisk};
 use jetstream_api::AccountLimits;
 use options::{AccountJetStreamOptions, Options};
 use parking_lot::{Mutex, RwLock};
-use server_core::{AccountState, Batch, Published};
+use server_core::{AccountState, Batch, Published, ServerView};
 use store::StoreDirectory;
 
 use crate::account::JsAccount;
@@ -177,7 +177,7 @@ impl JetStream {
 
     /// Whether an account has JetStream.
     pub fn serves(&self, account: &str) -> bool {
-        self.accounts().contains_key(account)
+        self.accounts.read().contains_key(account)
     }
 
     /// API requests that have no response yet.
@@ -272,19 +272,46 @@ impl JetStream {
         let view = self.context.published.view();
         let wanted: BTreeMap<_, _> = enabled_accounts(options).into_iter().collect();
         self.close(|name| !wanted.contains_key(name));
+        let configured = &options.accounts.jetstream;
+        self.open_accounts(&view, wanted.iter().map(|(name, limits)| (name, *limits, configured.get(name))));
+        let accounts = self.accounts.read();
+        self.disabled_responders.configure(&self.context, &view, |name| accounts.contains_key(name));
+    }
+
+    /// As [`Self::configure`], for some accounts only. Those without options have no JetStream.
+    pub fn configure_accounts(&self, changed: &BTreeMap<::account::AccountName, Option<AccountJetStreamOptions>>) {
+        let view = self.context.published.view();
+        if changed.iter().any(|(name, options)| options.is_none() && self.serves(name.as_str())) {
+            self.close(|name| changed.get(name).is_some_and(Option::is_none));
+        }
+        let wanted = changed.iter().filter_map(|(name, options)| Some((name, options.as_ref()?)));
+        self.open_accounts(&view, wanted.map(|(name, options)| (name, account_limits(options), Some(options))));
+        for name in changed.keys() {
+            let entry = view.accounts.get(name).filter(|_| !self.serves(name.as_str()));
+            self.disabled_responders.configure_account(&self.context, name.as_str(), entry.map(|entry| &entry.state));
+        }
+    }
+
+    /// Applies limits, tiers and imports to accounts, and opens those that are new.
+    fn open_accounts<'a>(
+        &self,
+        view: &ServerView,
+        wanted: impl Iterator<Item = (&'a ::account::AccountName, AccountLimits, Option<&'a AccountJetStreamOptions>)>,
+    ) {
         let mut new = Vec::new();
-        for (name, limits) in wanted {
+        for (name, limits, options) in wanted {
             let state: Option<&Arc<AccountState>> = view
                 .accounts
-                .get(&name)
+                .get(name)
                 .map(|entry| &entry.state)
-                .or_else(|| (name.to_string() == ::account::AccountName::GLOBAL).then_some(&view.global_account));
+                .or_else(|| (name.as_str() == ::account::AccountName::GLOBAL).then_some(&view.global_account));
             let Some(state) = state else { continue };
-            let known = self.accounts.read().get(&name.to_string()).cloned();
+            let known = self.accounts.read().get(name.as_str()).cloned();
             let account =
                 known.clone().unwrap_or_else(|| JsAccount::new(Arc::clone(state), limits, Arc::clone(&self.context)));
-            let tiers = options.accounts.jetstream.get(&name).into_iter().flat_map(|options| &options.tiers);
+            let tiers = options.into_iter().flat_map(|options| &options.tiers);
             account.set_limits(limits, tiers.map(|(tier, options)| (tier.clone(), account_limits(options))).collect());
+            account.streams().iter().for_each(|owner| owner.end_withdrawn_imports());
             new.extend(known.is_none().then_some(account));
         }
         crate::recover::recover(&self.context, &new);
@@ -294,8 +321,6 @@ impl JetStream {
             self.accounts.write().insert(account.name().to_owned(), Arc::clone(account));
         }
         self.start_sourcing(&new);
-        let accounts = self.accounts.read();
-        self.disabled_responders.configure(&self.context, &view, |name| accounts.contains_key(name));
     }
 
     /// Stops the streams of accounts, so that nothing is left to be written, and forgets the accounts.

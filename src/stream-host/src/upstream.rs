@@ -57,6 +57,10 @@ impl Listening {
             }
         }
         self.0.lock().insert(listener, heard);
+        // The imports may have changed since the view was read.
+        if !Arc::ptr_eq(&view, &account.context().published.view()) {
+            owner.end_withdrawn_imports();
+        }
     }
 
     fn stop_listening(&self, listener: Listener) {
@@ -114,6 +118,21 @@ impl JsAccount {
 }
 
 impl StreamOwner {
+    /// Ends the subscriptions in exporting accounts that the account's imports no longer allow.
+    pub(super) fn end_withdrawn_imports(&self) {
+        let view = self.account().context().published.view();
+        let (entry, mut withdrawn) = (view.accounts.get(&self.account().state().name), Vec::new());
+        for heard in self.listening().0.lock().values_mut() {
+            let Some((_, own)) = heard.first() else { continue };
+            let wanted = entry.map(|entry| entry.view.shadow_subscriptions(own.subject().as_bytes()));
+            withdrawn.extend(heard.extract_if(1.., |(exporter, shadow)| {
+                let subject = shadow.subject().as_bytes();
+                !wanted.iter().flatten().any(|one| one.import.account == exporter.name && *one.subject == *subject)
+            }));
+        }
+        close(withdrawn);
+    }
+
     /// Applies the subscription changes of the stream before its messages are published.
     pub(super) fn fulfil(self: &Arc<Self>, subscription_change: SubscriptionChange) {
         let account = self.account();

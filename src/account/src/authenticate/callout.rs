@@ -160,7 +160,9 @@ impl Authenticator {
         let service = self.valid_account(&callout.account, now).map_err(|_| CalloutError::Issuer)?;
         let is_signed =
             response.issuer == callout.issuer || service.is_some_and(|service| service.has_signer(&response.issuer));
-        if !is_signed && !reply.was_sealed {
+        let named = response.nats.issuer_account.as_str();
+        let names_another = service.is_some() && !named.is_empty() && named != callout.issuer;
+        if (!is_signed || names_another) && !reply.was_sealed {
             return Err(CalloutError::Issuer);
         }
         if !response.nats.error.is_empty() {

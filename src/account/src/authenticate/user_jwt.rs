@@ -14,7 +14,7 @@ use super::callout::{Callout, CalloutConnect, deny_callout_subject};
 use super::{Authenticator, Decision, DenyReason, Evidence, Grant, Login, ProxyEvidence, Renewal};
 use crate::account::AccountName;
 use crate::limits::ConnectionLimits;
-use crate::operator::{TrustedAccount, TrustedAccounts, rights, template, time_of, unix_seconds};
+use crate::operator::{TrustedAccount, TrustedAccounts, limit_of, rights, template, time_of, unix_seconds};
 use crate::permissions::Permissions;
 use crate::user::ConnectionType;
 
@@ -262,8 +262,7 @@ impl Authenticator {
         }
         // nats-server ignores the limits in a callout response, so services may leave them at 0.
         let absent = if scoped.is_some() { -1 } else { 0 };
-        let limit =
-            |claimed: Option<i64>| u64::try_from(claimed.unwrap_or(absent)).ok().filter(|max| *max > 0 || !is_callout);
+        let limit = |claimed: Option<i64>| limit_of(claimed.unwrap_or(absent)).filter(|max| *max > 0 || !is_callout);
         let name = if is_callout && !claims.name.is_empty() { &claims.name } else { &claims.subject };
         Ok(Grant {
             login: Login::Jwt(name.as_str().into()),
@@ -280,6 +279,15 @@ impl Authenticator {
             })),
         })
     }
+}
+
+/// Checks what an account's JWT says about one of its users: issuer, revocation and scope.
+///
+/// # Errors
+/// Why a server would reject the user.
+pub fn check_user(account: &TrustedAccount, user: &Claims<User>) -> Result<(), DenyReason> {
+    deny_unless(issuer_account(user) == *account.key(), DenyReason::IssuerUnknown)?;
+    check_issuer(account, user).map(drop)
 }
 
 /// Checks that the account has issued the user and not revoked it. Returns the rights that a scope gives.

@@ -17,27 +17,32 @@ use crate::import_export::{ServiceImport, StreamImport};
 use crate::mapping::Mappings;
 
 /// The accounts while their imports are added.
-pub(super) struct Builder {
+pub(super) struct Builder<'a> {
+    /// The accounts as they were resolved before; those that are not being built stay so.
+    current: &'a dyn Fn(&AccountName) -> Option<&'a AccountView>,
     exports: HashMap<AccountName, Exports>,
-    streams: HashMap<AccountName, Vec<ImportedStream>>,
-    services: HashMap<AccountName, Vec<ImportedService>>,
+    streams: HashMap<AccountName, Vec<Arc<ImportedStream>>>,
+    services: HashMap<AccountName, Vec<Arc<ImportedService>>>,
     mappings: HashMap<AccountName, Mappings>,
     errors: Vec<GraphError>,
 }
 
-impl Builder {
+impl<'a> Builder<'a> {
     pub(super) fn build(
         configs: &[AccountConfig],
+        built_in: impl Iterator<Item = AccountName>,
         system_account: Option<&AccountName>,
+        current: &'a dyn Fn(&AccountName) -> Option<&'a AccountView>,
     ) -> (AccountGraph, Vec<GraphError>) {
         let mut accounts: BTreeMap<AccountName, AccountConfig> = BTreeMap::new();
-        for name in [Some(&AccountName::new(AccountName::GLOBAL)), system_account].into_iter().flatten() {
-            accounts.insert(name.clone(), AccountConfig::empty(name.clone()));
+        for name in built_in {
+            accounts.insert(name.clone(), AccountConfig::empty(name));
         }
         for config in configs {
             accounts.insert(config.name.clone(), config.clone());
         }
         let mut builder = Self {
+            current,
             exports: HashMap::new(),
             streams: HashMap::new(),
             services: HashMap::new(),
@@ -45,7 +50,11 @@ impl Builder {
             errors: Vec::new(),
         };
         for config in accounts.values() {
-            let exports = Exports::compile(config, |name| accounts.contains_key(name), &mut builder.errors);
+            // Importers that are not built again share the unchanged services.
+            let exports = match current(&config.name).filter(|old| old.config.exports == config.exports) {
+                Some(old) => old.exports.clone(),
+                None => Exports::compile(config, |name| accounts.contains_key(name), &mut builder.errors),
+            };
             builder.exports.insert(config.name.clone(), exports);
             builder.add_mappings(config);
         }
@@ -104,17 +113,25 @@ impl Builder {
     }
 
     /// The service imports of an account so far.
-    pub(super) fn services_of(&self, account: &AccountName) -> &[ImportedService] {
-        self.services.get(account).map_or(&[], Vec::as_slice)
+    pub(super) fn services_of(&self, account: &AccountName) -> &[Arc<ImportedService>] {
+        self.services.get(account).or_else(|| Some(&self.unchanged(account)?.services)).map_or(&[], Vec::as_slice)
     }
 
     /// The stream imports of an account so far.
-    pub(super) fn streams_of(&self, account: &AccountName) -> &[ImportedStream] {
-        self.streams.get(account).map_or(&[], Vec::as_slice)
+    pub(super) fn streams_of(&self, account: &AccountName) -> &[Arc<ImportedStream>] {
+        self.streams.get(account).or_else(|| Some(&self.unchanged(account)?.streams)).map_or(&[], Vec::as_slice)
+    }
+
+    fn unchanged(&self, account: &AccountName) -> Option<&'a AccountView> {
+        (self.current)(account).filter(|_| !self.exports.contains_key(account))
+    }
+
+    fn exports_of(&self, account: &AccountName) -> Option<&Exports> {
+        self.exports.get(account).or_else(|| Some(&self.unchanged(account)?.exports))
     }
 
     pub(super) fn offers_stream(&self, account: &AccountName, subject: &[u8]) -> bool {
-        self.exports.get(account).is_some_and(|exports| exports.offers_stream(subject))
+        self.exports_of(account).is_some_and(|exports| exports.offers_stream(subject))
     }
 
     pub(super) fn exports_mut(&mut self, account: &AccountName) -> Option<&mut Exports> {
@@ -122,7 +139,7 @@ impl Builder {
     }
 
     fn add_stream(&mut self, importer: &AccountName, config: &StreamImport) -> Result<(), GraphErrorKind> {
-        let Some(exports) = self.exports.get(&config.account) else {
+        let Some(exports) = self.exports_of(&config.account) else {
             return Err(GraphErrorKind::AccountUnknown { account: config.account.clone() });
         };
         let remote = config.subject.as_str();
@@ -137,12 +154,12 @@ impl Builder {
         if imports.iter().any(|known| known.account == import.account && known.remote == import.remote) {
             return Err(GraphErrorKind::StreamDuplicate);
         }
-        imports.push(import);
+        imports.push(Arc::new(import));
         Ok(())
     }
 
     fn add_service(&mut self, importer: &AccountName, config: &ServiceImport) -> Result<(), GraphErrorKind> {
-        let Some(exports) = self.exports.get(&config.account) else {
+        let Some(exports) = self.exports_of(&config.account) else {
             return Err(GraphErrorKind::AccountUnknown { account: config.account.clone() });
         };
         let remote = config.subject.as_str();
@@ -166,7 +183,7 @@ impl Builder {
         local: &str,
         share: bool,
     ) -> Result<ImportedService, GraphErrorKind> {
-        let export = self.exports.get(exporter).and_then(|exports| exports.service_of(remote)).cloned();
+        let export = self.exports_of(exporter).and_then(|exports| exports.service_of(remote)).cloned();
         ImportedService::compile(exporter, remote, local, share, export).map_err(|source| {
             GraphErrorKind::ServiceTranslation { remote: remote.to_owned(), local: local.to_owned(), source }
         })
@@ -187,7 +204,7 @@ impl Builder {
                 remote: known.remote.clone(),
             });
         }
-        imports.push(import);
+        imports.push(Arc::new(import));
         Ok(())
     }
 }

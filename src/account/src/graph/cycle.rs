@@ -25,7 +25,7 @@ type State = (AccountName, Box<[u8]>);
 /// which refuses some imports that would come back under another name. An account that imports a service of its own
 /// under the service's own name is let be; such requests have to be stopped where they come back.
 pub(super) fn check_service(
-    builder: &Builder,
+    builder: &Builder<'_>,
     importer: &AccountName,
     import: &ImportedService,
 ) -> Result<(), GraphErrorKind> {
@@ -54,7 +54,7 @@ pub(super) fn check_service(
 ///
 /// Source: NATS documentation, "Accounts": imports.
 pub(super) fn check_stream(
-    builder: &Builder,
+    builder: &Builder<'_>,
     importer: &AccountName,
     import: &ImportedStream,
 ) -> Result<(), GraphErrorKind> {

@@ -1,7 +1,7 @@
 //! Accounts with their exports and imports resolved: who hears whom, under which subjects.
 //!
-//! Immutable and made anew for each configuration. Nothing here holds messages, replies or subscriptions; it says where
-//! they have to go.
+//! Immutable: built for each configuration, and in operator mode replaced account by account. Nothing here holds messages,
+//! replies or subscriptions; it says where they have to go.
 
 mod build;
 mod cycle;
@@ -49,7 +49,20 @@ impl AccountGraph {
     /// As [`AccountGraph::build`], but leaves out what cannot be used, so that one account does not affect the others.
     #[must_use]
     pub fn build_usable(configs: &[AccountConfig], system_account: Option<&AccountName>) -> (Self, Vec<GraphError>) {
-        Builder::build(configs, system_account)
+        let built_in = [Some(&AccountName::new(AccountName::GLOBAL)), system_account].map(Option::<&_>::cloned);
+        Builder::build(configs, built_in.into_iter().flatten(), system_account, &|_| None)
+    }
+
+    /// Resolves only `configs`, against the accounts that `current` returns, and leaves out what cannot be used.
+    ///
+    /// If the exports of an account have changed, its importers must be among `configs`.
+    #[must_use]
+    pub fn replace<'a>(
+        configs: &[AccountConfig],
+        system_account: Option<&AccountName>,
+        current: &'a dyn Fn(&AccountName) -> Option<&'a AccountView>,
+    ) -> (Self, Vec<GraphError>) {
+        Builder::build(configs, std::iter::empty(), system_account, current)
     }
 
     fn new(accounts: BTreeMap<AccountName, Arc<AccountView>>) -> Self {
@@ -84,21 +97,14 @@ impl AccountView {
     fn new(
         config: AccountConfig,
         exports: Exports,
-        (streams, services): (Vec<ImportedStream>, Vec<ImportedService>),
+        (streams, services): (Vec<Arc<ImportedStream>>, Vec<Arc<ImportedService>>),
         mappings: Mappings,
     ) -> Self {
         let mut services_by_subject: Trie<SmallVec<[usize; 2]>> = Trie::default();
         for (place, service) in services.iter().enumerate() {
             services_by_subject.entry(service.local.as_bytes()).push(place);
         }
-        Self {
-            config,
-            exports,
-            services: services.into_iter().map(Arc::new).collect(),
-            services_by_subject,
-            streams: streams.into_iter().map(Arc::new).collect(),
-            mappings,
-        }
+        Self { config, exports, services, services_by_subject, streams, mappings }
     }
 
     /// The account's name.

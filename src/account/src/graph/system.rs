@@ -21,13 +21,14 @@ const EXPORTS: [(&str, ResponseKind, u32); 4] = [
 
 /// Adds the exports and imports; what an account has configured itself stands.
 pub(super) fn add_services<'a>(
-    builder: &mut Builder,
+    builder: &mut Builder<'_>,
     system: &AccountName,
     accounts: impl Iterator<Item = &'a AccountName>,
 ) {
-    let Some(exports) = builder.exports_mut(system) else { return };
-    for (subject, response, position) in EXPORTS {
-        exports.add_own_service(subject, response, position);
+    if let Some(exports) = builder.exports_mut(system) {
+        for (subject, response, position) in EXPORTS {
+            exports.add_own_service(subject, response, position);
+        }
     }
     for account in accounts {
         let user_info = format!("$SYS.REQ.USER.{account}.INFO");
@@ -45,7 +46,7 @@ pub(super) fn add_services<'a>(
 
 /// An account whose name is not a token has no such service; one that is configured already keeps its own.
 fn add_import(
-    builder: &mut Builder,
+    builder: &mut Builder<'_>,
     importer: &AccountName,
     system: &AccountName,
     local: &str,

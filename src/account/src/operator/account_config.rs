@@ -7,8 +7,9 @@ use jwt::{Claims, KeyKind, is_valid_public_key};
 use subject::overlap::is_subset;
 use subject::subject::{is_literal, is_valid_subject};
 
-use super::{ClaimsError, invalid, require, rights};
+use super::{ClaimsError, invalid, limit_of, require, rights};
 use crate::account::{AccountConfig, AccountName, MessageTraceConfig};
+use crate::error::MappingError;
 use crate::import_export::{
     Export, ExportKind, LatencyConfig, LatencySampling, ResponseKind, ServiceExport, StreamExport,
 };
@@ -19,8 +20,10 @@ use crate::mapping::{Mapping, MappingDestination, Mappings};
 pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, ClaimsError> {
     let (account, limits) = (&claims.nats, &claims.nats.limits);
     check_keys(account)?;
-    let limit = |value: i64| u64::try_from(value).ok();
-    let fits = |count: usize, max: i64| limit(max).is_none_or(|max| count as u64 <= max);
+    let traffic = account.cluster_traffic.as_str();
+    require(matches!(traffic, "" | "system" | "owner"), "unknown cluster_traffic", traffic)?;
+    require(!limits.tiered_limits.contains_key(""), "a JetStream tier has no name", &claims.name)?;
+    let fits = |count: usize, max: i64| max == -1 || usize::try_from(max).is_ok_and(|max| count <= max);
     require(fits(account.imports.len(), limits.imports), "more imports than the limit allows", &claims.name)?;
     require(fits(account.exports.len(), limits.exports), "more exports than the limit allows", &claims.name)?;
     for (index, one) in account.exports.iter().enumerate() {
@@ -32,8 +35,7 @@ pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, 
         });
         require(!is_nested, "one export contains another", &one.subject)?;
     }
-    let mappings: Vec<_> = account.mappings.iter().map(|(source, to)| mapping(source, to)).collect();
-    Mappings::compile(&mappings).map_err(|(_, error)| invalid("invalid mapping", &error.to_string()))?;
+    let mappings = account.mappings.iter().filter_map(|(source, to)| mapping(source, to).transpose());
     let trace = |trace: &claims::Trace| {
         require(is_publishable(&trace.dest) && trace.sampling <= 100, "invalid message tracing", &trace.dest)
             .map(|()| MessageTraceConfig { destination: trace.dest.clone(), sampling: percentage(trace.sampling) })
@@ -41,12 +43,12 @@ pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, 
     Ok(AccountConfig {
         default_permissions: rights::permissions(&account.default_permissions)?,
         exports: account.exports.iter().map(export).collect::<Result<_, _>>()?,
-        mappings,
+        mappings: mappings.collect::<Result<_, _>>()?,
         limits: AccountLimits {
-            connections_max: limit(limits.conn),
-            subscriptions_max: limit(limits.subs),
-            payload_max: limit(limits.payload),
-            leafnodes_max: limit(limits.leaf),
+            connections_max: limit_of(limits.conn),
+            subscriptions_max: limit_of(limits.subs),
+            payload_max: limit_of(limits.payload),
+            leafnodes_max: limit_of(limits.leaf),
         },
         message_trace: account.trace.as_ref().map(trace).transpose()?,
         ..AccountConfig::empty(AccountName::new(&claims.subject))
@@ -81,13 +83,21 @@ fn is_publishable(subject: &str) -> bool {
     is_valid_subject(subject.as_bytes()) && is_literal(subject.as_bytes())
 }
 
-fn mapping(source: &str, destinations: &[claims::Destination]) -> Mapping {
+/// `None` if a destination does not fit the source. `nsc` signs such accounts, and their other claims must apply.
+fn mapping(source: &str, destinations: &[claims::Destination]) -> Result<Option<Mapping>, ClaimsError> {
+    let has_subjects = destinations.iter().all(|to| to.subject.split('.').all(|token| !token.is_empty()));
+    require(has_subjects, "invalid destination of a mapping", source)?;
     let destinations = destinations.iter().map(|to| MappingDestination {
         subject: to.subject.clone(),
         weight: percentage(to.weight),
         cluster: Some(to.cluster.clone()).filter(|cluster| !cluster.is_empty()),
     });
-    Mapping { source: source.to_owned(), destinations: destinations.collect() }
+    let mapping = Mapping { source: source.to_owned(), destinations: destinations.collect() };
+    match Mappings::compile(std::slice::from_ref(&mapping)) {
+        Ok(_) => Ok(Some(mapping)),
+        Err((_, MappingError::Destination(_) | MappingError::DestinationDuplicate { .. })) => Ok(None),
+        Err((_, error)) => Err(invalid("invalid mapping", &error.to_string())),
+    }
 }
 
 /// Private exports are public in the result: imports without a valid activation never reach the graph.

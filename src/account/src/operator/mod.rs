@@ -3,6 +3,7 @@
 //! Source: NATS documentation, "Decentralized JWT Authentication/Authorization".
 
 mod account_config;
+mod dependencies;
 pub(crate) mod rights;
 pub(crate) mod template;
 mod trusted_account;
@@ -14,13 +15,14 @@ use clock::Timestamp;
 use jwt::claims::{Account, Operator};
 use jwt::{Claims, TokenError};
 
+pub use dependencies::Dependencies;
 pub use rights::check_rights;
 pub use trusted_account::TrustedAccount;
 
-use crate::account::AccountName;
+use crate::map::AccountMap;
 
 /// The accounts that a server uses, by key.
-pub type TrustedAccounts = BTreeMap<AccountName, Arc<TrustedAccount>>;
+pub type TrustedAccounts = AccountMap<Arc<TrustedAccount>>;
 
 /// Why claims are not accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -98,7 +100,15 @@ pub fn unix_seconds(time: Timestamp) -> i64 {
     time.nanos().div_euclid(1_000_000_000)
 }
 
+/// A limit of a JWT. Only -1 means none; other negative values allow nothing.
+pub(crate) fn limit_of(claimed: i64) -> Option<u64> {
+    (claimed != -1).then(|| u64::try_from(claimed).unwrap_or(0))
+}
+
 /// A time of a JWT; `None` if it is not set.
 pub(crate) fn time_of(seconds: i64) -> Option<Timestamp> {
     (seconds > 0).then(|| Timestamp::from_nanos(seconds.saturating_mul(1_000_000_000)))
 }
+
+#[cfg(test)]
+mod tests;

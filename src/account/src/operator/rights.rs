@@ -81,7 +81,7 @@ pub(crate) fn allows_address(rights: &UserRights, address: IpAddr) -> Result<boo
 fn contains(network: &str, address: IpAddr) -> Option<bool> {
     let (base, length) = network.split_once('/')?;
     let (base, length): (IpAddr, u32) = (base.parse().ok()?, length.parse().ok()?);
-    let common_bits = match (base, address) {
+    let common_bits = match (base, address.to_canonical()) {
         (IpAddr::V4(base), IpAddr::V4(address)) => Some((base.to_bits() ^ address.to_bits()).leading_zeros()),
         (IpAddr::V6(base), IpAddr::V6(address)) => Some((base.to_bits() ^ address.to_bits()).leading_zeros()),
         (IpAddr::V4(_), IpAddr::V6(_)) | (IpAddr::V6(_), IpAddr::V4(_)) => None,

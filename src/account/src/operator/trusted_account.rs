@@ -1,5 +1,7 @@
 //! An account whose JWT has been checked: who signs for it, and which of its imports are allowed.
 
+use std::collections::BTreeMap;
+
 use clock::Timestamp;
 use jwt::Claims;
 use jwt::claims::{Account, Activation, ExportType, Import, Scope, SigningKey};
@@ -9,6 +11,7 @@ use subject::subject::is_valid_subject;
 use super::account_config::account_config;
 use super::{ClaimsError, TrustedAccounts, invalid, require, time_of, unix_seconds};
 use crate::account::{AccountConfig, AccountName};
+use crate::graph::AccountView;
 use crate::import_export::{ServiceImport, StreamImport};
 
 /// An account that a trusted operator has issued. It may have expired.
@@ -29,6 +32,7 @@ impl TrustedAccount {
     pub(super) fn new(token: &str, claims: Claims<Account>, is_strict: bool) -> Result<Self, ClaimsError> {
         let activations =
             claims.nats.imports.iter().map(|import| check_import(import, &claims.subject)).collect::<Result<_, _>>()?;
+        check_service_overlap(&claims.nats.imports)?;
         Ok(Self { token: token.to_owned(), config: account_config(&claims)?, claims, is_strict, activations })
     }
 
@@ -72,11 +76,37 @@ impl TrustedAccount {
         config
     }
 
-    /// When one of its activations next expires or becomes valid.
+    /// Its imports that are not among those of `view`, each with its subject in the exporting account.
+    pub fn unusable_imports<'a>(&'a self, view: &'a AccountView) -> impl Iterator<Item = (&'a Import, &'a str)> {
+        self.claims.nats.imports.iter().map(|import| (import, remote_subject(import))).filter(|(import, subject)| {
+            let is_same =
+                |account: &AccountName, remote: &str| account.as_str() == import.account && remote == *subject;
+            if import.kind == Some(ExportType::Stream) {
+                !view.stream_imports().iter().any(|used| is_same(&used.account, &used.remote))
+            } else {
+                !view.service_imports().iter().any(|used| is_same(&used.account, &used.remote))
+            }
+        })
+    }
+
+    /// Whether it has a mapping for a source; one whose destinations do not fit is left out.
     #[must_use]
-    pub fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
+    pub fn maps(&self, source: &str) -> bool {
+        self.config.mappings.iter().any(|mapping| mapping.source == source)
+    }
+
+    /// When it or one of its activations next expires or becomes valid.
+    pub(super) fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
         let times = self.activations.iter().flatten().flat_map(|claims| [claims.not_before, claims.expires]);
+        let times = times.chain([self.claims.not_before, self.claims.expires]);
         times.filter_map(time_of).filter(|time| *time > now).min()
+    }
+
+    /// Whether importers get the same from another JWT of this account.
+    pub(super) fn offers_the_same(&self, other: &Self, now: Timestamp) -> bool {
+        let (one, two) = (&self.claims.nats, &other.claims.nats);
+        (&one.exports, &one.signing_keys, self.is_strict, self.is_valid_at(now))
+            == (&two.exports, &two.signing_keys, other.is_strict, other.is_valid_at(now))
     }
 
     /// Whether a key may sign users.
@@ -85,26 +115,68 @@ impl TrustedAccount {
             || self.claims.nats.signing_keys.iter().any(|own| own.key() == key)
     }
 
+    /// If a key is listed twice, its last entry counts.
     pub(crate) fn scope_of(&self, key: &str) -> Option<&Scope> {
-        self.claims.nats.signing_keys.iter().find_map(|own| match own {
-            SigningKey::Scoped(scope) if scope.key == key => Some(&**scope),
-            SigningKey::Scoped(_) | SigningKey::Plain(_) => None,
-        })
+        match self.claims.nats.signing_keys.iter().rfind(|own| own.key() == key)? {
+            SigningKey::Scoped(scope) => Some(scope),
+            SigningKey::Plain(_) => None,
+        }
     }
 
-    /// Whether an import has the activation that it needs. The graph checks its subject and `account_token_position`.
+    /// Whether this account exports a subject, and the import has the activation that it needs. The graph checks
+    /// `account_token_position`.
     fn allows(&self, import: &Import, activation: Option<&Claims<Activation>>, now: Timestamp) -> bool {
-        let subject = remote_subject(import).as_bytes();
         let activation = activation.filter(|claims| {
-            claims.is_valid_at(unix_seconds(now))
-                && (claims.issuer == self.claims.subject || self.has_signer(&claims.issuer))
+            let is_issued = match claims.nats.issuer_account.as_str() {
+                "" => claims.issuer == self.claims.subject,
+                named => named == self.claims.subject && self.has_signer(&claims.issuer),
+            };
+            is_issued && claims.is_valid_at(unix_seconds(now))
         });
-        let private =
-            self.claims.nats.exports.iter().filter(|export| export.token_req && export.account_token_position == 0);
-        private.filter(|export| export.kind == import.kind && is_subset(subject, export.subject.as_bytes())).all(
-            |export| activation.is_some_and(|claims| !export.revocations.contains(&claims.subject, claims.issued_at)),
-        )
+        let subject = remote_subject(import).as_bytes();
+        let exports = self.claims.nats.exports.iter();
+        let mut holding = exports
+            .filter(|export| export.kind == import.kind && is_subset(subject, export.subject.as_bytes()))
+            .peekable();
+        self.is_valid_at(now)
+            && holding.peek().is_some()
+            && holding.filter(|export| export.token_req && export.account_token_position == 0).all(|export| {
+                activation.is_some_and(|claims| !export.revocations.contains(&claims.subject, claims.issued_at))
+            })
     }
+}
+
+/// The number of the wildcard that a token of a local subject refers to, such as `$1`.
+fn reference(token: &str) -> Option<usize> {
+    token.strip_prefix('$')?.parse().ok()
+}
+
+/// Whether the local subject has a `*` or a reference for each `*` of the subject, and both or neither end with `>`.
+fn has_same_wildcards(import: &Import) -> bool {
+    let (remote, local) = (import.subject.split('.'), import.local_subject.split('.'));
+    let stars = remote.clone().filter(|token| *token == "*").count();
+    (remote.clone().next_back() == Some(">")) == (local.clone().next_back() == Some(">"))
+        && local.clone().all(|token| !token.is_empty() && reference(token).is_none_or(|number| number <= stars))
+        && local.filter(|token| *token == "*" || reference(token).is_some()).count() == stars
+}
+
+/// Rejects services of one exporter if the subject of one contains that of another.
+fn check_service_overlap(imports: &[Import]) -> Result<(), ClaimsError> {
+    let mut seen: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for import in imports.iter().filter(|import| import.kind == Some(ExportType::Service)) {
+        let local = import.local_subject.split('.').map(|token| if reference(token).is_some() { "*" } else { token });
+        let subject = match import.local_subject.as_str() {
+            "" => remote_subject(import).to_owned(),
+            _ => Vec::from_iter(local).join("."),
+        };
+        let others = seen.entry(&import.account).or_default();
+        let is_nested = |other: &String| {
+            is_subset(subject.as_bytes(), other.as_bytes()) || is_subset(other.as_bytes(), subject.as_bytes())
+        };
+        require(!others.iter().any(is_nested), "one imported service contains another", &subject)?;
+        others.push(subject);
+    }
+    Ok(())
 }
 
 fn remote_subject(import: &Import) -> &str {
@@ -120,7 +192,7 @@ fn check_import(import: &Import, importer: &str) -> Result<Option<Claims<Activat
         None => false,
     };
     let has_subjects = is_valid_subject(import.subject.as_bytes())
-        && (import.to.is_empty() || import.local_subject.is_empty())
+        && (import.local_subject.is_empty() || (import.to.is_empty() && has_same_wildcards(import)))
         && ![&import.to, &import.local_subject].iter().any(|text| text.contains(char::is_whitespace));
     require(is_consistent && has_subjects && !import.account.is_empty(), "invalid import", subject)?;
     if import.token.is_empty() {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use account::{AccountName, PeerRules};
-use server_core::{AccountState, Batch, Peer, ServerView};
+use account::{AccountMap, AccountName, PeerRules};
+use server_core::{AccountEntry, AccountState, Batch, Peer, ServerView};
 
 use crate::gateway::{COMMAND_INTEREST_END, COMMAND_INTEREST_START, account_command};
 
@@ -24,11 +24,20 @@ pub(crate) struct Announcing {
     joined: BTreeMap<AccountName, Arc<AccountState>>,
     /// Accounts whose existing interest the peer has not completely received; the last one has its turn.
     waiting: Vec<Arc<AccountState>>,
+    /// The accounts of the last call of [`Self::follow`].
+    followed: Option<AccountMap<AccountEntry>>,
 }
 
 impl Announcing {
     pub(super) fn new(peer: &Arc<Peer>, rules: PeerRules) -> Self {
-        Self { peer: Arc::clone(peer), rules, gateway: None, joined: BTreeMap::new(), waiting: Vec::new() }
+        Self {
+            peer: Arc::clone(peer),
+            rules,
+            gateway: None,
+            joined: BTreeMap::new(),
+            waiting: Vec::new(),
+            followed: None,
+        }
     }
 
     /// Encloses the existing interest of each account in the commands of the cluster `gateway`.
@@ -49,6 +58,14 @@ impl Announcing {
 
     /// Announces the accounts of a view that the connection carries, and withdraws the interest of those that were removed.
     pub(crate) fn follow(&mut self, batch: &mut Batch, view: &ServerView, is_carried: impl Fn(&str) -> bool) {
+        if let Some(old) = self.followed.replace(view.accounts.clone()) {
+            let changed = view.accounts.differences(&old, |one, other| Arc::ptr_eq(&one.state, &other.state));
+            if !changed.iter().any(|name| old.contains_key(name)) {
+                let added = changed.iter().rev().filter(|name| is_carried(name.as_str()));
+                self.waiting.splice(..0, added.filter_map(|name| Some(Arc::clone(&view.accounts.get(name)?.state))));
+                return self.proceed(batch);
+            }
+        }
         for account in self.joined.values().filter(|account| !view.accounts.contains_key(&account.name)) {
             let nothing =
                 PeerRules::default().and(Some(&crate::permission::denying(&[">"]))).expect("the rule is valid");
@@ -61,6 +78,11 @@ impl Announcing {
                 .filter(|entry| is_carried(entry.state.name.as_str()))
                 .map(|entry| Arc::clone(&entry.state)),
         );
+    }
+
+    /// Makes the next [`Self::follow`] check all accounts, because the connection carries other ones now.
+    pub(crate) fn forget_view(&mut self) {
+        self.followed = None;
     }
 
     pub(crate) fn set_rules(&mut self, batch: &mut Batch, rules: PeerRules) {

@@ -12,6 +12,7 @@ use protocol::{ClosedReason, ConnectOptions, ServerError};
 
 use super::{ClientSession, LogLine, Phase, SessionOutput};
 use crate::batch::Batch;
+use crate::connection::ConnectionCommand;
 
 /// What stands in reports for a token.
 const REDACTED: &str = "[REDACTED]";
@@ -116,11 +117,15 @@ impl ClientSession {
             self.judged_anew(batch, decision);
         } else {
             self.phase = Phase::AwaitingConnect;
-            if matches!(&decision, Decision::Allowed(grant) if grant.jwt_user.is_some()) {
-                // The account may be new. The generation stays, so the grant is checked again before the next operation.
-                self.view = self.published.view();
+            // The account may be new, or may have changed since the decision.
+            let has_jwt = matches!(&decision, Decision::Allowed(grant) if grant.jwt_user.is_some());
+            if has_jwt {
+                (self.view_generation, self.view) = (self.published.generation(), self.published.view());
             }
             self.decided(batch, decision);
+            if has_jwt && self.phase == Phase::Active {
+                self.apply_view(batch);
+            }
             if self.phase == Phase::Active {
                 self.finish_connect(batch);
             }
@@ -173,6 +178,10 @@ impl ClientSession {
         self.apply_limits();
         self.phase = Phase::Active;
         self.note_details();
+        // The hub only notifies the connections that it finds in a changed account.
+        if self.published.generation() != self.view_generation {
+            self.connection.send(ConnectionCommand::Reauthorize);
+        }
         self.outputs.push_back(SessionOutput::Authenticated);
     }
 

@@ -62,7 +62,18 @@ impl ClientSession {
     /// Takes over a newly published state of the server.
     pub(super) fn refresh_view(&mut self, batch: &mut Batch) {
         self.view_generation = self.published.generation();
-        self.view = self.published.view();
+        let old = std::mem::replace(&mut self.view, self.published.view());
+        // In operator mode, most views only differ in other accounts.
+        if self.identity.account.as_ref().is_some_and(|account| old.is_same_for(&self.view, account))
+            && !self.timers.has_expired(batch.now.mono)
+        {
+            return;
+        }
+        self.apply_view(batch);
+    }
+
+    /// Checks the client, its subscriptions and its limits against the view.
+    pub(super) fn apply_view(&mut self, batch: &mut Batch) {
         if let Some(cache) = &mut self.cache {
             cache.clear();
         }

@@ -52,27 +52,14 @@ impl Reports {
     fn info_of(&self, view: &ServerView, entry: &AccountEntry) -> AccountInfo {
         let name = entry.state.name.as_str().to_owned();
         let trusted = view.authenticator.trusted_account(&name);
-        let (streams, services) = (entry.view.stream_imports(), entry.view.service_imports());
-        let has_imports = |claimed: usize| {
-            let config = entry.view.config();
-            claimed
-                == streams.len()
-                    + config
-                        .service_imports
-                        .iter()
-                        .filter(|import| {
-                            services
-                                .iter()
-                                .any(|service| service.account == import.account && service.remote == import.subject)
-                        })
-                        .count()
-        };
+        let unusable = trusted.into_iter().flat_map(|account| account.unusable_imports(&entry.view));
+        let invalid: Vec<_> = unusable.map(|(import, subject)| invalid_import(import, subject)).collect();
         let status = AccountStatus {
             account_name: name.clone(),
             update_time: Some(self.configured.load().loaded_at),
             is_system: view.is_system_account(&entry.state),
             expired: trusted.is_some_and(|account| !account.is_valid_at(self.shared.clock.wall())),
-            complete: trusted.is_none_or(|account| has_imports(account.claims.nats.imports.len())),
+            complete: invalid.is_empty(),
             jetstream_enabled: self.has_jetstream(entry.state.name.as_str()),
             leafnode_connections: entry.state.counters.leafnodes.load(Ordering::Relaxed),
             client_connections: entry.state.counters.connections.load(Ordering::Relaxed),
@@ -82,7 +69,7 @@ impl Reports {
             status,
             mappings: mappings(&entry.view.config().mappings),
             exports: exports(&entry.view),
-            imports: imports(&entry.view),
+            imports: [imports(&entry.view), invalid].concat(),
             claims: trusted.map_or_else(
                 || AccountClaims { name_tag: name, ..AccountClaims::default() },
                 |account| super::claims::account_claims(account),
@@ -206,6 +193,19 @@ fn sampling(latency: &LatencyConfig) -> LatencySampling {
 fn imports(view: &AccountView) -> Vec<AccountImport> {
     let streams = view.stream_imports().iter().map(|import| stream_import(import));
     streams.chain(view.service_imports().iter().map(|import| service_import(import))).collect()
+}
+
+fn invalid_import(import: &jwt::claims::Import, subject: &str) -> AccountImport {
+    let is_stream = import.kind == Some(jwt::claims::ExportType::Stream);
+    AccountImport {
+        subject: subject.to_owned(),
+        account: import.account.clone(),
+        local_subject: if import.local_subject.is_empty() { &import.subject } else { &import.local_subject }.clone(),
+        kind: if is_stream { SharedKind::STREAM } else { SharedKind::SERVICE },
+        invalid: true,
+        share: import.share,
+        ..AccountImport::default()
+    }
 }
 
 fn stream_import(import: &ImportedStream) -> AccountImport {

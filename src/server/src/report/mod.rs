@@ -211,7 +211,7 @@ impl Reports {
     }
 
     fn knows_account(&self, name: &str) -> bool {
-        self.shared.published.view().accounts.keys().any(|account| account.as_str() == name)
+        self.shared.published.view().accounts.contains_key(name)
     }
 
     /// The block of `/varz` and of the heartbeat; `None` if it is off.

@@ -26,7 +26,7 @@ impl Reports {
         let named = AccountName::new(&options.account);
         let mut counts = SublistCounts::default();
         let mut listed = Vec::new();
-        for (name, entry) in &view.accounts {
+        for (name, entry) in view.accounts.iter() {
             if options.account.is_empty() || *name == named {
                 counts.add(&sublist_counts(&entry.state));
                 if options.subscriptions {

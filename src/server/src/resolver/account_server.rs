@@ -3,23 +3,35 @@
 use std::io::{self, Read, Write};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use account::AccountName;
 use clock::{Clock, Moment};
 use data_encoding::BASE64;
 use options::{ServerUrl, TlsOptions};
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, StreamOwned};
+use tokio::sync::Semaphore;
 
 use crate::tls::{SolicitingTls, http_body};
 
 /// How long a request may take.
 pub(super) const FETCH_TIMEOUT: Duration = Duration::from_millis(1900);
 
+/// How long a request may wait for its turn, while the account server responds to others.
+pub(super) const DOWNLOAD_TIME_MAX: Duration = Duration::from_mins(1);
+
+/// Requests at a time; each has a thread.
+const REQUESTS_MAX: usize = 32;
+
 pub(super) struct AccountServer {
     url: ServerUrl,
     tls: Option<(Arc<ClientConfig>, ServerName<'static>)>,
     clock: Clock,
+    turns: Semaphore,
+    /// The requests that have ended before their timeout.
+    finished: AtomicU64,
 }
 
 impl AccountServer {
@@ -37,7 +49,35 @@ impl AccountServer {
             }
             _ => return Err(io::Error::other("the URL must start with http:// or https://")),
         };
-        Ok(Self { url: url.clone(), tls, clock: clock.clone() })
+        Ok(Self {
+            url: url.clone(),
+            tls,
+            clock: clock.clone(),
+            turns: Semaphore::new(REQUESTS_MAX),
+            finished: 0.into(),
+        })
+    }
+
+    /// Fetches an account on another thread. It waits for its turn until the account server stops responding.
+    pub(super) async fn download(self: Arc<Self>, key: AccountName) -> io::Result<String> {
+        let (mut turn, until) = (std::pin::pin!(self.turns.acquire()), self.clock.mono() + DOWNLOAD_TIME_MAX);
+        let _permit = loop {
+            let finished = self.finished.load(Ordering::Relaxed);
+            match tokio::time::timeout(FETCH_TIMEOUT, &mut turn).await {
+                Ok(permit) => break permit,
+                Err(_) if self.finished.load(Ordering::Relaxed) > finished && self.clock.mono() < until => {}
+                Err(_) => return Err(io::ErrorKind::TimedOut.into()),
+            }
+        };
+        let server = Arc::clone(&self);
+        let fetched = threads::tasks::run_alone("account-fetch", move || server.fetch(key.as_str())).await.flatten();
+        if !fetched
+            .as_ref()
+            .is_err_and(|error| matches!(error.kind(), io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock))
+        {
+            self.finished.fetch_add(1, Ordering::Relaxed);
+        }
+        fetched
     }
 
     /// Requests the URL with `key` appended. Blocks for up to [`FETCH_TIMEOUT`], and for the name lookup.

@@ -1,6 +1,6 @@
 //! The directory of a `full` or `cache` resolver: one file `KEY.jwt` for each account, as nats-server has it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
@@ -18,6 +18,8 @@ pub(super) struct Directory {
     pub(super) options: FolderResolverOptions,
     /// Only valid keys, each with the SHA-256 of its file once that is known.
     files: BTreeMap<AccountName, Option<[u8; 32]>>,
+    /// The keys of a cache, in the order in which they are evicted.
+    oldest_first: VecDeque<AccountName>,
 }
 
 impl Directory {
@@ -32,7 +34,11 @@ impl Directory {
                 key.filter(|key| is_valid_public_key(key, KeyKind::Account)).map(|key| (AccountName::new(key), None)),
             );
         }
-        Ok(Self { options: options.clone(), files })
+        let mut directory = Self { options: options.clone(), files, oldest_first: VecDeque::new() };
+        let mut keys: Vec<_> = directory.keys().take_while(|_| options.is_cache).cloned().collect();
+        keys.sort_by_cached_key(|key| directory.modified(key.as_str()));
+        directory.oldest_first = keys.into();
+        Ok(directory)
     }
 
     pub(super) fn keys(&self) -> impl Iterator<Item = &AccountName> {
@@ -51,19 +57,27 @@ impl Directory {
     }
 
     /// Replaces a file in one step. A cache at its limit removes its oldest file; a full resolver fails.
+    ///
+    /// A new file is not synced, because the other servers have it as well.
     pub(super) fn write(&mut self, key: &AccountName, token: &str) -> io::Result<()> {
         let is_cache = self.options.is_cache;
         let max = self.options.count_max.filter(|max| *max > 0).or(is_cache.then_some(CACHE_DEFAULT_MAX));
-        if !self.files.contains_key(key) && max.is_some_and(|max| self.files.len() as u64 >= max) {
-            let oldest = self.keys().take_while(|_| is_cache).min_by_key(|key| self.modified(key.as_str())).cloned();
+        let is_new = !self.files.contains_key(key);
+        while is_new && max.is_some_and(|max| self.files.len() as u64 >= max) {
+            let oldest = self.oldest_first.pop_front();
             self.remove(oldest.ok_or_else(|| io::Error::other("jwt store is full"))?.as_str())?;
         }
         let path = path_of(&self.options.dir, key.as_str())?;
         let temporary = path.with_extension("new");
         let mut file = File::create(&temporary)?;
         file.write_all(token.as_bytes())?;
-        file.sync_data()?;
+        if !is_new {
+            file.sync_data()?;
+        }
         fs::rename(temporary, path)?;
+        if is_new && is_cache {
+            self.oldest_first.push_back(key.clone());
+        }
         self.files.insert(key.clone(), Some(Sha256::digest(token).into()));
         Ok(())
     }
@@ -75,7 +89,16 @@ impl Directory {
             if is_hard { fs::remove_file(&path) } else { fs::rename(&path, path.with_extension("jwt.deleted")) };
         removed.or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) })?;
         self.files.remove(key);
+        // An evicted key has left the queue already.
+        if self.oldest_first.len() > self.files.len() {
+            self.oldest_first.retain(|other| other.as_str() != key);
+        }
         Ok(())
+    }
+
+    /// Makes the content of a file durable.
+    pub(super) fn sync_file(&self, key: &AccountName) -> io::Result<()> {
+        File::open(path_of(&self.options.dir, key.as_str())?)?.sync_data()
     }
 
     /// Makes the earlier writes and removals durable.

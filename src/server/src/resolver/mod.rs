@@ -6,10 +6,11 @@
 
 mod account_server;
 mod directory;
+mod fetches;
 mod services;
 mod store;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,27 +18,21 @@ use account::{AccountName, ClaimsError, TrustedAccounts};
 use clock::Moment;
 use jwt::{KeyKind, TokenError, is_valid_public_key};
 use options::Options;
-use tokio::sync::{Semaphore, mpsc, oneshot, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 
 pub(crate) use store::AccountStore;
 
 use crate::hub::HubCommand;
 use crate::network::Shared;
-use account_server::FETCH_TIMEOUT;
+use account_server::{DOWNLOAD_TIME_MAX, FETCH_TIMEOUT};
+use fetches::{Fetches, Waiter};
 use services::{Request, Services};
 use store::{Source, log_failure};
 
 /// Inputs of one kind that are handled together. Further logins wait in their connections.
 pub(crate) const BATCH_MAX: usize = 1024;
 
-/// Accounts that are being fetched or have just not been found; logins to further unknown accounts are rejected.
-const FETCHES_MAX: usize = 16 * 1024;
-
-/// Requests to an account server at a time; each has a thread.
-const HTTP_REQUESTS_MAX: usize = 32;
-
-/// How long an account is not fetched again, and how often missing accounts are.
-const FETCH_PAUSE: Duration = Duration::from_secs(1);
+/// How often missing accounts are fetched again.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// How often deadlines are checked while there is work, and otherwise.
@@ -78,13 +73,6 @@ pub enum ResolverError {
     Io(#[from] std::io::Error),
 }
 
-/// A request for an account that has been sent.
-struct Fetch {
-    until: Moment,
-    /// The servers that may still have it.
-    sources: u64,
-}
-
 /// The response of an account server; empty if the request failed.
 type Download = (AccountName, String);
 
@@ -94,13 +82,10 @@ pub(crate) struct Resolver {
     services: Services,
     requests: mpsc::Receiver<Request>,
     downloads: (mpsc::Sender<Download>, mpsc::Receiver<Download>),
-    http_requests: Arc<Semaphore>,
-    fetches: BTreeMap<AccountName, Fetch>,
-    /// Until when accounts are not fetched again.
-    paused: BTreeMap<AccountName, Moment>,
-    /// At most one for each connection.
-    logins: Vec<AccountRequest>,
-    published: Arc<TrustedAccounts>,
+    fetches: Fetches,
+    /// Accounts and logins that may be able to continue.
+    ready: Vec<Waiter>,
+    published: TrustedAccounts,
     retry_at: Moment,
 }
 
@@ -109,7 +94,7 @@ impl Resolver {
     pub(crate) fn new(store: AccountStore, shared: Arc<Shared>) -> Self {
         let (services, requests) = Services::new(&shared, &store);
         Self {
-            published: Arc::new(store.loaded.clone()),
+            published: store.loaded.clone(),
             retry_at: shared.clock.mono() + FETCH_TIMEOUT * 2,
             shared,
             store,
@@ -117,10 +102,8 @@ impl Resolver {
             requests,
             // When it is full, downloads wait.
             downloads: mpsc::channel(BATCH_MAX),
-            http_requests: Arc::new(Semaphore::new(HTTP_REQUESTS_MAX)),
-            fetches: BTreeMap::new(),
-            paused: BTreeMap::new(),
-            logins: Vec::new(),
+            fetches: Fetches::default(),
+            ready: Vec::new(),
         }
     }
 
@@ -138,8 +121,6 @@ impl Resolver {
             }
             let is_applied = self.publish(&hub).await;
             self.services.send_responses(is_applied);
-            let logins = std::mem::take(&mut self.logins);
-            self.logins = logins.into_iter().filter(|(key, _)| self.is_incomplete(key.as_str())).collect();
 
             let tick = if self.fetches.is_empty() && !self.services.is_packing() { IDLE_TICK } else { BUSY_TICK };
             let (mut logins, mut requests, mut downloads) = (Vec::new(), Vec::new(), Vec::new());
@@ -157,8 +138,7 @@ impl Resolver {
             logins.into_iter().for_each(|login| self.handle_login(login));
             downloads.iter().for_each(|(key, token)| self.handle_fetched(key.as_str(), token));
             for request in requests {
-                if let Some((key, token)) =
-                    self.services.handle(&request, &mut self.store, |key| self.fetches.contains_key(key))
+                if let Some((key, token)) = self.services.handle(&request, &mut self.store, |key| self.fetches.has(key))
                 {
                     self.handle_fetched(&key, &token);
                 }
@@ -166,23 +146,27 @@ impl Resolver {
         }
     }
 
-    fn handle_login(&mut self, login: AccountRequest) {
-        let key = login.0.as_str();
-        if !self.store.loaded.contains_key(key) {
-            self.store.load(key);
+    fn handle_login(&mut self, (key, login): AccountRequest) {
+        if !self.store.loaded.contains_key(&key) {
+            self.store.load(key.as_str());
         }
-        if self.store.loaded.get(key).is_none_or(|account| !account.is_valid_at(self.shared.clock.wall())) {
-            self.fetch(login.0.clone());
+        if !self.has_valid(key.as_str()) {
+            self.fetch(key.clone());
         }
-        self.logins.push(login);
+        self.ready.push((key, Some(login)));
+    }
+
+    fn has_valid(&self, key: &str) -> bool {
+        self.store.loaded.get(key).is_some_and(|account| account.is_valid_at(self.shared.clock.wall()))
     }
 
     fn handle_time(&mut self) {
         let now = self.shared.clock.mono();
-        self.paused.retain(|_, until| now < *until);
-        self.paused.extend(
-            self.fetches.extract_if(.., |_, fetch| fetch.until <= now).map(|(key, _)| (key, now + FETCH_PAUSE)),
-        );
+        // A response that has arrived in time may still wait behind others.
+        let grace = if self.requests.is_empty() { Duration::ZERO } else { DOWNLOAD_TIME_MAX };
+        while let Some(key) = self.fetches.overdue(now, grace) {
+            self.finish(key.as_str());
+        }
         if self.retry_at <= now {
             self.retry_at = now + RETRY_INTERVAL;
             self.store.to_fetch.extend(self.store.missing.iter().cloned());
@@ -191,11 +175,8 @@ impl Resolver {
     }
 
     fn fetch(&mut self, key: AccountName) {
-        let is_recent = self.fetches.contains_key(&key) || self.paused.contains_key(&key);
-        if is_recent
-            || self.fetches.len() + self.paused.len() >= FETCHES_MAX
-            || !is_valid_public_key(key.as_str(), KeyKind::Account)
-        {
+        let now = self.shared.clock.mono();
+        if !is_valid_public_key(key.as_str(), KeyKind::Account) || !self.fetches.allows(&key, now) {
             return;
         }
         let (timeout, sources) = match &self.store.source {
@@ -207,63 +188,68 @@ impl Resolver {
             }
             Source::Url(server) => {
                 let (server, key, downloads) = (Arc::clone(server), key.clone(), self.downloads.0.clone());
-                let turn = tokio::time::timeout(FETCH_TIMEOUT, Arc::clone(&self.http_requests).acquire_owned());
                 threads::tasks::spawn_local("account fetch", async move {
-                    let Ok(_permit) = turn.await else { return };
-                    let name = key.clone();
-                    let fetched = threads::tasks::run_alone("account-fetch", move || server.fetch(name.as_str())).await;
-                    let token = log_failure(key.as_str(), fetched.flatten().map_err(ResolverError::Io));
+                    let fetched = server.download(key.clone()).await;
+                    let token = log_failure(key.as_str(), fetched.map_err(ResolverError::Io));
                     drop(downloads.send((key, token.unwrap_or_default())).await);
                 });
-                (FETCH_TIMEOUT * 2, 1)
+                (DOWNLOAD_TIME_MAX + FETCH_TIMEOUT, 1)
             }
         };
-        self.fetches.insert(key, Fetch { until: self.shared.clock.mono() + timeout, sources });
+        self.fetches.begin(key, now + timeout, sources);
     }
 
     fn handle_fetched(&mut self, key: &str, token: &str) {
         // A later response may have a newer JWT.
-        let is_wanted = self.fetches.contains_key(key) || self.store.loaded.contains_key(key);
-        let is_found = is_wanted
+        let is_awaited = self.fetches.has(key);
+        let is_found = (is_awaited || self.store.loaded.contains_key(key))
             && !token.is_empty()
-            && log_failure(key, self.store.merge(key, token, self.fetches.contains_key(key))).is_some();
-        if let Some(fetch) = self.fetches.get_mut(key) {
-            fetch.sources = fetch.sources.saturating_sub(1);
-            if is_found || fetch.sources == 0 {
-                fetch.until = Moment::default();
-            }
+            && log_failure(key, self.store.merge(key, token, is_awaited)).is_some();
+        if is_awaited && (is_found || self.fetches.note_miss(key)) {
+            self.finish(key);
         }
     }
 
-    /// Whether an account is being fetched, or is new and waits for an exporter.
-    fn is_incomplete(&self, key: &str) -> bool {
+    fn finish(&mut self, key: &str) {
+        let pause_from = (!self.has_valid(key)).then(|| self.shared.clock.mono());
+        self.ready.extend(self.fetches.finish(key, pause_from));
+    }
+
+    /// The fetch that an account waits for: its own, or that of an exporter if the account is new.
+    fn awaited_by(&self, key: &str) -> Option<AccountName> {
         let (mut open, mut seen) = (vec![key], BTreeSet::new());
-        while let Some(key) = open.pop() {
-            if self.fetches.contains_key(key) {
-                return true;
+        while let Some(key) = open.pop().filter(|_| !self.fetches.is_empty()) {
+            if self.fetches.has(key) {
+                return Some(AccountName::new(key));
             }
             if !self.published.contains_key(key) && seen.insert(key) {
                 open.extend(self.store.loaded.get(key).into_iter().flat_map(|account| account.exporters()));
             }
         }
-        false
+        None
     }
 
-    /// Passes changed accounts to the hub and waits; `false` if it has not applied them, because the server is stopping.
+    /// Passes the changed accounts that are complete to the hub, waits, and continues their logins. `false` if the hub has
+    /// not applied them, because the server is stopping.
     async fn publish(&mut self, hub: &mpsc::Sender<HubCommand>) -> bool {
-        if !self.store.has_changed {
+        let (mut accounts, mut logins) = (self.published.clone(), Vec::new());
+        let changed = std::mem::take(&mut self.store.changed).into_iter().map(|key| (key, None));
+        for (key, login) in changed.chain(std::mem::take(&mut self.ready)) {
+            let is_update = login.is_none() && self.published.contains_key(&key);
+            match (self.awaited_by(key.as_str()).filter(|_| !is_update), login) {
+                (Some(fetch), login) => self.fetches.wait(&fetch, (key, login)),
+                (None, Some(login)) => logins.push(login),
+                (None, None) => accounts.copy_from(&self.store.loaded, &key),
+            }
+        }
+        if accounts.differences(&self.published, Arc::ptr_eq).is_empty() {
             return true;
         }
-        let mut accounts = self.store.loaded.clone();
-        accounts.retain(|key, _| {
-            self.fetches.is_empty() || self.published.contains_key(key) || !self.is_incomplete(key.as_str())
-        });
-        self.store.has_changed = accounts.len() < self.store.loaded.len();
-        if accounts.values().map(Arc::as_ptr).eq(self.published.values().map(Arc::as_ptr)) {
-            return true;
-        }
-        self.published = Arc::new(accounts);
+        self.published = accounts.clone();
         let (done, applied) = oneshot::channel();
-        hub.send(HubCommand::Accounts(Arc::clone(&self.published), done)).await.is_ok() && applied.await.is_ok()
+        let is_applied =
+            hub.send(HubCommand::Accounts(Arc::new(accounts), done)).await.is_ok() && applied.await.is_ok();
+        drop(logins);
+        is_applied
     }
 }

@@ -31,8 +31,8 @@ pub(crate) struct AccountStore {
     pub(super) to_fetch: Vec<AccountName>,
     /// When the JWTs of deleted accounts were issued; other servers may still send them.
     deleted: BTreeMap<AccountName, i64>,
-    /// `loaded` has changed since the caller cleared this.
-    pub(super) has_changed: bool,
+    /// The accounts that have changed in `loaded` since the caller took them.
+    pub(super) changed: Vec<AccountName>,
 }
 
 impl AccountStore {
@@ -55,11 +55,11 @@ impl AccountStore {
             options: Arc::clone(options),
             operators: TrustedOperators::new(&operator.tokens)?,
             source,
-            loaded: BTreeMap::new(),
+            loaded: TrustedAccounts::default(),
             missing: BTreeSet::new(),
             to_fetch: Vec::new(),
             deleted: BTreeMap::new(),
-            has_changed: false,
+            changed: Vec::new(),
         };
         store.preload(&BTreeMap::new());
         store.require(required_accounts(options));
@@ -74,6 +74,7 @@ impl AccountStore {
         if system.is_some_and(|key| !store.loaded.contains_key(key)) {
             return Err(ResolverError::SystemAccount);
         }
+        store.changed.clear();
         Ok(Some(store))
     }
 
@@ -110,14 +111,17 @@ impl AccountStore {
         if !(self.is_full() || is_awaited || self.is_used(key) || self.read(key).is_some()) {
             return Ok(false);
         }
+        let key = account.key().clone();
         self.save(account, is_awaited)?;
-        self.directory().map_or(Ok(()), |directory| directory.sync())?;
+        self.directory().map_or(Ok(()), |directory| directory.sync_file(&key).and_then(|()| directory.sync()))?;
         Ok(true)
     }
 
     /// Stores a JWT from another server, unless this one has one that is at least as new. `is_awaited` also loads it.
     pub(super) fn merge(&mut self, key: &str, token: &str, is_awaited: bool) -> Result<(), ResolverError> {
-        let own = self.read(key).or_else(|| Some(self.loaded.get(key)?.token.clone()));
+        // The file may be missing or damaged, so the JWT in use counts as well.
+        let stored = self.read(key).filter(|stored| stored == token || self.verify(key, stored).is_ok());
+        let own = stored.or_else(|| Some(self.loaded.get(key)?.token.clone()));
         if own.as_deref() == Some(token) && !is_awaited {
             return Ok(());
         }
@@ -136,9 +140,10 @@ impl AccountStore {
     }
 
     pub(super) fn delete(&mut self, key: &str) -> Result<(), ResolverError> {
-        let stored = self.stored(key);
+        let stored = self.read(key).and_then(|token| self.verify(key, &token).ok());
+        let issued_at = stored.as_ref().or(self.loaded.get(key).map(AsRef::as_ref)).map(|own| own.claims.issued_at);
         self.directory().map_or(Ok(()), |directory| directory.remove(key).and_then(|()| directory.sync()))?;
-        self.deleted.extend(stored.map(|account| (account.key().clone(), account.claims.issued_at)));
+        self.deleted.extend(issued_at.map(|issued_at| (AccountName::new(key), issued_at)));
         self.unload(key);
         Ok(())
     }
@@ -232,17 +237,18 @@ impl AccountStore {
         let exporters = account.exporters().map(AccountName::new).collect();
         if self.loaded.get(account.key()).is_none_or(|old| old.token != account.token) {
             self.missing.remove(account.key());
+            self.changed.push(account.key().clone());
             self.loaded.insert(account.key().clone(), Arc::new(account));
-            self.has_changed = true;
         }
         exporters
     }
 
     /// Its importers and streams need the account again if it returns.
     fn unload(&mut self, key: &str) {
-        if let Some((key, _)) = self.loaded.remove_entry(key) {
+        if let Some(key) = self.loaded.get(key).map(|account| account.key().clone()) {
+            self.loaded.remove(&key);
+            self.changed.push(key.clone());
             self.missing.insert(key);
-            self.has_changed = true;
         }
     }
 }

@@ -74,7 +74,7 @@ impl Api {
 
     /// Whether there is an account of this name, with JetStream or without.
     pub(super) fn has_account(&self, name: &str) -> bool {
-        self.context.published.view().accounts.keys().any(|account| account.as_str() == name)
+        self.context.published.view().accounts.contains_key(name)
     }
 
     /// The system account, unless it is switched off.

@@ -1,0 +1,88 @@
+//! [`Fetches`]: the accounts that have been requested from elsewhere, and what waits for them.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use account::AccountName;
+use clock::Moment;
+use tokio::sync::oneshot;
+
+/// Accounts that are being fetched or have just not been found; logins to further unknown accounts are rejected.
+const FETCHES_MAX: usize = 16 * 1024;
+
+/// How long an account that was not found is not fetched again.
+const FETCH_PAUSE: Duration = Duration::from_secs(1);
+
+/// An account, and a login to it; without a login, the account waits to be published.
+pub(super) type Waiter = (AccountName, Option<oneshot::Sender<()>>);
+
+struct Fetch {
+    until: Moment,
+    /// The servers that may still have the account.
+    sources: u64,
+    /// At most one for each connection and for each change of a loaded account.
+    waiters: Vec<Waiter>,
+}
+
+#[derive(Default)]
+pub(super) struct Fetches {
+    running: BTreeMap<AccountName, Fetch>,
+    deadlines: BTreeSet<(Moment, AccountName)>,
+    paused: BTreeSet<AccountName>,
+    /// When the pauses end, in order.
+    pause_ends: VecDeque<(Moment, AccountName)>,
+}
+
+impl Fetches {
+    pub(super) fn is_empty(&self) -> bool {
+        self.running.is_empty()
+    }
+
+    pub(super) fn has(&self, key: &str) -> bool {
+        self.running.contains_key(key)
+    }
+
+    /// Whether an account may be requested now.
+    pub(super) fn allows(&mut self, key: &AccountName, now: Moment) -> bool {
+        while let Some((_, ended)) = self.pause_ends.pop_front_if(|(until, _)| *until <= now) {
+            self.paused.remove(&ended);
+        }
+        !self.has(key.as_str()) && !self.paused.contains(key) && self.running.len() + self.paused.len() < FETCHES_MAX
+    }
+
+    pub(super) fn begin(&mut self, key: AccountName, until: Moment, sources: u64) {
+        self.deadlines.insert((until, key.clone()));
+        self.running.insert(key, Fetch { until, sources, waiters: Vec::new() });
+    }
+
+    /// Keeps a waiter until a running fetch ends.
+    pub(super) fn wait(&mut self, key: &AccountName, waiter: Waiter) {
+        if let Some(fetch) = self.running.get_mut(key) {
+            fetch.waiters.push(waiter);
+        }
+    }
+
+    /// Notes that one source does not have an account; `true` if it was the last one.
+    pub(super) fn note_miss(&mut self, key: &str) -> bool {
+        self.running.get_mut(key).is_some_and(|fetch| {
+            fetch.sources = fetch.sources.saturating_sub(1);
+            fetch.sources == 0
+        })
+    }
+
+    /// A fetch whose deadline has passed by at least `grace`.
+    pub(super) fn overdue(&self, now: Moment, grace: Duration) -> Option<AccountName> {
+        self.deadlines.first().filter(|(until, _)| *until + grace <= now).map(|(_, key)| key.clone())
+    }
+
+    /// Ends a fetch and returns its waiters. With `pause_from`, the account is not requested again for a while.
+    pub(super) fn finish(&mut self, key: &str, pause_from: Option<Moment>) -> Vec<Waiter> {
+        let Some((key, fetch)) = self.running.remove_entry(key) else { return Vec::new() };
+        self.deadlines.remove(&(fetch.until, key.clone()));
+        if let Some(now) = pause_from {
+            self.paused.insert(key.clone());
+            self.pause_ends.push_back((now + FETCH_PAUSE, key));
+        }
+        fetch.waiters
+    }
+}
