@@ -18,6 +18,7 @@ mod counter;
 mod delivery;
 mod error;
 mod js;
+mod jwt;
 mod linked;
 mod measure;
 mod memory;

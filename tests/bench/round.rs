@@ -13,7 +13,7 @@ use crate::js::Sync;
 use crate::measure::Figures;
 use crate::requests::Inboxes;
 use crate::scenario::{Scenario, Work};
-use crate::{churn, connecting, delivery, linked, memory, paced, requests, wildcards};
+use crate::{churn, connecting, delivery, jwt, linked, memory, paced, requests, wildcards};
 
 /// A folder in memory, for rows that would otherwise measure the disk.
 const TMPFS: &str = "/dev/shm";
@@ -105,6 +105,7 @@ pub fn run(
     }
     match scenario.work {
         Work::Linked(topology, task) => return linked::run(implementation, topology, task, number, scale),
+        Work::Jwt(task) => return jwt::run(implementation, task, scale),
         Work::JetStream(work) => {
             launch = launch.config(work.sync.config(implementation));
             if work.sync == Sync::Lazy && work.task.is_on_tmpfs() && Path::new(TMPFS).is_dir() {
@@ -144,7 +145,7 @@ fn perform(
 ) -> Result<Figures, BenchError> {
     let round = &Round { server, peers: &[], tls, number, scale };
     match work {
-        Work::Linked(..) => unreachable!("these scenarios start their own servers"),
+        Work::Linked(..) | Work::Jwt(_) => unreachable!("these scenarios start their own servers"),
         Work::Reopen(reopening) => reopening.run(server, scale),
         Work::Recover(recovery) => {
             recovery.load(round)?;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::delivery::{Delivery, Routing};
 use crate::js::{ApiTask, CrowdTask, Ending, JsWork, Publish, Recovery, Reopening, Storage, Subjects, Sync, Task};
+use crate::jwt::JwtTask;
 use crate::linked::{LinkedTask, Topology};
 
 /// One row of the report.
@@ -68,6 +69,8 @@ pub enum Work {
     },
     /// Several servers.
     Linked(Topology, LinkedTask),
+    /// Operator mode.
+    Jwt(JwtTask),
     /// Streams, consumers, buckets.
     JetStream(JsWork),
     /// Starting again on a stream that is there.
@@ -114,6 +117,7 @@ pub fn all() -> Vec<Scenario> {
     rows.extend(delivering());
     rows.extend(others());
     rows.extend(over_tls());
+    rows.extend(with_jwts());
     rows.extend(stream_publishing());
     rows.extend(stream_reading());
     rows.extend(stream_requests());
@@ -195,6 +199,17 @@ fn over_tls() -> Vec<Scenario> {
         ("tls.connect", Work::Connect { threads: 1, each: 1000 }, 0.45),
     ]
     .map(|(name, work, goal)| Scenario { name, work, is_tls: true, goal: cpu(goal) })
+    .into()
+}
+
+fn with_jwts() -> Vec<Scenario> {
+    let start = Goal { seconds: Some(2.0), item_bytes: Some(1024.0), ..Goal::default() };
+    [
+        ("jwt.login", JwtTask::Logins { count: 4000 }, cpu(0.5)),
+        ("jwt.start100k", JwtTask::Start { accounts: 100_000 }, start),
+        ("jwt.firstuse10k", JwtTask::FirstUses { accounts: 10_000 }, Goal { p50_ratio: Some(1.0), ..cpu(0.5) }),
+    ]
+    .map(|(name, task, goal)| plain(name, Work::Jwt(task), goal))
     .into()
 }
 

@@ -2,7 +2,7 @@
 
 use nkeys::{KeyPair, XKey};
 use serde_json::{Value, json};
-use support::{ReservedPort, Result};
+use support::{Certificate, ReservedPort, Result, TestAuthority};
 
 use crate::client::{ACCEPTED, Client, REJECTED};
 use crate::tokens::{Operator, account_keys, claims_of, merged, now, sign, user};
@@ -167,5 +167,82 @@ fn an_account_delegates_its_logins() {
         operator.admin(&server)?.push(&operator.account(&app, json!({"revocations": {"*": now()}})))?;
         assert_eq!(client.line()?, "-ERR 'User Authentication Revoked'");
         Ok(())
+    });
+}
+
+#[test]
+fn a_late_response_helps_no_later_client() {
+    let [issuer] = account_keys();
+    let server = start(OURS, &config(&issuer, 1, "")).unwrap();
+    let begin = |user: &str| Client::begin(&server, None, json!({"user": user, "pass": "p"}));
+    // On a busy machine, the service may itself be too slow for the timeout.
+    let mut service = support::wait_until("the service", crate::PATIENCE, || {
+        Ok(begin("AUTH").ok().and_then(|mut client| (client.line().ok()? == ACCEPTED).then_some(client)))
+    })
+    .unwrap();
+    service.run("SUB $SYS.REQ.USER.AUTH 1\r\n").unwrap();
+    let mut rejected = |late: Option<(String, String)>| {
+        let mut client = begin("ann")?;
+        if let Some((reply, response)) = late {
+            service.publish(&reply, response.as_bytes())?;
+        }
+        if client.line().is_ok_and(|line| line == REJECTED) { service.0.read_message().map(Some) } else { Ok(None) }
+    };
+    let first = support::wait_until("a timeout", crate::PATIENCE, || rejected(None)).unwrap();
+    let request = claims_of(std::str::from_utf8(&first.payload).unwrap());
+    let late = (first.reply, response(&request, (&issuer, json!({})), (&issuer, json!({"aud": "APP"}))));
+    support::wait_until("a second timeout", crate::PATIENCE, || rejected(Some(late.clone()))).unwrap();
+    let report = server.monitor("/accountz?acc=APP").unwrap().json().unwrap();
+    assert_eq!(report["account_detail"]["client_connections"], 0);
+}
+
+#[test]
+fn the_service_sees_the_certificate_of_a_client() {
+    on_both(|implementation| {
+        let ([issuer], authority, folder) = (account_keys(), TestAuthority::new("ca")?, tempfile::tempdir().unwrap());
+        let (own, key) = authority.issue("server", &["localhost"])?.write_to(folder.path(), "server")?;
+        let ca = folder.path().join("ca.pem");
+        std::fs::write(&ca, authority.certificate_pem()).unwrap();
+        let tls =
+            format!("tls {{ cert_file: {own:?}, key_file: {key:?}, ca_file: {ca:?}, verify: true, timeout: 60 }}");
+        let server = start(implementation, &(config(&issuer, 60, "") + &tls))?;
+        let begin = |certificate: &Certificate, options: Value| {
+            let mut peer = server.open()?;
+            peer.set_patience(crate::PATIENCE);
+            peer.info()?;
+            peer.start_tls(&authority.client(Some(certificate))?, "localhost")?;
+            peer.send(format!("CONNECT {}\r\nPING\r\n", merged(json!({"verbose": false}), &options)))?;
+            Result::Ok(Client(peer))
+        };
+        let (own, ann) = (authority.issue("service", &[])?, authority.issue("ann", &[])?);
+        let mut service = Service::new(begin(&own, json!({"user": "AUTH", "pass": "p"}))?.accepted()?, None)?;
+        let client = begin(&ann, json!({}))?;
+        let request =
+            service.respond(|request| response(request, (&issuer, json!({})), (&issuer, json!({"aud": "APP"}))))?;
+        let tls = &request["nats"]["client_tls"];
+        assert_eq!((&tls["version"], &tls["verified_chains"][0][0]), (&json!("1.3"), &json!(ann.certificate_pem)));
+        client.accepted().map(drop)
+    });
+}
+
+#[test]
+fn the_service_decides_about_leafnodes() {
+    on_both(|implementation| {
+        let ([issuer], port) = (account_keys(), ReservedPort::new()?);
+        let leafnodes = format!("leafnodes {{ listen: \"{}\", authorization {{ timeout: 60 }} }}", port.address());
+        let hub = start(implementation, &(config(&issuer, 60, "") + &leafnodes))?;
+        let mut service =
+            Service::new(Client::begin(&hub, None, json!({"user": "AUTH", "pass": "p"}))?.accepted()?, None)?;
+        let remote = format!("leafnodes {{ remotes: [{{ url: \"nats://leaf:sesame@{}\" }}] }}", port.address());
+        let _spoke = start(other(implementation), &remote)?;
+        let denial = json!({"error": "no", "jwt": ""});
+        let request = service.respond(|request| response(request, (&issuer, denial), (&issuer, json!({}))))?;
+        assert_eq!(
+            [&request["nats"]["client_info"]["kind"], &request["nats"]["connect_opts"]["pass"]],
+            ["Leafnode", "sesame"]
+        );
+        // The spoke only tries again if it was rejected.
+        service.respond(|request| response(request, (&issuer, json!({})), (&issuer, json!({"aud": "APP"}))))?;
+        eventually("the leafnode", || Ok(hub.monitor("/leafz")?.json()?["leafs"][0]["account"] == "APP"))
     });
 }

@@ -6,6 +6,7 @@ mod client;
 mod commands;
 mod logins;
 mod resolvers;
+mod stores;
 mod tokens;
 
 use std::time::Duration;

@@ -1,15 +1,18 @@
 //! Resolvers and the claims services, also between the two servers.
 
+use std::collections::HashMap;
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime};
 
+use nkeys::KeyPair;
 use serde_json::json;
 use support::ReservedPort;
 
 use crate::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::tokens::{Operator, account_keys, now, sign, user};
-use crate::{FULL, OURS, cluster, eventually, on_both, other, start};
+use crate::{FULL, OURS, THEIRS, cluster, eventually, on_both, other, start};
 
 #[test]
 fn claims_services_and_the_takeover_of_a_directory() {
@@ -99,38 +102,102 @@ fn a_cache_fetches_accounts_and_their_exporters_over_a_route() {
     });
 }
 
+/// Serves JWTs by the last part of the path; returns its configuration line, and counts the requests for each key.
+fn account_server(pages: HashMap<String, String>) -> (String, Arc<Mutex<HashMap<String, usize>>>) {
+    let (listener, requests) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::new(Mutex::new(HashMap::new())));
+    let (address, seen) = (listener.local_addr().unwrap(), Arc::clone(&requests));
+    std::thread::spawn(move || {
+        for mut socket in listener.incoming().flatten() {
+            let request: String =
+                BufReader::new(&socket).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+            let key = request.strip_prefix("GET /jwt/").and_then(|rest| rest.split(' ').next()).unwrap_or("?");
+            let body = pages.get(key).map_or("", String::as_str);
+            let status = if !body.is_empty() || key.is_empty() { 200 } else { 404 };
+            *seen.lock().unwrap().entry(key.to_owned()).or_default() += 1;
+            let _ = socket.write_all(format!("HTTP/1.0 {status} X\r\n\r\n{body}").as_bytes());
+        }
+    });
+    (format!("resolver: URL(\"http://{address}/jwt/\")"), requests)
+}
+
 #[test]
-fn an_account_server_is_requested_once_for_each_account() {
+fn an_account_server_must_return_the_requested_account() {
     on_both(|implementation| {
         let (operator, [a, unknown, swapped]) = (Operator::new(), account_keys());
         let pages = [(&a, &a), (&swapped, &a), (&operator.system, &operator.system)]
             .map(|(path, key)| (path.public_key(), operator.account(key, json!({}))));
-        let (listener, requests) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::new(Mutex::new(String::new())));
-        let (address, seen) = (listener.local_addr().unwrap(), Arc::clone(&requests));
-        std::thread::spawn(move || {
-            for mut socket in listener.incoming().flatten() {
-                let request: String =
-                    BufReader::new(&socket).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
-                let body = pages
-                    .iter()
-                    .find(|(key, _)| request.starts_with(&format!("GET /jwt/{key} ")))
-                    .map_or("", |(_, jwt)| jwt);
-                let status = if !body.is_empty() || request.starts_with("GET /jwt/ ") { 200 } else { 404 };
-                seen.lock().unwrap().push_str(&request);
-                let _ = socket.write_all(format!("HTTP/1.0 {status} X\r\n\r\n{body}").as_bytes());
-            }
-        });
         let server =
-            start(implementation, &format!("operator: {:?}\nresolver: URL(\"http://{address}/jwt/\")", operator.jwt))?;
-        let ann = user(&a, json!({}));
-        for client in [(); 4].map(|()| Client::begin(&server, Some(&ann), json!({}))) {
-            assert_eq!(client?.line()?, ACCEPTED);
+            start(implementation, &format!("operator: {:?}\n{}", operator.jwt, account_server(pages.into()).0))?;
+        for (key, expected) in [(&a, ACCEPTED), (&unknown, REJECTED), (&swapped, REJECTED)] {
+            assert_eq!(outcome(&server, &user(key, json!({})))?, expected);
         }
-        assert!(implementation != OURS || requests.lock().unwrap().matches(&a.public_key()).count() == 1);
-        assert_eq!(
-            [outcome(&server, &user(&unknown, json!({})))?, outcome(&server, &user(&swapped, json!({})))?],
-            [REJECTED; 2]
-        );
         Ok(())
     });
+}
+
+#[test]
+fn accounts_that_are_first_used_at_once_are_fetched_once() -> support::Result<()> {
+    let count = std::env::var("FIRST_USES").map_or(100, |count| count.parse().expect("a number"));
+    support::raise_open_files_limit()?;
+    let (operator, [shared]) = (Operator::new(), account_keys());
+    let keys: Vec<_> = (0..count).map(|_| KeyPair::new_account()).collect();
+    let imports = json!({"imports": [{"account": shared.public_key(), "subject": "news", "type": "stream"}]});
+    let exports = json!({"exports": [{"subject": "news", "type": "stream"}]});
+    let pages =
+        keys.iter().map(|key| (key, imports.clone())).chain([(&shared, exports), (&operator.system, json!({}))]);
+    let (resolver, requests) =
+        account_server(pages.map(|(key, claims)| (key.public_key(), operator.account(key, claims))).collect());
+    let server = start(OURS, &format!("operator: {:?}\n{resolver}", operator.jwt))?;
+    // The first accounts have two users.
+    let users: Vec<_> = keys[..20].iter().chain(&keys).map(|key| user(key, json!({}))).collect();
+    let mut clients =
+        users.iter().map(|user| Client::begin(&server, Some(user), json!({}))).collect::<support::Result<Vec<_>>>()?;
+    for client in &mut clients {
+        assert_eq!(client.line()?, ACCEPTED);
+        client.run("SUB news 1\r\n")?;
+    }
+    Client::of(&server, &shared)?.may_publish("news")?;
+    clients.iter_mut().try_for_each(|client| client.0.read_message().map(drop))?;
+    let requests = requests.lock().unwrap();
+    assert!(keys.iter().chain([&shared]).all(|key| requests[&key.public_key()] == 1));
+    Ok(())
+}
+
+#[test]
+fn a_hard_deletion_leaves_no_file_and_the_account_can_return() {
+    on_both(|implementation| {
+        let (operator, [a]) = (Operator::new(), account_keys());
+        let resolver = FULL.replace("full,", "full, hard_delete: true,");
+        let server = start(implementation, &operator.config(&resolver, &[operator.account(&a, json!({}))]))?;
+        let (mut admin, mut client) = (operator.admin(&server)?, Client::of(&server, &a)?);
+        let request = sign(&operator.key, "generic", &operator.key.public_key(), json!({"accounts": [a.public_key()]}));
+        assert_eq!(admin.json("$SYS.REQ.CLAIMS.DELETE", &request)?["data"]["code"], 200);
+        assert_eq!(client.line()?, "-ERR 'Account Authentication Expired'");
+        assert_eq!(std::fs::read_dir(server.folder().join("jwt")).unwrap().count(), 1);
+        assert_eq!(admin.json("$SYS.REQ.CLAIMS.UPDATE", &operator.account(&a, json!({})))?["data"]["code"], 200);
+        assert_eq!(Client::of(&server, &a)?.run("SUB a 1\r\nPUB a 0\r\n\r\n")?, "MSG a 1 0");
+        Ok(())
+    });
+}
+
+#[test]
+fn a_cache_fetches_a_file_again_after_its_ttl() -> support::Result<()> {
+    let (operator, [fresh, stale], port) = (Operator::new(), account_keys(), ReservedPort::new()?);
+    let directory = tempfile::tempdir().unwrap();
+    for (key, age) in [(&fresh, 0), (&stale, 7200)] {
+        let mut file = std::fs::File::create(directory.path().join(format!("{}.jwt", key.public_key()))).unwrap();
+        file.write_all(operator.account(key, json!({})).as_bytes()).unwrap();
+        file.set_modified(SystemTime::now() - Duration::from_secs(age)).unwrap();
+    }
+    let newer =
+        [&fresh, &stale].map(|key| operator.account(key, json!({"default_permissions": {"pub": {"deny": ["x"]}}})));
+    let [seed, joining] = cluster(&port);
+    let full = start(THEIRS, &operator.config(&(seed + FULL), &newer))?;
+    let resolver = format!("resolver {{ type: cache, dir: {:?}, ttl: \"1h\", timeout: \"60s\" }}", directory.path());
+    let cache = start(OURS, &operator.config(&(joining + &resolver), &[]))?;
+    eventually("the route", || Ok(cache.monitor("/routez?subs=1")?.text().contains("CLAIMS.LOOKUP")))?;
+    eventually("its other direction", || Ok(full.monitor("/routez?subs=1")?.text().contains("$SYS._INBOX.")))?;
+    assert!(Client::of(&cache, &fresh)?.may_publish("x")?);
+    assert!(!Client::of(&cache, &stale)?.may_publish("x")?);
+    Ok(())
 }

@@ -1,21 +1,17 @@
 //! Keys and JWTs, written without the code under test.
 
-use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::SystemTime;
 
 use data_encoding::BASE64URL_NOPAD;
 use nkeys::KeyPair;
 use serde_json::{Value, json};
 use support::{Result, Server};
+pub use support::{base64url as base64, sign_jwt as sign};
 
 use crate::client::Client;
 
 pub fn now() -> i64 {
     SystemTime::UNIX_EPOCH.elapsed().expect("a later time").as_secs() as i64
-}
-
-pub fn base64(bytes: impl AsRef<[u8]>) -> String {
-    BASE64URL_NOPAD.encode(bytes.as_ref())
 }
 
 pub fn claims_of(token: &str) -> Value {
@@ -29,20 +25,6 @@ pub fn merged(mut base: Value, changes: &Value) -> Value {
         base[name] = merged(base[name].take(), value);
     }
     base
-}
-
-/// Signs claims; all but the standard ones go under `nats`. Each JWT is newer than those before.
-pub fn sign(issuer: &KeyPair, kind: &str, subject: &str, body: Value) -> String {
-    static ISSUED: AtomicI64 = AtomicI64::new(1000);
-    let time = ISSUED.fetch_add(1, Ordering::Relaxed);
-    let mut claims = json!({"iss": issuer.public_key(), "sub": subject, "iat": time, "jti": time.to_string()});
-    claims["nats"] = json!({"type": kind, "version": 2});
-    for (name, value) in body.as_object().expect("an object") {
-        let is_standard = ["iss", "iat", "exp", "nbf", "aud", "name"].contains(&name.as_str());
-        (if is_standard { &mut claims } else { &mut claims["nats"] })[name] = value.clone();
-    }
-    let signed = format!("{}.{}", base64(r#"{"typ":"JWT","alg":"ed25519-nkey"}"#), base64(claims.to_string()));
-    format!("{signed}.{}", base64(issuer.sign(signed.as_bytes()).expect("a seed")))
 }
 
 pub struct User {

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `implementation.rs` | the two servers that can be started, and where their programs are |
 //! | `launch.rs` | configuration and arguments of a server that is about to start |
+//! | `jwt.rs` | signed JWTs |
 //! | `server.rs` | a running server: its address, folder, log, end |
 //! | `process.rs` | what the operating system says about a process: CPU time, memory |
 //! | `random.rs` | repeatable random numbers |
@@ -23,6 +24,7 @@
 mod error;
 mod http;
 mod implementation;
+mod jwt;
 mod launch;
 mod message;
 mod mount;
@@ -39,6 +41,7 @@ mod wait;
 pub use error::{Error, Result};
 pub use http::{HttpResponse, http_get, http_get_tls};
 pub use implementation::{Implementation, released_server};
+pub use jwt::{base64url, sign_jwt};
 pub use launch::Launch;
 pub use message::Message;
 pub use mount::MountedImage;

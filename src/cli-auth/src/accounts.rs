@@ -1,51 +1,109 @@
 //! `nats-rs auth account`.
 
-use account::TrustedOperators;
+use std::fs;
+use std::path::PathBuf;
+
+use cli_base::change_report::{ChangeReport, Guard};
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use jwt::KeyKind;
 use serde_json::json;
 
-use crate::claims::{Labels, Rights, Row, append, list, remove, set, show_change, show_claims, show_rows, size};
-use crate::store::{Entity, Store, StoreArgs, not_found};
-use crate::{Result, resolver, sharing};
+use crate::account_limits::Settings;
+use crate::listing::{InfoArgs, ListArgs, show_change, show_planned};
+use crate::location::{OperatorArgs, StoreArgs};
+use crate::store::{Entity, Store, failure, free_path, read_seed, read_token, refused};
+use crate::{Result, mappings, overview, resolver, revocations, sharing, signing_keys};
+
+pub(crate) const PUSH_HINT: &str = "apply it with 'nats-rs auth account push'";
 
 /// The subcommands.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
     /// Create an account
-    Add(EditArgs),
-    /// Change the limits of an account
-    Edit(EditArgs),
+    #[command(aliases = ["create", "new"])]
+    Add(Box<EditArgs>),
+    /// Change the limits and settings of an account
+    #[command(visible_alias = "update")]
+    Edit(Box<EditArgs>),
     /// List accounts
     #[command(visible_alias = "list")]
-    Ls(StoreArgs),
+    Ls {
+        /// The operator.
+        #[command(flatten)]
+        target: OperatorArgs,
+        /// The form.
+        #[command(flatten)]
+        form: ListArgs,
+    },
     /// Show the claims of an account
-    Info(AccountArgs),
-    /// Send an account to the servers; needs a user of the system account
-    Push(AccountArgs),
-    /// Fetch an account from the servers, by name or public key; needs a user of the system account
-    Pull(AccountArgs),
-    /// Let a service decide about the logins to an account
-    Callout(CalloutArgs),
-    /// Add and remove signing keys
-    #[command(subcommand)]
-    Keys(KeysCommand),
+    #[command(aliases = ["i", "show", "view"])]
+    Info {
+        /// The account.
+        #[command(flatten)]
+        target: AccountArgs,
+        /// The form.
+        #[command(flatten)]
+        form: InfoArgs,
+    },
+    /// Change the name of an account; its key stays the same
+    Rename {
+        /// The account.
+        #[command(flatten)]
+        target: AccountArgs,
+        /// New name
+        new_name: String,
+    },
+    /// Remove an account and its users from the store
+    Rm {
+        /// The account.
+        #[command(flatten)]
+        target: AccountArgs,
+        /// The confirmation.
+        #[command(flatten)]
+        guard: Guard,
+    },
+    /// Sign accounts again, for example with another signing key of the operator
+    Sign {
+        /// The accounts.
+        #[command(flatten)]
+        selection: Selection,
+        /// Public key to sign with
+        #[arg(long, value_name = "KEY")]
+        key: Option<String>,
+    },
+    /// Add the JWT of an account to the store, or update it
+    Import(ImportArgs),
+    /// Send accounts to the servers
+    Push(resolver::PushArgs),
+    /// Store the accounts of the servers if they are newer
+    Pull(Selection),
+    /// Show the claims that the servers have of an account, by name or public key
+    Query(AccountArgs),
+    /// Add, list and remove signing keys
+    #[command(subcommand, aliases = ["sk", "s"])]
+    Keys(Box<signing_keys::KeysCommand>),
     /// Offer subjects to other accounts
-    #[command(subcommand)]
-    Exports(sharing::ExportsCommand),
+    #[command(subcommand, aliases = ["e", "exp", "export"])]
+    Exports(Box<sharing::ExportsCommand>),
     /// Use subjects of other accounts
+    #[command(subcommand, alias = "imp")]
+    Imports(Box<sharing::ImportsCommand>),
+    /// Map subjects to other subjects
+    #[command(subcommand, aliases = ["m", "mapping", "map"])]
+    Mappings(mappings::MappingsCommand),
+    /// Add, list and remove revocations of users and activations
     #[command(subcommand)]
-    Imports(sharing::ImportsCommand),
+    Revocations(revocations::RevocationsCommand),
 }
 
 /// An account in the store.
 #[derive(Debug, clap::Args)]
 pub struct AccountArgs {
     /// Name of the account
-    account: String,
+    pub(crate) account: String,
     #[command(flatten)]
-    place: StoreArgs,
+    pub(crate) place: StoreArgs,
 }
 
 impl AccountArgs {
@@ -62,12 +120,51 @@ impl AccountArgs {
     ) -> Result {
         let (store, mut account) = self.open()?;
         edit(&store, &mut account)?;
-        store.save_account(&account)?;
-        show_change(invocation, "edit", &account, format!("Changed account {:?}; {PUSH_HINT}", self.account))
+        save(&store, &mut account, invocation)
+    }
+
+    /// The same for the removal of `what`, after a confirmation.
+    pub(crate) async fn remove(
+        &self,
+        (what, guard): (String, Guard),
+        invocation: &mut Invocation,
+        edit: impl FnOnce(&Store, &mut Entity) -> Result,
+    ) -> Result {
+        let (store, mut account) = self.open()?;
+        edit(&store, &mut account)?;
+        let what = format!("{what} from account {:?}", self.account);
+        if guard.allows(invocation, format!("Remove {what}?").as_str()).await? {
+            return save(&store, &mut account, invocation);
+        }
+        show_planned(invocation, "edit", &account, format!("removed {what}"))
     }
 }
 
-const PUSH_HINT: &str = "send it to the servers with 'nats-rs auth account push'";
+fn save(store: &Store, account: &mut Entity, invocation: &mut Invocation) -> Result {
+    store.save_account(account)?;
+    show_change(invocation, "edit", account, format!("Changed account {:?}; {PUSH_HINT}", account.name()))
+}
+
+/// One account or all.
+#[derive(Debug, clap::Args)]
+pub struct Selection {
+    /// Name of the account
+    #[arg(required_unless_present = "all")]
+    pub(crate) account: Option<String>,
+    /// All accounts
+    #[arg(long, conflicts_with = "account")]
+    all: bool,
+    #[command(flatten)]
+    pub(crate) place: StoreArgs,
+}
+
+impl Selection {
+    pub(crate) fn open(&self) -> Result<(Store, Vec<Entity>)> {
+        let store = self.place.open()?;
+        let accounts = self.account.as_ref().map_or_else(|| store.accounts(), |name| Ok(vec![store.account(name)?]))?;
+        Ok((store, accounts))
+    }
+}
 
 /// Arguments of `add` and `edit`.
 #[derive(Debug, clap::Args)]
@@ -75,105 +172,21 @@ pub struct EditArgs {
     #[command(flatten)]
     target: AccountArgs,
     #[command(flatten)]
-    labels: Labels,
-    /// Maximum number of clients; for all limits, -1 means none
-    #[arg(long, value_name = "COUNT", allow_negative_numbers = true)]
-    connections: Option<i64>,
-    /// Maximum number of leafnodes
-    #[arg(long, value_name = "COUNT", allow_negative_numbers = true)]
-    leafnodes: Option<i64>,
-    /// Maximum number of subscriptions of a connection
-    #[arg(long, value_name = "COUNT", allow_negative_numbers = true)]
-    subscriptions: Option<i64>,
-    /// Maximum size of a message
-    #[arg(long, value_name = "SIZE", value_parser = size, allow_negative_numbers = true)]
-    payload: Option<i64>,
-    /// Disk space for streams; this or --js-memory enables JetStream
-    #[arg(long, value_name = "SIZE", value_parser = size, allow_negative_numbers = true)]
-    js_disk: Option<i64>,
-    /// Memory for streams
-    #[arg(long, value_name = "SIZE", value_parser = size, allow_negative_numbers = true)]
-    js_memory: Option<i64>,
-    /// Maximum number of streams
-    #[arg(long, value_name = "COUNT", allow_negative_numbers = true)]
-    js_streams: Option<i64>,
-    /// Maximum number of consumers
-    #[arg(long, value_name = "COUNT", allow_negative_numbers = true)]
-    js_consumers: Option<i64>,
-    /// Set the JetStream limits for streams with this number of replicas
-    #[arg(long, value_name = "REPLICAS", value_parser = clap::value_parser!(u8).range(1..=5))]
-    js_tier: Option<u8>,
+    settings: Settings,
 }
 
-impl EditArgs {
-    fn apply(&self, account: &mut Entity) -> Result {
-        self.labels.apply(&mut account.claims);
-        let limits = &mut account.claims["nats"]["limits"];
-        for (name, value) in [
-            ("conn", self.connections),
-            ("leaf", self.leafnodes),
-            ("subs", self.subscriptions),
-            ("payload", self.payload),
-        ] {
-            set(limits, name, value);
-        }
-        let tier = self.js_tier.map(|replicas| format!("tiered_limits/R{replicas}/")).unwrap_or_default();
-        let jetstream = [
-            ("disk_storage", self.js_disk),
-            ("mem_storage", self.js_memory),
-            ("streams", self.js_streams),
-            ("consumer", self.js_consumers),
-        ];
-        jetstream.iter().for_each(|(name, value)| set(limits, &format!("{tier}{name}"), *value));
-        let has_tiers = limits["tiered_limits"].as_object().is_some_and(|tiers| !tiers.is_empty());
-        if has_tiers && jetstream.iter().any(|(name, _)| limits[name].as_i64().is_some_and(|limit| limit != 0)) {
-            return Err(CommandError::usage("an account cannot have JetStream limits both with and without --js-tier"));
-        }
-        Ok(())
-    }
-}
-
-/// Arguments of `callout`.
+/// Arguments of `import`.
 #[derive(Debug, clap::Args)]
-pub struct CalloutArgs {
+pub struct ImportArgs {
+    /// File with the JWT
+    file: PathBuf,
+    /// Files with the seeds of its identity key and signing keys
+    seeds: Vec<PathBuf>,
+    /// Sign the JWT if another key has issued it; check its limits with 'info' before you push it
+    #[arg(long)]
+    sign: bool,
     #[command(flatten)]
-    target: AccountArgs,
-    /// Users of the service, who need no callout; '' turns the callout off
-    #[arg(long, value_name = "USERS", value_delimiter = ',', required = true)]
-    auth_users: Vec<String>,
-    /// Other accounts that the service may assign, or *
-    #[arg(long, value_name = "ACCOUNTS", value_delimiter = ',')]
-    allowed_accounts: Vec<String>,
-    /// Public curve key to encrypt requests for
-    #[arg(long, value_name = "KEY")]
-    xkey: Option<String>,
-}
-
-/// The subcommands of `keys`.
-#[derive(Debug, clap::Subcommand)]
-pub enum KeysCommand {
-    /// Create a scoped signing key; all its users get these permissions and limits
-    Add(Box<ScopeArgs>),
-    /// Remove a signing key; servers then reject its users
-    Rm(KeyArgs),
-}
-
-/// A signing key of an account.
-#[derive(Debug, clap::Args)]
-pub struct KeyArgs {
-    #[command(flatten)]
-    target: AccountArgs,
-    /// Name of the signing key
-    role: String,
-}
-
-/// Arguments of `keys add`.
-#[derive(Debug, clap::Args)]
-pub struct ScopeArgs {
-    #[command(flatten)]
-    key: KeyArgs,
-    #[command(flatten)]
-    rights: Rights,
+    place: StoreArgs,
 }
 
 /// Runs a subcommand.
@@ -185,63 +198,89 @@ pub async fn run(command: &Command, invocation: &mut Invocation) -> Result {
         Command::Add(args) => {
             let store = args.target.place.open()?;
             let mut account = store.create_account(&args.target.account)?;
-            args.apply(&mut account)?;
-            store.save_account(&account)?;
+            args.settings.apply(&mut account.claims)?;
+            store.save_account(&mut account)?;
             show_change(invocation, "add", &account, format!("Created account {:?}; {PUSH_HINT}", account.name()))
         }
-        Command::Edit(args) => args.target.change(invocation, |_, account| args.apply(account)),
-        Command::Ls(place) => {
-            let store = place.open()?;
-            let trust = store.trust()?;
-            show_rows(
-                invocation,
-                "Accounts",
-                &Vec::from_iter(store.accounts()?.iter().map(|account| row(&trust, account))),
-            )
-        }
-        Command::Info(target) => show_claims(invocation, &target.open()?.1),
-        Command::Push(target) => resolver::push(&target.open()?.1, invocation).await,
-        Command::Pull(target) => resolver::pull(&target.place.open()?, &target.account, invocation).await,
-        Command::Callout(args) => args.target.change(invocation, |store, account| set_callout(args, store, account)),
-        Command::Keys(KeysCommand::Add(args)) => args.key.target.change(invocation, |store, account| {
-            if account.signing_key(&args.key.role).is_some() {
-                return Err(CommandError::usage(format!("signing key {:?} already exists", args.key.role)));
+        Command::Edit(args) => args.target.change(invocation, |_, account| args.settings.apply(&mut account.claims)),
+        Command::Ls { target, form } => form.show(invocation, "Accounts", &overview::account_rows(&target.open()?)?),
+        Command::Info { target, form } => form.show(invocation, &target.open()?.1),
+        Command::Rename { target, new_name } => rename(target, new_name, invocation),
+        Command::Rm { target, guard } => {
+            let (store, account) = target.open()?;
+            if store.is_system(&account) {
+                return Err(refused("the system account cannot be removed"));
             }
-            let mut scope = json!({ "kind": "user_scope", "role": args.key.role, "template": {} });
-            args.rights.apply(&mut scope["template"]);
-            let template = serde_json::from_value(scope["template"].clone()).map_err(CommandError::usage_of)?;
-            account::check_rights(&template).map_err(CommandError::usage_of)?;
-            scope["key"] = json!(store.create_key(KeyKind::Account)?);
-            append(&mut account.claims["nats"]["signing_keys"], scope);
-            Ok(())
-        }),
-        Command::Keys(KeysCommand::Rm(args)) => args.target.change(invocation, |_, account| {
-            let key =
-                account.signing_key(&args.role).ok_or_else(|| not_found("such signing key", &account.path))?.clone();
-            remove(&mut account.claims["nats"]["signing_keys"], |item| *item == key);
-            Ok(())
-        }),
-        Command::Exports(command) => sharing::run_exports(command, invocation),
-        Command::Imports(command) => sharing::run_imports(command, invocation),
+            let what = format!("account {:?} and its {} users", account.name(), account.users()?.len());
+            if !guard.allows(invocation, format!("Remove {what}?").as_str()).await? {
+                return show_planned(invocation, "rm", &account, format!("removed {what}"));
+            }
+            let moved = store.remove(&store.accounts_directory().join(account.name()))?;
+            let hint = "delete it from the servers with 'nats-rs auth account push --all --prune'";
+            show_change(invocation, "rm", &account, format!("Moved {what} to {}; {hint}", moved.display()))
+        }
+        Command::Sign { selection, key } => sign(selection, key.as_deref(), invocation),
+        Command::Import(args) => import(args, invocation),
+        Command::Push(args) => resolver::push(args, invocation).await,
+        Command::Pull(selection) => resolver::pull(selection, invocation).await,
+        Command::Query(target) => resolver::query(target, invocation).await,
+        Command::Keys(command) => signing_keys::run(command, invocation).await,
+        Command::Exports(command) => sharing::run_exports(command, invocation).await,
+        Command::Imports(command) => sharing::run_imports(command, invocation).await,
+        Command::Mappings(command) => mappings::run(command, invocation),
+        Command::Revocations(command) => revocations::run(command, invocation),
     }
 }
 
-fn set_callout(args: &CalloutArgs, store: &Store, account: &mut Entity) -> Result {
-    let users: Result<Vec<_>> =
-        list(&args.auth_users).into_iter().flatten().map(|name| Ok(account.user(name)?.key().to_owned())).collect();
-    let key = |name: &str| if name == "*" { Ok(name.to_owned()) } else { store.account_key(name) };
-    let accounts: Option<Result<Vec<_>>> =
-        list(&args.allowed_accounts).map(|names| names.into_iter().map(key).collect());
-    let (users, callout) = (users?, &mut account.claims["nats"]["authorization"]);
-    if users.is_empty() {
-        *callout = json!({});
-    }
-    set(callout, "auth_users", Some(users));
-    set(callout, "allowed_accounts", accounts.transpose()?);
-    set(callout, "xkey", args.xkey.as_deref());
-    Ok(())
+fn rename(target: &AccountArgs, name: &str, invocation: &mut Invocation) -> Result {
+    let (store, mut account) = target.open()?;
+    let directory = store.accounts_directory();
+    let (path, old) = (free_path(&directory, KeyKind::Account, name)?, account.path.clone());
+    // The old directory has both files until it is renamed, so an interruption leaves one complete account.
+    account.path = old.with_file_name(format!("{name}.jwt"));
+    account.claims["name"] = json!(name);
+    store.save_account(&mut account)?;
+    fs::rename(directory.join(&target.account), directory.join(name))
+        .and_then(|()| fs::remove_file(path.with_file_name(format!("{}.jwt", target.account))))
+        .map_err(|error| failure(&old, error))?;
+    show_change(
+        invocation,
+        "rename",
+        &account,
+        format!("Renamed account {:?} to {name:?}; {PUSH_HINT}", target.account),
+    )
 }
 
-pub(crate) fn row(trust: &TrustedOperators, account: &Entity) -> Row {
-    Row::new(account, trust.verify(&account.token).err().map(|error| error.to_string()))
+fn sign(selection: &Selection, key: Option<&str>, invocation: &mut Invocation) -> Result {
+    let (store, mut accounts) = selection.open()?;
+    if let Some(key) = key {
+        if !store.signers(&store.operator).contains(&key) {
+            return Err(CommandError::usage("--key is not a public key that this operator signs with"));
+        }
+        store.key_pair(key)?;
+        accounts.iter_mut().for_each(|account| account.claims["iss"] = json!(key));
+    }
+    accounts.iter_mut().try_for_each(|account| store.save_account(account))?;
+    let names: Vec<_> = accounts.iter().map(Entity::name).collect();
+    let report = ChangeReport::new("sign", false, format!("Signed {}; {PUSH_HINT}", names.join(", ")));
+    Ok(invocation.output.show(&report.with("accounts", names))?)
+}
+
+fn import(args: &ImportArgs, invocation: &mut Invocation) -> Result {
+    let store = args.place.open()?;
+    let mut account = Entity::adopt(&store.accounts_directory(), KeyKind::Account, None, &read_token(&args.file)?)?;
+    let seeds = args.seeds.iter().map(|file| read_seed(file)).collect::<Result<Vec<_>>>()?;
+    if args.sign {
+        // Anyone can write a JWT about any key, so only the account itself may replace claims that are here.
+        if account.path.exists() && account.issuer() != account.key() && !store.trust()?.contains(account.issuer()) {
+            return Err(refused(format!("account {:?} exists, and has not signed this JWT", account.name())));
+        }
+        store.save_account(&mut account)?;
+    } else {
+        let verified = store.trust()?.verify(&account.token);
+        verified.map_err(|error| failure(&args.file, error).hint("--sign signs it with a key of this operator"))?;
+        account.write()?;
+    }
+    seeds.iter().try_for_each(|seed| store.add_seed(seed).map(drop))?;
+    show_change(invocation, "import", &account, format!("Imported account {:?}", account.name()))
 }

@@ -29,7 +29,8 @@ pub fn run(input: &[u8]) {
         && let Ok(account) = SIGNER.1.verify(&encode_token(&claims, &SIGNER.0, 1))
     {
         let account = std::sync::Arc::new(account);
-        let config = account.resolve(&[(account.key().clone(), account.clone())].into(), clock::Timestamp::EPOCH);
+        let config =
+            account.resolve(&[(account.key().clone(), account.clone())].into_iter().collect(), clock::Timestamp::EPOCH);
         let _ = account::AccountGraph::build_usable(&[config], None);
     }
 }

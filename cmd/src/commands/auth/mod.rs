@@ -1,4 +1,4 @@
-//! `nats-rs auth`: operators, accounts, users and nkeys.
+//! `nats-rs auth`: operators, accounts, users, callouts and nkeys.
 
 mod nkey;
 
@@ -10,14 +10,17 @@ use cli_base::invocation::Invocation;
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Create operators, which sign accounts
-    #[command(subcommand)]
-    Operator(cli_auth::operators::Command),
+    #[command(subcommand, aliases = ["o", "op"])]
+    Operator(Box<cli_auth::operators::Command>),
     /// Create accounts, change them and send them to servers
-    #[command(subcommand)]
+    #[command(subcommand, aliases = ["a", "acct", "act"])]
     Account(Box<cli_auth::accounts::Command>),
     /// Create users, write their credentials and revoke them
-    #[command(subcommand)]
+    #[command(subcommand, aliases = ["u", "usr", "users"])]
     User(Box<cli_auth::users::Command>),
+    /// Let a service decide about logins
+    #[command(subcommand)]
+    Callout(Box<cli_auth::callout::Command>),
     /// Create nkeys and use them
     #[command(subcommand, visible_alias = "nk")]
     Nkey(nkey::Command),
@@ -26,9 +29,10 @@ pub(crate) enum Command {
 /// Runs one of them.
 pub(crate) async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), CommandError> {
     match command {
-        Command::Operator(command) => cli_auth::operators::run(command, invocation),
+        Command::Operator(command) => Box::pin(cli_auth::operators::run(command, invocation)).await,
         Command::Account(command) => Box::pin(cli_auth::accounts::run(command, invocation)).await,
-        Command::User(command) => cli_auth::users::run(command, invocation),
+        Command::User(command) => Box::pin(cli_auth::users::run(command, invocation)).await,
+        Command::Callout(command) => Box::pin(cli_auth::callout::run(command, invocation)).await,
         Command::Nkey(command) => nkey::run(command, invocation),
     }
 }

@@ -268,7 +268,8 @@ fn public_key(key: &str) -> Result<String, CommandError> {
 }
 
 fn curve_key(text: &str) -> Result<XKey, CommandError> {
-    XKey::from_public_key(text).map_err(|_| CommandError::usage(format!("{text:?} is not a public curve key")))
+    // The text is not repeated, because it may be a seed.
+    XKey::from_public_key(text).map_err(|_| CommandError::usage("the last argument is not a public curve key"))
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, CommandError> {
