@@ -14,7 +14,7 @@ use crate::js::Sync;
 use crate::measure::Figures;
 use crate::requests::Inboxes;
 use crate::scenario::{Scenario, Work};
-use crate::{churn, connecting, delivery, linked, memory, mqtt, paced, requests, websocket, wildcards};
+use crate::{churn, connecting, delivery, jwt, linked, memory, mqtt, paced, requests, websocket, wildcards};
 
 /// A folder in memory, for rows that would otherwise measure the disk.
 pub const TMPFS: &str = "/dev/shm";
@@ -116,6 +116,7 @@ pub fn run(
         Work::Linked(topology, task) => return linked::run(implementation, topology, task, number, scale),
         Work::Websocket(task) => return websocket::run(implementation, task, number, scale),
         Work::Mqtt(task) => return mqtt::run(implementation, task, scale),
+        Work::Jwt(task) => return jwt::run(implementation, task, scale),
         Work::JetStream(work) => {
             launch = launch.config(work.sync.config(implementation));
             if work.sync == Sync::Lazy && work.task.is_on_tmpfs() && Path::new(TMPFS).is_dir() {
@@ -155,7 +156,7 @@ fn perform(
 ) -> Result<Figures, BenchError> {
     let round = &Round { server, peers: &[], tls, websocket: None, number, scale };
     match work {
-        Work::Linked(..) | Work::Websocket(_) | Work::Mqtt(_) => {
+        Work::Linked(..) | Work::Websocket(_) | Work::Mqtt(_) | Work::Jwt(_) => {
             unreachable!("these scenarios start their own servers")
         }
         Work::Reopen(reopening) => reopening.run(server, scale),
