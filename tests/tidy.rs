@@ -29,6 +29,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("account", 1),
     ("certificates", 1),
     ("jetstream-api", 1),
+    ("raft-group", 1),
     ("jetstream", 2),
     ("options", 2),
     ("monitor", 2),

@@ -1,0 +1,259 @@
+//! The engine's file system: it passes everything to `disk`, and watches syncs, truncations and removals.
+//!
+//! The engine panics when a sync fails, and would accept later writes. So a failed sync is recorded and hidden from
+//! the engine, every later change fails, and the caller checks [`Shared::check`] after each operation.
+
+use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use disk::{Disk, File, OpenMode};
+use parking_lot::Mutex;
+use raft_engine::env::{FileSystem, Handle, Permission, WriteExt};
+
+use super::synced::{self, FileName, RECORD_BYTES, Span};
+use crate::error::Error;
+use crate::soundness::Evidence;
+
+/// Bytes that are copied at a time.
+const CHUNK_BYTES: u64 = 1 << 20;
+
+pub(super) struct Shared {
+    pub(super) disk: Arc<dyn Disk>,
+    pub(super) directory: PathBuf,
+    quarantine: PathBuf,
+    /// The file `synced`. Its lock keeps other processes away from the log.
+    pub(super) record: Arc<dyn File>,
+    pub(super) spans: Mutex<[Span; 2]>,
+    pub(super) loss: OnceLock<Evidence>,
+    /// Until the first write, `synced` keeps its evidence for the next start, since doubt may not be recorded yet.
+    pub(super) is_recovering: AtomicBool,
+    failure: OnceLock<String>,
+}
+
+impl Shared {
+    pub(super) fn new(disk: Arc<dyn Disk>, root: &Path, record: Arc<dyn File>) -> Self {
+        Self {
+            disk,
+            directory: root.join("log"),
+            quarantine: root.join("quarantine"),
+            record,
+            spans: Mutex::default(),
+            loss: OnceLock::new(),
+            is_recovering: AtomicBool::new(true),
+            failure: OnceLock::new(),
+        }
+    }
+
+    pub(super) fn fail(&self, cause: &dyn std::fmt::Display) -> Error {
+        Error::Stopped { cause: self.failure.get_or_init(|| cause.to_string()).clone() }
+    }
+
+    pub(super) fn check(&self) -> Result<(), Error> {
+        self.failure.get().map_or(Ok(()), |cause| Err(self.fail(cause)))
+    }
+
+    /// Runs an operation that changes files, unless one has failed before.
+    fn change<T>(&self, operation: impl FnOnce() -> disk::Result<T>) -> io::Result<T> {
+        self.check().map_err(io::Error::other)?;
+        operation().map_err(|error| io::Error::other(self.fail(&error)))
+    }
+
+    pub(super) fn store_spans(&self) -> disk::Result<()> {
+        let bytes = synced::encode(&self.spans.lock());
+        self.record.write_all_at(&bytes, 0)
+    }
+
+    /// Notes a loss, and invalidates `synced`, so that a crash before the doubt is recorded cannot hide it.
+    pub(super) fn note_loss(&self, evidence: Evidence) -> disk::Result<()> {
+        if self.loss.set(evidence).is_ok() {
+            self.record.write_all_at(&[0xff; RECORD_BYTES], 0)?;
+            self.record.sync_all()?;
+        }
+        Ok(())
+    }
+
+    /// Returns an unused name in the quarantine.
+    fn quarantine_path(&self, path: &Path, offset: u64) -> disk::Result<PathBuf> {
+        self.disk.create_dir_all(&self.quarantine)?;
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let mut copy = 0;
+        loop {
+            let target = self.quarantine.join(format!("{name}.from-{offset}.{copy}"));
+            if !self.disk.exists(&target)? {
+                return Ok(target);
+            }
+            copy += 1;
+        }
+    }
+
+    pub(super) fn move_to_quarantine(&self, name: FileName) -> disk::Result<()> {
+        let path = name.path(&self.directory);
+        self.disk.rename(&path, &self.quarantine_path(&path, 0)?)?;
+        self.disk.sync_dir(&self.quarantine)?;
+        self.disk.sync_dir(&self.directory)
+    }
+}
+
+/// Copies `from`, from `offset` to its end, to `target_offset` of `to`, and syncs that.
+pub(super) fn copy_tail(from: &dyn File, offset: u64, to: &dyn File, target_offset: u64) -> disk::Result<()> {
+    let length = from.len()?.saturating_sub(offset);
+    let mut buffer = vec![0; length.min(CHUNK_BYTES) as usize];
+    for done in (0..length).step_by(CHUNK_BYTES as usize) {
+        let chunk = &mut buffer[..(length - done).min(CHUNK_BYTES) as usize];
+        from.read_exact_at(chunk, offset + done)?;
+        to.write_all_at(chunk, target_offset + done)?;
+    }
+    to.sync_all()
+}
+
+pub(super) struct Hook(pub(super) Arc<Shared>);
+
+pub(super) struct LogFile {
+    shared: Arc<Shared>,
+    file: Arc<dyn File>,
+    name: FileName,
+    length: AtomicU64,
+}
+
+pub(super) struct Cursor {
+    file: Arc<LogFile>,
+    offset: u64,
+}
+
+impl Hook {
+    fn open_file(&self, path: &Path, mode: OpenMode) -> io::Result<LogFile> {
+        let name =
+            FileName::parse(path).ok_or_else(|| io::Error::other(format!("{} is not a log file", path.display())))?;
+        self.0.change(|| {
+            let file = self.0.disk.open(path, mode)?;
+            Ok(LogFile { shared: self.0.clone(), name, length: AtomicU64::new(file.len()?), file })
+        })
+    }
+}
+
+impl FileSystem for Hook {
+    type Handle = LogFile;
+    type Reader = Cursor;
+    type Writer = Cursor;
+
+    fn create<P: AsRef<Path>>(&self, path: P) -> io::Result<LogFile> {
+        let file = self.open_file(path.as_ref(), OpenMode::CreateOrEmpty)?;
+        // Before `synced` can name the file.
+        self.0.change(|| self.0.disk.sync_dir(&self.0.directory))?;
+        Ok(file)
+    }
+
+    // The engine also truncates files that it has opened for reading only.
+    fn open<P: AsRef<Path>>(&self, path: P, _: Permission) -> io::Result<LogFile> {
+        self.open_file(path.as_ref(), OpenMode::Write)
+    }
+
+    fn delete<P: AsRef<Path>>(&self, path: P) -> io::Result<()> {
+        let shared = &self.0;
+        shared.change(|| {
+            if let Some(name) = FileName::parse(path.as_ref()) {
+                shared.spans.lock()[name.queue].first = name.number + 1;
+                shared.store_spans()?;
+                shared.record.sync_data()?;
+            }
+            shared.disk.remove_file(path.as_ref())?;
+            // Otherwise a power failure could leave a gap in the numbers.
+            shared.disk.sync_dir(&shared.directory)
+        })
+    }
+
+    fn rename<P: AsRef<Path>>(&self, from: P, to: P) -> io::Result<()> {
+        self.0.change(|| self.0.disk.rename(from.as_ref(), to.as_ref()))
+    }
+
+    fn new_reader(&self, file: Arc<LogFile>) -> io::Result<Cursor> {
+        Ok(Cursor { file, offset: 0 })
+    }
+
+    fn new_writer(&self, file: Arc<LogFile>) -> io::Result<Cursor> {
+        Ok(Cursor { file, offset: 0 })
+    }
+}
+
+impl Handle for LogFile {
+    fn truncate(&self, offset: usize) -> io::Result<()> {
+        let (shared, offset) = (&self.shared, offset as u64);
+        if offset >= self.length.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        shared.change(|| {
+            // After the synced position, it is only a torn tail.
+            if (self.name.number, offset) < shared.spans.lock()[self.name.queue].end {
+                shared.note_loss(Evidence::LogTruncated)?;
+            }
+            let copy = shared.disk.open(&shared.quarantine_path(self.file.path(), offset)?, OpenMode::CreateNew)?;
+            copy_tail(&*self.file, offset, &*copy, 0)?;
+            shared.disk.sync_dir(&shared.quarantine)?;
+            self.length.store(offset, Ordering::Relaxed);
+            self.file.set_len(offset)
+        })
+    }
+
+    fn file_size(&self) -> io::Result<usize> {
+        Ok(self.length.load(Ordering::Relaxed) as usize)
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        let shared = &self.shared;
+        let _recorded = shared.change(|| {
+            self.file.sync_data()?;
+            if shared.is_recovering.load(Ordering::Relaxed) {
+                return Ok(());
+            }
+            shared.spans.lock()[self.name.queue].end = (self.name.number, self.length.load(Ordering::Relaxed));
+            shared.store_spans()
+        });
+        Ok(())
+    }
+}
+
+impl Read for Cursor {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.file.file.read_up_to(buffer, self.offset).map_err(io::Error::other)?;
+        self.offset += count as u64;
+        Ok(count)
+    }
+}
+
+impl Write for Cursor {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.file.shared.change(|| self.file.file.write_all_at(bytes, self.offset))?;
+        self.offset += bytes.len() as u64;
+        self.file.length.fetch_max(self.offset, Ordering::Relaxed);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl Seek for Cursor {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        self.offset = match to {
+            SeekFrom::Start(offset) => offset,
+            SeekFrom::Current(distance) => self.offset.saturating_add_signed(distance),
+            SeekFrom::End(distance) => self.file.length.load(Ordering::Relaxed).saturating_add_signed(distance),
+        };
+        Ok(self.offset)
+    }
+}
+
+impl WriteExt for Cursor {
+    fn truncate(&mut self, offset: usize) -> io::Result<()> {
+        self.offset = offset as u64;
+        self.file.truncate(offset)
+    }
+
+    // Files end where their data ends, so that a truncation always means a torn or damaged batch.
+    fn allocate(&mut self, _: usize, _: usize) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,284 @@
+//! The log on disk: one `raft-engine` for all groups of a server.
+//!
+//! Below its directory, `log/` holds the engine's files, `synced` says how far they must reach, and `quarantine/` keeps
+//! every byte that recovery has removed. Each peer is a region of the engine, with its [`LogState`] under one key.
+
+mod hook;
+mod synced;
+
+use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use disk::{Disk, OpenMode};
+use parking_lot::Mutex;
+use raft::eraftpb;
+use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, RecoveryMode};
+
+use self::hook::{Hook, Shared, copy_tail};
+use self::synced::{FileName, RECORD_BYTES, Span};
+use crate::codec::decode_all;
+use crate::error::{Error, Result};
+use crate::ids::PeerId;
+use crate::log::{Entry, LogChange, LogRead, LogState, RaftLog};
+use crate::soundness::Evidence;
+
+const STATE_KEY: &[u8] = b"s";
+
+/// The region of no peer. The engine does not sync an empty batch, so a mere sync writes a key here.
+const NO_PEER: u64 = 0;
+
+/// The sizes of the log's files.
+#[derive(Clone, Copy, Debug)]
+pub struct EngineSettings {
+    /// A file that has reached this size is followed by a new one.
+    pub file_bytes: u64,
+    /// Above this size, [`EngineLog::purge`] removes files.
+    pub purge_bytes: u64,
+}
+
+impl Default for EngineSettings {
+    fn default() -> Self {
+        Self { file_bytes: 64 << 20, purge_bytes: 1 << 30 }
+    }
+}
+
+/// The [`RaftLog`] of file streams and of the meta group.
+pub struct EngineLog {
+    engine: Engine<Hook>,
+    shared: Arc<Shared>,
+    /// Held for every change: when a sync fails, the engine reports success to the writers that waited with it.
+    batch: Mutex<LogBatch>,
+}
+
+impl fmt::Debug for EngineLog {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.debug_struct("EngineLog").field("directory", &self.shared.directory).finish_non_exhaustive()
+    }
+}
+
+struct Entries;
+
+impl MessageExt for Entries {
+    type Entry = eraftpb::Entry;
+
+    fn index(entry: &eraftpb::Entry) -> u64 {
+        entry.index
+    }
+}
+
+impl EngineLog {
+    /// Opens or creates the log in `directory`. Damage is no error: the log ends before it, and reports a
+    /// [`loss`](RaftLog::loss). `disk` must reach the operating system's files, because the engine lists them itself.
+    ///
+    /// # Errors
+    /// Another process has the log open, or a file operation fails.
+    pub fn open(disk: Arc<dyn Disk>, directory: &Path, settings: EngineSettings) -> Result<Self> {
+        disk.create_dir_all(&directory.join("log"))?;
+        let record = disk.open(&directory.join("synced"), OpenMode::WriteOrCreate)?;
+        record.try_lock()?;
+        let shared = Arc::new(Shared::new(disk, directory, record));
+        let mut files = check_files(&shared)?;
+        let not_utf8 = || Error::Open { source: format!("{} is not UTF-8", directory.display()).into() };
+        let config = Config {
+            dir: shared.directory.to_str().ok_or_else(not_utf8)?.to_owned(),
+            recovery_mode: RecoveryMode::TolerateTailCorruption,
+            target_file_size: ReadableSize(settings.file_bytes),
+            purge_threshold: ReadableSize(settings.purge_bytes),
+            batch_compression_threshold: ReadableSize(0),
+            enable_log_recycle: false,
+            ..Config::default()
+        };
+        let engine = loop {
+            let open = || Engine::open_with_file_system(config.clone(), Arc::new(Hook(shared.clone())));
+            let source: Box<dyn std::error::Error + Send + Sync> = match catch_unwind(AssertUnwindSafe(open)) {
+                Ok(Ok(engine)) => break engine,
+                Ok(Err(error @ (raft_engine::Error::Io(_) | raft_engine::Error::Other(_)))) => {
+                    return Err(Error::Open { source: error.into() });
+                }
+                Ok(Err(error)) => error.into(),
+                Err(_) => "the engine panicked".into(),
+            };
+            shared.check()?;
+            // The engine does not name the damaged file. It accepts that file once it is the last one.
+            let newest = files.iter_mut().find_map(Vec::pop).ok_or(Error::Open { source })?;
+            shared.note_loss(Evidence::FileDamaged)?;
+            shared.move_to_quarantine(newest)?;
+        };
+        shared.check()?;
+        settle_spans(&shared)?;
+        shared.disk.sync_dir(directory)?;
+        Ok(Self { engine, shared, batch: Mutex::default() })
+    }
+
+    /// Syncs the record of the synced position. The caller does this once a second.
+    ///
+    /// # Errors
+    /// As [`RaftLog::write`].
+    pub fn sync_position(&self) -> Result<()> {
+        self.shared.check()?;
+        self.shared.record.sync_data().map_err(|error| self.shared.fail(&error))
+    }
+
+    /// Removes old files if the log is too large. Returns the peers that keep them alive and need a new mark.
+    ///
+    /// # Errors
+    /// As [`RaftLog::write`].
+    pub fn purge(&self) -> Result<Vec<PeerId>> {
+        let mut regions = self.change(|batch| {
+            // A compaction that is lost must not find its entries gone.
+            self.write_and_sync(batch)?;
+            self.engine.purge_expired_files()
+        })?;
+        regions.sort_unstable();
+        Ok(regions.into_iter().map(PeerId).collect())
+    }
+
+    /// Rewrites the whole log, so that no file holds the bytes of compacted entries.
+    ///
+    /// # Errors
+    /// As [`RaftLog::write`].
+    pub fn erase_compacted(&self) -> Result<()> {
+        self.change(|batch| {
+            self.write_and_sync(batch)?;
+            self.engine.purge_manager().must_rewrite_rewrite_queue();
+            self.engine.purge_manager().must_rewrite_append_queue(None, None);
+            Ok(())
+        })
+    }
+
+    /// Returns the bytes that the log's files may take.
+    #[must_use]
+    pub fn used_bytes(&self) -> u64 {
+        self.engine.get_used_size() as u64
+    }
+
+    fn write_and_sync(&self, batch: &mut LogBatch) -> raft_engine::Result<()> {
+        batch.put(NO_PEER, STATE_KEY.to_vec(), Vec::new())?;
+        self.engine.write(batch, true).map(drop)
+    }
+
+    /// Runs one change at a time. Any failure stops the log.
+    fn change<T>(&self, operation: impl FnOnce(&mut LogBatch) -> raft_engine::Result<T>) -> Result<T> {
+        let mut batch = self.batch.lock();
+        self.shared.check()?;
+        self.shared.is_recovering.store(false, Ordering::Relaxed);
+        match catch_unwind(AssertUnwindSafe(|| operation(&mut batch))) {
+            Ok(Ok(value)) => self.shared.check().map(|()| value),
+            Ok(Err(error)) => Err(self.shared.fail(&error)),
+            Err(_) => Err(self.shared.fail(&"the engine panicked")),
+        }
+    }
+}
+
+fn list_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {
+    let mut files = [Vec::new(), Vec::new()];
+    for name in shared.disk.list(&shared.directory)?.iter().filter_map(|entry| FileName::parse(Path::new(&entry.name)))
+    {
+        files[name.queue].push(name);
+    }
+    files.iter_mut().for_each(|queue| queue.sort_unstable());
+    Ok(files)
+}
+
+/// Compares the files with `synced` before the engine sees them, and returns those that remain.
+fn check_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {
+    let mut files = list_files(shared)?;
+    let mut bytes = [0; RECORD_BYTES];
+    let is_new = shared.record.read_up_to(&mut bytes, 0)? == 0 && files.iter().all(Vec::is_empty);
+    let spans = synced::decode(&bytes);
+    *shared.spans.lock() = spans.unwrap_or_default();
+    if is_new {
+        shared.store_spans()?;
+        shared.record.sync_all()?;
+    } else if spans.is_none() {
+        shared.note_loss(Evidence::FileDamaged)?;
+    }
+    for (queue, span) in files.iter_mut().zip(spans.unwrap_or_default()) {
+        // The engine would drop all files before a gap without an error.
+        if let Some(gap) = queue.windows(2).position(|pair| pair[0].number + 1 != pair[1].number) {
+            shared.note_loss(Evidence::FileMissing)?;
+            queue.drain(gap + 1..).rev().try_for_each(|name| shared.move_to_quarantine(name))?;
+        }
+        let numbers = queue.first().zip(queue.last()).map(|(first, last)| (first.number, last.number));
+        if span.end.0 > 0 && numbers.is_none_or(|(first, last)| first > span.first || last < span.end.0) {
+            shared.note_loss(Evidence::FileMissing)?;
+        }
+        for name in queue.iter().filter(|name| name.number >= span.end.0) {
+            let file = shared.disk.open(&name.path(&shared.directory), OpenMode::Write)?;
+            let synced = if name.number == span.end.0 { span.end.1 } else { 0 };
+            if file.len()? < synced {
+                shared.note_loss(Evidence::LogTruncated)?;
+            }
+            // After a failed sync, a cache may return data that the device never received.
+            copy_tail(&*file, synced, &*file, synced)?;
+        }
+    }
+    Ok(files)
+}
+
+/// Takes the files that recovery has left as the synced state.
+fn settle_spans(shared: &Shared) -> disk::Result<()> {
+    for queue in list_files(shared)? {
+        let (Some(first), Some(last)) = (queue.first(), queue.last()) else { continue };
+        let file = shared.disk.open(&last.path(&shared.directory), OpenMode::Write)?;
+        file.sync_all()?;
+        let span = Span { first: first.number, end: (last.number, file.len()?) };
+        shared.spans.lock()[first.queue] = span;
+    }
+    if shared.loss.get().is_none() { shared.store_spans() } else { Ok(()) }
+}
+
+impl RaftLog for EngineLog {
+    fn write(&self, changes: &[LogChange]) -> Result<()> {
+        self.change(|batch| {
+            for change in changes {
+                match change {
+                    LogChange::Remove(peer) => batch.add_command(peer.0, Command::Clean),
+                    LogChange::Write(write) => {
+                        let region = write.state.identity.peer.0;
+                        // First, because the engine panics on entries after a gap.
+                        if write.compacts {
+                            batch.add_command(region, Command::Compact { index: write.state.start.index + 1 });
+                        }
+                        let entries: Vec<_> = write.entries.iter().map(Entry::to_raft).collect();
+                        batch.add_entries::<Entries>(region, &entries)?;
+                        batch.put(region, STATE_KEY.to_vec(), write.state.encode())?;
+                    }
+                }
+            }
+            self.engine.write(batch, changes.iter().any(LogChange::must_sync)).map(drop)
+        })
+    }
+
+    fn sync(&self) -> Result<()> {
+        self.change(|batch| self.write_and_sync(batch))
+    }
+
+    fn read(&self, read: &LogRead) -> Result<Vec<Entry>> {
+        read.collect(|index| {
+            // A purge may move the entry and remove its file between the engine's lookup and its read.
+            let attempt =
+                || catch_unwind(AssertUnwindSafe(|| self.engine.get_entry::<Entries>(read.peer.0, index))).ok()?.ok();
+            Entry::from_raft(attempt().or_else(attempt)??).ok()
+        })
+    }
+
+    fn states(&self) -> Vec<LogState> {
+        let mut regions = self.engine.raft_groups();
+        regions.sort_unstable();
+        let state = |region| decode_all(&self.engine.get(region, STATE_KEY)?, LogState::read).ok();
+        regions.into_iter().filter_map(state).collect()
+    }
+
+    fn synced_position(&self) -> u64 {
+        let (file, length) = self.shared.spans.lock()[0].end;
+        (file << 32).saturating_add(length)
+    }
+
+    fn loss(&self) -> Option<Evidence> {
+        self.shared.loss.get().copied()
+    }
+}

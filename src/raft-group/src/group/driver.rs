@@ -1,0 +1,312 @@
+//! The order in which a `Ready` of the raft crate is processed, and the messages that wait for writes.
+//!
+//! 1. A leader's messages leave at once, so that its followers write while it does.
+//! 2. A fetched mark is installed before the log is reset to it.
+//! 3. Entries go into the window, and with term, vote and commit index into one write.
+//! 4. All other messages wait until this write and all earlier ones are complete.
+//! 5. Committed entries are applied, memberships among them; only then does the applied index move.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use raft::eraftpb::{self, HardState};
+use raft::{Config, RaftState, RawNode, Ready, StateRole};
+
+use super::translate::{self, LOGGER};
+use super::window::Window;
+use crate::bugs::Bug;
+use crate::ids::{LogIndex, LogPoint, PeerId, ServerId};
+use crate::log::{Entry, LogChange, LogIdentity, LogState, LogWrite, Mark, Payload, StoredLog};
+use crate::membership::Membership;
+use crate::message::{Message, RaftMessage};
+use crate::output::Output;
+use crate::settings::Settings;
+use crate::soundness::Evidence;
+
+const HEARTBEAT_TICKS: usize = 10;
+pub(super) const ELECTION_TICKS: usize = 40;
+
+/// Messages that wait for one write. More are dropped, as a network may drop them.
+const HELD_MAX: usize = 4096;
+
+/// Senders outside the membership whose servers are remembered, so that they get responses.
+const STRANGERS_MAX: usize = 8;
+
+/// A node of the raft crate with its log, its membership and its outputs.
+pub(super) struct Driver {
+    pub(super) node: RawNode<Window>,
+    pub(super) settings: Arc<Settings>,
+    pub(super) membership: Membership,
+    pub(super) outputs: VecDeque<Output>,
+    /// Reads that a quorum has confirmed, with the index that they wait for.
+    pub(super) confirmed_reads: VecDeque<(u64, LogIndex)>,
+    /// The bytes of the log up to the last mark.
+    pub(super) marked_bytes: u64,
+    /// Set when the replica must not continue.
+    pub(super) doubt: Option<Evidence>,
+    /// The state in the last write.
+    stored: LogState,
+    pending: VecDeque<Pending>,
+    writes: u64,
+    strangers: VecDeque<(PeerId, ServerId)>,
+}
+
+/// A write that is not complete.
+struct Pending {
+    number: u64,
+    /// The last `Ready` that is persisted with it, or 0.
+    ready: u64,
+    changes_vote: bool,
+    changes_log: bool,
+    held: Vec<Output>,
+}
+
+impl Driver {
+    /// Continues `log` from the caller's state, which is at `applied` and has `membership`.
+    pub(super) fn new(settings: Arc<Settings>, mut log: StoredLog, applied: LogPoint, membership: Membership) -> Self {
+        let stored = log.state;
+        log.continue_from(applied);
+        let LogState { identity, term, vote, commit, start, .. } = log.state;
+        let hard_state = HardState { term, vote: vote.map_or(0, |vote| vote.0), commit, ..HardState::default() };
+        let mut window =
+            Window::new(RaftState::new(hard_state, translate::to_conf_state(&membership)), start, &settings);
+        window.append(&log.entries);
+        let marked_bytes = window.bytes_through(applied.index);
+        let config = Config {
+            id: identity.peer.0,
+            election_tick: ELECTION_TICKS,
+            heartbeat_tick: HEARTBEAT_TICKS,
+            applied: applied.index,
+            max_size_per_msg: settings.append_bytes_max,
+            check_quorum: true,
+            pre_vote: true,
+            skip_bcast_commit: true,
+            ..Config::default()
+        };
+        Self {
+            node: RawNode::new(&config, window, &LOGGER).expect("the settings are fixed and memberships are checked"),
+            settings,
+            membership,
+            outputs: VecDeque::new(),
+            confirmed_reads: VecDeque::new(),
+            marked_bytes,
+            doubt: None,
+            stored,
+            pending: VecDeque::new(),
+            writes: 0,
+            strangers: VecDeque::new(),
+        }
+    }
+
+    pub(super) fn identity(&self) -> LogIdentity {
+        self.stored.identity
+    }
+
+    pub(super) fn peer(&self) -> PeerId {
+        self.stored.identity.peer
+    }
+
+    pub(super) fn is_leader(&self) -> bool {
+        self.node.raft.state == StateRole::Leader
+    }
+
+    pub(super) fn leader(&self) -> Option<PeerId> {
+        Some(PeerId(self.node.raft.leader_id)).filter(|leader| leader.0 != 0)
+    }
+
+    pub(super) fn last(&self) -> LogIndex {
+        self.node.raft.raft_log.last_index()
+    }
+
+    pub(super) fn committed(&self) -> LogIndex {
+        self.node.raft.raft_log.committed
+    }
+
+    pub(super) fn applied(&self) -> LogIndex {
+        self.node.raft.raft_log.applied
+    }
+
+    /// Whether all entries are written. The raft crate panics if a node wins an election before that.
+    pub(super) fn is_log_written(&self) -> bool {
+        self.node.raft.raft_log.persisted == self.last() && self.pending.iter().all(|write| !write.changes_log)
+    }
+
+    /// Returns the bytes of the entries after `index`, including those that no `Ready` has taken yet.
+    pub(super) fn bytes_after(&self, index: LogIndex) -> u64 {
+        self.node.store().bytes_after(index) + self.node.raft.raft_log.unstable.entries_size as u64
+    }
+
+    /// Whether so much waits for the disk that a follower drops appends. The leader sends them again.
+    pub(super) fn is_backlogged(&self) -> bool {
+        self.bytes_after(self.node.raft.raft_log.persisted) > 4 * self.settings.window_bytes_max
+    }
+
+    /// Ends a leadership or a lease. The term and the vote stay.
+    pub(super) fn forget_leader(&mut self) {
+        let term = self.node.raft.term;
+        self.node.raft.become_follower(term, raft::INVALID_ID);
+    }
+
+    pub(super) fn server_of(&self, peer: PeerId) -> Option<ServerId> {
+        let stranger = || self.strangers.iter().find(|(known, _)| *known == peer).map(|(_, server)| *server);
+        self.membership.member(peer).map(|member| member.server).or_else(stranger)
+    }
+
+    /// Notes where a message came from. Returns false if the peer is known to be on another server.
+    pub(super) fn note_sender(&mut self, peer: PeerId, server: ServerId) -> bool {
+        if let Some(known) = self.server_of(peer) {
+            return known == server;
+        }
+        self.strangers.truncate(STRANGERS_MAX - 1);
+        self.strangers.push_front((peer, server));
+        true
+    }
+
+    /// Appends an entry on a leader that is not handing over, and sends it.
+    pub(super) fn append(&mut self, mut payload: Payload) -> LogIndex {
+        let raft = &mut self.node.raft;
+        let point = LogPoint { term: raft.term, index: raft.raft_log.last_index() + 1 };
+        if let Payload::Membership(membership) = &mut payload {
+            assert!(!raft.has_pending_conf(), "one membership change at a time");
+            (membership.index, raft.pending_conf_index) = (point.index, point.index);
+        }
+        // A proposal would have to be in the format of `protobuf`.
+        assert!(raft.append_entry(&mut [Entry { point, payload }.to_raft()]), "uncommitted entries have no limit");
+        raft.bcast_append();
+        point.index
+    }
+
+    pub(super) fn process_ready(&mut self) {
+        let mut ready = self.node.ready();
+        let raft = &self.node.raft;
+        let changes_vote = (raft.term, raft.vote) != (self.stored.term, self.stored.vote.map_or(0, |vote| vote.0));
+        let mut held = self.address(ready.take_messages());
+        // A single voter leads before its new term is durable.
+        if !changes_vote && self.pending.iter().all(|write| !write.changes_vote) {
+            self.outputs.extend(held.drain(..));
+        }
+        held.extend(self.address(ready.take_persisted_messages()));
+        if Bug::RespondsBeforeSync.is_on() {
+            self.outputs.extend(held.drain(..));
+        }
+        self.store(&mut ready, changes_vote);
+
+        let (number, committed) = (ready.number(), ready.take_committed_entries());
+        let reads = ready.take_read_states();
+        self.confirmed_reads.extend(reads.iter().map(|read| (translate::from_context(&read.request_ctx), read.index)));
+        self.node.advance_append_async(ready);
+        if let Some(write) = self.pending.back_mut() {
+            write.ready = number;
+            held.truncate(HELD_MAX.saturating_sub(write.held.len()));
+            write.held.append(&mut held);
+        } else {
+            self.node.on_persist_ready(number);
+            self.outputs.extend(held);
+        }
+        self.apply(translate::from_entries(committed));
+    }
+
+    fn address(&self, messages: Vec<eraftpb::Message>) -> Vec<Output> {
+        let to_output = |message: RaftMessage| Some(Output::Send(self.server_of(message.to)?, Message::Raft(message)));
+        messages
+            .into_iter()
+            .filter_map(|it| translate::from_raft(self.stored.identity.group, it).and_then(to_output))
+            .collect()
+    }
+
+    fn store(&mut self, ready: &mut Ready, changes_vote: bool) {
+        let has_mark = !ready.snapshot().is_empty();
+        if has_mark {
+            let mark = translate::from_snapshot(ready.snapshot());
+            self.node.mut_store().reset(mark.point);
+            // `advance_apply_to` would wait for the write. Until then, an election would read compacted entries.
+            self.node.raft.raft_log.applied = mark.point.index;
+            self.marked_bytes = self.node.store().bytes_through(mark.point.index);
+            self.membership = mark.membership.clone();
+            self.outputs.push_back(Output::InstallMark(mark));
+        }
+        let entries = translate::from_entries(ready.take_entries());
+        let changes_log = has_mark || !entries.is_empty();
+        if !changes_vote && !changes_log {
+            return;
+        }
+        self.node.mut_store().append(&entries);
+        let raft = &self.node.raft;
+        (self.stored.term, self.stored.vote) = (raft.term, Some(PeerId(raft.vote)).filter(|vote| vote.0 != 0));
+        if !Bug::CommitNotStored.is_on() {
+            self.stored.commit = raft.raft_log.committed;
+        }
+        let must_sync = changes_vote || self.settings.syncs_entries;
+        let number = self.write(entries, must_sync);
+        self.pending.push_back(Pending { number, ready: 0, changes_vote, changes_log, held: Vec::new() });
+    }
+
+    fn write(&mut self, entries: Vec<Entry>, must_sync: bool) -> u64 {
+        let window = self.node.store();
+        let compacts = self.stored.start != window.start();
+        (self.stored.start, self.stored.last) = (window.start(), window.last());
+        self.stored.commit = self.stored.commit.max(window.start().index);
+        self.writes += 1;
+        let state = LogState { vote: self.stored.vote.filter(|_| !Bug::VoteNotStored.is_on()), ..self.stored };
+        let write = LogWrite { number: self.writes, state, compacts, entries, must_sync };
+        self.outputs.push_back(Output::Log(LogChange::Write(write)));
+        self.writes
+    }
+
+    pub(super) fn handle_written(&mut self, number: u64) {
+        while let Some(write) = self.pending.pop_front_if(|write| write.number <= number) {
+            self.node.on_persist_ready(write.ready);
+            self.outputs.extend(write.held);
+        }
+    }
+
+    fn apply(&mut self, entries: Vec<Entry>) {
+        let mut applied = None;
+        for Entry { point, payload } in entries {
+            match payload {
+                Payload::Data(data) if data.is_empty() => {}
+                Payload::Data(data) => self.outputs.push_back(Output::Apply(point, data)),
+                Payload::Membership(next) => {
+                    if !self.apply_membership(next) {
+                        self.doubt = Some(Evidence::ImpossibleMembership);
+                        break;
+                    }
+                }
+            }
+            applied = Some(point.index);
+        }
+        if let Some(applied) = applied {
+            self.node.advance_apply_to(applied);
+        }
+    }
+
+    fn apply_membership(&mut self, next: Membership) -> bool {
+        // The raft crate lets a removed leader continue, and panics at its next write.
+        if self.is_leader() && next.member(self.peer()).is_none_or(|member| member.role == crate::Role::Learner) {
+            self.forget_leader();
+        }
+        let changes = translate::to_changes(&self.membership, &next);
+        let is_applied = changes.iter().all(|change| self.node.apply_conf_change(change).is_ok())
+            && translate::is_same(&next, self.node.raft.prs().conf().to_conf_state());
+        if is_applied {
+            self.membership = next;
+        }
+        is_applied
+    }
+
+    /// Drops the entries up to `index`, which a durable mark includes. Nothing waits for this write.
+    pub(super) fn compact(&mut self, index: LogIndex) {
+        let window = self.node.mut_store();
+        if let Some(start) = window.point(index).filter(|_| index > window.start().index) {
+            window.compact(start);
+            self.write(Vec::new(), false);
+        }
+    }
+
+    /// Returns the mark of the applied state.
+    pub(super) fn mark(&self) -> Option<Mark> {
+        let point = self.node.store().point(self.applied())?;
+        let mark = Mark { group: self.stored.identity.group, point, membership: self.membership.clone() };
+        (!mark.membership.members.is_empty() && point.index > 0).then_some(mark)
+    }
+}

@@ -1,0 +1,269 @@
+//! What only a leader does, for one term: it serves, reads, reconfigures, reports its members and hands over.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::Moment;
+use raft::Progress;
+
+use super::catch_up::CatchUp;
+use super::driver::Driver;
+use super::reconfigure::next_membership;
+use crate::assignment::{Assignment, Placed};
+use crate::bugs::Bug;
+use crate::error::Refusal;
+use crate::ids::{LogIndex, PeerId, ReadId, ServerId, Term};
+use crate::liveness::Turn;
+use crate::log::Payload;
+use crate::membership::{Member, Role};
+use crate::output::Output;
+
+/// Followers learn of a commit with the next entry. If none follows within this time, a heartbeat carries it.
+const COMMIT_DELAY: Duration = Duration::from_millis(20);
+
+/// A transfer of the leadership that takes longer is abandoned.
+const HAND_OVER_MAX: Duration = Duration::from_secs(1);
+
+/// The time after which `Placed` is reported again.
+const REPORT_PAUSE: Duration = Duration::from_millis(500);
+
+pub(super) struct Leader {
+    pub(super) term: Term,
+    pub(super) is_serving: bool,
+    pub(super) catch_up: CatchUp,
+    /// Peers that have asked to join, at most one for each desired server.
+    joiners: Vec<Member>,
+    /// Members that no longer exist, although their server does.
+    absent: Vec<PeerId>,
+    /// The successor, and when the attempt ends.
+    hand_over: Option<(PeerId, Moment)>,
+    commit_due: Option<Moment>,
+    /// The sum of the commit indexes in the last heartbeat for that purpose.
+    commits_sent: u64,
+    /// A learner that has this entry has caught up: the commit index at the last tick.
+    goal: LogIndex,
+    /// A membership, and the empty entry that was appended after it was applied.
+    confirmation: Option<(LogIndex, LogIndex)>,
+    report_due: Option<Moment>,
+}
+
+impl Leader {
+    pub(super) fn new(driver: &Driver) -> Self {
+        Self {
+            term: driver.node.raft.term,
+            is_serving: false,
+            catch_up: CatchUp::default(),
+            joiners: Vec::new(),
+            absent: Vec::new(),
+            hand_over: None,
+            commit_due: None,
+            commits_sent: 0,
+            goal: driver.committed(),
+            confirmation: None,
+            report_due: None,
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Moment> {
+        [self.hand_over.map(|(_, end)| end), self.commit_due, self.report_due].into_iter().flatten().min()
+    }
+
+    pub(super) fn is_reachable(&self, member: &Member, turn: Turn<'_>) -> bool {
+        turn.is_live(member.server) && !self.absent.contains(&member.peer)
+    }
+
+    pub(super) fn has_quorum(&self, driver: &Driver, turn: Turn<'_>) -> bool {
+        driver.membership.has_quorum(|member| self.is_reachable(member, turn))
+    }
+
+    pub(super) fn is_handing_over(&self) -> bool {
+        self.hand_over.is_some()
+    }
+
+    /// Returns the other members that can be reached, with what they have acknowledged.
+    fn followers<'a>(&'a self, driver: &'a Driver, turn: Turn<'a>) -> impl Iterator<Item = (&'a Member, &'a Progress)> {
+        let members = driver.membership.members.iter();
+        let reachable = members.filter(move |member| member.peer != driver.peer() && self.is_reachable(member, turn));
+        reachable.filter_map(|member| Some((member, driver.node.raft.prs().get(member.peer.0)?)))
+    }
+
+    /// Whether the group must be ticked: it waits for a commit, a read, a transfer, or a member that lags.
+    pub(super) fn is_waiting(&self, driver: &Driver, turn: Turn<'_>) -> bool {
+        let (committed, last) = (driver.committed(), driver.last());
+        committed < last
+            || driver.node.raft.pending_read_count() > 0
+            || self.hand_over.is_some()
+            || self.followers(driver, turn).any(|(_, it)| it.matched < last || it.committed_index < committed)
+    }
+
+    /// Returns the first entry that a follower may still need.
+    pub(super) fn first_needed(&self, driver: &Driver, turn: Turn<'_>) -> LogIndex {
+        self.followers(driver, turn).map(|(_, progress)| progress.matched + 1).min().unwrap_or(LogIndex::MAX)
+    }
+
+    pub(super) fn handle_tick(&mut self, driver: &Driver) {
+        self.goal = driver.committed();
+    }
+
+    pub(super) fn handle_proposed(&mut self) {
+        self.commit_due = None;
+    }
+
+    pub(super) fn handle_heard(&mut self, peer: PeerId) {
+        self.absent.retain(|absent| *absent != peer);
+    }
+
+    pub(super) fn handle_absent(&mut self, driver: &Driver, server: ServerId, is_absent: impl Fn(PeerId) -> bool) {
+        self.absent.retain(|peer| driver.membership.member(*peer).is_some());
+        for member in driver.membership.members.iter().filter(|it| it.server == server && is_absent(it.peer)) {
+            if !self.absent.contains(&member.peer) {
+                self.absent.push(member.peer);
+            }
+        }
+    }
+
+    pub(super) fn handle_join(&mut self, driver: &mut Driver, assignment: &Assignment, server: ServerId, peer: PeerId) {
+        self.handle_absent(driver, server, |other| other != peer);
+        self.joiners.retain(|joiner| joiner.server != server && joiner.peer != peer);
+        if driver.membership.member(peer).is_some() {
+            self.handle_heard(peer);
+            wake_followers(driver);
+        } else if assignment.wants(server) {
+            self.joiners.push(Member { peer, server, role: Role::Learner });
+        }
+    }
+
+    /// Chooses the most up-to-date of the voters that qualify, and stops accepting messages.
+    pub(super) fn hand_over(
+        &mut self,
+        driver: &Driver,
+        turn: Turn<'_>,
+        qualifies: impl Fn(ServerId) -> bool,
+    ) -> Result<ServerId, Refusal> {
+        if self.hand_over.is_some() {
+            return Err(Refusal::Transferring);
+        }
+        let voters = self.followers(driver, turn).filter(|(it, _)| it.role.is_new_voter() && qualifies(it.server));
+        let (&successor, _) = voters.max_by_key(|(_, progress)| progress.matched).ok_or(Refusal::NoSuccessor)?;
+        self.hand_over = Some((successor.peer, turn.now + HAND_OVER_MAX));
+        Ok(successor.server)
+    }
+
+    /// Takes the steps that are due. The caller has performed all outputs, so it has proposed what it held back.
+    pub(super) fn review(&mut self, driver: &mut Driver, assignment: &Assignment, turn: Turn<'_>) {
+        if !self.has_quorum(driver, turn) {
+            return driver.forget_leader();
+        }
+        let has_own_term = driver.node.raft.apply_to_current_term();
+        if !self.is_serving
+            && (has_own_term || Bug::ServesBeforeOwnTerm.is_on())
+            && (assignment.placed_membership().is_some() || Bug::ServesBeforePlaced.is_on())
+        {
+            self.is_serving = true;
+            driver.outputs.push_back(Output::Serving(true));
+        }
+        let applied = driver.applied();
+        while let Some((read, _)) = driver.confirmed_reads.pop_front_if(|(_, index)| *index <= applied) {
+            driver.outputs.push_back(Output::ReadReady(ReadId(read)));
+        }
+        self.catch_up.review(driver, turn.now);
+        self.continue_hand_over(driver, turn.now);
+        if has_own_term
+            && self.hand_over.is_none()
+            && !driver.node.raft.has_pending_conf()
+            && !self.reconfigure(driver, assignment, turn)
+        {
+            self.report(driver, assignment, turn.now);
+        } else {
+            self.report_due = None;
+        }
+        self.send_commit(driver, turn);
+    }
+
+    fn continue_hand_over(&mut self, driver: &mut Driver, now: Moment) {
+        let Some((successor, end)) = self.hand_over else { return };
+        let raft = &driver.node.raft;
+        // A voter campaigns only once it knows that it is one.
+        let is_ready = raft.prs().get(successor.0).is_some_and(|it| it.committed_index >= driver.membership.index);
+        if now >= end {
+            driver.node.raft.abort_leader_transfer();
+            self.hand_over = None;
+        } else if is_ready && raft.lead_transferee.is_none() && driver.applied() == driver.last() {
+            driver.node.transfer_leader(successor.0);
+        }
+    }
+
+    /// Returns whether it has taken a step.
+    fn reconfigure(&mut self, driver: &mut Driver, assignment: &Assignment, turn: Turn<'_>) -> bool {
+        let membership = &driver.membership;
+        if membership.member(driver.peer()).is_some_and(|member| member.role == Role::Outgoing) {
+            return self.hand_over(driver, turn, |_| true).is_ok();
+        }
+        self.joiners.retain(|joiner| membership.member(joiner.peer).is_none() && assignment.wants(joiner.server));
+        let is_settled = self.joiners.is_empty()
+            && membership.version == assignment.version
+            && membership.members.len() == assignment.voters.len()
+            && membership.members.iter().all(|it| it.role == Role::Voter && assignment.voters.contains(&it.server));
+        if is_settled || (membership.is_joint() && Bug::JointStateKept.is_on()) {
+            return false;
+        }
+        let goal = self.goal.max(membership.index);
+        let is_caught_up =
+            |member: &Member| driver.node.raft.prs().get(member.peer.0).is_some_and(|it| it.matched >= goal);
+        let next =
+            next_membership(membership, assignment, &self.joiners, |it| self.is_reachable(it, turn), is_caught_up);
+        next.map(|next| driver.append(Payload::Membership(next))).is_some()
+    }
+
+    /// Reports the members once an entry is committed that has carried their commit to the logs of a quorum.
+    ///
+    /// Before that, a restart can bring back the joint state, which needs the votes of replicas that `Placed` deletes.
+    fn report(&mut self, driver: &mut Driver, assignment: &Assignment, now: Moment) {
+        let membership = &driver.membership;
+        let votes =
+            |server: &&ServerId| membership.members.iter().any(|it| it.server == **server && it.role == Role::Voter);
+        let is_news = match assignment.placed_membership() {
+            Some(placed) => placed.index < membership.index,
+            None => assignment.voters.iter().filter(votes).count() * 2 > assignment.voters.len(),
+        };
+        if !is_news || membership.is_joint() {
+            self.report_due = None;
+            return;
+        }
+        let index = membership.index;
+        let entry = match self.confirmation {
+            Some((confirmed, entry)) if confirmed == index => entry,
+            Some(_) | None => {
+                self.report_due = None;
+                self.confirmation.insert((index, driver.append(Payload::Data(Bytes::new())))).1
+            }
+        };
+        if (driver.applied() >= entry || Bug::PlacedTooEarly.is_on()) && self.report_due.is_none_or(|due| now >= due) {
+            self.report_due = Some(now + REPORT_PAUSE);
+            let placed = Placed { group: driver.identity().group, membership: driver.membership.clone() };
+            driver.outputs.push_back(Output::Placed(placed));
+        }
+    }
+
+    fn send_commit(&mut self, driver: &mut Driver, turn: Turn<'_>) {
+        let (mut commits, mut is_news) = (0_u64, false);
+        for (_, progress) in self.followers(driver, turn) {
+            let commit = progress.matched.min(driver.committed());
+            commits = commits.wrapping_add(commit);
+            is_news |= progress.committed_index < commit;
+        }
+        if !is_news || commits == self.commits_sent {
+            self.commit_due = None;
+        } else if turn.now >= *self.commit_due.get_or_insert(turn.now + COMMIT_DELAY) {
+            (self.commit_due, self.commits_sent) = (None, commits);
+            driver.node.ping();
+        }
+    }
+}
+
+/// Responds to a replica that misses the leader. The raft crate would not, and an idle leader sends no heartbeats.
+pub(super) fn wake_followers(driver: &mut Driver) {
+    if !Bug::IdleLeaderSilent.is_on() {
+        driver.node.ping();
+    }
+}

@@ -1,0 +1,545 @@
+//! One peer of one Raft group.
+
+mod catch_up;
+mod driver;
+mod leader;
+mod reconfigure;
+mod search;
+mod translate;
+mod window;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::{Moment, Rng};
+
+use self::driver::{Driver, ELECTION_TICKS};
+use self::leader::{Leader, wake_followers};
+use self::search::Search;
+use crate::assignment::Assignment;
+use crate::bugs::Bug;
+use crate::error::Refusal;
+use crate::ids::{LogIndex, LogPoint, PeerId, ReadId, ServerId, Term};
+use crate::liveness::{ServerChange, Turn};
+use crate::log::{Entry, LogIdentity, LogRead, Mark, Payload, StoredLog};
+use crate::membership::{Member, Membership};
+use crate::message::{Body, Leaders, Leadership, Message, RaftMessage};
+use crate::output::Output;
+use crate::settings::Settings;
+use crate::soundness::Evidence;
+use crate::wire::ENTRY_BYTES_MAX;
+
+/// The interval in which a group that waits for something is ticked.
+const TICK: Duration = Duration::from_millis(100);
+
+/// Reads that wait for a quorum. One read serves all requests of a round.
+const READS_MAX: usize = 1024;
+
+/// How much of the log before a mark is kept.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Retention {
+    /// A leader keeps what members that lag still need, within the limits of [`Settings`].
+    ForMembers,
+    /// Nothing: the log needs space, or bytes must be erased.
+    Nothing,
+}
+
+/// A group as monitoring shows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GroupStatus {
+    /// The current term.
+    pub term: Term,
+    /// The server of the leader.
+    pub leader: Option<ServerId>,
+    /// The entry before the first one in the log.
+    pub start: LogIndex,
+    /// The last applied entry.
+    pub applied: LogIndex,
+    /// The last entry known to be committed.
+    pub committed: LogIndex,
+    /// The last entry.
+    pub last: LogIndex,
+    /// The members.
+    pub members: Vec<MemberStatus>,
+}
+
+/// A member as monitoring shows it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MemberStatus {
+    /// The member.
+    pub member: Member,
+    /// Whether its server is live; on a leader, also whether the peer still exists.
+    pub is_reachable: bool,
+    /// On a leader: the last entry that it has acknowledged.
+    pub matched: Option<LogIndex>,
+}
+
+/// One peer of a Raft group. Its [`Participant`](crate::Participant) creates it, feeds it and returns its outputs.
+pub struct RaftGroup {
+    driver: Driver,
+    assignment: Arc<Assignment>,
+    leader: Option<Leader>,
+    search: Search,
+    rng: Rng,
+    /// The election timeout in ticks, and the term and role for which it was drawn.
+    timeout: (usize, Term, raft::StateRole),
+    tick_due: Option<Moment>,
+    reads: u64,
+    /// The mark whose data the caller has ready.
+    fetched: Option<Mark>,
+    /// Whether the store has content that does not belong to this log.
+    needs_mark: bool,
+}
+
+impl fmt::Debug for RaftGroup {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.debug_struct("RaftGroup").field("identity", &self.identity()).finish_non_exhaustive()
+    }
+}
+
+impl RaftGroup {
+    /// Returns the stream, the group and the peer.
+    #[must_use]
+    pub fn identity(&self) -> LogIdentity {
+        self.driver.identity()
+    }
+
+    /// Returns the applied membership.
+    #[must_use]
+    pub fn membership(&self) -> &Membership {
+        &self.driver.membership
+    }
+
+    /// Returns the entry for a complete list of [`Leaders`], if this peer leads.
+    #[must_use]
+    pub fn leadership(&self) -> Option<Leadership> {
+        let LogIdentity { stream, group, .. } = self.identity();
+        self.leader.as_ref().map(|leader| Leadership { stream, group, term: leader.term, leads: true })
+    }
+
+    /// Checks whether this replica may deliver messages and respond to requests.
+    ///
+    /// # Errors
+    /// [`Refusal::NotLeader`], [`Refusal::NoQuorum`].
+    pub fn check_serving(&self, turn: Turn<'_>) -> Result<(), Refusal> {
+        if self.serving()?.has_quorum(&self.driver, turn) { Ok(()) } else { Err(Refusal::NoQuorum) }
+    }
+
+    /// Checks whether the caller may accept new messages, that is, assign sequences to them.
+    ///
+    /// # Errors
+    /// As [`Self::check_serving`], and [`Refusal::Transferring`], [`Refusal::Busy`].
+    pub fn check_accepting(&self, turn: Turn<'_>) -> Result<(), Refusal> {
+        self.check_serving(turn)?;
+        let settings = &self.driver.settings;
+        let in_flight = self.driver.bytes_after(self.driver.applied());
+        if self.serving()?.is_handing_over() && !Bug::AcceptsDuringTransfer.is_on() {
+            Err(Refusal::Transferring)
+        } else if in_flight > settings.window_bytes_max || (in_flight > 0 && settings.budget.is_exceeded()) {
+            // A group with nothing in flight always accepts: no event of its own would tell it to try again.
+            Err(Refusal::Busy)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Returns the number of entries that are appended but not applied.
+    #[must_use]
+    pub fn entries_in_flight(&self) -> u64 {
+        self.driver.last() - self.driver.applied()
+    }
+
+    /// Appends an entry. [`Output::Apply`] with the returned point is its acknowledgement; an empty entry has none.
+    ///
+    /// Messages that were accepted can be proposed until [`Output::Serving`] ends. The caller may hold them back while
+    /// entries are in flight, but proposes them at the latest when it has applied the last one.
+    ///
+    /// # Errors
+    /// [`Refusal::NotLeader`], [`Refusal::TooLarge`]; [`Refusal::Transferring`] if the caller broke the rule above.
+    pub fn propose(&mut self, data: Bytes) -> Result<LogPoint, Refusal> {
+        let term = self.serving()?.term;
+        if data.len() > ENTRY_BYTES_MAX {
+            return Err(Refusal::TooLarge);
+        }
+        if self.driver.node.raft.lead_transferee.is_some() {
+            return Err(Refusal::Transferring);
+        }
+        self.leader.iter_mut().for_each(Leader::handle_proposed);
+        Ok(LogPoint { term, index: self.driver.append(Payload::Data(data)) })
+    }
+
+    /// Begins a linearizable read, which [`Output::ReadReady`] ends. It asks a quorum and relies on no lease.
+    ///
+    /// # Errors
+    /// As [`Self::check_serving`], and [`Refusal::Busy`].
+    pub fn request_read(&mut self, turn: Turn<'_>) -> Result<ReadId, Refusal> {
+        self.check_serving(turn)?;
+        if self.driver.node.raft.pending_read_count() + self.driver.confirmed_reads.len() >= READS_MAX {
+            return Err(Refusal::Busy);
+        }
+        self.reads += 1;
+        if Bug::ReadsWithoutQuorum.is_on() {
+            self.driver.confirmed_reads.push_back((self.reads, self.driver.committed()));
+        } else {
+            self.driver.node.read_index(self.reads.to_le_bytes().to_vec());
+        }
+        Ok(ReadId(self.reads))
+    }
+
+    /// Hands the leadership to the most up-to-date voter whose server qualifies, and returns that server.
+    ///
+    /// The leader stops accepting messages and first finishes those in flight. After a second it continues to lead.
+    ///
+    /// # Errors
+    /// [`Refusal::NotLeader`], [`Refusal::Transferring`], [`Refusal::NoSuccessor`].
+    pub fn transfer_leadership(
+        &mut self,
+        turn: Turn<'_>,
+        qualifies: impl Fn(ServerId) -> bool,
+    ) -> Result<ServerId, Refusal> {
+        self.note_role();
+        self.leader.as_mut().ok_or(Refusal::NotLeader)?.hand_over(&self.driver, turn, qualifies)
+    }
+
+    /// Returns the mark for the store as it is now; `None` while outputs wait, or before this peer knows its group.
+    #[must_use]
+    pub fn mark(&self) -> Option<Mark> {
+        self.driver.mark().filter(|_| self.driver.outputs.is_empty())
+    }
+
+    /// Returns about how many bytes of entries were applied since the last mark. The caller decides when one is due.
+    #[must_use]
+    pub fn bytes_since_mark(&self) -> u64 {
+        self.driver.node.store().bytes_through(self.driver.applied()).saturating_sub(self.driver.marked_bytes)
+    }
+
+    /// Notes that the data of the leader's mark has arrived and is synced. It replaces any fetched before.
+    pub fn handle_mark_fetched(&mut self, mark: Mark) {
+        self.fetched = Some(mark);
+    }
+
+    /// Ends an [`Output::SendMark`], with the mark that `peer` has fetched, or with `None` after a failure.
+    pub fn handle_mark_sent(&mut self, turn: Turn<'_>, peer: PeerId, mark: Option<Mark>) {
+        self.note_role();
+        if let Some(leader) = &mut self.leader {
+            leader.catch_up.handle_mark_sent(&mut self.driver, turn.now, peer, mark);
+        }
+    }
+
+    /// Describes the group.
+    #[must_use]
+    pub fn status(&self, turn: Turn<'_>) -> GroupStatus {
+        let (driver, leader) = (&self.driver, self.leader.as_ref());
+        let status = |&member: &Member| MemberStatus {
+            member,
+            is_reachable: leader.map_or(turn.is_live(member.server), |leader| leader.is_reachable(&member, turn)),
+            matched: leader.and(driver.node.raft.prs().get(member.peer.0)).map(|progress| progress.matched),
+        };
+        GroupStatus {
+            term: driver.node.raft.term,
+            leader: driver.leader().and_then(|leader| driver.server_of(leader)),
+            start: driver.node.store().start().index,
+            applied: driver.applied(),
+            committed: driver.committed(),
+            last: driver.last(),
+            members: driver.membership.members.iter().map(status).collect(),
+        }
+    }
+
+    pub(crate) fn new(
+        settings: Arc<Settings>,
+        assignment: Arc<Assignment>,
+        log: StoredLog,
+        (applied, membership): (LogPoint, Membership),
+        needs_mark: bool,
+        rng: Rng,
+    ) -> Self {
+        let driver = Driver::new(settings, log, applied, membership);
+        let search = Search::new(driver.node.raft.term);
+        let timeout = (ELECTION_TICKS, 0, raft::StateRole::Leader);
+        Self {
+            driver,
+            assignment,
+            leader: None,
+            search,
+            rng,
+            timeout,
+            tick_due: None,
+            reads: 0,
+            fetched: None,
+            needs_mark,
+        }
+    }
+
+    pub(crate) fn set_assignment(&mut self, assignment: Arc<Assignment>) {
+        self.assignment = assignment;
+    }
+
+    pub(crate) fn doubt(&self) -> Option<Evidence> {
+        self.driver.doubt
+    }
+
+    /// Whether the log holds an entry or continues from a mark.
+    pub(crate) fn has_content(&self) -> bool {
+        self.driver.node.store().last() > 0
+    }
+
+    /// Returns the last entry that was handed to the log.
+    pub(crate) fn end(&self) -> LogPoint {
+        let window = self.driver.node.store();
+        window.point(window.last()).unwrap_or_default()
+    }
+
+    pub(crate) fn unapplied(&self) -> impl Iterator<Item = &Entry> {
+        self.driver.node.store().entries_from(self.driver.applied() + 1)
+    }
+
+    /// Ends all activity. Returns the outputs that are still due; messages that wait for a write are never sent.
+    pub(crate) fn stop(&mut self) -> impl Iterator<Item = Output> {
+        self.driver.forget_leader();
+        self.note_role();
+        self.driver.outputs.drain(..)
+    }
+
+    pub(crate) fn handle_raft(&mut self, turn: Turn<'_>, server: ServerId, message: RaftMessage) {
+        let is_shed = matches!(message.body, Body::Append { .. }) && self.driver.is_backlogged();
+        if is_shed || !self.is_plausible(&message) || !self.driver.note_sender(message.from, server) {
+            return;
+        }
+        let (from, is_current) = (message.from, message.term >= self.driver.node.raft.term);
+        let is_install = matches!(message.body, Body::Install(_));
+        let is_request = matches!(message.body, Body::VoteRequest { .. });
+        if let Body::Heartbeat { commit, .. } = message.body
+            && is_current
+            && commit > self.driver.last()
+        {
+            // The leader sends only what this peer has acknowledged.
+            self.driver.doubt = Some(Evidence::PeerRemembersMore);
+            return;
+        }
+        if let Body::Append { previous, .. } = message.body
+            && self.needs_mark
+            && !self.has_content()
+        {
+            let body = Body::Rejected { index: previous.index, hint: LogPoint::default(), commit: 0, needs_mark: true };
+            let response = RaftMessage { from: message.to, to: from, body, ..message };
+            return self.driver.outputs.push_back(Output::Send(server, Message::Raft(response)));
+        }
+        // It fails only for responses from peers that are no longer members.
+        let _ = self.driver.node.step(translate::to_raft(message));
+        self.note_role();
+        match &mut self.leader {
+            Some(leader) => {
+                leader.handle_heard(from);
+                if is_request {
+                    wake_followers(&mut self.driver);
+                }
+            }
+            None if is_request => self.search.question_leader(&mut self.driver, turn),
+            None if is_current && self.driver.leader() == Some(from) => self.search.handle_leader_heard(),
+            None => {}
+        }
+        if is_install {
+            self.fetched = None;
+            self.driver.process_ready();
+        }
+    }
+
+    /// Whether the raft crate can step the message. It trusts its input, and panics on some that no sound peer sends.
+    fn is_plausible(&self, message: &RaftMessage) -> bool {
+        let (driver, term) = (&self.driver, message.term);
+        let is_sane = match &message.body {
+            Body::Append { previous, entries, .. } => {
+                let mut last = *previous;
+                (previous.index == 0) == (previous.term == 0)
+                    && entries.iter().all(|entry| {
+                        let before = std::mem::replace(&mut last, entry.point);
+                        entry.point.term >= before.term.max(1) && entry.point.index == before.index + 1
+                    })
+                    && last.term <= term
+            }
+            Body::Appended { index, .. } => term != driver.node.raft.term || *index <= driver.last(),
+            Body::Install(mark) => {
+                self.fetched.as_ref() == Some(mark) && mark.group == message.group && mark.point.term <= term
+            }
+            Body::Vote { is_granted: true, .. } | Body::TimeoutNow => driver.is_log_written(),
+            Body::Rejected { .. }
+            | Body::Heartbeat { .. }
+            | Body::HeartbeatResponse { .. }
+            | Body::VoteRequest { .. }
+            | Body::Vote { .. } => true,
+        };
+        is_sane && term > 0 && message.from != driver.peer() && driver.doubt.is_none()
+    }
+
+    pub(crate) fn handle_join(&mut self, server: ServerId, peer: PeerId) {
+        self.note_role();
+        if self.driver.server_of(peer).is_some_and(|known| known != server) {
+            return;
+        }
+        match &mut self.leader {
+            Some(leader) => leader.handle_join(&mut self.driver, &self.assignment, server, peer),
+            None => self.handle_not_leading(server),
+        }
+    }
+
+    pub(crate) fn handle_absent(&mut self, server: ServerId, peer: PeerId) {
+        if let Some(leader) = &mut self.leader {
+            leader.handle_absent(&self.driver, server, |other| other == peer);
+        }
+    }
+
+    pub(crate) fn handle_leaders(&mut self, server: ServerId, leaders: &Leaders) {
+        let LogIdentity { stream, group, .. } = self.identity();
+        if leaders.denies(stream, group, self.driver.node.raft.term) {
+            self.handle_not_leading(server);
+        }
+    }
+
+    fn handle_not_leading(&mut self, server: ServerId) {
+        if self.driver.leader().and_then(|leader| self.driver.server_of(leader)) == Some(server) {
+            self.driver.forget_leader();
+        }
+    }
+
+    pub(crate) fn handle_server(&mut self, change: ServerChange) {
+        match change {
+            // The next review finds it.
+            ServerChange::Gone(_) => {}
+            ServerChange::Restarted(server) => self.handle_not_leading(server),
+            ServerChange::Connected(server) | ServerChange::Congested(server) if self.driver.is_leader() => {
+                let driver = &mut self.driver;
+                let mut is_member = false;
+                for member in driver.membership.members.iter().filter(|member| member.server == server) {
+                    driver.node.report_unreachable(member.peer.0);
+                    is_member = true;
+                }
+                if is_member && change == ServerChange::Connected(server) {
+                    wake_followers(driver);
+                }
+            }
+            ServerChange::Connected(_) | ServerChange::Congested(_) => {}
+        }
+    }
+
+    pub(crate) fn handle_written(&mut self, number: u64) {
+        self.driver.handle_written(number);
+    }
+
+    pub(crate) fn handle_read(&mut self, read: &LogRead, entries: Option<Vec<Entry>>) {
+        self.note_role();
+        if entries.is_none() && read.first > self.driver.node.store().start().index {
+            self.driver.doubt = Some(Evidence::EntryUnreadable);
+        } else if let Some(leader) = &mut self.leader {
+            leader.catch_up.handle_read(&mut self.driver, entries.unwrap_or_default());
+        }
+    }
+
+    pub(crate) fn handle_mark_durable(&mut self, mark: &Mark, retention: Retention) {
+        let driver = &mut self.driver;
+        let marked = if Bug::CompactsBeyondMark.is_on() { driver.applied() } else { mark.point.index };
+        if mark.group != driver.identity().group || marked > driver.applied() {
+            return;
+        }
+        driver.marked_bytes = driver.marked_bytes.max(driver.node.store().bytes_through(marked));
+        let leader = self.leader.as_ref().filter(|_| retention == Retention::ForMembers);
+        let limit = leader.map_or(marked, |leader| leader.catch_up.compaction_limit(driver, marked));
+        driver.compact(limit);
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Moment> {
+        let own = self.leader.as_ref().map_or_else(|| self.search.next_deadline(), Leader::next_deadline);
+        own.into_iter().chain(self.tick_due).min()
+    }
+
+    pub(crate) fn poll_output(&mut self, turn: Turn<'_>) -> Option<Output> {
+        loop {
+            if let Some(output) = self.driver.outputs.pop_front() {
+                return Some(output);
+            }
+            if self.driver.doubt.is_some() {
+                return None;
+            }
+            // First, so that a caller that still serves is not given the entries of another leader.
+            self.note_role();
+            if self.driver.node.has_ready() {
+                self.driver.process_ready();
+            } else if self.driver.outputs.is_empty() {
+                self.review(turn);
+                if self.driver.outputs.is_empty() && !self.driver.node.has_ready() {
+                    return None;
+                }
+            }
+        }
+    }
+
+    fn serving(&self) -> Result<&Leader, Refusal> {
+        let is_current = |leader: &&Leader| self.driver.is_leader() && leader.term == self.driver.node.raft.term;
+        self.leader.as_ref().filter(is_current).filter(|leader| leader.is_serving).ok_or(Refusal::NotLeader)
+    }
+
+    /// Follows the raft crate into and out of a leadership.
+    fn note_role(&mut self) {
+        let term = self.driver.is_leader().then_some(self.driver.node.raft.term);
+        if term == self.leader.as_ref().map(|leader| leader.term) {
+            return;
+        }
+        if let Some(ended) = self.leadership() {
+            if self.leader.take().is_some_and(|leader| leader.is_serving) {
+                self.driver.outputs.push_back(Output::Serving(false));
+            }
+            self.driver.outputs.push_back(Output::Announce(Leadership { leads: false, ..ended }));
+            self.search = Search::new(ended.term);
+        }
+        self.driver.confirmed_reads.clear();
+        self.driver.node.raft.read_states.clear();
+        self.leader = term.map(|_| Leader::new(&self.driver));
+        self.driver.outputs.extend(self.leadership().map(Output::Announce));
+    }
+
+    /// Does what the state and the time call for. Every rule is checked each time, so no input can forget one.
+    fn review(&mut self, turn: Turn<'_>) {
+        if self.tick_due.is_some_and(|due| turn.now >= due) {
+            self.tick_due = Some(turn.now + TICK);
+            self.tick();
+            self.note_role();
+        }
+        let driver = &mut self.driver;
+        let (is_waiting, needed) = match &mut self.leader {
+            Some(leader) => {
+                leader.review(driver, &self.assignment, turn);
+                (leader.is_waiting(driver, turn), leader.first_needed(driver, turn))
+            }
+            None => {
+                self.search.review(driver, &self.assignment, turn);
+                (self.search.is_waiting(driver), LogIndex::MAX)
+            }
+        };
+        let (applied, bytes_max) = (driver.applied(), driver.settings.window_bytes_max);
+        driver.node.mut_store().evict(applied, needed, bytes_max);
+        if !is_waiting {
+            self.tick_due = None;
+        } else if self.tick_due.is_none() {
+            self.tick_due = Some(turn.now + TICK);
+            // Otherwise the silence while the group was idle could count as a lost quorum.
+            driver.node.raft.election_elapsed = 0;
+        }
+    }
+
+    fn tick(&mut self) {
+        if let Some(leader) = &mut self.leader {
+            leader.handle_tick(&self.driver);
+        } else if !self.driver.is_log_written() {
+            return;
+        }
+        let raft = &mut self.driver.node.raft;
+        if (self.timeout.1, self.timeout.2) != (raft.term, raft.state) {
+            self.timeout = (ELECTION_TICKS + self.rng.below(ELECTION_TICKS as u64) as usize, raft.term, raft.state);
+        }
+        // The raft crate draws its timeouts from the thread's generator, and reads them only in a tick.
+        raft.set_randomized_election_timeout(self.timeout.0);
+        raft.tick();
+    }
+}

@@ -1,0 +1,72 @@
+//! The numbers that name servers, streams, groups and places in a log.
+
+use std::fmt;
+
+use clock::Rng;
+
+macro_rules! id {
+    ($(#[$doc:meta])* $name:ident) => {
+        $(#[$doc])*
+        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub struct $name(pub u64);
+
+        impl fmt::Display for $name {
+            fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+                self.0.fmt(out)
+            }
+        }
+    };
+}
+
+id! {
+    /// A server with its disk. A server whose disk is empty gets a new ID.
+    ServerId
+}
+id! {
+    /// One run of a server's process. Later runs have higher numbers.
+    Boot
+}
+id! {
+    /// A replicated state, such as a stream, over all the groups that it has had.
+    StreamId
+}
+id! {
+    /// A Raft group. The meta log counts the groups of all streams together, from 1.
+    GroupId
+}
+id! {
+    /// A member of one group, and the name of its log. It is never 0.
+    PeerId
+}
+id! {
+    /// A linearizable read.
+    ReadId
+}
+
+impl PeerId {
+    /// Returns the ID of the member that begins `group`.
+    #[must_use]
+    pub const fn founder(group: GroupId) -> Self {
+        Self(group.0)
+    }
+
+    /// Chooses the ID of a member that joins. Its highest bit keeps it apart from all founders.
+    pub(crate) fn random(rng: &mut Rng) -> Self {
+        Self(rng.next_u64() | 1 << 63)
+    }
+}
+
+/// A Raft term.
+pub type Term = u64;
+
+/// The position of an entry in the log of its group, from 1.
+pub type LogIndex = u64;
+
+/// An entry's term and index. Of two logs, the one with the greater last point is more up to date.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct LogPoint {
+    /// The term of the entry.
+    pub term: Term,
+    /// The index of the entry.
+    pub index: LogIndex,
+}

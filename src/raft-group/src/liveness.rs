@@ -1,0 +1,181 @@
+//! Which servers are gone. Pulses between servers replace the heartbeats of idle groups.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::Moment;
+
+use crate::ids::{Boot, ServerId};
+use crate::message::Pulse;
+
+/// How often a server sends a pulse to each other server.
+pub const PULSE_INTERVAL: Duration = Duration::from_millis(200);
+
+/// A server from which nothing has arrived for this long is gone.
+const SILENCE_MAX: Duration = Duration::from_secs(1);
+
+/// What a group may know of the world during one call.
+#[derive(Clone, Copy, Debug)]
+pub struct Turn<'a> {
+    /// The time. It must not go back.
+    pub now: Moment,
+    /// The servers.
+    pub servers: &'a Liveness,
+}
+
+impl Turn<'_> {
+    pub(crate) fn is_live(&self, server: ServerId) -> bool {
+        self.servers.is_live(server, self.now)
+    }
+}
+
+/// News about a server, for all participants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ServerChange {
+    /// It is silent, or refuses connections.
+    Gone(ServerId),
+    /// It has another boot number.
+    Restarted(ServerId),
+    /// It is no longer gone, or has a new connection. Messages may have been lost.
+    Connected(ServerId),
+    /// Appends to it were dropped, because too many bytes wait for it.
+    Congested(ServerId),
+}
+
+/// What this server has heard from the others.
+#[derive(Clone, Debug)]
+pub struct Liveness {
+    server: ServerId,
+    boot: Boot,
+    started: Moment,
+    is_reluctant: bool,
+    /// Ordered by ID.
+    others: Vec<Other>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Other {
+    server: ServerId,
+    /// Boot and synced position in its last pulse.
+    current: (Boot, u64),
+    /// The same of its run before.
+    earlier: Option<(Boot, u64)>,
+    /// `None` while it is gone.
+    heard: Option<Moment>,
+}
+
+impl Liveness {
+    /// Begins with no other server.
+    #[must_use]
+    pub fn new(server: ServerId, boot: Boot, now: Moment) -> Self {
+        Self { server, boot, started: now, is_reluctant: false, others: Vec::new() }
+    }
+
+    /// Returns the ID of this server.
+    #[must_use]
+    pub fn server(&self) -> ServerId {
+        self.server
+    }
+
+    /// Returns the number of this run.
+    #[must_use]
+    pub fn boot(&self) -> Boot {
+        self.boot
+    }
+
+    /// Whether `server` is this one, or was heard within the last second. A pause of this process counts as silence.
+    #[must_use]
+    pub fn is_live(&self, server: ServerId, now: Moment) -> bool {
+        server == self.server
+            || self.other(server).and_then(|other| other.heard).is_some_and(|at| now < at + SILENCE_MAX)
+    }
+
+    /// Makes this server campaign only if no other has won within a second: it drains, or its disk or clock is bad.
+    ///
+    /// It may hold the only log that can win. The caller transfers the leaderships that the server has or gains.
+    pub fn set_reluctant(&mut self, is_reluctant: bool) {
+        self.is_reluctant = is_reluctant;
+    }
+
+    pub(crate) fn is_reluctant(&self) -> bool {
+        self.is_reluctant
+    }
+
+    /// Whether groups may start: each of `expected` other servers has sent a pulse, or has had a second to do so.
+    ///
+    /// Only their pulses can show that this server's disk was restored from an image.
+    #[must_use]
+    pub fn has_heard(&self, expected: usize, now: Moment) -> bool {
+        self.others.len() >= expected || now >= self.started + SILENCE_MAX
+    }
+
+    /// Returns the pulse for `to`, whose run is `boot` according to the handshake of the connection.
+    #[must_use]
+    pub fn pulse(&self, to: ServerId, boot: Boot, synced_position: u64, figures: Bytes) -> Pulse {
+        let remembered =
+            self.other(to).and_then(|other| if other.current.0 == boot { other.earlier } else { Some(other.current) });
+        Pulse { boot: self.boot, synced_position, remembered, figures }
+    }
+
+    /// Notes a pulse. The caller then treats it as any other item, with [`Self::handle_traffic`].
+    pub fn handle_pulse(&mut self, from: ServerId, pulse: &Pulse) -> Option<ServerChange> {
+        let current = (pulse.boot, pulse.synced_position);
+        let other = match self.others.binary_search_by_key(&from, |other| other.server) {
+            Ok(at) => &mut self.others[at],
+            Err(at) => {
+                self.others.insert(at, Other { server: from, current, ..Other::default() });
+                return None;
+            }
+        };
+        let before = other.current;
+        other.current = before.max(current);
+        (pulse.boot > before.0).then(|| {
+            (other.earlier, other.heard) = (Some(before), None);
+            ServerChange::Restarted(from)
+        })
+    }
+
+    /// Whether a connection is with the latest known run of its server. The caller drops the items of any other.
+    #[must_use]
+    pub fn is_current(&self, from: ServerId, boot: Boot) -> bool {
+        self.other(from).is_some_and(|other| other.current.0 == boot)
+    }
+
+    /// Notes that bytes have arrived, before their items are handled.
+    pub fn handle_traffic(&mut self, from: ServerId, now: Moment) -> Option<ServerChange> {
+        let was_live = self.is_live(from, now);
+        self.other_mut(from)?.heard = Some(now);
+        (!was_live).then_some(ServerChange::Connected(from))
+    }
+
+    /// Notes that the connection to a server has closed and that it refuses a new one.
+    pub fn handle_refused(&mut self, server: ServerId) -> Option<ServerChange> {
+        self.other_mut(server)?.heard.take().map(|_| ServerChange::Gone(server))
+    }
+
+    /// Returns the next server that has fallen silent. The caller repeats this until it returns `None`.
+    pub fn handle_deadline(&mut self, now: Moment) -> Option<ServerChange> {
+        let other = self.others.iter_mut().find(|other| other.heard.is_some_and(|at| now >= at + SILENCE_MAX))?;
+        other.heard = None;
+        Some(ServerChange::Gone(other.server))
+    }
+
+    /// Returns when the next server is gone, unless something arrives from it.
+    #[must_use]
+    pub fn next_deadline(&self) -> Option<Moment> {
+        self.others.iter().filter_map(|other| other.heard).min().map(|at| at + SILENCE_MAX)
+    }
+
+    /// Forgets a server that was removed from the cluster.
+    pub fn forget(&mut self, server: ServerId) {
+        self.others.retain(|other| other.server != server);
+    }
+
+    fn other(&self, server: ServerId) -> Option<&Other> {
+        self.others.binary_search_by_key(&server, |other| other.server).ok().map(|at| &self.others[at])
+    }
+
+    fn other_mut(&mut self, server: ServerId) -> Option<&mut Other> {
+        self.others.binary_search_by_key(&server, |other| other.server).ok().map(|at| &mut self.others[at])
+    }
+}

@@ -1,0 +1,288 @@
+//! The log that all groups of a server share, and what it stores.
+
+use bytes::Bytes;
+use raft::eraftpb::{self, EntryType};
+
+use crate::codec::{Decoded, Reader, decode_all, put};
+use crate::error::{Result, WireError};
+use crate::ids::{Boot, GroupId, LogIndex, LogPoint, PeerId, StreamId, Term};
+use crate::membership::Membership;
+use crate::soundness::Evidence;
+
+/// The logs of many peers. One caller writes at a time; any thread may read.
+pub trait RaftLog: Send + Sync {
+    /// Makes changes in order, all or none, with one sync if any of them needs it.
+    ///
+    /// # Errors
+    /// [`Error::Stopped`](crate::Error::Stopped), for good. The caller confirms no write, drops all participants, and
+    /// sends a complete, empty list of [`Leaders`](crate::Leaders) to all servers.
+    fn write(&self, changes: &[LogChange]) -> Result<()>;
+
+    /// Syncs what was only written.
+    ///
+    /// # Errors
+    /// As [`Self::write`].
+    fn sync(&self) -> Result<()>;
+
+    /// Reads at least the first of the requested entries.
+    ///
+    /// # Errors
+    /// [`Error::Unreadable`](crate::Error::Unreadable).
+    fn read(&self, read: &LogRead) -> Result<Vec<Entry>>;
+
+    /// Returns the states of all logs, ordered by peer.
+    fn states(&self) -> Vec<LogState>;
+
+    /// Reads a whole log, up to the first entry that is damaged or missing.
+    fn load(&self, state: LogState) -> StoredLog {
+        let mut entries: Vec<Entry> = Vec::new();
+        let mut first = state.start.index + 1;
+        while first <= state.last {
+            let read = LogRead { peer: state.identity.peer, first, last: state.last, bytes_max: 1 << 20 };
+            let Ok(more) = self.read(&read) else { break };
+            first += more.len() as u64;
+            entries.extend(more);
+        }
+        StoredLog { state, entries }
+    }
+
+    /// Returns a number that grows with each sync and survives restarts. Pulses carry it.
+    fn synced_position(&self) -> u64;
+
+    /// Returns what showed, when the log was opened, that it has lost synced data.
+    ///
+    /// The caller passes it to [`Soundness::start`](crate::Soundness::start) before the first write.
+    fn loss(&self) -> Option<Evidence>;
+}
+
+/// What an entry holds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Payload {
+    /// Bytes of the caller. Leaders also append empty ones, which nobody applies.
+    Data(Bytes),
+    /// The next membership.
+    Membership(Membership),
+}
+
+/// One entry of a log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// Its term and index.
+    pub point: LogPoint,
+    /// Its content.
+    pub payload: Payload,
+}
+
+impl Entry {
+    /// Converts to the raft crate's entry. A membership is in our format, which that crate never parses.
+    pub(crate) fn to_raft(&self) -> eraftpb::Entry {
+        let (entry_type, data) = match &self.payload {
+            Payload::Data(data) => (EntryType::EntryNormal, data.clone()),
+            Payload::Membership(membership) => {
+                let mut data = Vec::new();
+                membership.encode(&mut data);
+                (EntryType::EntryConfChangeV2, data.into())
+            }
+        };
+        eraftpb::Entry { entry_type, term: self.point.term, index: self.point.index, data, ..Default::default() }
+    }
+
+    pub(crate) fn from_raft(entry: eraftpb::Entry) -> Decoded<Self> {
+        let payload = match entry.entry_type {
+            EntryType::EntryNormal => Payload::Data(entry.data),
+            EntryType::EntryConfChangeV2 => Payload::Membership(Membership::decode(&entry.data)?),
+            EntryType::EntryConfChange => return Err(WireError::Invalid("kind of entry")),
+        };
+        Ok(Self { point: LogPoint { term: entry.term, index: entry.index }, payload })
+    }
+
+    /// Returns what the entry counts towards limits: its data, and a flat rate for the rest.
+    pub(crate) fn cost_bytes(&self) -> u64 {
+        match &self.payload {
+            Payload::Data(data) => 64 + data.len() as u64,
+            Payload::Membership(_) => 64,
+        }
+    }
+}
+
+/// Where in the log of a group a checkpoint of the caller's state is. The caller stores it with that state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mark {
+    /// The group.
+    pub group: GroupId,
+    /// The last entry that the state includes.
+    pub point: LogPoint,
+    /// The members at that entry.
+    pub membership: Membership,
+}
+
+impl Mark {
+    /// Appends `group, term, index` as varints, then the membership.
+    pub fn encode(&self, out: &mut Vec<u8>) {
+        put(out, &[self.group.0, self.point.term, self.point.index]);
+        self.membership.encode(out);
+    }
+
+    /// Reverses [`Self::encode`].
+    ///
+    /// # Errors
+    /// The bytes are malformed.
+    pub fn decode(bytes: &[u8]) -> std::result::Result<Self, WireError> {
+        decode_all(bytes, Self::read)
+    }
+
+    pub(crate) fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
+        let mark =
+            Self { group: GroupId(reader.number()?), point: reader.point()?, membership: Membership::read(reader)? };
+        let is_valid = mark.point.index > 0 && mark.point.term > 0 && !mark.membership.members.is_empty();
+        if is_valid { Ok(mark) } else { Err(WireError::Invalid("mark")) }
+    }
+}
+
+/// Whose log it is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LogIdentity {
+    /// The stream.
+    pub stream: StreamId,
+    /// The group.
+    pub group: GroupId,
+    /// The member.
+    pub peer: PeerId,
+    /// The run of the server that created the log.
+    pub boot: Boot,
+}
+
+/// Everything about a log but its entries. Each write stores all of it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LogState {
+    /// Whose log it is.
+    pub identity: LogIdentity,
+    /// The current term.
+    pub term: Term,
+    /// The vote in that term.
+    pub vote: Option<PeerId>,
+    /// The commit index. With an outdated one, a restarted replica could campaign among outdated members.
+    pub commit: LogIndex,
+    /// The entry before the first one.
+    pub start: LogPoint,
+    /// The last entry. Whatever is stored after it is void.
+    pub last: LogIndex,
+}
+
+impl LogState {
+    pub(crate) fn empty(identity: LogIdentity) -> Self {
+        Self { identity, term: 0, vote: None, commit: 0, start: LogPoint::default(), last: 0 }
+    }
+
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut out = Vec::with_capacity(64);
+        let LogIdentity { stream, group, peer, boot } = self.identity;
+        put(&mut out, &[stream.0, group.0, peer.0, boot.0, self.term, self.vote.map_or(0, |vote| vote.0)]);
+        put(&mut out, &[self.commit, self.start.term, self.start.index, self.last]);
+        out
+    }
+
+    pub(crate) fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
+        let (stream, group) = (StreamId(reader.number()?), GroupId(reader.number()?));
+        let identity = LogIdentity { stream, group, peer: PeerId(reader.number()?), boot: Boot(reader.number()?) };
+        let (term, vote) = (reader.counter()?, Some(PeerId(reader.number()?)).filter(|vote| vote.0 != 0));
+        let state =
+            Self { identity, term, vote, commit: reader.counter()?, start: reader.point()?, last: reader.counter()? };
+        let is_valid = identity.peer.0 != 0 && state.start.index <= state.last && state.commit <= state.last;
+        if is_valid { Ok(state) } else { Err(WireError::Invalid("state of a log")) }
+    }
+}
+
+/// A log as it was found at startup.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoredLog {
+    /// Its state.
+    pub state: LogState,
+    /// The entries after `state.start`, up to `state.last` or the first gap.
+    pub entries: Vec<Entry>,
+}
+
+impl StoredLog {
+    /// Returns the last entry that could be read.
+    #[must_use]
+    pub fn end(&self) -> LogPoint {
+        self.entries.last().map_or(self.state.start, |entry| entry.point)
+    }
+
+    /// Makes the log continue from `point`, unless it already contains that entry.
+    ///
+    /// A mark is installed before the log is reset, so a crash can leave a mark that supersedes the log.
+    pub(crate) fn continue_from(&mut self, point: LogPoint) {
+        let state = &mut self.state;
+        if point != state.start && self.entries.iter().all(|entry| entry.point != point) {
+            self.entries.clear();
+            (state.start, state.last, state.commit) = (point, point.index, point.index);
+        }
+        if state.term < point.term {
+            (state.term, state.vote) = (point.term, None);
+        }
+        state.commit = state.commit.max(point.index);
+    }
+}
+
+/// A change to the log of one peer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LogChange {
+    /// Stores a state and entries. The caller confirms it with [`handle_written`](crate::Participant::handle_written).
+    Write(LogWrite),
+    /// Removes a log.
+    Remove(PeerId),
+}
+
+impl LogChange {
+    pub(crate) fn must_sync(&self) -> bool {
+        matches!(self, Self::Write(write) if write.must_sync)
+    }
+}
+
+/// A new state of a log, with new entries.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogWrite {
+    /// Counts the writes of this peer since the server started.
+    pub number: u64,
+    /// The state after this write.
+    pub state: LogState,
+    /// Whether `state.start` has moved, so that the entries up to it are dropped first.
+    pub compacts: bool,
+    /// Entries, which replace all from the index of the first one on.
+    pub entries: Vec<Entry>,
+    /// Whether the write is complete only after a sync.
+    pub must_sync: bool,
+}
+
+/// A request for entries that are no longer in memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LogRead {
+    /// The log.
+    pub peer: PeerId,
+    /// The first entry.
+    pub first: LogIndex,
+    /// The last entry that is of use.
+    pub last: LogIndex,
+    /// The read ends with the entry that reaches this size.
+    pub bytes_max: u64,
+}
+
+impl LogRead {
+    /// Performs the read with a function that reads one entry.
+    pub(crate) fn collect(&self, mut entry_at: impl FnMut(LogIndex) -> Option<Entry>) -> Result<Vec<Entry>> {
+        let (mut entries, mut bytes) = (Vec::new(), 0);
+        for entry in (self.first..=self.last).map_while(&mut entry_at) {
+            bytes += entry.cost_bytes();
+            entries.push(entry);
+            if bytes >= self.bytes_max {
+                break;
+            }
+        }
+        if entries.is_empty() {
+            Err(crate::Error::Unreadable { peer: self.peer, index: self.first })
+        } else {
+            Ok(entries)
+        }
+    }
+}

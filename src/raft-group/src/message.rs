@@ -1,0 +1,219 @@
+//! What servers send to each other. `wire.rs` has the bytes.
+
+use bytes::Bytes;
+
+use crate::ids::{Boot, GroupId, LogIndex, LogPoint, PeerId, StreamId, Term};
+use crate::log::{Entry, Mark};
+use crate::membership::Membership;
+
+/// One part of a frame. A connection delivers items in order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Item {
+    /// For [`Liveness`](crate::Liveness) and [`Soundness`](crate::Soundness). It is the first item of a connection.
+    Pulse(Pulse),
+    /// For all participants, or those that it names.
+    Leaders(Leaders),
+    /// For the [`Participant`](crate::Participant) of a stream.
+    Message(StreamId, Message),
+    /// For the [`Arbiter`](crate::Arbiter) of a stream.
+    Report(StreamId, Report),
+}
+
+/// The heartbeat of a server, on behalf of all its groups.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Pulse {
+    /// The sender's run.
+    pub boot: Boot,
+    /// The synced position of the sender's log.
+    pub synced_position: u64,
+    /// The last synced position that the sender has heard from an earlier run of the receiver.
+    pub remembered: Option<(Boot, u64)>,
+    /// Figures of the caller, such as clock, free space and usage.
+    pub figures: Bytes,
+}
+
+/// That a server has begun or ceased to lead a group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Leadership {
+    /// The stream.
+    pub stream: StreamId,
+    /// Its group.
+    pub group: GroupId,
+    /// The term of the leadership.
+    pub term: Term,
+    /// False if the leadership has ended.
+    pub leads: bool,
+}
+
+/// The groups that the sender leads: all of them when a connection begins, then each change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Leaders {
+    /// Whether the sender leads no other groups.
+    pub is_complete: bool,
+    /// The groups, ordered by stream.
+    pub groups: Vec<Leadership>,
+}
+
+impl Leaders {
+    /// Whether the sender does not lead `group` in `term`, according to this list.
+    pub(crate) fn denies(&self, stream: StreamId, group: GroupId, term: Term) -> bool {
+        match self.groups.binary_search_by_key(&stream, |entry| entry.stream).map(|at| self.groups[at]) {
+            Ok(entry) if entry.group == group => !entry.leads && entry.term >= term,
+            Ok(_) | Err(_) => self.is_complete,
+        }
+    }
+}
+
+/// A message for the replica of a stream on another server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Message {
+    /// A message between two peers.
+    Raft(RaftMessage),
+    /// `peer` looks for the leader, which sends it a heartbeat or adds it. No other peer on its server is left.
+    Join {
+        /// The group.
+        group: GroupId,
+        /// The sender.
+        peer: PeerId,
+    },
+    /// The receiver of an append or heartbeat no longer exists.
+    Absent {
+        /// The group.
+        group: GroupId,
+        /// The peer that does not exist.
+        peer: PeerId,
+    },
+    /// The arbiter requests a [`Report`].
+    Query {
+        /// The current group.
+        group: GroupId,
+        /// Returned in the report.
+        round: u64,
+        /// Whether the server first closes the group.
+        closes: bool,
+    },
+}
+
+impl Message {
+    /// Whether a congested link may drop the message. The caller then reports
+    /// [`ServerChange::Congested`](crate::ServerChange::Congested).
+    #[must_use]
+    pub fn is_droppable(&self) -> bool {
+        matches!(self, Self::Raft(RaftMessage { body: Body::Append { .. }, .. }))
+    }
+}
+
+/// A message of the Raft protocol.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RaftMessage {
+    /// The group.
+    pub group: GroupId,
+    /// The sender.
+    pub from: PeerId,
+    /// The receiver.
+    pub to: PeerId,
+    /// The sender's term; for a pre-vote, the term that it would begin.
+    pub term: Term,
+    /// The rest.
+    pub body: Body,
+}
+
+/// The kinds of Raft messages. Proposals and reads are never forwarded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Body {
+    /// Entries from the leader.
+    Append {
+        /// The entry before them.
+        previous: LogPoint,
+        /// The leader's commit index.
+        commit: LogIndex,
+        /// The entries, without a gap.
+        entries: Vec<Entry>,
+    },
+    /// The follower has the leader's log up to `index`.
+    Appended {
+        /// The last entry that matches.
+        index: LogIndex,
+        /// The follower's commit index.
+        commit: LogIndex,
+    },
+    /// The follower does not have the entry before an append.
+    Rejected {
+        /// The index of that entry.
+        index: LogIndex,
+        /// The last entry that may match.
+        hint: LogPoint,
+        /// The follower's commit index.
+        commit: LogIndex,
+        /// Whether the follower has an older store, which only a mark may replace.
+        needs_mark: bool,
+    },
+    /// A heartbeat from the leader.
+    Heartbeat {
+        /// The commit index, as far as the follower has acknowledged entries.
+        commit: LogIndex,
+        /// The read that the response confirms, or 0.
+        read: u64,
+    },
+    /// The response to a heartbeat.
+    HeartbeatResponse {
+        /// The follower's commit index.
+        commit: LogIndex,
+        /// As in the heartbeat.
+        read: u64,
+    },
+    /// A request for a vote.
+    VoteRequest {
+        /// Whether it only asks whether it would get the vote.
+        is_pre_vote: bool,
+        /// Whether the leader has asked the candidate to take over.
+        is_transfer: bool,
+        /// The candidate's last entry.
+        last: LogPoint,
+        /// The candidate's last committed entry.
+        commit: LogPoint,
+    },
+    /// The response to a request for a vote.
+    Vote {
+        /// As in the request.
+        is_pre_vote: bool,
+        /// Whether the candidate gets the vote.
+        is_granted: bool,
+        /// If not, the voter's last committed entry.
+        commit: LogPoint,
+    },
+    /// The follower installs the mark whose data it has fetched.
+    Install(Mark),
+    /// The follower takes over the leadership.
+    TimeoutNow,
+}
+
+/// What a server has of a stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Report {
+    /// As in the query.
+    pub round: u64,
+    /// The server's run.
+    pub boot: Boot,
+    /// Whether it has closed the group.
+    pub is_closed: bool,
+    /// Whether it leads the group, or is about to begin it.
+    pub leads: bool,
+    /// The peer as which it takes part in the group.
+    pub peer: Option<PeerId>,
+    /// What it could begin a group with.
+    pub log: Option<LogSummary>,
+}
+
+/// How far the log of a server reaches.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogSummary {
+    /// The group of the log; 0 for a store without mark and log.
+    pub group: GroupId,
+    /// The last entry before any gap.
+    pub end: LogPoint,
+    /// Whether the log holds all that its server has ever acknowledged for the stream.
+    pub is_sound: bool,
+    /// The applied membership, and all that follow in the log.
+    pub memberships: Vec<Membership>,
+}

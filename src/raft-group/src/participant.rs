@@ -1,0 +1,404 @@
+//! The part of one server in the groups of one stream: resuming, beginning, joining, closing, doubt.
+//!
+//! A replica that stops taking part keeps its log and store until a new peer has installed a mark, which includes
+//! everything that the old one had acknowledged.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use clock::{Moment, Rng};
+
+use crate::assignment::{Assignment, Founder};
+use crate::bugs::Bug;
+use crate::error::Result;
+use crate::group::{RaftGroup, Retention};
+use crate::ids::{GroupId, LogPoint, PeerId, ServerId};
+use crate::liveness::{ServerChange, Turn};
+use crate::log::{Entry, LogChange, LogIdentity, LogRead, LogState, Mark, Payload, StoredLog};
+use crate::membership::Membership;
+use crate::message::{Body, Leaders, LogSummary, Message, Report};
+use crate::output::Output;
+use crate::settings::Settings;
+use crate::soundness::{Evidence, Fact, Soundness};
+
+/// The caller's store, as it was opened.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Store {
+    /// It has no mark and no content.
+    Empty,
+    /// It is exactly in the state of its mark.
+    Marked(Mark),
+    /// It has content that no mark describes: the stream had one replica, or the mark is damaged.
+    Unmarked,
+}
+
+/// What a server has of a stream when it starts.
+#[derive(Clone, Debug)]
+pub struct Recovered {
+    /// The store.
+    pub store: Store,
+    /// All logs whose identity names the stream.
+    pub logs: Vec<StoredLog>,
+}
+
+/// The replica of one stream on this server, through all the groups and peer IDs that it has.
+///
+/// Inputs take effect in [`Self::poll_output`]; the caller drains it after each input or batch of inputs.
+#[derive(Debug)]
+pub struct Participant {
+    settings: Arc<Settings>,
+    assignment: Arc<Assignment>,
+    /// This server and its run.
+    own: Founder,
+    rng: Rng,
+    group: Option<RaftGroup>,
+    /// What the store holds, unless that belongs to `group`.
+    retired: Option<Retired>,
+    /// Logs that are removed when `group` has content.
+    old_logs: Vec<PeerId>,
+    /// The mark from which this server is about to begin the current group.
+    beginning: Option<Mark>,
+    /// The last group that this run has begun or resumed.
+    begun: GroupId,
+    closed: GroupId,
+    outputs: VecDeque<Output>,
+}
+
+/// A store and log that take no part in a group, but from which a new one can begin.
+#[derive(Debug)]
+struct Retired {
+    summary: LogSummary,
+    unapplied: Vec<Entry>,
+    /// The log, if there is one.
+    identity: Option<LogIdentity>,
+}
+
+impl Participant {
+    /// Resumes the stream's log if it is sound and belongs to the current group. Otherwise begins, joins or waits.
+    ///
+    /// The caller waits for [`Liveness::has_heard`](crate::Liveness::has_heard) before it creates participants.
+    #[must_use]
+    pub fn new(
+        settings: Arc<Settings>,
+        soundness: &Soundness,
+        assignment: Arc<Assignment>,
+        recovered: Recovered,
+        rng: &mut Rng,
+    ) -> Self {
+        let mut participant = Self {
+            settings,
+            own: Founder { server: soundness.server(), boot: soundness.boot() },
+            rng: Rng::seeded(rng.next_u64()),
+            group: None,
+            retired: None,
+            old_logs: recovered.logs.iter().map(|log| log.state.identity.peer).collect(),
+            beginning: None,
+            begun: GroupId::default(),
+            closed: soundness.closed(assignment.stream),
+            outputs: VecDeque::new(),
+            assignment,
+        };
+        participant.recover(soundness, recovered);
+        participant.follow_assignment();
+        participant
+    }
+
+    /// Returns the peer as which this server takes part.
+    #[must_use]
+    pub fn group(&self) -> Option<&RaftGroup> {
+        self.group.as_ref()
+    }
+
+    /// Returns that peer for proposals, reads and transfers. The caller drains [`Self::poll_output`] afterwards.
+    pub fn group_mut(&mut self) -> Option<&mut RaftGroup> {
+        self.group.as_mut()
+    }
+
+    /// Takes a newer assignment from the meta log.
+    pub fn handle_assignment(&mut self, assignment: Arc<Assignment>) {
+        self.assignment = assignment;
+        self.follow_assignment();
+    }
+
+    /// Takes a message from another server, or a query from the arbiter on this one.
+    pub fn handle_message(&mut self, turn: Turn<'_>, from: ServerId, message: Message) {
+        let current = self.group.as_mut().filter(|_| from != self.own.server);
+        let peer_in = |group| current.filter(|current| current.identity().group == group);
+        match message {
+            Message::Raft(message) => match peer_in(message.group).filter(|peer| peer.identity().peer == message.to) {
+                Some(peer) => peer.handle_raft(turn, from, message),
+                None if matches!(message.body, Body::Append { .. } | Body::Heartbeat { .. }) => {
+                    self.outputs
+                        .push_back(Output::Send(from, Message::Absent { group: message.group, peer: message.to }));
+                }
+                None => {}
+            },
+            Message::Join { group, peer } => peer_in(group).into_iter().for_each(|own| own.handle_join(from, peer)),
+            Message::Absent { group, peer } => peer_in(group).into_iter().for_each(|own| own.handle_absent(from, peer)),
+            Message::Query { group, round, closes } => self.handle_query(from, group, round, closes),
+        }
+    }
+
+    /// Takes a list of the groups that another server leads.
+    pub fn handle_leaders(&mut self, from: ServerId, leaders: &Leaders) {
+        self.group.iter_mut().for_each(|group| group.handle_leaders(from, leaders));
+    }
+
+    /// Takes news about another server.
+    pub fn handle_server(&mut self, change: ServerChange) {
+        self.group.iter_mut().for_each(|group| group.handle_server(change));
+    }
+
+    /// Notes that the writes of `peer` up to [`LogWrite::number`](crate::LogWrite::number) are complete.
+    pub fn handle_written(&mut self, peer: PeerId, number: u64) {
+        self.peer(peer).into_iter().for_each(|group| group.handle_written(number));
+    }
+
+    /// Takes the result of an [`Output::Read`].
+    pub fn handle_read(&mut self, read: &LogRead, entries: Result<Vec<Entry>>) {
+        self.peer(read.peer).into_iter().for_each(|group| group.handle_read(read, entries.as_ref().ok().cloned()));
+    }
+
+    /// Notes that a mark is durable, and compacts the log up to it.
+    pub fn handle_mark_durable(&mut self, mark: &Mark, retention: Retention) {
+        if let Some(mark) = self.beginning.take_if(|beginning| beginning == mark) {
+            self.start_peer(PeerId::founder(mark.group), (mark.point, mark.membership));
+        } else if let Some(group) = &mut self.group {
+            group.handle_mark_durable(mark, retention);
+        }
+    }
+
+    /// Takes doubt that [`Soundness::handle_pulse`] has found after the start.
+    pub fn handle_soundness(&mut self, soundness: &Soundness) {
+        if self.group.as_ref().is_some_and(|group| soundness.doubts(&group.identity())) {
+            self.retire();
+        }
+        if let Some(retired) = &mut self.retired {
+            retired.summary.is_sound &= retired.identity.is_some_and(|identity| !soundness.doubts(&identity));
+        }
+        self.follow_assignment();
+    }
+
+    /// Puts the current peer in doubt. The replica joins again under a new peer ID and fetches a mark.
+    pub fn handle_doubt(&mut self, evidence: Evidence) {
+        let Some(group) = &self.group else { return };
+        let (peer, has_content) = (group.identity().peer, group.has_content());
+        self.retire();
+        self.outputs.push_back(Output::Record(Fact::Doubt(peer, evidence)));
+        if let Some(retired) = self.retired.as_mut().filter(|_| has_content) {
+            retired.summary.is_sound = false;
+        }
+        self.follow_assignment();
+    }
+
+    /// Ends the participant and returns its last outputs, which remove its logs. The store stays.
+    ///
+    /// The meta log has dropped the stream, or the stream continues with one replica from a durable mark.
+    #[must_use]
+    pub fn end(mut self) -> Vec<Output> {
+        self.retire();
+        self.remove_old_logs();
+        self.outputs.into()
+    }
+
+    /// Returns when [`Self::poll_output`] must be called without an input; `None` while the group is idle.
+    #[must_use]
+    pub fn next_deadline(&self) -> Option<Moment> {
+        self.group.as_ref()?.next_deadline()
+    }
+
+    /// Returns the next effect of the inputs and of the time.
+    pub fn poll_output(&mut self, turn: Turn<'_>) -> Option<Output> {
+        loop {
+            if let Some(output) = self.outputs.pop_front() {
+                return Some(output);
+            }
+            let group = self.group.as_mut()?;
+            if let Some(output) = group.poll_output(turn) {
+                return Some(output);
+            }
+            if let Some(evidence) = group.doubt() {
+                self.handle_doubt(evidence);
+            } else if group.has_content() && (self.retired.is_some() || !self.old_logs.is_empty()) {
+                self.retired = None;
+                self.remove_old_logs();
+            } else {
+                return None;
+            }
+        }
+    }
+
+    fn peer(&mut self, peer: PeerId) -> Option<&mut RaftGroup> {
+        self.group.as_mut().filter(|group| group.identity().peer == peer)
+    }
+
+    fn remove_old_logs(&mut self) {
+        self.outputs.extend(self.old_logs.drain(..).map(|peer| Output::Log(LogChange::Remove(peer))));
+    }
+
+    fn recover(&mut self, soundness: &Soundness, Recovered { store, logs }: Recovered) {
+        // A peer without entries has promised nothing. Two others exist only until the older one's removal is synced.
+        let rank = |log: &StoredLog| (log.state.identity.group, !soundness.doubts(&log.state.identity), log.end());
+        let log = logs.into_iter().filter(|log| log.state.last > 0).max_by_key(rank);
+        let without_log = |group, end, memberships| {
+            let summary = LogSummary { group, end, is_sound: false, memberships };
+            Retired { summary, unapplied: Vec::new(), identity: None }
+        };
+        self.retired = match &store {
+            Store::Empty => None,
+            Store::Marked(mark) => Some(without_log(mark.group, mark.point, vec![mark.membership.clone()])),
+            Store::Unmarked => Some(without_log(GroupId::default(), LogPoint::default(), Vec::new())),
+        };
+        let Some(mut log) = log else { return };
+        let identity = log.state.identity;
+        let base = match store {
+            Store::Empty if log.state.start.index == 0 && identity.peer == PeerId::founder(identity.group) => {
+                Some((LogPoint::default(), Membership::founding(identity.group, self.own.server)))
+            }
+            Store::Empty if log.state.start.index == 0 => Some(Default::default()),
+            Store::Marked(mark) if mark.group == identity.group && mark.point.index >= log.state.start.index => {
+                Some((mark.point, mark.membership))
+            }
+            Store::Empty | Store::Marked(_) | Store::Unmarked => None,
+        };
+        let evidence = match base {
+            None => Some(Evidence::MarkDoesNotFit),
+            Some(_) => (log.end().index < log.state.last).then_some(Evidence::EntryUnreadable),
+        };
+        let was_sound = !soundness.doubts(&identity);
+        if let Some(evidence) = evidence.filter(|_| was_sound) {
+            self.outputs.push_back(Output::Record(Fact::Doubt(identity.peer, evidence)));
+        }
+        let Some((applied, membership)) = base else { return };
+        if was_sound && evidence.is_none() {
+            self.retired = None;
+            self.old_logs.retain(|peer| *peer != identity.peer);
+            self.begun = identity.group;
+            self.start_group(log, (applied, membership));
+        } else {
+            log.continue_from(applied);
+            let unapplied: Vec<_> =
+                log.entries.iter().filter(|entry| entry.point.index > applied.index).cloned().collect();
+            let summary =
+                LogSummary { is_sound: false, ..summarize(identity, log.end(), &membership, unapplied.iter()) };
+            self.retired = Some(Retired { summary, unapplied, identity: Some(identity) });
+        }
+    }
+
+    /// Decides, from the assignment, in which group this server takes part.
+    fn follow_assignment(&mut self) {
+        let assignment = self.assignment.clone();
+        let is_open = assignment.group > self.closed;
+        let is_released = assignment.releases(self.own.server);
+        self.beginning.take_if(|mark| mark.group != assignment.group || !is_open);
+        if self
+            .group
+            .as_ref()
+            .is_some_and(|group| group.identity().group != assignment.group || !is_open || is_released)
+        {
+            self.retire();
+        }
+        if let Some(group) = &mut self.group {
+            return group.set_assignment(assignment);
+        }
+        let has_begun = self.begun >= assignment.group || assignment.placed_membership().is_some_and(|it| it.index > 0);
+        if is_released {
+            self.remove_old_logs();
+            self.outputs.extend(self.retired.take().map(|_| Output::Delete));
+        } else if is_open && assignment.founder == self.own && !has_begun {
+            self.begin(assignment.group);
+        } else if is_open && self.beginning.is_none() && assignment.wants(self.own.server) {
+            let peer = PeerId::random(&mut self.rng);
+            self.start_peer(peer, Default::default());
+        }
+    }
+
+    fn begin(&mut self, group: GroupId) {
+        self.begun = group;
+        let membership = Membership::founding(group, self.own.server);
+        let Some(retired) = &mut self.retired else {
+            return self.start_peer(PeerId::founder(group), (LogPoint::default(), membership));
+        };
+        // Any of these entries may have been acknowledged.
+        for Entry { point, payload } in retired.unapplied.drain(..).filter(|_| !Bug::TailNotApplied.is_on()) {
+            if let Payload::Data(data) = payload
+                && !data.is_empty()
+            {
+                self.outputs.push_back(Output::Apply(point, data));
+            }
+        }
+        // The log begins after index 1, so that all other members fetch a mark.
+        let mark = Mark { group, point: LogPoint { term: 1, index: 1 }, membership };
+        self.outputs.push_back(Output::MakeMark(mark.clone()));
+        self.beginning = Some(mark);
+    }
+
+    fn start_peer(&mut self, peer: PeerId, base: (LogPoint, Membership)) {
+        let identity =
+            LogIdentity { stream: self.assignment.stream, group: self.assignment.group, peer, boot: self.own.boot };
+        self.start_group(StoredLog { state: LogState::empty(identity), entries: Vec::new() }, base);
+    }
+
+    fn start_group(&mut self, log: StoredLog, base: (LogPoint, Membership)) {
+        let (rng, needs_mark) = (Rng::seeded(self.rng.next_u64()), self.retired.is_some());
+        self.group = Some(RaftGroup::new(self.settings.clone(), self.assignment.clone(), log, base, needs_mark, rng));
+    }
+
+    /// Ends the current peer.
+    fn retire(&mut self) {
+        let Some(mut group) = self.group.take() else { return };
+        self.outputs.extend(group.stop());
+        let identity = group.identity();
+        if group.has_content() {
+            let summary = summarize(identity, group.end(), group.membership(), group.unapplied());
+            self.retired =
+                Some(Retired { summary, unapplied: group.unapplied().cloned().collect(), identity: Some(identity) });
+            self.old_logs.push(identity.peer);
+        } else {
+            self.outputs.push_back(Output::Log(LogChange::Remove(identity.peer)));
+        }
+    }
+
+    fn handle_query(&mut self, from: ServerId, group: GroupId, round: u64, closes: bool) {
+        if closes && group > self.closed {
+            self.closed = group;
+            self.follow_assignment();
+            if !Bug::ClosingNotStored.is_on() {
+                self.outputs.push_back(Output::Record(Fact::Closed(self.assignment.stream, group)));
+            }
+        }
+        let current = self.group.as_ref().filter(|current| current.identity().group == group);
+        let log = match self.group.as_ref().filter(|peer| peer.has_content()) {
+            Some(peer) => Some(summarize(peer.identity(), peer.end(), peer.membership(), peer.unapplied())),
+            None => self.retired.as_ref().map(|retired| retired.summary.clone()),
+        };
+        let is_beginning = self.beginning.as_ref().is_some_and(|mark| mark.group == group);
+        let report = Report {
+            round,
+            boot: self.own.boot,
+            is_closed: self.closed >= group,
+            leads: is_beginning || current.is_some_and(|current| current.leadership().is_some()),
+            peer: current.map(|current| current.identity().peer),
+            log,
+        };
+        self.outputs.push_back(Output::Report(from, report));
+    }
+}
+
+/// Describes a log that is not in doubt.
+fn summarize<'a>(
+    identity: LogIdentity,
+    end: LogPoint,
+    applied: &Membership,
+    unapplied: impl Iterator<Item = &'a Entry>,
+) -> LogSummary {
+    let mut memberships = vec![applied.clone()];
+    for entry in unapplied {
+        if let Payload::Membership(membership) = &entry.payload {
+            memberships.push(membership.clone());
+        }
+    }
+    // Before the entry that adds it, a new peer may lack what an earlier peer on its server has acknowledged.
+    let is_sound = memberships.iter().any(|membership| membership.member(identity.peer).is_some());
+    LogSummary { group: identity.group, end, is_sound, memberships }
+}

@@ -1,0 +1,69 @@
+//! Limits that all groups of a server share.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+const MIB: u64 = 1 << 20;
+
+/// How groups use disk and memory.
+#[derive(Clone, Debug)]
+pub struct Settings {
+    /// Whether entries are synced before they count. False with `sync_interval`; terms and votes are always synced.
+    pub syncs_entries: bool,
+    /// Bytes of entries in one append. A single entry may be larger.
+    pub append_bytes_max: u64,
+    /// Bytes in flight above which a leader accepts no messages, and bytes that it keeps in memory for followers.
+    pub window_bytes_max: u64,
+    /// The same limit for all groups together.
+    pub budget: WindowBudget,
+    /// Bytes of the log before its mark that a leader keeps for members that lag.
+    pub lag_bytes_max: u64,
+    /// The same for members that fetch a mark, until they have caught up.
+    pub catch_up_bytes_max: u64,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            syncs_entries: true,
+            append_bytes_max: MIB,
+            window_bytes_max: 16 * MIB,
+            budget: WindowBudget::new(512 * MIB),
+            lag_bytes_max: 64 * MIB,
+            catch_up_bytes_max: 10 * 1024 * MIB,
+        }
+    }
+}
+
+/// Counts the entries that the groups of a server hold in memory. Clones share the count.
+#[derive(Clone, Debug)]
+pub struct WindowBudget {
+    used_bytes: Arc<AtomicU64>,
+    bytes_max: u64,
+}
+
+impl WindowBudget {
+    /// Creates an unused budget.
+    #[must_use]
+    pub fn new(bytes_max: u64) -> Self {
+        Self { used_bytes: Arc::default(), bytes_max }
+    }
+
+    /// Returns the bytes in all windows.
+    #[must_use]
+    pub fn used_bytes(&self) -> u64 {
+        self.used_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn is_exceeded(&self) -> bool {
+        self.used_bytes() > self.bytes_max
+    }
+
+    pub(crate) fn take(&self, bytes: u64) {
+        self.used_bytes.fetch_add(bytes, Ordering::Relaxed);
+    }
+
+    pub(crate) fn release(&self, bytes: u64) {
+        self.used_bytes.fetch_sub(bytes, Ordering::Relaxed);
+    }
+}

@@ -1,0 +1,249 @@
+//! Evidence that a replica may have lost a vote or an entry, and the file that records doubt and closed groups.
+//!
+//! The file `doubt` is replaced as a whole. It holds varints and ends with their crc32c: format 1, server, boot, the
+//! first sound boot, the machine's boot if entries are not synced, the doubted peers, and (stream, closed group).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use clock::{Rng, Timestamp};
+use disk::Disk;
+
+use crate::bugs::Bug;
+use crate::codec::{Decoded, Reader, checked, decode_all, put, with_checksum};
+use crate::error::{Result, WireError};
+use crate::ids::{Boot, GroupId, PeerId, ServerId, StreamId};
+use crate::log::{LogIdentity, RaftLog};
+use crate::message::Pulse;
+
+const FILE_BYTES_MAX: u64 = 1 << 30;
+
+/// Why a replica, or every replica of a server, is in doubt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Evidence {
+    /// The log ends before the position recorded as synced.
+    LogTruncated,
+    /// A file of the log is missing.
+    FileMissing,
+    /// A file of the log, or the record of its synced position, is damaged.
+    FileDamaged,
+    /// An entry cannot be read.
+    EntryUnreadable,
+    /// The mark is damaged or missing, or the log does not continue from it.
+    MarkDoesNotFit,
+    /// Another server remembers more of this server's log than the log holds.
+    PeerRemembersMore,
+    /// Entries were not synced, and the machine restarted without a clean stop.
+    MachineRestarted,
+    /// The file that records doubt is missing or damaged, so the server has a new ID.
+    NewServer,
+    /// A committed membership does not follow from the one before it.
+    ImpossibleMembership,
+    /// The caller found that the replica's state differs from that of the others.
+    StateDiffers,
+}
+
+impl fmt::Display for Evidence {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(match self {
+            Self::LogTruncated => "the Raft log ends before the position that was synced",
+            Self::FileMissing => "a file of the Raft log is missing",
+            Self::FileDamaged => "a file of the Raft log is damaged",
+            Self::EntryUnreadable => "an entry of the Raft log cannot be read",
+            Self::MarkDoesNotFit => "the Raft log does not continue from the mark",
+            Self::PeerRemembersMore => "another server remembers a later state of the Raft log",
+            Self::MachineRestarted => "the machine restarted while the Raft log was not synced",
+            Self::NewServer => "the server has no record of an earlier run",
+            Self::ImpossibleMembership => "the Raft log holds an impossible membership change",
+            Self::StateDiffers => "the replica differs from the others",
+        })
+    }
+}
+
+/// Something that a server must never forget.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fact {
+    /// This peer never takes part again.
+    Doubt(PeerId, Evidence),
+    /// The server never takes part again in this group of the stream, or in an earlier one.
+    Closed(StreamId, GroupId),
+    /// The meta log has dropped the stream, so its closed groups need no record.
+    Dropped(StreamId),
+}
+
+/// The circumstances in which a server starts.
+#[derive(Clone, Copy, Debug)]
+pub struct Start {
+    /// The wall clock. It keeps boot numbers increasing when a disk is restored from an image.
+    pub time: Timestamp,
+    /// Whether all groups of this run have [`Settings::syncs_entries`](crate::Settings::syncs_entries).
+    pub syncs_entries: bool,
+    /// A hash of the operating system's boot ID.
+    pub machine_boot: u64,
+}
+
+/// What a server knows about its own reliability. Every change is synced before its method returns.
+#[derive(Debug)]
+pub struct Soundness {
+    disk: Arc<dyn Disk>,
+    path: PathBuf,
+    record: Record,
+    position_at_start: u64,
+    evidence: Option<Evidence>,
+}
+
+#[derive(Debug, Default)]
+struct Record {
+    server: ServerId,
+    boot: Boot,
+    /// Logs that an earlier run created are in doubt.
+    sound_since: Boot,
+    unsynced_on: Option<u64>,
+    doubted: BTreeSet<PeerId>,
+    closed: BTreeMap<StreamId, GroupId>,
+}
+
+impl Soundness {
+    /// Reads the record in `directory`, weighs the evidence of this start, and syncs the result.
+    ///
+    /// The caller does this after it has opened `log` and before any group starts.
+    ///
+    /// # Errors
+    /// The file cannot be read or written. A damaged file is no error: the server gets a new ID.
+    pub fn start(
+        disk: Arc<dyn Disk>,
+        directory: &Path,
+        log: &dyn RaftLog,
+        start: Start,
+        rng: &mut Rng,
+    ) -> Result<Self> {
+        let path = directory.join("doubt");
+        let found = match disk.read(&path, FILE_BYTES_MAX) {
+            Ok(bytes) => checked(&bytes).and_then(|bytes| decode_all(bytes, Record::read)).ok(),
+            Err(error) if error.is_not_found() => None,
+            Err(error) => return Err(error.into()),
+        };
+        let evidence = match &found {
+            None => Some(Evidence::NewServer),
+            Some(record) if record.unsynced_on.is_some_and(|machine| machine != start.machine_boot) => {
+                Some(Evidence::MachineRestarted)
+            }
+            Some(_) => log.loss(),
+        };
+        let mut record = found.unwrap_or_else(|| Record { server: ServerId(rng.next_u64()), ..Record::default() });
+        let logs: BTreeMap<_, _> =
+            log.states().iter().map(|state| (state.identity.peer, state.identity.boot)).collect();
+        let last_boot = logs.values().fold(record.boot, |last, boot| last.max(*boot));
+        record.boot = Boot(last_boot.0.saturating_add(1).max(start.time.nanos().unsigned_abs()));
+        if evidence.is_some() {
+            record.sound_since = record.boot;
+        }
+        record.unsynced_on = (!start.syncs_entries).then_some(start.machine_boot);
+        record.doubted.retain(|peer| logs.contains_key(peer));
+        disk.create_dir_all(directory)?;
+        let soundness = Self { disk, path, record, position_at_start: log.synced_position(), evidence };
+        soundness.store()?;
+        Ok(soundness)
+    }
+
+    /// Returns the ID of this server.
+    #[must_use]
+    pub fn server(&self) -> ServerId {
+        self.record.server
+    }
+
+    /// Returns the number of this run.
+    #[must_use]
+    pub fn boot(&self) -> Boot {
+        self.record.boot
+    }
+
+    /// Returns why this run has put all earlier logs in doubt, if it has.
+    #[must_use]
+    pub fn evidence(&self) -> Option<Evidence> {
+        self.evidence
+    }
+
+    /// Whether a log may have lost a vote or an acknowledged entry.
+    #[must_use]
+    pub fn doubts(&self, log: &LogIdentity) -> bool {
+        !Bug::DoubtIgnored.is_on() && (log.boot < self.record.sound_since || self.record.doubted.contains(&log.peer))
+    }
+
+    /// Returns the last group of `stream` that this server has closed; 0 if there is none.
+    #[must_use]
+    pub fn closed(&self, stream: StreamId) -> GroupId {
+        self.record.closed.get(&stream).copied().unwrap_or_default()
+    }
+
+    /// Compares what another server remembers of an earlier run with the log that this run found.
+    ///
+    /// Returns true if that puts all earlier logs in doubt. The caller then calls
+    /// [`handle_soundness`](crate::Participant::handle_soundness) of all participants, before any other input.
+    ///
+    /// # Errors
+    /// The file cannot be written; all groups must stop.
+    pub fn handle_pulse(&mut self, pulse: &Pulse) -> Result<bool> {
+        let Some((boot, position)) = pulse.remembered else { return Ok(false) };
+        let is_evidence =
+            (self.record.sound_since..self.record.boot).contains(&boot) && position > self.position_at_start;
+        if is_evidence {
+            self.record.sound_since = self.record.boot;
+            self.evidence = Some(Evidence::PeerRemembersMore);
+            self.store()?;
+        }
+        Ok(is_evidence)
+    }
+
+    /// Records facts, with one sync for all.
+    ///
+    /// # Errors
+    /// The file cannot be written; all groups must stop.
+    pub fn record(&mut self, facts: &[Fact]) -> Result<()> {
+        for fact in facts {
+            match *fact {
+                Fact::Doubt(peer, _) => _ = self.record.doubted.insert(peer),
+                Fact::Closed(stream, group) => _ = self.record.closed.insert(stream, group.max(self.closed(stream))),
+                Fact::Dropped(stream) => _ = self.record.closed.remove(&stream),
+            }
+        }
+        self.store()
+    }
+
+    /// Syncs the log and records a clean stop, after which a restart of the machine causes no doubt.
+    ///
+    /// # Errors
+    /// The log or the file cannot be synced.
+    pub fn stop(mut self, log: &dyn RaftLog) -> Result<()> {
+        log.sync()?;
+        self.record.unsynced_on = None;
+        self.store()
+    }
+
+    fn store(&self) -> Result<()> {
+        let Record { server, boot, sound_since, unsynced_on, doubted, closed } = &self.record;
+        let mut out = Vec::new();
+        put(&mut out, &[1, server.0, boot.0, sound_since.0, unsynced_on.is_some().into()]);
+        put(&mut out, unsynced_on.as_slice());
+        put(&mut out, &[doubted.len() as u64]);
+        doubted.iter().for_each(|peer| put(&mut out, &[peer.0]));
+        put(&mut out, &[closed.len() as u64]);
+        closed.iter().for_each(|(stream, group)| put(&mut out, &[stream.0, group.0]));
+        Ok(self.disk.replace(&self.path, &with_checksum(out))?)
+    }
+}
+
+impl Record {
+    fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
+        if reader.number()? != 1 {
+            return Err(WireError::Invalid("format"));
+        }
+        let (server, boot, sound_since) = (ServerId(reader.number()?), Boot(reader.number()?), Boot(reader.number()?));
+        let unsynced_on = reader.optional(Reader::number)?;
+        let doubted = reader.list(usize::MAX, |reader| reader.number().map(PeerId))?.into_iter().collect();
+        let closed = reader.list(usize::MAX, |reader| Ok((StreamId(reader.number()?), GroupId(reader.number()?))))?;
+        Ok(Self { server, boot, sound_since, unsynced_on, doubted, closed: closed.into_iter().collect() })
+    }
+}

@@ -1,0 +1,301 @@
+//! What goes wrong. A fault destroys data only while another server has a copy of everything acknowledged.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use disk::CrashOutcome;
+
+use super::server::{Files, Input, apply};
+use super::world::{Event, MS, Storage, World};
+use crate::{Boot, Evidence, LogChange, MemoryLog, Payload, RaftLog, ServerId};
+
+impl World {
+    pub(super) fn leader(&self) -> Option<usize> {
+        let leadership = |slot: usize| self.servers[slot].group()?.leadership().map(|it| (it.group, it.term, slot));
+        (0..self.servers.len()).filter_map(leadership).max().map(|(.., slot)| slot)
+    }
+
+    pub(super) fn inject_fault(&mut self) {
+        let any = self.any_server();
+        let slot = if self.one_in(2) { self.leader().unwrap_or(any) } else { any };
+        let name = match self.rng.below(if self.profile.loses_data { 28 } else { 20 }) {
+            0 | 1 if self.may_restart(slot) => {
+                self.kill(slot);
+                "kill"
+            }
+            2 if self.profile.storage == Storage::Synced || self.may_destroy(slot) => {
+                self.cut_power(slot);
+                "power failure"
+            }
+            3 if self.cut_all_power() => "power failure of all",
+            4 => {
+                let span = self.between(50 * MS, 2000 * MS);
+                self.pause(slot, span);
+                "pause"
+            }
+            5 => {
+                self.servers[slot].is_disk_slow ^= true;
+                "slow disk"
+            }
+            6 if self.profile.storage != Storage::Memory => {
+                self.servers[slot].files.log.fail_next_sync();
+                "failing disk"
+            }
+            7..=11 => self.disturb_network(slot),
+            12..=14 => {
+                self.heal_network();
+                "network healed"
+            }
+            15 | 16 => {
+                self.step_down();
+                "step-down"
+            }
+            17..=19 => {
+                let count = [1, 2, 3, 3, 3, 5][self.rng.below(6) as usize];
+                self.reassign(count);
+                "move or scale"
+            }
+            20.. if self.may_destroy(slot) => self.destroy(slot),
+            _ => return,
+        };
+        self.note(format_args!("FAULT {name} s{slot}"));
+        self.count(name);
+    }
+
+    pub(super) fn ambush(&mut self, slot: usize) {
+        if self.chaos.contains(&self.now) && self.may_restart(slot) {
+            self.note(format_args!("FAULT ambush s{slot}"));
+            self.count("fault within a change");
+            if self.one_in(2) || !self.cut_all_power() {
+                self.kill(slot);
+            }
+        }
+    }
+
+    /// Asks for a transfer while clients write.
+    fn step_down(&mut self) {
+        let Some(leader) = self.leader() else { return };
+        for _ in 0..8 {
+            let delay = self.between(0, 12 * MS);
+            self.schedule_input(leader, delay, Input::Write);
+        }
+        self.schedule_input(leader, 3 * MS, Input::StepDown);
+    }
+
+    pub(super) fn choose_servers(&mut self, count: usize) -> (Vec<ServerId>, Vec<ServerId>) {
+        let mut others: Vec<_> = self.servers.iter().map(|server| server.id).collect();
+        let voters = (0..count.min(others.len()))
+            .map(|_| others.swap_remove(self.rng.below(others.len() as u64) as usize))
+            .collect();
+        others.truncate(self.one_in(4).into());
+        (voters, others)
+    }
+
+    pub(super) fn reassign(&mut self, count: usize) {
+        let (voters, learners) = self.choose_servers(count);
+        self.change_assignment(|assignment| assignment.reassign(voters, learners));
+    }
+
+    pub(super) fn pause(&mut self, slot: usize, span: u64) {
+        if self.servers[slot].is_running() {
+            self.process(slot).paused = Some(Vec::new());
+            self.schedule(span, Event::Resume(slot));
+        }
+    }
+
+    fn disturb_network(&mut self, slot: usize) -> &'static str {
+        let (kind, partner) = (self.rng.below(8), self.any_server());
+        for other in (0..self.servers.len()).filter(|other| *other != slot) {
+            match kind {
+                0 => (self.links[slot][other].is_cut, self.links[other][slot].is_cut) = (true, true),
+                1 if partner % 2 == 0 => self.links[slot][other].is_cut = true,
+                1 => self.links[other][slot].is_cut = true,
+                2 if other != partner => {
+                    (self.links[slot][other].is_cut, self.links[other][slot].is_cut) = (true, true)
+                }
+                3 | 4 => {
+                    // The others know at once that it is gone; the server itself notices a second later.
+                    self.disconnect(slot, other);
+                    self.links[other][slot].is_cut = true;
+                    self.schedule_input(other, MS, Input::Refused(self.servers[slot].id));
+                }
+                5 => self.disconnect(slot, other),
+                6 => self.links[slot][other].is_slow = true,
+                7 => self.links[slot][other].is_congested = other % 2 == partner % 2,
+                _ => {}
+            }
+        }
+        self.connect_all(slot);
+        let names = [
+            "partition",
+            "one-way partition",
+            "bridge",
+            "firewall",
+            "firewall",
+            "broken connections",
+            "delays",
+            "congestion",
+        ];
+        names[kind as usize]
+    }
+
+    /// Ends the process. The write in progress may have reached the cache.
+    fn stop(&mut self, slot: usize, is_noticed: bool) {
+        let Some(mut process) = self.servers[slot].process.take() else { return };
+        self.servers[slot].run += 1;
+        if self.one_in(2) {
+            for change in &mut process.writing {
+                if let LogChange::Write(write) = change {
+                    write.must_sync = false;
+                }
+            }
+            let _fails_after_a_failed_sync = self.servers[slot].files.log.write(&process.writing);
+        }
+        if self.profile.storage == Storage::Memory {
+            let files = &mut self.servers[slot].files;
+            (files.log, files.mark) = (MemoryLog::simulated(), None);
+        }
+        for other in 0..self.servers.len() {
+            if is_noticed && self.can_talk(slot, other) {
+                let delay = self.between(MS, 20 * MS);
+                self.schedule_input(other, delay, Input::Refused(self.servers[slot].id));
+            }
+            self.disconnect(slot, other);
+        }
+        if self.chaos.contains(&self.now) {
+            let delay = if self.one_in(2) { self.between(30 * MS, 100 * MS) } else { self.between(30 * MS, 1500 * MS) };
+            self.schedule(delay, Event::Start(slot));
+        }
+    }
+
+    pub(super) fn kill(&mut self, slot: usize) {
+        self.stop(slot, true);
+    }
+
+    pub(super) fn cut_power(&mut self, slot: usize) {
+        self.stop(slot, false);
+        if self.profile.storage == Storage::Lazy {
+            self.mark_unsound(slot);
+        }
+        let server = &mut self.servers[slot];
+        server.machine_boot += 1;
+        server.files.log.cut_power(&mut self.rng);
+        server.files.soundness = Arc::new(server.files.soundness.after_crash(CrashOutcome::Lost));
+    }
+
+    fn cut_all_power(&mut self) -> bool {
+        let slots = 0..self.servers.len();
+        let survives = match self.profile.storage {
+            Storage::Synced => true,
+            Storage::Lazy => {
+                slots.clone().any(|slot| self.has_copy(slot) && self.servers[slot].files.log.sync().is_ok())
+            }
+            Storage::Memory => false,
+        };
+        slots.filter(|_| survives).for_each(|slot| self.cut_power(slot));
+        survives
+    }
+
+    fn may_restart(&self, slot: usize) -> bool {
+        self.profile.storage != Storage::Memory || self.may_destroy(slot)
+    }
+
+    fn may_destroy(&self, slot: usize) -> bool {
+        (0..self.servers.len()).any(|other| other != slot && self.has_copy(other))
+    }
+
+    /// Whether the files of a server that the arbiter would ask hold everything acknowledged.
+    fn has_copy(&self, slot: usize) -> bool {
+        let (server, assignment) = (&self.servers[slot], self.assignment());
+        let (files, mark) = (&server.files, server.files.mark.as_ref());
+        let mut values = mark.map(|(_, values)| values.clone()).unwrap_or_default();
+        let marked = mark.map_or(0, |(mark, _)| mark.point.index);
+        if let [state] = files.log.states()[..]
+            && mark.is_none_or(|(mark, _)| mark.group == state.identity.group)
+            && state.start.index <= marked
+        {
+            let mut log = files.log.load(state);
+            log.continue_from(mark.map(|(mark, _)| mark.point).unwrap_or_default());
+            for entry in log.entries.iter().filter(|entry| entry.point.index > marked) {
+                if let Payload::Data(data) = &entry.payload {
+                    apply(&mut values, data);
+                }
+            }
+        }
+        assignment.wants(server.id) && files.unmarked.is_none() && values.starts_with(&self.oracle.acknowledged)
+    }
+
+    fn mark_unsound(&mut self, slot: usize) {
+        self.oracle.unsound.extend(self.servers[slot].files.log.states().iter().map(|state| state.identity.peer));
+    }
+
+    pub(super) fn take_image(&mut self, slot: usize) {
+        let Files { log, soundness, mark, unmarked } = &self.servers[slot].files;
+        let soundness = Arc::new(soundness.after_crash(CrashOutcome::Kept));
+        self.servers[slot].image =
+            Some(Files { log: log.clone(), soundness, mark: mark.clone(), unmarked: unmarked.clone() });
+    }
+
+    fn destroy(&mut self, slot: usize) -> &'static str {
+        let kind = self.rng.below(7);
+        if kind == 0 && self.servers[slot].is_running() {
+            self.with(slot, |participant, _| participant.handle_doubt(Evidence::StateDiffers));
+            self.drain(slot);
+            return "digest differs";
+        }
+        let is_remembered = self.is_remembered(slot);
+        self.kill(slot);
+        let server = &mut self.servers[slot];
+        let last = server.files.log.states().into_iter().rfind(|state| state.last > state.start.index);
+        match (kind, server.image.take().filter(|_| self.profile.storage != Storage::Memory), last) {
+            (1 | 2, Some(image), _) if is_remembered => {
+                self.mark_unsound(slot);
+                self.oracle.closed.remove(&self.servers[slot].id);
+                self.servers[slot].files = image;
+                self.mark_unsound(slot);
+                // Only the memory of a peer reveals an old image, so nothing else happens until they have talked.
+                self.chaos.start = self.now + 200 * MS;
+                self.schedule(25 * MS, Event::Start(slot));
+                "old image"
+            }
+            (1..=3, Some(image), _) => {
+                self.mark_unsound(slot);
+                self.servers[slot].files.log.truncate_to(&image.log);
+                self.mark_unsound(slot);
+                "truncated log"
+            }
+            (4, _, Some(state)) => {
+                let index = state.start.index + 1 + self.rng.below(state.last - state.start.index);
+                server.files.log.damage(state.identity.peer, index);
+                self.oracle.unsound.insert(state.identity.peer);
+                "damaged entry"
+            }
+            (4 | 5, ..) if server.files.mark.is_some() => {
+                (server.files.mark, server.files.unmarked) = (None, Some(Vec::new()));
+                self.mark_unsound(slot);
+                "damaged mark"
+            }
+            (6, ..) => {
+                self.mark_unsound(slot);
+                self.servers[slot].files = Files::empty();
+                "empty disk"
+            }
+            _ => "kill",
+        }
+    }
+
+    /// Whether a server that `slot` will reach at once remembers more of its log than the image holds.
+    fn is_remembered(&self, slot: usize) -> bool {
+        let Some(image) = &self.servers[slot].image else { return false };
+        (0..self.servers.len()).any(|other| {
+            let server = &self.servers[other];
+            let pulse =
+                server.process.as_ref().map(|it| it.liveness.pulse(self.servers[slot].id, Boot(0), 0, Bytes::new()));
+            let remembered = pulse.and_then(|pulse| pulse.remembered);
+            let boot = self.servers[slot].process.as_ref().map(|process| process.soundness.boot());
+            let is_later = remembered
+                .is_some_and(|(heard, position)| Some(heard) == boot && position > image.log.synced_position());
+            is_later && server.is_running() && self.can_talk(slot, other) && !self.links[other][slot].is_slow
+        })
+    }
+}

@@ -1,0 +1,68 @@
+//! Well-formed messages that no sound peer would send may harm a group, but must not cause a panic.
+
+use std::time::Duration;
+
+use clock::Rng;
+
+use super::scenario::{create, settle};
+use super::wire::Dice;
+use super::world::{MS, Profile, Storage, World};
+use crate::{Body, LogChange, LogPoint, Message, Output, RaftMessage, Retention, Turn};
+
+/// Returns an idle cluster of three servers whose stream has some messages.
+pub(super) fn idle_world(seed: u64) -> World {
+    let profile = Profile {
+        storage: Storage::Synced,
+        loses_data: false,
+        loses_resignations: false,
+        mark_bytes: 100_000,
+        window_bytes: 2000,
+        lag_bytes: 1000,
+    };
+    let mut world = create(Rng::seeded(seed), profile, 3, false);
+    world.set_load(Some(20 * MS));
+    world.expect("writes", 2000 * MS, |world| world.oracle.acknowledged.len() > 2);
+    settle(&mut world, 2000 * MS);
+    world
+}
+
+#[test]
+fn no_message_causes_a_panic() {
+    for seed in 0..super::variable("RAFT_SEEDS").map_or(150, |seeds| seeds / 4) {
+        let mut world = idle_world(seed);
+        let slot = world.any_server();
+        let members = world.servers[slot].group().unwrap().membership().members.clone();
+        let mut dice = Dice { rng: Rng::seeded(seed), near: LogPoint::default(), members };
+        let mut now = world.servers[slot].clock(world.now);
+        let process = world.process(slot);
+        let (participant, liveness) = (process.participant.as_mut().unwrap(), &mut process.liveness);
+        let mut writes = Vec::new();
+        for _ in 0..200 {
+            let sender = dice.members[dice.rng.below(3) as usize];
+            now = now + Duration::from_millis(dice.rng.below(200));
+            liveness.handle_traffic(sender.server, now);
+            let turn = Turn { now, servers: liveness };
+            let group = participant.group_mut().unwrap();
+            let (identity, status) = (group.identity(), group.status(turn));
+            dice.near = LogPoint { term: status.term, index: status.last };
+            let message = dice.message(identity.group, sender.peer, identity.peer);
+            if let Message::Raft(RaftMessage { body: Body::Install(mark), .. }) = &message {
+                group.handle_mark_fetched(mark.clone());
+            }
+            if let Some(mark) = group.mark().filter(|_| dice.rng.below(20) == 0) {
+                participant.handle_mark_durable(&mark, Retention::ForMembers);
+            }
+            participant.handle_message(turn, sender.server, message);
+            if dice.rng.below(2) == 0 {
+                writes.drain(..).for_each(|(peer, number)| participant.handle_written(peer, number));
+            }
+            while dice.rng.below(8) > 0
+                && let Some(output) = participant.poll_output(turn)
+            {
+                if let Output::Log(LogChange::Write(write)) = output {
+                    writes.push((write.state.identity.peer, write.number));
+                }
+            }
+        }
+    }
+}

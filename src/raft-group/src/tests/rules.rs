@@ -1,0 +1,198 @@
+//! Single rules, each in the situation that it is for.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use clock::{Moment, Rng, Timestamp};
+use disk::SimDisk;
+
+use super::hostile::idle_world;
+use super::scenario::settle;
+use super::server::Input;
+use super::world::{MS, STREAM, World};
+use crate::{
+    Arbiter, ArbiterOutput, Assignment, Boot, Evidence, Fact, Founder, GroupId, Leadership, LogChange, LogPoint,
+    LogSummary, Member, Membership, MemoryLog, Message, Output, PeerId, Placed, Refusal, Report, Role, ServerId,
+    Soundness, Start,
+};
+
+fn accepting(world: &mut World, slot: usize) -> Result<(), Refusal> {
+    world.with(slot, |participant, turn| participant.group().unwrap().check_accepting(turn)).unwrap()
+}
+
+#[test]
+fn an_idle_group_has_no_deadline_and_keeps_its_leader() {
+    let mut world = idle_world(1);
+    let (elections, leader) = (world.counts["election"], world.leader().unwrap());
+    world.run_for(30_000 * MS);
+    settle(&mut world, 0);
+    let before = world.oracle.acknowledged.len();
+    world.input(leader, Input::Write);
+    world.expect("a write", 20 * MS, |world| world.oracle.acknowledged.len() > before);
+    settle(&mut world, 50 * MS);
+    assert_eq!(world.counts["election"], elections);
+}
+
+#[test]
+fn a_leader_that_was_paused_serves_nobody() {
+    let mut world = idle_world(2);
+    let leader = world.leader().unwrap();
+    world.pause(leader, 5000 * MS);
+    world.run_for(1100 * MS);
+    assert_eq!(accepting(&mut world, leader), Err(Refusal::NoQuorum));
+}
+
+#[test]
+fn a_leader_with_too_much_in_flight_accepts_nothing_but_still_proposes() {
+    let mut world = idle_world(3);
+    let leader = world.leader().unwrap();
+    let propose = |world: &mut World| {
+        world.with(leader, |it, _| it.group_mut().unwrap().propose(Bytes::from(vec![0; 2000]))).unwrap()
+    };
+    assert_eq!(accepting(&mut world, leader), Ok(()));
+    propose(&mut world).unwrap();
+    assert_eq!(accepting(&mut world, leader), Err(Refusal::Busy));
+    propose(&mut world).unwrap();
+    assert_eq!(accepting(&mut world, (leader + 1) % 3), Err(Refusal::NotLeader));
+}
+
+#[test]
+fn a_transfer_goes_to_the_server_that_qualifies() {
+    let mut world = idle_world(4);
+    let leader = world.leader().unwrap();
+    let (next, id) = ((leader + 2) % 3, world.servers[(leader + 2) % 3].id);
+    let mut transfer =
+        |to| world.with(leader, |it, turn| it.group_mut().unwrap().transfer_leadership(turn, |it| it == to));
+    assert_eq!(transfer(ServerId(1)), Some(Err(Refusal::NoSuccessor)));
+    assert_eq!(transfer(id), Some(Ok(id)));
+    world.drain(leader);
+    world.expect("the successor serves", 50 * MS, |world| world.servers[next].is_serving());
+}
+
+#[test]
+fn a_reluctant_server_lets_another_one_win() {
+    for offset in [1, 2] {
+        let mut world = idle_world(6);
+        let leader = world.leader().unwrap();
+        world.process((leader + offset) % 3).liveness.set_reluctant(true);
+        world.kill(leader);
+        world.expect("the other serves", 500 * MS, |world| world.servers[(leader + 3 - offset) % 3].is_serving());
+    }
+}
+
+#[test]
+fn a_follower_whose_disk_stalls_holds_a_limited_backlog() {
+    let mut world = idle_world(7);
+    let follower = (world.leader().unwrap() + 1) % 3;
+    // No other write begins while this one seems to be in progress.
+    world.process(follower).writing.push(LogChange::Remove(PeerId(5)));
+    world.set_load(Some(5 * MS));
+    world.expect("many writes", 5000 * MS, |world| world.oracle.acknowledged.len() > 400);
+    assert!(world.process(follower).settings.budget.used_bytes() < 4 * 2000 + 400);
+    world.input(follower, Input::Written);
+    settle(&mut world, 3000 * MS);
+}
+
+#[test]
+fn a_leader_that_ends_resigns_and_removes_its_log() {
+    let mut world = idle_world(8);
+    let leader = world.leader().unwrap();
+    let group = world.servers[leader].group().unwrap();
+    let (peer, resigned) = (group.identity().peer, Leadership { leads: false, ..group.leadership().unwrap() });
+    let outputs = world.process(leader).participant.take().unwrap().end();
+    assert_eq!(outputs, [Output::Serving(false), Output::Announce(resigned), Output::Log(LogChange::Remove(peer))]);
+}
+
+#[test]
+fn slow_disks_finish_an_election() {
+    for seed in 0..10 {
+        let mut world = idle_world(seed);
+        world.servers.iter_mut().for_each(|server| server.is_disk_slow = true);
+        world.kill(world.leader().unwrap());
+        world.expect("a leader", 8000 * MS, |world| world.servers.iter().any(|server| server.is_serving()));
+    }
+}
+
+#[test]
+fn a_replica_that_lags_gets_entries_within_the_limit_and_a_mark_beyond_it() {
+    for (messages, marks) in [(8, 0), (40, 1)] {
+        let mut world = idle_world(5);
+        let leader = world.leader().unwrap();
+        let (away, before) = ((leader + 1) % 3, world.counts.get("mark installed").copied().unwrap_or(0));
+        world.kill(away);
+        for _ in 0..messages {
+            world.run_for(30 * MS);
+            world.input(leader, Input::Write);
+        }
+        world.run_for(30 * MS);
+        let mark = world.servers[leader].group().unwrap().mark().unwrap();
+        world.servers[leader].files.mark = Some((mark.clone(), world.process(leader).values.clone()));
+        world.with(leader, |participant, _| participant.handle_mark_durable(&mark, crate::Retention::ForMembers));
+        world.drain(leader);
+        world.start(away);
+        settle(&mut world, 2000 * MS);
+        assert_eq!(world.counts.get("mark installed").copied().unwrap_or(0) - before, marks, "{messages} messages");
+    }
+}
+
+#[test]
+fn only_an_unclean_restart_of_the_machine_causes_doubt() {
+    let (disk, log, mut rng) = (Arc::new(SimDisk::new(0)), MemoryLog::default(), Rng::seeded(0));
+    let mut start = |machine_boot, syncs_entries| {
+        let start = Start { time: Timestamp::EPOCH, syncs_entries, machine_boot };
+        Soundness::start(disk.clone(), Path::new("/raft"), &log, start, &mut rng).unwrap()
+    };
+    let mut first = start(1, false);
+    assert_eq!(first.evidence(), Some(Evidence::NewServer));
+    first.record(&[Fact::Closed(STREAM, GroupId(4)), Fact::Closed(STREAM, GroupId(3))]).unwrap();
+    assert_eq!(start(1, false).evidence(), None);
+    assert_eq!(start(2, false).evidence(), Some(Evidence::MachineRestarted));
+    start(2, false).stop(&log).unwrap();
+    assert_eq!(start(3, true).evidence(), None);
+    let last = start(4, true);
+    assert_eq!((last.evidence(), last.server(), last.closed(STREAM)), (None, first.server(), GroupId(4)));
+    assert!(last.boot() > first.boot());
+    // A server that may have forgotten a closing must not be taken for the one that promised it.
+    assert!(disk.flip(Path::new("/raft/doubt"), 3, 1));
+    assert_ne!(start(4, true).server(), first.server());
+}
+
+fn voters(index: u64, servers: [u64; 3]) -> Membership {
+    let members = servers.map(|id| Member { peer: PeerId(id), server: ServerId(id), role: Role::Voter });
+    Membership { index, version: 0, members: members.into() }
+}
+
+/// Returns the decision when servers 1 and 2, of five, report that they have closed the group.
+fn judge(is_sound: bool, memberships: &[Membership]) -> ArbiterOutput {
+    let founder = Founder { server: ServerId(1), boot: Boot(1) };
+    let mut assignment = Assignment::new(STREAM, GroupId(1), founder, (1..=5).map(ServerId).collect());
+    assignment.apply_placed(Placed { group: GroupId(1), membership: voters(3, [1, 2, 3]) });
+    let mut arbiter = Arbiter::new(Arc::new(assignment), Moment::default(), &mut Rng::seeded(0));
+    loop {
+        let now = arbiter.next_deadline();
+        match arbiter.poll_output() {
+            None => arbiter.handle_deadline(now),
+            Some(ArbiterOutput::Send(server @ ServerId(1 | 2), Message::Query { group, round, .. })) => {
+                let end = LogPoint { term: 2, index: 10 + server.0 };
+                let log = Some(LogSummary { group, end, is_sound, memberships: memberships.to_vec() });
+                arbiter.handle_report(
+                    now,
+                    server,
+                    Report { round, boot: Boot(9), is_closed: true, leads: false, peer: None, log },
+                );
+            }
+            Some(ArbiterOutput::Send(..)) => {}
+            Some(decision) => return decision,
+        }
+    }
+}
+
+#[test]
+fn the_arbiter_needs_all_servers_or_a_sound_quorum_of_the_latest_members() {
+    let begin = ArbiterOutput::Begin { founder: Founder { server: ServerId(2), boot: Boot(9) }, is_lossless: true };
+    let missing = ArbiterOutput::Missing((3..=5).map(ServerId).collect());
+    assert_eq!(judge(true, &[voters(3, [1, 2, 3])]), begin);
+    assert_eq!(judge(false, &[voters(3, [1, 2, 3])]), missing);
+    assert_eq!(judge(true, &[voters(3, [1, 2, 3]), voters(8, [2, 4, 5])]), missing);
+}

@@ -1,0 +1,322 @@
+//! What the engine does when files are damaged or a sync fails, and what the log makes of it.
+
+use std::fs;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::SeqCst;
+
+use clock::Rng;
+use raft_group::{
+    Boot, EngineLog, EngineSettings, Entry, Error, Evidence, GroupId, LogChange, LogIdentity, LogPoint, LogState,
+    LogWrite, MemoryLog, Payload, PeerId, RaftLog, StoredLog, StreamId,
+};
+use tempfile::TempDir;
+
+use crate::failing::{FailingDisk, Switches};
+
+const SIZES: EngineSettings = EngineSettings { file_bytes: 8 << 10, purge_bytes: 32 << 10 };
+
+struct Place {
+    root: TempDir,
+    switches: Arc<Switches>,
+}
+
+impl Place {
+    fn new() -> Self {
+        Self { root: tempfile::tempdir().unwrap(), switches: Arc::default() }
+    }
+
+    /// Creates a log of four files, in which peer 1 has 28 entries.
+    fn filled() -> Self {
+        let place = Self::new();
+        let log = place.open();
+        (1..28).for_each(|index| log.write(&[unsynced(index)]).unwrap());
+        log.write(&[append(1, 28)]).unwrap();
+        assert_eq!(place.files("raftlog").len(), 4);
+        place
+    }
+
+    /// A child that another test is starting shares the locks of this process for a moment, so this waits for them.
+    fn open(&self) -> EngineLog {
+        loop {
+            match self.try_open() {
+                Ok(log) => return log,
+                Err(error) => assert!(error.to_string().contains("lock"), "{error}"),
+            }
+            std::thread::yield_now();
+        }
+    }
+
+    fn try_open(&self) -> Result<EngineLog, Error> {
+        EngineLog::open(Arc::new(FailingDisk(self.switches.clone())), self.root.path(), SIZES)
+    }
+
+    fn files(&self, extension: &str) -> Vec<PathBuf> {
+        let paths = fs::read_dir(self.root.path().join("log")).unwrap().map(|entry| entry.unwrap().path());
+        let mut paths: Vec<_> = paths.filter(|path| path.extension().is_some_and(|its| its == extension)).collect();
+        paths.sort();
+        paths
+    }
+
+    fn contents(&self, directory: &str) -> Vec<Vec<u8>> {
+        let entries = fs::read_dir(self.root.path().join(directory)).into_iter().flatten();
+        entries.map(|entry| fs::read(entry.unwrap().path()).unwrap()).collect()
+    }
+
+    fn edit(&self, file: usize, change: impl FnOnce(&mut Vec<u8>)) {
+        let path = &self.files("raftlog")[file];
+        let mut bytes = fs::read(path).unwrap();
+        change(&mut bytes);
+        fs::write(path, bytes).unwrap();
+    }
+
+    /// Returns the evidence, and the last entry of peer 1 before any gap.
+    fn recover(&self) -> (Option<Evidence>, u64) {
+        let log = self.open();
+        let entries = load(&log).pop().map(|stored| stored.entries).unwrap_or_default();
+        assert!(entries.iter().zip(1..).all(|(found, index)| *found == entry(1, index)));
+        (log.loss(), entries.len() as u64)
+    }
+}
+
+/// In a thread of its own, because the engine caches one block for each thread without noting its log.
+fn load(log: &dyn RaftLog) -> Vec<StoredLog> {
+    std::thread::scope(|scope| {
+        scope.spawn(|| log.states().into_iter().map(|it| log.load(it)).collect()).join().unwrap()
+    })
+}
+
+fn entry(term: u64, index: u64) -> Entry {
+    Entry {
+        point: LogPoint { term, index },
+        payload: Payload::Data(format!("<{term:03}/{index:04}>").repeat(100).into()),
+    }
+}
+
+fn change(peer: u64, term: u64, start: u64, last: u64, entries: Vec<Entry>) -> LogChange {
+    let identity = LogIdentity { stream: StreamId(peer), group: GroupId(peer), peer: PeerId(peer), boot: Boot(1) };
+    let state =
+        LogState { identity, term, vote: Some(PeerId(9)), commit: start, start: LogPoint { term, index: start }, last };
+    LogChange::Write(LogWrite { number: 0, state, compacts: start > 0, must_sync: !entries.is_empty(), entries })
+}
+
+fn append(peer: u64, index: u64) -> LogChange {
+    change(peer, 1, 0, index, vec![entry(1, index)])
+}
+
+fn unsynced(index: u64) -> LogChange {
+    let mut change = append(1, index);
+    if let LogChange::Write(write) = &mut change {
+        write.must_sync = false;
+    }
+    change
+}
+
+#[test]
+fn one_sync_serves_all_groups() {
+    let place = Place::new();
+    let log = place.open();
+    let (syncs, position) = (place.switches.syncs.load(SeqCst), log.synced_position());
+    log.write(&(1..=1000).map(|peer| append(peer, 1)).collect::<Vec<_>>()).unwrap();
+    assert_eq!(place.switches.syncs.load(SeqCst), syncs + 1);
+    assert!(log.synced_position() > position);
+    assert_eq!(log.states().len(), 1000);
+    assert!(place.try_open().is_err_and(|error| error.to_string().contains("lock")));
+}
+
+#[test]
+fn after_a_failed_sync_no_writer_succeeds() {
+    let place = Place::filled();
+    let log = place.open();
+    let position = log.synced_position();
+    place.switches.fails_next_sync.store(true, SeqCst);
+    std::thread::scope(|scope| {
+        for peer in 2..10 {
+            let log = &log;
+            scope.spawn(move || {
+                assert!(log.write(&[append(peer, 1)]).unwrap_err().to_string().contains("the device failed"))
+            });
+        }
+    });
+    assert!(
+        log.sync().is_err() && log.purge().is_err() && log.erase_compacted().is_err() && log.sync_position().is_err()
+    );
+    assert_eq!(log.synced_position(), position);
+    drop(log);
+
+    // The batch whose sync failed is only in the cache, so the next start writes it again.
+    let before = place.switches.written_bytes.load(SeqCst);
+    let log = place.open();
+    assert_eq!(place.switches.written_bytes.load(SeqCst) - before, log.synced_position() - position);
+    assert!(log.synced_position() > position + 1000 && log.loss().is_none());
+}
+
+#[test]
+fn a_full_disk_stops_the_log_and_loses_nothing() {
+    let place = Place::filled();
+    let log = place.open();
+    place.switches.is_full.store(true, SeqCst);
+    assert!(matches!(log.write(&[append(1, 29)]), Err(Error::Stopped { .. })));
+    place.switches.is_full.store(false, SeqCst);
+    assert!(log.write(&[append(1, 29)]).is_err());
+    drop(log);
+    assert_eq!(place.recover(), (None, 28));
+}
+
+#[test]
+fn a_torn_tail_is_harmless_and_kept() {
+    let place = Place::filled();
+    place.edit(3, |bytes| bytes.extend(b"half of a batch that was never synced"));
+    assert_eq!(place.recover(), (None, 28));
+    assert_eq!(place.contents("quarantine"), [b"half of a batch that was never synced"]);
+}
+
+#[test]
+fn a_power_failure_within_a_write_is_no_evidence() {
+    for round in 0..12 {
+        let place = Place::filled();
+        let (record, length) = (place.root.path().join("synced"), fs::read(&place.files("raftlog")[3]).unwrap().len());
+        let before = fs::read(&record).unwrap();
+        place.open().write(&[append(1, 29)]).unwrap();
+        fs::write(&record, before).unwrap();
+        // The file ends within the batch, or has its length and lacks some of its sectors.
+        let at = length + [0, 5, 16, 400, 1020, 1040][round / 2];
+        place.edit(3, |bytes| {
+            if round % 2 == 0 { bytes.truncate(at) } else { bytes[at..].iter_mut().take(512).for_each(|it| *it = 0) }
+        });
+        assert_eq!(place.recover(), (None, 28), "round {round}");
+    }
+}
+
+#[test]
+fn a_truncated_log_is_evidence_until_the_first_write() {
+    let place = Place::filled();
+    place.edit(3, |bytes| bytes.truncate(bytes.len() - 1));
+    assert_eq!(place.recover(), (Some(Evidence::LogTruncated), 27));
+    // The process may have died before it recorded the doubt.
+    assert!(place.recover().0.is_some());
+    place.open().write(&[append(1, 28)]).unwrap();
+    assert_eq!(place.recover(), (None, 28));
+}
+
+#[test]
+fn every_missing_file_is_evidence() {
+    for (file, end) in [(0, 0), (1, 8), (2, 16), (3, 24)] {
+        let place = Place::filled();
+        fs::remove_file(&place.files("raftlog")[file]).unwrap();
+        assert_eq!(place.recover(), (Some(Evidence::FileMissing), end), "file {file}");
+        assert_eq!(place.contents("quarantine").len(), [0, 2, 1, 0][file]);
+    }
+    let place = Place::filled();
+    fs::remove_file(place.root.path().join("synced")).unwrap();
+    assert_eq!(place.recover(), (Some(Evidence::FileDamaged), 28));
+}
+
+#[test]
+fn no_damaged_byte_goes_unnoticed() {
+    let mut rng = Rng::seeded(1);
+    let (mut refused, mut unreadable) = (0, 0);
+    for round in 0..24 {
+        let (place, file) = (Place::filled(), round % 4);
+        let size: usize = place.contents("log").iter().map(Vec::len).sum();
+        place.edit(file, |bytes| {
+            // The head of the file, the head of a batch, the end of the last batch, anywhere.
+            let at = [3, 75, bytes.len() - 6]
+                .get(round / 4)
+                .copied()
+                .unwrap_or(100 + rng.below(bytes.len() as u64 - 100) as usize);
+            bytes[at] ^= 0x10;
+        });
+        let (loss, end) = place.recover();
+        assert!(end < 28 && end >= file as u64 * 8, "round {round}: {loss:?}, the log ends at {end}");
+        assert!(loss.is_some() || place.open().states()[0].last == 28, "round {round}: a shorter log seems whole");
+        let kept: usize = [place.contents("log"), place.contents("quarantine")].iter().flatten().map(Vec::len).sum();
+        assert!(kept >= size, "round {round}: bytes were destroyed");
+        refused += u32::from(loss == Some(Evidence::FileDamaged));
+        unreadable += u32::from(loss.is_none());
+    }
+    assert!(refused > 0 && unreadable > 0, "{refused} and {unreadable}");
+}
+
+#[test]
+fn erasing_removes_compacted_bytes_from_all_files() {
+    let place = Place::filled();
+    let log = place.open();
+    let holds = |text: &[u8]| place.contents("log").iter().any(|bytes| bytes.windows(text.len()).any(|it| it == text));
+    // The second time, the entry is among those that the first erasure has moved.
+    for (start, text) in [(10, b"<001/0010>"), (20, b"<001/0020>")] {
+        log.write(&[change(1, 1, start, 28, Vec::new())]).unwrap();
+        assert!(holds(text));
+        log.erase_compacted().unwrap();
+        assert!(!holds(text));
+    }
+    drop(log);
+    let log = place.open();
+    assert_eq!((log.loss(), &load(&log)[0].entries), (None, &(21..=28).map(|index| entry(1, index)).collect()));
+    drop(log);
+    fs::remove_file(place.files("rewrite").last().unwrap()).unwrap();
+    assert_eq!(place.open().loss(), Some(Evidence::FileMissing));
+}
+
+#[test]
+fn purging_names_the_peers_that_need_a_mark() {
+    let place = Place::new();
+    let log = place.open();
+    (1..=100).for_each(|index| log.write(&[unsynced(index)]).unwrap());
+    assert_eq!(log.purge().unwrap(), [PeerId(1)]);
+    let before = log.used_bytes();
+    log.write(&[change(1, 1, 99, 100, Vec::new())]).unwrap();
+    assert_eq!(log.purge().unwrap(), []);
+    assert!(log.used_bytes() < before / 3);
+}
+
+#[test]
+fn both_logs_agree_on_random_changes() {
+    for seed in 0..4 {
+        let (place, model, mut rng) = (Place::new(), MemoryLog::default(), Rng::seeded(seed));
+        let mut log = place.open();
+        // Peer, term, start, last.
+        let mut peers = [1, 2, 3].map(|peer| (peer, 1, 0, 0));
+        for step in 0..80 {
+            let mut batch = Vec::new();
+            for _ in 0..=rng.below(3) {
+                let (peer, term, start, last) = &mut peers[rng.below(3) as usize];
+                let mut first = *last + 1;
+                match rng.below(12) {
+                    0 => (*term, first) = (*term + 1, *start + 1 + rng.below(*last - *start + 1)),
+                    1 | 2 => *start += rng.below(*last - *start + 1),
+                    // A mark is installed, within the log or far beyond it.
+                    3 => {
+                        *start += 1 + rng.below(2 * (*last - *start) + 5);
+                        (*term, first) = (*term + 1, *start + 1);
+                    }
+                    4 => {
+                        batch.push(LogChange::Remove(PeerId(*peer)));
+                        (*peer, *start, first) = (*peer + 3, 0, 1);
+                    }
+                    _ => {}
+                }
+                *last = first - 1 + rng.below(4);
+                batch.push(change(
+                    *peer,
+                    *term,
+                    *start,
+                    *last,
+                    (first..=*last).map(|index| entry(*term, index)).collect(),
+                ));
+            }
+            log.write(&batch).unwrap();
+            model.write(&batch).unwrap();
+            match rng.below(16) {
+                0..=3 => drop(log.purge().unwrap()),
+                4 => log.erase_compacted().unwrap(),
+                5 | 6 => {
+                    drop(log);
+                    log = place.open();
+                }
+                _ => continue,
+            }
+            assert!(log.loss().is_none() && load(&log) == load(&model), "seed {seed}, step {step}");
+        }
+    }
+}
