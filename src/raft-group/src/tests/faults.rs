@@ -187,13 +187,17 @@ impl World {
         let slots = 0..self.servers.len();
         let survives = match self.profile.storage {
             Storage::Synced => true,
-            Storage::Lazy => {
-                slots.clone().any(|slot| self.has_copy(slot) && self.servers[slot].files.log.sync().is_ok())
-            }
+            Storage::Lazy => slots.clone().any(|slot| self.has_copy(slot) && self.sync_log(slot)),
             Storage::Memory => false,
         };
         slots.filter(|_| survives).for_each(|slot| self.cut_power(slot));
         survives
+    }
+
+    fn sync_log(&self, slot: usize) -> bool {
+        // A failure here would stop the server only at its next write, possibly after the faults have ended.
+        self.servers[slot].files.log.heal();
+        self.servers[slot].files.log.sync().is_ok()
     }
 
     fn may_restart(&self, slot: usize) -> bool {

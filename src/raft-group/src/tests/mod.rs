@@ -1,6 +1,6 @@
 //! A simulation of whole clusters, and tests of the parts that it reaches too rarely.
 //!
-//! `RAFT_SEEDS=10000` runs more seeds, `RAFT_SEED=7` only that one, with its log.
+//! `RAFT_SEEDS=10000` runs more seeds, from `RAFT_FIRST_SEED` on. `RAFT_SEED=7` runs only that one, with its log.
 
 mod faults;
 mod hostile;
@@ -35,7 +35,8 @@ fn attempt(seed: u64, is_verbose: bool) -> Result<Outcome, String> {
 #[test]
 fn every_seed_keeps_the_invariants() {
     let only = variable("RAFT_SEED");
-    let seeds = only.map_or(0..variable("RAFT_SEEDS").unwrap_or(SEEDS), |seed| seed..seed + 1);
+    let first = variable("RAFT_FIRST_SEED").unwrap_or(0);
+    let seeds = only.map_or(first..first + variable("RAFT_SEEDS").unwrap_or(SEEDS), |seed| seed..seed + 1);
     let (mut counts, mut failures, mut failovers) = (BTreeMap::new(), Vec::new(), Vec::new());
     for seed in seeds.clone() {
         match attempt(seed, only.is_some()) {
