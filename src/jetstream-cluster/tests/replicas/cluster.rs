@@ -89,6 +89,8 @@ pub(crate) struct Cluster {
     pub(crate) pictures: Vec<Picture>,
     /// Every message of a committed round, by sequence, read from the log alone.
     pub(crate) history: BTreeMap<u64, StoredMessage>,
+    /// Whether some rounds take several entries although they are short.
+    pub(crate) splits_entries: bool,
     pub(crate) cut_rounds: u64,
 }
 
@@ -115,6 +117,7 @@ impl Cluster {
             sent: Vec::new(),
             pictures: Vec::new(),
             history: BTreeMap::new(),
+            splits_entries: false,
             cut_rounds: 0,
         };
         [0, 0, 1, 1, 2, 2].into_iter().for_each(|server| cluster.mark(server));
@@ -184,7 +187,14 @@ impl Cluster {
         let has_changes = leader.recorded_bytes() > 0;
         let entries = leader.take_entries(now);
         assert_eq!(has_changes, !entries.is_empty());
-        entries.into_iter().for_each(|bytes| self.push(bytes));
+        for bytes in entries {
+            let mut entry = Entry::decode(&bytes).expect("valid");
+            if self.splits_entries && entry.changes.len() > 1 && self.below(3) == 0 {
+                let changes = entry.changes.drain(..entry.changes.len() / 2).collect();
+                self.push(Entry { is_continued: true, time: entry.time, changes }.encode());
+            }
+            self.push(entry.encode());
+        }
         has_changes
     }
 
@@ -302,10 +312,6 @@ impl Cluster {
         let applied = self.followers[server].take().expect("it follows");
         let parts = LeaderParts { applied, created: START, account: "A".to_owned(), domain: None };
         self.with_turn(|leader, turn| *leader = Some(Leader::new(parts, turn).expect("the disk works")));
-    }
-
-    pub(crate) fn uncommitted(&self) -> usize {
-        self.log.len() - self.pictures.len()
     }
 
     /// The committed state.

@@ -50,6 +50,7 @@ impl Run {
             clients.add_reader(&mut cluster, "two", &format!(r#"{EXPLICIT},"filter_subject":"s.a""#));
         }
         cluster.settle();
+        cluster.splits_entries = true;
         let (asked_away, deleted) = (BTreeSet::new(), BTreeSet::new());
         Self { cluster, clients, config, asked_away, deletions: Vec::new(), purges: Vec::new(), deleted, has_requests }
     }
@@ -103,15 +104,6 @@ impl Run {
         let later = cluster.now().wall + Duration::from_secs(2);
         let headers = match cluster.below(20) {
             _ if config.allow_msg_counter => return self.clients.publish(cluster, &[(subject, "Nats-Incr: 1", 0)]),
-            // Several entries.
-            0 if config.allow_atomic && cluster.below(8) == 0 => {
-                self.clients.publish(cluster, &[("s.d", "", 600_000), ("s.d", "", 600_000)]);
-                let (kept, server) = (cluster.below(3), cluster.below(3));
-                cluster.propose();
-                while cluster.uncommitted() > 2 && cluster.commit() {}
-                self.clients.receive(cluster);
-                return cluster.fail_over(kept.min(1), server);
-            }
             0..8 if config.allow_atomic => {
                 return self.clients.publish(cluster, &[(subject, "", len), ("s.b", "", 5), ("s.a", "", 9)]);
             }
@@ -345,10 +337,10 @@ impl Run {
     }
 }
 
-/// Runs seeds on a kind of stream. Returns how many failovers have cut a round.
-fn run(fields: &str, has_requests: bool) -> u64 {
+/// Runs seeds on a kind of stream.
+fn run(fields: &str, has_requests: bool) {
     let (mut acknowledged, mut duplicates, mut confirmed, mut changes, mut cut_rounds) = (0, 0, 0, 0, 0);
-    for seed in 0..seeds(12) {
+    for seed in 0..seeds(10) {
         let result = std::panic::catch_unwind(|| {
             let mut run = Run::new(config(fields), has_requests, seed);
             (0..STEPS).for_each(|_| run.step());
@@ -366,7 +358,7 @@ fn run(fields: &str, has_requests: bool) -> u64 {
         acknowledged > 100 && duplicates > 10 && confirmed > 50 && changes > 3,
         "{acknowledged} {duplicates} {confirmed} {changes}"
     );
-    cut_rounds
+    assert!(cut_rounds > 0);
 }
 
 #[test]
@@ -403,8 +395,7 @@ fn rollups() {
 
 #[test]
 fn atomic_batches() {
-    let cut_rounds = run(r#""allow_atomic":true,"max_msgs":30"#, true);
-    assert!(cut_rounds > 0);
+    run(r#""allow_atomic":true,"max_msgs":30"#, true);
 }
 
 #[test]

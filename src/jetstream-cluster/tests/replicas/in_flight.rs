@@ -108,6 +108,23 @@ fn the_ids_of_a_batch_that_was_taken_back_do_not_count_on_the_next_leader() {
 }
 
 #[test]
+fn a_batch_of_several_entries_is_stored_completely_or_not_at_all() {
+    for (kept, msgs) in [(1, 1), (2, 3)] {
+        let (cluster, payload) = (&mut Cluster::new(&config(r#""allow_atomic":true"#), 0), "x".repeat(530_000));
+        for place in ["1", "2\r\nNats-Batch-Commit: 1"] {
+            let headers = format!("Nats-Batch-Id: b\r\nNats-Batch-Sequence: {place}");
+            cluster.handle(InputKind::Publish, ("s.a", ""), &headers, &payload);
+        }
+        cluster.propose();
+        cluster.fail_over(kept, 0);
+        publish(cluster, "s.b", "");
+        cluster.propose();
+        cluster.commit();
+        assert_eq!((cluster.picture().state.msgs, cluster.cut_rounds), (msgs, u64::from(kept == 1)));
+    }
+}
+
+#[test]
 fn a_follower_responds_to_direct_gets() {
     let cluster = &mut Cluster::new(&config(""), 1);
     cluster.handle(InputKind::Publish, ("s.a", "r"), "", "it");

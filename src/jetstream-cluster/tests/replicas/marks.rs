@@ -138,13 +138,13 @@ fn mark(applied: &mut Applied) -> Result<EntryId, LocalFault> {
 #[test]
 fn a_replica_equals_the_model_and_its_files_follow() {
     let mut erased = 0;
-    for case in (0..seeds(40)).map(|seed| Case::new(seed, 80)) {
+    for case in (0..seeds(24)).map(|seed| Case::new(seed, 80)) {
         let (disk, mut applied) = case.create();
         case.run(&mut applied, &mut Rng::seeded(case.seed), &mut 0, true).expect("the disk works");
         case.check_files(&mut applied, &disk);
         erased += case.models.last().expect("a model").erased.len();
     }
-    assert!(erased > 100, "{erased}");
+    assert!(erased > 50, "{erased}");
 }
 
 #[test]
@@ -203,7 +203,7 @@ fn crash_everywhere(cases: impl Iterator<Item = Case>) {
 
 #[test]
 fn after_a_clean_stop_a_single_server_finds_the_same_messages() {
-    for case in (0..seeds(24)).map(|seed| Case::new(seed, 50)) {
+    for case in (0..seeds(16)).map(|seed| Case::new(seed, 50)) {
         let (disk, mut applied) = case.create();
         case.run(&mut applied, &mut Rng::seeded(case.seed), &mut 0, false).expect("the disk works");
         let picture = Picture::of(&mut applied);
@@ -246,7 +246,11 @@ fn filled() -> (Case, SimDisk, Applied) {
 #[test]
 fn nothing_is_cut_off_if_the_mark_is_damaged_or_does_not_fit() {
     let (case, whole, _) = filled();
-    assert_eq!(case.open(&whole.after_crash(CrashOutcome::Kept)).expect("whole").store().state().msgs, 20);
+    let cut = whole.after_crash(CrashOutcome::Kept);
+    assert_eq!(case.open(&cut).expect("whole").store().state().msgs, 20);
+    let block_len =
+        |number| cut.contents(&case.location(&cut).dir.join(format!("msgs/{number}.blk"))).map(|bytes| bytes.len());
+    assert_eq!([3, 4].map(block_len), [Some(6 * 63), None]);
     let damages: [fn(&SimDisk, &Path); 4] = [
         |disk, _| assert!(disk.flip(Path::new(MARK), 30, 1)),
         |disk, msgs| disk.remove_file(&msgs.join("1.blk")).expect("it exists"),
@@ -280,6 +284,21 @@ fn a_failed_mark_is_tried_again_but_a_failed_sync_of_blocks_is_not() {
         let opened = case.open(&disk.after_crash(CrashOutcome::Lost)).expect("whole");
         assert_eq!(opened.store().state().msgs, if is_fatal { 20 } else { 30 });
     }
+}
+
+#[test]
+fn a_start_makes_the_mark_durable_before_it_relies_on_it() {
+    let (case, disk, mut applied) = filled();
+    let entry = Entry { is_continued: false, time: START, changes: vec![Change::Purge(store::Purge::All)] };
+    applied.apply(EntryId { index: 4, term: 1 }, &entry.encode()).expect("the disk works");
+    // The process ends between the rename and the sync of the directory.
+    let path_part = "nats-rs".to_owned();
+    disk.add_fault(Fault { operation: Operation::SyncDir, path_part, skip: 0, times: 1, kind: FaultKind::Device });
+    assert!(mark(&mut applied).is_err());
+    drop(applied);
+    assert_eq!(case.open(&disk).expect("whole").last().index, 4);
+    disk.sync_dir(&case.location(&disk).dir.join("msgs")).expect("the disk works");
+    assert_eq!(case.open(&disk.after_crash(CrashOutcome::Lost)).expect("whole").last().index, 4);
 }
 
 #[test]

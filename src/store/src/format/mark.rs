@@ -135,13 +135,11 @@ impl Mark {
             Ok(SourceEntry { name: bytes(cursor)?, seq: number(cursor)?, identity: bytes(cursor)? })
         })?;
         let side = MarkedSide { aging, expiries, schedules, sources: (Sources { stamp, entries }, is_current) };
-        Ok(Self {
-            index,
-            tail_len,
-            side,
-            erasing: list(cursor, number)?,
-            replica: cursor.counted("the replica")?.to_vec(),
-        })
+        let (erasing, replica) = (list(cursor, number)?, cursor.counted("the replica")?.to_vec());
+        if cursor.remaining() > 0 {
+            return Err(FormatError::Inconsistent { what: "the mark is longer than its fields" });
+        }
+        Ok(Self { index, tail_len, side, erasing, replica })
     }
 }
 
