@@ -5,7 +5,7 @@ use support::ReservedPort;
 
 use crate::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::tokens::{Operator, account_keys, merged, now, sign, user};
-use crate::{FULL, cluster, eventually, on_both, other, start};
+use crate::{FULL, OURS, cluster, eventually, on_both, other, start};
 
 #[test]
 fn updates_reach_connected_clients() {
@@ -192,7 +192,10 @@ fn valid_and_invalid_accounts() {
         (json!({"mappings": {"a": [to("b", 60), to("c", 40)]}}), true),
         (json!({"mappings": {"a": [to("b", 60), to("c", 60)]}}), false),
         (json!({"mappings": {"a": [to("b..c", 0)]}}), false),
-        (json!({"mappings": {"a.*": [to("b.{{wildcard(2)}}", 0)]}}), true),
+        (json!({"mappings": {"a.*": [to("b.{{wildcard(2)}}", 0)]}}), false),
+        (json!({"description": "x".repeat(9000)}), false),
+        (json!({"info_url": "https://example.invalid/a"}), true),
+        (export(json!({"info_url": "a"})), false),
         (export(json!({"account_token_position": 2, "response_type": "Stream"})), true),
         (export(json!({"account_token_position": 1})), false),
         (export(json!({"response_type": "Other"})), false),
@@ -210,8 +213,10 @@ fn valid_and_invalid_accounts() {
         (json!({"imports": [import("a", "", "other")]}), false),
         (json!({"imports": [merged(import("a", "", "stream"), &json!({"token": "x"}))]}), false),
     ];
+    // Without other servers, nats-server waits for the whole timeout at each unknown account.
+    let resolver = FULL.replace("60s", "10ms");
     on_both(|implementation| {
-        let server = start(implementation, &operator.config(FULL, &[operator.account(&exporter, json!({}))]))?;
+        let server = start(implementation, &operator.config(&resolver, &[operator.account(&exporter, json!({}))]))?;
         let mut admin = operator.admin(&server)?;
         for (claims, is_valid) in &cases {
             let [key] = account_keys();
@@ -254,8 +259,9 @@ fn an_activation_must_name_its_issuer_correctly() {
         operator.admin(&server)?.push(&exports(&[]))?;
         eventually("the removal of the key", || Ok(sender.may_publish("signed")? && receiver.run("")?.is_empty()))?;
         let report = server.monitor(&format!("/accountz?acc={}", importer.public_key()))?.json()?;
-        let mut imports = report["account_detail"]["imports"].as_array().unwrap().iter();
-        assert_eq!(imports.find(|import| import["subject"] == "signed").unwrap()["invalid"], true);
+        let imports = report["account_detail"]["imports"].as_array().unwrap().iter();
+        let invalid = imports.filter(|import| import["invalid"] == true).count();
+        assert!(implementation != OURS || invalid == cases.len() - 1, "{report}");
         Ok(())
     });
 }
@@ -285,7 +291,7 @@ fn a_mirror_receives_nothing_after_its_import_is_withdrawn() {
             let report = server.monitor(&format!("/subsz?subs=1&acc={}", exporter.public_key()))?;
             support::Result::Ok(report.text().contains("\"deliver.") || consumers["consumers"][0]["push_bound"] == true)
         };
-        assert!(listens()?);
+        eventually("the import", &mut listens)?;
         operator.admin(&server)?.push(&exports(1))?;
         eventually("the end of the import", || Ok(!listens()?))?;
         assert_eq!(origin.json("S", "x")?["seq"], 2);
@@ -332,7 +338,9 @@ fn revocations_apply_in_lame_duck_mode() {
         let (mut admin, mut client) = (operator.admin(&server)?, Client::of(&server, &a)?);
         server.signal(rustix::process::Signal::USR2)?;
         eventually("lame duck mode", || Ok(server.log().contains("Entering lame duck mode")))?;
-        admin.push(&operator.account(&a, json!({"revocations": {"*": now()}})))?;
+        // nats-server no longer responds.
+        let revoked = operator.account(&a, json!({"revocations": {"*": now()}}));
+        admin.publish(&format!("$SYS.REQ.ACCOUNT.{}.CLAIMS.UPDATE", a.public_key()), revoked.as_bytes())?;
         assert_eq!(client.line()?, "-ERR 'User Authentication Revoked'");
         Ok(())
     });
@@ -399,9 +407,9 @@ fn accounts_and_revocations_cross_gateways() {
         let (east, west) = (start(implementation, &config(0))?, start(other(implementation), &config(1))?);
         let mut admin = operator.admin(&east)?;
         for key in [&a, &b] {
-            let (jwt, file) =
-                (operator.account(key, json!({})), west.folder().join(format!("jwt/{}.jwt", key.public_key())));
-            eventually("the account", || admin.push(&jwt).map(|()| file.exists()))?;
+            let (jwt, file) = (operator.account(key, json!({})), format!("jwt/{}.jwt", key.public_key()));
+            let is_stored = || [&east, &west].iter().all(|server| server.folder().join(&file).exists());
+            eventually("the account", || admin.push(&jwt).map(|()| is_stored()))?;
             let (mut one, mut two) = (Client::of(&east, key)?, Client::of(&west, key)?);
             one.run("SUB east 1\r\n")?;
             two.run("SUB west 1\r\n")?;

@@ -241,8 +241,12 @@ fn the_service_decides_about_leafnodes() {
             [&request["nats"]["client_info"]["kind"], &request["nats"]["connect_opts"]["pass"]],
             ["Leafnode", "sesame"]
         );
-        // The spoke only tries again if it was rejected.
-        service.respond(|request| response(request, (&issuer, json!({})), (&issuer, json!({"aud": "APP"}))))?;
+        assert_eq!(hub.monitor("/leafz")?.json()?["leafnodes"], 0);
+        // A slow spoke may need several attempts. The thread ends with the hub.
+        std::thread::spawn(move || {
+            let accept = |request: &Value| response(request, (&issuer, json!({})), (&issuer, json!({"aud": "APP"})));
+            while service.respond(accept).is_ok() {}
+        });
         eventually("the leafnode", || Ok(hub.monitor("/leafz")?.json()?["leafs"][0]["account"] == "APP"))
     });
 }

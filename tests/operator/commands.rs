@@ -15,7 +15,7 @@ use crate::{OURS, Running, eventually, on_both, start};
 /// A home directory, and a shell that finds the program.
 pub struct Shell {
     home: tempfile::TempDir,
-    /// The address of the server; at first one without a port, so that no command can connect by mistake.
+    /// The address of the server; at first with port 0, so that no command can connect by mistake.
     url: String,
 }
 
@@ -233,7 +233,8 @@ fn keys_are_replaced_and_accounts_move() -> Result<()> {
     std::fs::remove_dir_all(shell.path(".local")).unwrap();
     shell.fails("operator restore O backup", "needs --key");
     shell.auth("operator restore O backup --key curve");
-    shell.auth("user credential short.creds carl C --expire 1h");
+    shell.auth("user credential carl.creds carl C");
+    shell.auth("user credential short.creds ann B --expire 1h");
     assert!(claims_of(&shell.credentials("short.creds").jwt)["exp"].is_i64());
     shell.auth("user add bob B --expiry 2d --credential bob.creds");
     shell.auth("operator expirations --within 1d");
@@ -242,7 +243,9 @@ fn keys_are_replaced_and_accounts_move() -> Result<()> {
     shell.auth("operator validate");
     let server = shell.serve(crate::THEIRS, &shell.auth("operator config --memory"))?;
     assert_eq!(outcome(&server, &shell.credentials("bob.creds"))?, REJECTED);
-    ["ann.creds", "short.creds"].iter().try_for_each(|file| Client::login(&server, &shell.credentials(file)).map(drop))
+    ["ann.creds", "carl.creds", "short.creds"]
+        .iter()
+        .try_for_each(|file| Client::login(&server, &shell.credentials(file)).map(drop))
 }
 
 #[test]

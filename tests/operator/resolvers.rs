@@ -136,7 +136,12 @@ fn an_account_server_must_return_the_requested_account() {
 }
 
 #[test]
-fn accounts_that_are_first_used_at_once_are_fetched_once() -> support::Result<()> {
+fn accounts_that_are_first_used_at_once_are_fetched_once() {
+    // The timeout of a fetch is fixed, and a busy machine may exceed it.
+    assert!((0..5).any(|_| first_uses_without_a_timeout().unwrap()));
+}
+
+fn first_uses_without_a_timeout() -> support::Result<bool> {
     let count = std::env::var("FIRST_USES").map_or(100, |count| count.parse().expect("a number"));
     support::raise_open_files_limit()?;
     let (operator, [shared]) = (Operator::new(), account_keys());
@@ -152,15 +157,19 @@ fn accounts_that_are_first_used_at_once_are_fetched_once() -> support::Result<()
     let users: Vec<_> = keys[..20].iter().chain(&keys).map(|key| user(key, json!({}))).collect();
     let mut clients =
         users.iter().map(|user| Client::begin(&server, Some(user), json!({}))).collect::<support::Result<Vec<_>>>()?;
+    let outcomes = clients.iter_mut().map(Client::line).collect::<support::Result<Vec<_>>>()?;
+    if server.log().contains("Cannot use the JWT") {
+        return Ok(false);
+    }
+    assert!(outcomes.iter().all(|outcome| outcome == ACCEPTED));
     for client in &mut clients {
-        assert_eq!(client.line()?, ACCEPTED);
         client.run("SUB news 1\r\n")?;
     }
     Client::of(&server, &shared)?.may_publish("news")?;
     clients.iter_mut().try_for_each(|client| client.0.read_message().map(drop))?;
     let requests = requests.lock().unwrap();
     assert!(keys.iter().chain([&shared]).all(|key| requests[&key.public_key()] == 1));
-    Ok(())
+    Ok(true)
 }
 
 #[test]

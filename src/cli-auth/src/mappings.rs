@@ -1,7 +1,5 @@
 //! `nats-rs auth account mappings`.
 
-use account::{Mapping, MappingDestination, Mappings};
-use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use serde_json::{Value, json};
 
@@ -52,9 +50,6 @@ pub(crate) fn run(command: &MappingsCommand, invocation: &mut Invocation) -> Res
     match command {
         MappingsCommand::Add { target, source, destination, weight, cluster } => {
             target.change(invocation, |_, account| {
-                let to = MappingDestination { subject: destination.clone(), weight: *weight, cluster: cluster.clone() };
-                Mappings::compile(&[Mapping { source: source.clone(), destinations: vec![to] }])
-                    .map_err(|(_, error)| CommandError::usage_of(error))?;
                 let mut item = json!({ "subject": destination, "weight": weight });
                 set(&mut item, "cluster", cluster.as_deref());
                 let destinations = field(&mut account.claims["nats"]["mappings"], source);

@@ -311,7 +311,8 @@ fn save(store: &mut Store, done: &str, invocation: &mut Invocation) -> Result {
     store.save_operator()?;
     let trust = store.trust()?;
     if store.accounts()?.iter().any(|account| !trust.contains(account.issuer())) {
-        invocation.remark("warning: servers will reject some accounts; run 'nats-rs auth account sign --all'");
+        invocation
+            .remark("warning: servers will reject some JWTs; run 'nats-rs auth account sign --all', then 'validate'");
     }
     let sentence = format!("{done} operator {:?}; {RESTART_HINT}", store.operator.name());
     show_change(invocation, "edit", &store.operator, sentence)

@@ -60,9 +60,7 @@ pub(crate) fn account_rows(store: &Store) -> Result<Vec<Row>> {
         // Exporters that are not in this store cannot be checked.
         let mut imports = account.unusable_imports(graph.get(account.key())?);
         let import = imports.find(|(import, _)| trusted.contains_key(import.account.as_str()));
-        let mapping = account.claims.nats.mappings.keys().find(|source| !account.maps(source));
-        let import = import.map(|(_, subject)| format!("the import of {subject:?} is not allowed"));
-        import.or(mapping.map(|source| format!("the mapping of {source:?} is not valid")))
+        import.map(|(_, subject)| format!("the import of {subject:?} is not allowed"))
     };
     let rows = accounts.iter().zip(&verified).map(|(account, verified)| {
         let problem = verified.as_ref().map_or_else(|error| Some(error.to_string()), |verified| problem(verified));

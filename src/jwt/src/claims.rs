@@ -55,6 +55,10 @@ pub struct Account {
     pub tags: Vec<String>,
     /// The account that carries the replication of its streams: `system` or `owner`.
     pub cluster_traffic: String,
+    /// A text for people.
+    pub description: String,
+    /// The URL of more such text.
+    pub info_url: String,
 }
 
 impl ClaimsBody for Account {
@@ -168,6 +172,10 @@ pub struct Export {
     pub account_token_position: u32,
     /// Message traces of requests continue in the exporting account.
     pub allow_trace: bool,
+    /// A text for people.
+    pub description: String,
+    /// The URL of more such text.
+    pub info_url: String,
 }
 
 /// The latency measurement of a service.

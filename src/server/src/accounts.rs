@@ -44,6 +44,18 @@ impl Accounts {
     }
 }
 
+/// Whether an account has too many clients or leafnodes, counting those on other servers.
+pub(crate) fn is_over_limit(entry: &server_core::AccountEntry) -> bool {
+    let (limits, counters) = (entry.limits, &entry.state.counters);
+    let kinds = [
+        (limits.connections_max, &counters.connections, &counters.remote_connections),
+        (limits.leafnodes_max, &counters.leafnodes, &counters.remote_leafnodes),
+    ];
+    kinds.iter().any(|(max, here, elsewhere)| {
+        max.is_some_and(|max| here.load(Ordering::Relaxed).saturating_add(elsewhere.load(Ordering::Relaxed)) > max)
+    })
+}
+
 /// Closes the newest clients and leafnodes of accounts that have too many, counting those on other servers.
 pub(crate) fn keep_limits(shared: &Shared) {
     let view = shared.published.view();

@@ -128,7 +128,10 @@ impl Hub {
         self.shared.published.publish(view);
         if affected.iter().any(|key| old.accounts.contains_key(key)) {
             self.reauthorize(|account| affected.contains(account));
-            crate::accounts::keep_limits(&self.shared);
+            let view = self.shared.published.view();
+            if affected.iter().filter_map(|key| view.accounts.get(key)).any(crate::accounts::is_over_limit) {
+                crate::accounts::keep_limits(&self.shared);
+            }
         }
         let generation = self.shared.published.generation();
         if generation - self.operator.notified_at >= OLD_VIEWS_MAX {
@@ -143,7 +146,8 @@ impl Hub {
 
     /// Notifies the connections of some accounts, and those without an account: routes, gateways and running logins.
     fn reauthorize(&self, is_affected: impl Fn(&AccountName) -> bool) {
-        for connection in self.shared.registry.open().into_iter().chain(self.shared.peering.connections()) {
+        for connection in self.shared.registry.open_in_any_order().into_iter().chain(self.shared.peering.connections())
+        {
             let has_account = matches!(connection.kind, ConnectionKind::Client | ConnectionKind::Leafnode);
             if connection.account().filter(|_| has_account).is_none_or(|account| is_affected(&account.name)) {
                 connection.send(ConnectionCommand::Reauthorize);

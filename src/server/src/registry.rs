@@ -132,10 +132,14 @@ impl Registry {
 
     /// Every open connection, by number.
     pub(crate) fn open(&self) -> Vec<Arc<Connection>> {
-        let mut all: Vec<_> =
-            self.shards.iter().flat_map(|shard| shard.lock().values().cloned().collect::<Vec<_>>()).collect();
+        let mut all = self.open_in_any_order();
         all.sort_by_key(|connection| connection.id);
         all
+    }
+
+    /// Every open connection.
+    pub(crate) fn open_in_any_order(&self) -> Vec<Arc<Connection>> {
+        self.shards.iter().flat_map(|shard| shard.lock().values().cloned().collect::<Vec<_>>()).collect()
     }
 
     /// The remembered closed connections, oldest first.

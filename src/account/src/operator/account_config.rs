@@ -9,17 +9,20 @@ use subject::subject::{is_literal, is_valid_subject};
 
 use super::{ClaimsError, invalid, limit_of, require, rights};
 use crate::account::{AccountConfig, AccountName, MessageTraceConfig};
-use crate::error::MappingError;
 use crate::import_export::{
     Export, ExportKind, LatencyConfig, LatencySampling, ResponseKind, ServiceExport, StreamExport,
 };
 use crate::limits::AccountLimits;
 use crate::mapping::{Mapping, MappingDestination, Mappings};
 
+/// Bytes of a description or its URL.
+const INFO_BYTES_MAX: usize = 8 * 1024;
+
 /// The account without its imports, which depend on other accounts and on the time.
 pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, ClaimsError> {
     let (account, limits) = (&claims.nats, &claims.nats.limits);
     check_keys(account)?;
+    check_info(&account.description, &account.info_url)?;
     let traffic = account.cluster_traffic.as_str();
     require(matches!(traffic, "" | "system" | "owner"), "unknown cluster_traffic", traffic)?;
     require(!limits.tiered_limits.contains_key(""), "a JetStream tier has no name", &claims.name)?;
@@ -35,7 +38,8 @@ pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, 
         });
         require(!is_nested, "one export contains another", &one.subject)?;
     }
-    let mappings = account.mappings.iter().filter_map(|(source, to)| mapping(source, to).transpose());
+    let mappings: Vec<_> = account.mappings.iter().map(|(source, to)| mapping(source, to)).collect();
+    Mappings::compile(&mappings).map_err(|(_, error)| invalid("invalid mapping", &error.to_string()))?;
     let trace = |trace: &claims::Trace| {
         require(is_publishable(&trace.dest) && trace.sampling <= 100, "invalid message tracing", &trace.dest)
             .map(|()| MessageTraceConfig { destination: trace.dest.clone(), sampling: percentage(trace.sampling) })
@@ -43,7 +47,7 @@ pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, 
     Ok(AccountConfig {
         default_permissions: rights::permissions(&account.default_permissions)?,
         exports: account.exports.iter().map(export).collect::<Result<_, _>>()?,
-        mappings: mappings.collect::<Result<_, _>>()?,
+        mappings,
         limits: AccountLimits {
             connections_max: limit_of(limits.conn),
             subscriptions_max: limit_of(limits.subs),
@@ -83,27 +87,26 @@ fn is_publishable(subject: &str) -> bool {
     is_valid_subject(subject.as_bytes()) && is_literal(subject.as_bytes())
 }
 
-/// `None` if a destination does not fit the source. `nsc` signs such accounts, and their other claims must apply.
-fn mapping(source: &str, destinations: &[claims::Destination]) -> Result<Option<Mapping>, ClaimsError> {
-    let has_subjects = destinations.iter().all(|to| to.subject.split('.').all(|token| !token.is_empty()));
-    require(has_subjects, "invalid destination of a mapping", source)?;
+fn mapping(source: &str, destinations: &[claims::Destination]) -> Mapping {
     let destinations = destinations.iter().map(|to| MappingDestination {
         subject: to.subject.clone(),
         weight: percentage(to.weight),
         cluster: Some(to.cluster.clone()).filter(|cluster| !cluster.is_empty()),
     });
-    let mapping = Mapping { source: source.to_owned(), destinations: destinations.collect() };
-    match Mappings::compile(std::slice::from_ref(&mapping)) {
-        Ok(_) => Ok(Some(mapping)),
-        Err((_, MappingError::Destination(_) | MappingError::DestinationDuplicate { .. })) => Ok(None),
-        Err((_, error)) => Err(invalid("invalid mapping", &error.to_string())),
-    }
+    Mapping { source: source.to_owned(), destinations: destinations.collect() }
+}
+
+fn check_info(description: &str, url: &str) -> Result<(), ClaimsError> {
+    require(description.len().max(url.len()) <= INFO_BYTES_MAX, "a claim is longer than 8 KiB", "description")?;
+    let has_host = |(scheme, rest): (&str, &str)| !scheme.is_empty() && !rest.is_empty() && !rest.starts_with('/');
+    require(url.is_empty() || url.split_once("://").is_some_and(has_host), "invalid URL", url)
 }
 
 /// Private exports are public in the result: imports without a valid activation never reach the graph.
 fn export(claimed: &claims::Export) -> Result<Export, ClaimsError> {
     let (subject, account_token_position) = (claimed.subject.clone(), claimed.account_token_position);
     require(is_valid_subject(subject.as_bytes()), "invalid subject of an export", &subject)?;
+    check_info(&claimed.description, &claimed.info_url)?;
     let has_star =
         account_token_position.checked_sub(1).is_none_or(|at| subject.split('.').nth(at as usize) == Some("*"));
     require(has_star, "account_token_position is not the position of a *", &subject)?;

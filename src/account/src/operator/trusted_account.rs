@@ -89,12 +89,6 @@ impl TrustedAccount {
         })
     }
 
-    /// Whether it has a mapping for a source; one whose destinations do not fit is left out.
-    #[must_use]
-    pub fn maps(&self, source: &str) -> bool {
-        self.config.mappings.iter().any(|mapping| mapping.source == source)
-    }
-
     /// When it or one of its activations next expires or becomes valid.
     pub(super) fn next_change(&self, now: Timestamp) -> Option<Timestamp> {
         let times = self.activations.iter().flatten().flat_map(|claims| [claims.not_before, claims.expires]);

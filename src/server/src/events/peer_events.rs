@@ -1,7 +1,5 @@
 //! The events of other servers, as the system thread handles them.
 
-use std::sync::atomic::Ordering;
-
 use monitor::server_subject::{self, AccountRequest};
 use monitor::{AccountConnectionsEvent, ServerInfo, SubscriptionCountRequest};
 use server_core::{InternalMessage, Message, join_remote_latency, publish_all};
@@ -79,14 +77,7 @@ impl SystemTask {
                     return Ok(());
                 };
                 servers.lock().note_connections(&event, &entry.state, self.batch.now.mono);
-                let (limits, counters) = (entry.limits, &entry.state.counters);
-                let kinds = [
-                    (limits.connections_max, &counters.connections, &counters.remote_connections),
-                    (limits.leafnodes_max, &counters.leafnodes, &counters.remote_leafnodes),
-                ];
-                if kinds.iter().any(|(max, here, elsewhere)| {
-                    max.is_some_and(|max| here.load(Ordering::Relaxed) + elsewhere.load(Ordering::Relaxed) > max)
-                }) {
+                if crate::accounts::is_over_limit(entry) {
                     crate::accounts::keep_limits(shared);
                 }
             }
