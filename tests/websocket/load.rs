@@ -5,7 +5,7 @@ use std::thread;
 
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
-use support::{Frame, OFFERS_DEFLATE, Peer, Random, Result, deflate};
+use support::{Frame, OFFERS_DEFLATE, Peer, Random, Result, deflate, upgrade_request};
 
 use crate::client::{ACCEPTED, CONNECT, Socket, binary, flush, line, log_in, stream};
 use crate::logins::Certificates;
@@ -192,6 +192,18 @@ fn pings_of_a_client_that_does_not_read_take_no_memory() -> Result<()> {
         (0..60).try_for_each(|_| socket.peer.send(&pings))?;
         socket.peer.send(binary(format!("{CONNECT}PUB a 0\r\n\r\n")))?;
         eventually("the message after the PINGs", || Ok(server.get("/varz")?["in_msgs"] == 1))
+    })
+}
+
+#[test]
+fn endless_control_frames_do_not_delay_the_timeout_of_the_login() -> Result<()> {
+    let server = Running::start(OURS, "authorization { timeout: 0.5 }", "authorization { token: t }")?;
+    let (mut peer, pongs) = (Peer::open(server.address())?, Frame::masked(0x8a, b"").repeat(MIB));
+    peer.set_patience(PATIENCE);
+    peer.send(upgrade_request("/", ""))?;
+    eventually("a closed connection", || Ok(peer.send(&pongs).is_err()))?;
+    eventually("its reason", || {
+        Ok(server.get("/connz?state=closed")?["connections"][0]["reason"] == "Authentication Timeout")
     })
 }
 

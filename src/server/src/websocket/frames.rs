@@ -12,6 +12,7 @@ use websocket::{Close, Event, FrameError, FrameReader, Framing, MessageLimits, S
 use super::chunks::Chunks;
 use crate::connection::{Driver, TURN_BYTES};
 use crate::network::ThreadContext;
+use crate::session::Session;
 
 /// The largest message before the login, also after inflating.
 const NEWCOMER_MESSAGE_MAX: u64 = 64 * 1024;
@@ -127,6 +128,11 @@ impl Driver {
 
     /// Handles frames for one turn. If another one must follow, it also returns how many bytes it has used up.
     fn take_turn(&mut self, context: &ThreadContext, bytes: &mut [u8]) -> (Stall, Option<usize>) {
+        // A socket that always has bytes never lets the timer fire, and control frames do not reach the session.
+        if self.session.next_deadline().is_some_and(|due| due <= self.now()) {
+            self.with_batch(Session::handle_deadline);
+            self.flush_now();
+        }
         let mut room = context.inflated.borrow_mut();
         room.resize(INFLATED_BYTES, 0);
         let (mut stall, mut taken, mut work) = (Stall::None, 0, 0);
