@@ -215,7 +215,7 @@ def main():
         "nats-rs": [program("NATS_RS_BIN", "build it with `cargo build -p nats-rs`"), "serve"],
     }
     clients, differences = asked.client or ALL_CLIENTS, meant_differences()
-    with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+    with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(len(LANGUAGES)) as pool:
         make_certificates(pathlib.Path(folder))
         work = [
             pool.submit(run_client, client, asked.scenarios or list(ALL_SCENARIOS), servers, pathlib.Path(folder), differences)

@@ -101,7 +101,7 @@ impl Drop for Running {
 fn config([_, http, websocket]: &[ReservedPort; 3], block: &str, rest: &str) -> String {
     let unless = |text: &str, word: &str, default: &'static str| if text.contains(word) { "" } else { default };
     format!(
-        "listen: \"127.0.0.1:@PORT@\"\nserver_name: S1\nhttp: \"{}\"\nwrite_deadline: \"60s\"\n{}\n{rest}\n\
+        "listen: \"127.0.0.1:@PORT@\"\nserver_name: S1\nhttp: \"{}\"\nwrite_deadline: \"10m\"\n{}\n{rest}\n\
          websocket {{\nlisten: \"{}\"\n{}\n{}\n{block}\n}}",
         http.address(),
         unless(rest, "authorization", "authorization { timeout: 60 }"),

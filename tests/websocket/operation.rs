@@ -38,7 +38,8 @@ fn reports(implementation: Implementation, block: &str, rest: &str, tls: Option<
     })?;
     let all =
         json!({"info": info, "varz": varz["websocket"], "connz": connection, "ports": ports["websocket"]}).to_string();
-    Ok(serde_json::from_str(&all.replace(&server.address().port().to_string(), "1"))?)
+    let hide_port = |all: String, end| all.replace(&format!(":{}{end}", server.address().port()), &format!(":1{end}"));
+    Ok(serde_json::from_str(&[',', '}', '"'].into_iter().fold(all, hide_port))?)
 }
 
 #[test]
@@ -73,7 +74,8 @@ fn a_closed_connection_has_its_reason() {
                 .into_iter()
                 .enumerate()
         {
-            Socket::open(&server, "")?.peer.send(frame)?;
+            let mut socket = Socket::open(&server, "")?;
+            socket.peer.send(frame)?;
             eventually(reason, || Ok(server.get("/connz?state=closed")?["connections"][index]["reason"] == reason))?;
         }
         Ok(())

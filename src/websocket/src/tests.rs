@@ -155,9 +155,8 @@ proptest! {
             let mut next = || { state = state.wrapping_mul(1_103_515_245).wrapping_add(12_345); ((state >> 16) % variety) as u8 };
             let bytes: Vec<u8> = (0..size).map(|_| next()).collect();
             let (front, back) = bytes.split_at(size / 3);
-            while writer.write(&[IoSlice::new(front), IoSlice::new(back)], send).is_err() {
-                writer.pong(b"late".to_vec());
-            }
+            while writer.write(&[IoSlice::new(front), IoSlice::new(back)], send).is_err() {}
+            writer.pong(b"between".to_vec());
             sent.extend(bytes);
         }
         writer.close(&Close::new(Status::GOING_AWAY, &"é".repeat(100)));

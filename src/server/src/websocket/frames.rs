@@ -189,7 +189,7 @@ impl Driver {
     }
 
     /// nats-server inflates no message beyond its `max_payload`. A leafnode does not announce that, so this server's counts.
-    fn limit_compressed(&self) {
+    pub(super) fn limit_compressed(&self) {
         if let Some(peer) = self.session.peer() {
             let bytes_max = peer.remote_payload_max().unwrap_or_else(|| self.context.shared.published.payload_max());
             self.link.with_frames(|writer| writer.limit_compressed(bytes_max));

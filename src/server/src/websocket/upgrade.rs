@@ -148,6 +148,7 @@ impl Driver {
         {
             peer.exclude_compression();
         }
+        self.limit_compressed();
         self.flush_frames()?;
         self.greet(Greeting::default());
         self.begin_session(&[]);
