@@ -145,7 +145,8 @@ impl Driver {
         }
     }
 
-    async fn run(mut self) {
+    /// Borrows the driver, because a future that takes it has room for it twice.
+    async fn run(&mut self) {
         let ended = {
             let life = pin!(self.live());
             fault::contain(life).await

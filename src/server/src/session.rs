@@ -57,10 +57,9 @@ pub(crate) struct Arrival {
 }
 
 #[derive(Debug)]
-#[expect(clippy::large_enum_variant, reason = "nearly all connections are clients")]
 pub(crate) enum Session {
     Client(ClientSession),
-    Mqtt(Box<MqttSession>),
+    Mqtt(MqttSession),
     Peer(Box<PeerSession>),
     Upgrade(Box<UpgradeSession>),
 }
@@ -95,7 +94,7 @@ impl Session {
                 let connection = connect(Box::new(socket_side), view.settings.pending_max);
                 shared.registry.insert(&connection);
                 let session = MqttSession::new(Arc::clone(&shared.mqtt), Arc::clone(&connection), now);
-                (Self::Mqtt(Box::new(session)), connection)
+                (Self::Mqtt(session), connection)
             }
             ConnectionSetup::Peer(setup) => {
                 let (compressor, peering) = (Compressor::default(), Arc::clone(&shared.peering));

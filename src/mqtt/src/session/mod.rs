@@ -84,7 +84,7 @@ pub struct MqttSession {
     rest: Vec<u8>,
     /// No deadline is earlier. It only moves back when it has come, so that few reads set the timer.
     check_at: Option<Moment>,
-    refusal: Option<Refusal>,
+    refusal: Option<Box<Refusal>>,
 }
 
 impl MqttSession {
@@ -197,7 +197,7 @@ impl MqttSession {
             attached.detach(batch, &mut self.client);
         }
         self.rest = Vec::new();
-        let (reason, text) = match &self.refusal {
+        let (reason, text) = match self.refusal.as_deref() {
             Some(Refusal { reason: Reason::ServerUnavailable, .. }) => (Some(Reason::ServerUnavailable), String::new()),
             Some(refusal) => (Some(refusal.reason), refusal.text.clone()),
             None => (reason_for(closed), closed.to_string()),
@@ -293,7 +293,7 @@ impl MqttSession {
             let line = if refusal.closed == ClosedReason::ReadError { LogLine::Debug } else { LogLine::Error };
             self.client.log(line(refusal.text.clone()));
             self.client.close(refusal.closed);
-            self.refusal = Some(refusal);
+            self.refusal = Some(Box::new(refusal));
         }
     }
 }
