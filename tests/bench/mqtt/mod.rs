@@ -10,11 +10,14 @@ use support::{Implementation, Launch, ReservedPort, Server};
 
 use self::device::{Device, PUBACK, PUBLISH, Session, publish};
 use crate::error::BenchError;
-use crate::js::Sync;
 use crate::measure::{Figures, Memory, Span};
 use crate::memory::{SETTLE_AFTER, SETTLE_BEFORE};
 use crate::round::{TMPFS, scaled};
 use crate::scenario::{Goal, Scenario, Work};
+
+/// Both servers sync their files every two minutes, and allow more than 1,000 consumers.
+const JETSTREAM: &str =
+    "jetstream { store_dir: \"@DIR@/js\", sync_interval: \"2m\", limits { default_max_consumers: -1 } }";
 
 /// Messages that a publisher writes at once.
 const BURST: u16 = 100;
@@ -77,13 +80,13 @@ pub fn scenarios() -> Vec<Scenario> {
     .into()
 }
 
-/// Starts a server and runs the task. Both servers sync their files every two minutes.
+/// Starts a server and runs the task.
 ///
 /// # Errors
 /// Any error of a socket or the server.
 pub fn run(implementation: Implementation, task: MqttTask, scale: f64) -> Result<Figures, BenchError> {
     let port = ReservedPort::new()?;
-    let config = format!("{}\nmqtt {{ listen: \"{}\" }}", Sync::Lazy.config(implementation), port.address());
+    let config = format!("{JETSTREAM}\nmqtt {{ listen: \"{}\" }}", port.address());
     let mut launch = Launch::new(implementation).config(config);
     if matches!(task, MqttTask::Idle { .. }) && Path::new(TMPFS).is_dir() {
         launch = launch.parent(TMPFS);

@@ -146,6 +146,27 @@ def a_user_name_cannot_add_headers_to_a_retained_message(scene):
 
 
 @ours
+def nats_wildcards_in_a_filter_match_no_other_topic(scene):
+    """nats-server treats them as wildcards."""
+    device = scene.start().connect().subscribe("end")
+    device.try_subscribe(("a/*", 0), ("a/>", 0), (">", 0), ("a/b#", 0), ("a/+b", 0))
+    for topic, payload in [("a/b", b"x"), ("end", END)]:
+        device.publish(topic, payload)
+    same(device.payloads(), [])
+
+
+@both
+def control_characters_are_rejected_at_once_or_work_with_every_qos(scene):
+    broker = scene.start()
+    for client_id, topic in [("a\x01", "t"), ("a\x7f", "t"), ("b", "a\x01"), ("c", "a\x0b")]:
+        device = broker.open()
+        if device.connect(client_id).code == 0 and device.try_subscribe((topic, 2)) == [2]:
+            for qos in range(3):
+                device.publish(topic, b"x", qos)
+                same(device.receive().qos, qos)
+
+
+@ours
 def nats_wildcards_in_a_topic_touch_no_other_topic(scene):
     broker = scene.start()
     broker.connect().publish("a/b", b"x", 1, retain=True)

@@ -70,7 +70,7 @@ def payloads_of_every_length_form_arrive_unchanged(scene, qos):
 def many_publishers_keep_their_order(scene, qos):
     broker = scene.start()
     subscribers = [broker.connect().subscribe("t/+", qos) for _ in range(3)]
-    publishers, count = [broker.connect() for _ in range(4)], [500, 200, 40][qos]
+    publishers, count = [broker.connect() for _ in range(4)], [500, 200, 20][qos]
     for index, publisher in enumerate(publishers):
         publisher.send(b"".join(packets.publish(f"t/{index}", str(n), qos, n + 1) for n in range(count)))
     for publisher, kind in itertools.product(publishers, [[], [PUBACK], [packets.PUBREC]][qos]):

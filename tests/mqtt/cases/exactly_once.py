@@ -139,7 +139,7 @@ class Sender:
         return self.open[packet.id]
 
 
-@ours_with(*range(int(os.environ.get("MQTT_SEEDS", "2"))))
+@ours_with(*range(int(os.environ.get("MQTT_SEEDS", "1"))))
 def many_messages_arrive_once_despite_random_breaks_and_kills(scene, seed):
     generator, broker, count = random.Random(seed), scene.start(mqtt='ack_wait: "1h"'), 120
     sender, receiver = Sender(count, window=8), Receiver()

@@ -8,7 +8,7 @@ from broker import HOST
 from credentials import Authority
 from device import END, Closed
 from packets import PUBLISH, Will
-from scene import both, both_with
+from scene import both, both_with, ours_with
 from waiting import same, wait_until
 
 
@@ -163,6 +163,23 @@ def stream_replicas_cannot_exceed_the_servers(scene):
         pass
     broker.reload(mqtt="stream_replicas: 1")
     broker.connect()
+
+
+@ours_with("$MQTT_sess", "$MQTT_msgs", "$MQTT_rmsgs", "$MQTT_qos2in", "$MQTT_out")
+def a_deleted_stream_is_created_again(scene, stream):
+    broker = scene.start(mqtt='js_api_timeout: "2s"')
+    admin = broker.nats()
+
+    def works():
+        try:
+            device = broker.connect()
+            return device.try_subscribe(("t", 2)) == [2] and device.publish("other", b"x", 2, retain=True)
+        except Closed:
+            return False
+
+    wait_until("MQTT works", works)
+    admin.api(f"STREAM.DELETE.{stream}")
+    wait_until("the stream exists", lambda: works() and "error" not in admin.api(f"STREAM.INFO.{stream}"))
 
 
 @both

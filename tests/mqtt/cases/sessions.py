@@ -115,6 +115,18 @@ def unacknowledged_messages_are_sent_again_in_order_on_reconnect(scene):
     same([(m.id, m.payload, m.dup) for m in again], [(m.id, m.payload, True) for m in first[3:5] + first[6:]])
 
 
+@ours_with((4, 1024), (4, 5), (5, 5))
+def a_backlog_beyond_max_pending_arrives_once_and_in_order(scene, level, window):
+    """nats-server closes the subscriber as a slow consumer."""
+    broker = scene.start("max_pending: 1MB\nmax_payload: 100KB", mqtt='ack_wait: "1h"')
+    broker.connect("c", clean=False).subscribe("t", 1).disconnect()
+    broker.connect().publish_many([("t", str(number).ljust(50_000)) for number in range(200)] + [("t", END)])
+    if level == 4:
+        broker.reload(mqtt=f'ack_wait: "1h", max_ack_pending: {window}')
+    device = broker.resume("c", level=level, receive_maximum=window)
+    same([int(payload) for payload in device.payloads()], list(range(200)))
+
+
 @both
 def an_unacknowledged_message_is_sent_again_on_another_connection(scene):
     broker = scene.start(mqtt='ack_wait: "500ms"')

@@ -276,6 +276,30 @@ def a_shared_subscription_keeps_messages_for_its_sessions(scene):
     wait_until("the consumer of the group is deleted", lambda: not admin.consumers())
 
 
+@ours_with(0, 1)
+def a_member_without_permission_takes_no_message_from_its_group(scene, qos):
+    limited = '{ user: limited, password: p, permissions: { subscribe: { deny: "t.secret" } } }'
+    broker = scene.start(f"authorization {{ timeout: 50, users: [{{ user: u }}, {limited}] }}\nno_auth_user: u")
+    denied = connect(broker, user="limited", password="p").subscribe("$share/g/t/+", qos)
+    member, publisher = connect(broker).subscribe("$share/g/t/+", qos), connect(broker)
+    for number in range(20):
+        publisher.publish("t/secret", str(number), qos)
+    same(sorted(int(member.receive().payload) for _ in range(20)), list(range(20)))
+    denied.ping()
+    same(list(denied.early), [])
+
+
+@ours
+def a_member_at_its_receive_maximum_leaves_messages_to_the_others(scene):
+    broker = scene.start(mqtt='ack_wait: "1h"')
+    busy, publisher = connect(broker, receive_maximum=1).subscribe("$share/g/t", 1), connect(broker)
+    publisher.publish("t", b"never acknowledged", 1)
+    busy.expect(PUBLISH)
+    member = connect(broker).subscribe("$share/g/t", 1)
+    publisher.publish_many([("t", str(number)) for number in range(20)])
+    same(sorted(int(member.receive().payload) for _ in range(20)), list(range(20)))
+
+
 @ours
 def a_shared_subscription_is_a_queue_group_without_retained_messages(scene):
     broker = scene.start()
@@ -385,7 +409,7 @@ def connack_has_the_limits_of_the_server(scene):
     device.publish("t", b"x" * most)
     same(reason_for_closing(device), 0x95)
     device = connect(broker)
-    same(device.publish("t", b"x" * (most - 100), 1).code, 0)
+    same(device.publish("t", b"x" * (most - 9), 1).code, 0)
     device.send(packets.publish("t", b"x", 2, 1, level=5))
     same(reason_for_closing(device), 0x9B)
     same(broker.connack(level=5, will=Will("t", qos=2)), 0x9B)
