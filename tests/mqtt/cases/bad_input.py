@@ -1,5 +1,8 @@
 """Packets that break the protocol, and texts that would mean something in the NATS protocol."""
 
+import fcntl
+import os
+
 import packets
 from device import END, Closed
 from packets import CONNECT, PUBLISH, SUBSCRIBE, Will, packet, text
@@ -197,6 +200,9 @@ def announced_lengths_are_not_allocated(scene, login):
         device = broker.open() if login == "before" else broker.connect()
         length = packets.variable(1_000_000 if number % 2 else 268_435_455)
         device.send((b"\x10" if login == "before" else b"\x30") + length + b"\0\4MQTT")
+        # paho-mqtt, which other tests use meanwhile, only works with file descriptors below 1024.
+        scene.callback(os.close, fcntl.fcntl(device.transport, fcntl.F_DUPFD_CLOEXEC, 1024))
+        device.transport.close()
     wait_until("all are accepted", lambda: broker.monitor("/varz")["total_connections"] > count)
     broker.connect().ping()
     assert broker.resident_bytes() - before < 10_000_000 + count * 100_000
