@@ -1,5 +1,8 @@
 """Packets that break the protocol, and texts that would mean something in the NATS protocol."""
 
+import fcntl
+import os
+
 import packets
 from device import END, Closed
 from packets import CONNECT, PUBLISH, SUBSCRIBE, Will, packet, text
@@ -146,6 +149,27 @@ def a_user_name_cannot_add_headers_to_a_retained_message(scene):
 
 
 @ours
+def nats_wildcards_in_a_filter_match_no_other_topic(scene):
+    """nats-server treats them as wildcards."""
+    device = scene.start().connect().subscribe("end")
+    device.try_subscribe(("a/*", 0), ("a/>", 0), (">", 0), ("a/b#", 0), ("a/+b", 0))
+    for topic, payload in [("a/b", b"x"), ("end", END)]:
+        device.publish(topic, payload)
+    same(device.payloads(), [])
+
+
+@both
+def control_characters_are_rejected_at_once_or_work_with_every_qos(scene):
+    broker = scene.start()
+    for client_id, topic in [("a\x01", "t"), ("a\x7f", "t"), ("b", "a\x01"), ("c", "a\x0b")]:
+        device = broker.open()
+        if device.connect(client_id).code == 0 and device.try_subscribe((topic, 2)) == [2]:
+            for qos in range(3):
+                device.publish(topic, b"x", qos)
+                same(device.receive().qos, qos)
+
+
+@ours
 def nats_wildcards_in_a_topic_touch_no_other_topic(scene):
     broker = scene.start()
     broker.connect().publish("a/b", b"x", 1, retain=True)
@@ -176,6 +200,9 @@ def announced_lengths_are_not_allocated(scene, login):
         device = broker.open() if login == "before" else broker.connect()
         length = packets.variable(1_000_000 if number % 2 else 268_435_455)
         device.send((b"\x10" if login == "before" else b"\x30") + length + b"\0\4MQTT")
+        # paho-mqtt, which other tests use meanwhile, only works with file descriptors below 1024.
+        scene.callback(os.close, fcntl.fcntl(device.transport, fcntl.F_DUPFD_CLOEXEC, 1024))
+        device.transport.close()
     wait_until("all are accepted", lambda: broker.monitor("/varz")["total_connections"] > count)
     broker.connect().ping()
     assert broker.resident_bytes() - before < 10_000_000 + count * 100_000
