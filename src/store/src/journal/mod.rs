@@ -207,7 +207,11 @@ impl CreationJournal {
             self.pending.lock().set_stage(number, Stage::Synced);
             file.append(&*self.disk, &std::mem::take(&mut records), false);
         }
-        Ok(())
+        // A creation that failed in another thread just before the sync was left out of it.
+        let pending = self.pending.lock();
+        let unsynced =
+            numbers.iter().filter_map(|number| pending.get(*number)).find(|(_, stage)| *stage != Stage::Synced);
+        unsynced.map_or(Ok(()), |(creation, _)| Err(failed_before(&creation.dir)))
     }
 
     /// Syncs the files of these creations and ends them durably, so that no start repeats them.
