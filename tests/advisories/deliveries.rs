@@ -186,3 +186,33 @@ fn what_the_server_publishes_for_a_client_is_no_request() {
     assert_eq!(owner.messages_of("GOLD"), 1);
     assert_well(&server);
 }
+
+#[test]
+fn a_stream_stores_imported_messages_but_no_requests_of_other_accounts() {
+    let server = start(
+        r#"
+        jetstream { store_dir: "@DIR@/store" }
+        accounts {
+          A { users: [{user: a, password: p}], exports: [{stream: "events.>"}, {service: "events.service"}] }
+          B {
+            jetstream: enabled
+            users: [{user: b, password: p}]
+            imports: [{stream: {account: A, subject: "events.>"}, prefix: "from"}]
+          }
+          C { users: [{user: c, password: p}], imports: [{service: {account: A, subject: "events.service"}}] }
+        }
+        "#,
+    );
+    let [mut exporter, mut importer, mut requester] = ["a", "b", "c"].map(|user| Client::new(&server, user));
+    importer.make_stream(&json!({"name": "S", "subjects": ["from.>"]}));
+    importer.subscribe("stored");
+    exporter.subscribe("events.service");
+    requester.publish("events.service", "", "private");
+    exporter.hear();
+    exporter.publish("events.one", "stored", "public");
+    // The acknowledgement stays in the account of the stream.
+    importer.hear();
+    assert_eq!(importer.messages_of("S"), 1);
+    assert_eq!(importer.api("STREAM.MSG.GET.S", &json!({"seq": 1}))["message"]["subject"], "from.events.one");
+    assert_well(&server);
+}

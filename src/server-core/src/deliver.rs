@@ -345,7 +345,8 @@ impl Delivery<'_> {
     }
 
     fn to_internal(&self, batch: &mut Batch, subscription: &SubscriptionRef, receiver: &dyn InternalReceiver) -> bool {
-        if !subscription.claim_delivery() {
+        // As in `to_importer`, requests and responses of other accounts are not passed on.
+        if (self.from.import_chain.is_some() && receiver.is_importer()) || !subscription.claim_delivery() {
             return false;
         }
         let (headers, payload) = self.message.body.split_at(self.message.header_length.unwrap_or(0));

@@ -106,6 +106,11 @@ pub trait InternalReceiver: Send + Sync {
         false
     }
 
+    /// Whether it receives for an account that imports the subject as a stream.
+    fn is_importer(&self) -> bool {
+        false
+    }
+
     /// Whether other servers learn of its subscriptions.
     fn is_announced(&self) -> bool {
         true

@@ -318,7 +318,10 @@ impl JetStream {
                 known.clone().unwrap_or_else(|| JsAccount::new(Arc::clone(state), limits, Arc::clone(&self.context)));
             let tiers = options.into_iter().flat_map(|options| &options.tiers);
             account.set_limits(limits, tiers.map(|(tier, options)| (tier.clone(), account_limits(options))).collect());
-            account.streams().iter().for_each(|owner| owner.end_withdrawn_imports());
+            for owner in account.streams() {
+                owner.end_withdrawn_imports();
+                owner.renew_imports();
+            }
             new.extend(known.is_none().then_some(account));
         }
         crate::recover::recover(&self.context, &new);

@@ -53,6 +53,8 @@ impl StreamOwner {
                 installed.push(subscription);
             }
         }
+        drop(installed);
+        self.renew_imports();
     }
 
     /// Takes a message in, or refuses it if too much waits; whoever filled the inbox runs the stream at the end of its turn.

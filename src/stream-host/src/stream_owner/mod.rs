@@ -12,6 +12,7 @@
 mod alarm;
 mod ending;
 mod entrance;
+mod imported;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -156,6 +157,8 @@ pub(crate) struct StreamOwner {
     /// Whether there is more to do than what waits in the inbox; only changed by whoever holds the claim.
     has_rest: AtomicBool,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
+    /// Locked after `subscriptions`.
+    imported: Mutex<Vec<imported::ImportedSubject>>,
     listening: Listening,
     /// What it has announced to other servers for its consumers.
     announced: Mutex<Option<[String; 4]>>,
@@ -198,6 +201,7 @@ impl StreamOwner {
             running: Mutex::new(running),
             has_rest: AtomicBool::new(false),
             subscriptions: Mutex::default(),
+            imported: Mutex::default(),
             listening: Listening::default(),
             announced: Mutex::default(),
             offline_consumers: Mutex::default(),
