@@ -87,7 +87,7 @@ impl CreationJournal {
     /// Valid metadata stays as it is, because another server may have changed it since.
     ///
     /// # Errors
-    /// The disk fails or is full. The journal stays, and each flush tries again.
+    /// The disk fails or is full. Each flush tries again; a journal that cannot be read is replaced by the next commit.
     pub fn recover(&self) -> Result<()> {
         let mut file = self.file.lock();
         let Some(found) = read(&*self.disk, file.path()).transpose() else { return Ok(()) };
