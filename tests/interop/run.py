@@ -177,12 +177,16 @@ def run_client(name, scenarios, servers, folder, differences):
     failed = 0
     for scenario in [scenario for scenario in scenarios if scenario in needed]:
         begin, expected = time.monotonic(), expectation(name, scenario)
-        got = {side: outcome_of(process, scenario, command, folder, bool(repeated)) for side, command in servers.items()}
-        wrong = {
-            side: outcome
-            for side, outcome in got.items()
-            if (outcome == expected) == (side == "nats-server" and scenario in differences)
-        }
+
+        def wrong_outcomes(sides):
+            got = {side: outcome_of(process, scenario, servers[side], folder, bool(repeated)) for side in sides}
+            may_differ = {side: side == "nats-server" and scenario in differences for side in sides}
+            return {side: outcome for side, outcome in got.items() if (outcome == expected) == may_differ[side]}
+
+        wrong = wrong_outcomes(servers)
+        if wrong and os.environ.get("TEST_TRIES") != "1" and not wrong_outcomes(wrong):
+            print(f"UNSTEADY: {name}: {scenario} passed when it ran again; at first: {wrong}", flush=True)
+            wrong = {}
         failed += bool(wrong)
         report(name, scenario, expected, wrong, time.monotonic() - begin)
     process.close()

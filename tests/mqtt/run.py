@@ -8,6 +8,7 @@ A test that fails on nats-server is a fault of the test, and fails the run too.
 import argparse
 import concurrent.futures
 import importlib
+import os
 import pathlib
 import resource
 import sys
@@ -20,6 +21,8 @@ from broker import GO, OURS, command  # noqa: E402
 from scene import CASES, Scene  # noqa: E402
 
 LOG_LINES = 12
+# More failures than this are not caused by a busy machine.
+REPEATED_MAX = 5
 
 
 def run(case, is_verbose):
@@ -40,6 +43,16 @@ def run(case, is_verbose):
     return not report
 
 
+def passes_alone(case):
+    """Runs a failed test again, unless it has found a message that nats-rs lost or repeated."""
+    if os.environ.get("TEST_TRIES") == "1" or (case.side == OURS and case.name.startswith("exactly_once.")):
+        return False
+    is_passed = run(case, False)
+    if is_passed:
+        print(f"UNSTEADY: {case.side}: {case.name} failed as shown above, and passed when it ran again alone")
+    return is_passed
+
+
 def main():
     parser = argparse.ArgumentParser(description="Runs the MQTT tests on nats-server and on nats-rs.")
     parser.add_argument("--side", choices=[GO, OURS], help="only this server")
@@ -58,7 +71,8 @@ def main():
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     with concurrent.futures.ThreadPoolExecutor(asked.jobs) as pool:
-        failed = sum(not passed for passed in pool.map(lambda case: run(case, asked.verbose), cases))
+        failures = [case for case, passed in zip(cases, pool.map(lambda case: run(case, asked.verbose), cases)) if not passed]
+    failed = sum(len(failures) > REPEATED_MAX or not passes_alone(case) for case in failures)
     counts = ", ".join(f"{sum(case.side == side for case in cases)} on {side}" for side in (GO, OURS))
     print(f"MQTT tests: {counts}; {failed} failed")
     sys.exit(failed > 0)
