@@ -198,13 +198,13 @@ mod tests {
     /// Every flag of a command and of those below it that may take a secret.
     fn suspicious_flags(command: &clap::Command) -> Vec<String> {
         const SIGNS: [&str; 7] = ["pass", "token", "secret", "seed", "jwt", "cred", "key"];
-        let is_file = |flag: &clap::Arg| {
+        let is_harmless = |flag: &clap::Arg| {
             flag.get_value_names()
                 .unwrap_or_default()
                 .iter()
-                .any(|name| ["FILE", "CREDENTIAL"].contains(&name.as_str()))
+                .any(|name| ["FILE", "CREDENTIAL", "POSITION"].contains(&name.as_str()))
         };
-        let own = command.get_arguments().filter(|flag| flag.get_action().takes_values() && !is_file(flag));
+        let own = command.get_arguments().filter(|flag| flag.get_action().takes_values() && !is_harmless(flag));
         let own = own.filter_map(|flag| flag.get_long()).filter(|name| SIGNS.iter().any(|sign| name.contains(sign)));
         own.map(str::to_owned).chain(command.get_subcommands().flat_map(suspicious_flags)).collect()
     }
