@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use clock::Moment;
@@ -13,7 +14,7 @@ use subject::subject::token_at;
 
 use crate::mailbox::{Mail, Mailbox};
 use crate::outgoing::InFlight;
-use crate::requests::{Response, Tag};
+use crate::requests::{Purpose, Response, Tag};
 
 /// For how long after a takeover the next one is rejected, and how long its client waits for that.
 pub(crate) const FLAPPING_PAUSE: Duration = Duration::from_secs(1);
@@ -47,6 +48,8 @@ pub(crate) struct Directory {
     domain: String,
     mailboxes: RwLock<HashMap<u64, Arc<Mailbox>>>,
     sessions: Mutex<Sessions>,
+    /// In nanoseconds of the monotonic clock.
+    last_step_response: AtomicU64,
 }
 
 /// All by session hash.
@@ -74,7 +77,18 @@ struct Claimant {
 impl Directory {
     pub(crate) fn new(server_hash: &str, domain: &str) -> Self {
         let (server_hash, domain) = (server_hash.to_owned(), domain.to_owned());
-        Self { server_hash, domain, mailboxes: RwLock::default(), sessions: Mutex::default() }
+        Self {
+            server_hash,
+            domain,
+            mailboxes: RwLock::default(),
+            sessions: Mutex::default(),
+            last_step_response: AtomicU64::new(0),
+        }
+    }
+
+    /// When JetStream has last responded to a step of any session.
+    pub(crate) fn last_step_response(&self) -> Moment {
+        Moment::from_nanos(self.last_step_response.load(Ordering::Relaxed))
     }
 
     pub(crate) fn add_mailbox(&self, mailbox: &Arc<Mailbox>) {
@@ -208,6 +222,9 @@ impl Sessions {
 impl InternalReceiver for Directory {
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
         let Some((mailbox_id, tag)) = Tag::read(message.subject) else { return };
+        if tag.0 == Purpose::Step {
+            self.last_step_response.fetch_max(batch.now.mono.nanos(), Ordering::Relaxed);
+        }
         if let Some(mailbox) = self.mailboxes.read().get(&mailbox_id) {
             let response = Response { tag, headers: message.headers.to_vec(), payload: message.payload.to_vec() };
             mailbox.post(batch, Mail::Response(response));

@@ -24,6 +24,8 @@ pub(crate) enum Mail {
     StoredElsewhere(u64),
     /// The delivery with this acknowledgement subject needs no acknowledgement from the client.
     Settled(Box<[u8]>),
+    /// A delivery has begun to wait.
+    Held,
     /// The PUBREL with this packet ID is stored.
     Release(u16),
 }

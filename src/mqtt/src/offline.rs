@@ -145,7 +145,7 @@ impl Offline {
                 (self.duty, self.remains) = (Duty::None, Remains::default());
             }
             Mail::Settled(subject) => self.stored.requests.acknowledge(batch, &subject, None, b""),
-            Mail::StoredElsewhere(_) | Mail::Granted | Mail::Release(_) => {}
+            Mail::StoredElsewhere(_) | Mail::Granted | Mail::Held | Mail::Release(_) => {}
         }
         None
     }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use data_encoding::BASE64;
+use hashbrown::HashMap;
 use jetstream_api::headers::{NUM_PENDING, SEQUENCE, SUBJECT};
 use protocol::HeaderBlock;
 use serde::Deserialize;
@@ -26,6 +27,9 @@ const PAGE_BYTES_MAX: usize = 256 * 1024;
 
 /// The wait between two pages, in which the thread serves its other connections.
 const PAGE_PAUSE: Duration = Duration::from_micros(100);
+
+/// The same pause follows this many requests for subscriptions with few messages.
+const REQUESTS_PER_PAUSE: u64 = 256;
 
 /// The wait while the client has not read the last page.
 const BACKLOG_PAUSE: Duration = Duration::from_millis(5);
@@ -60,6 +64,8 @@ enum Request {
 #[derive(Debug, Default)]
 pub(crate) struct RetainedScans {
     scans: VecDeque<Scan>,
+    /// By ID. A scan whose rule is not here has been cancelled; the first one never is.
+    wanted: HashMap<Box<str>, Arc<Rule>>,
     /// Messages of the first scan.
     page: VecDeque<Retained>,
     /// With its deadline.
@@ -87,6 +93,7 @@ impl RetainedScans {
         self.cancel(&rule.id);
         // A sequence that was asked for earlier could miss messages.
         self.request.take_if(|(request, _)| *request == Request::LastSequence);
+        self.wanted.insert(rule.id.clone(), Arc::clone(&rule));
         self.scans.push_back(Scan { rule, next_seq: 1, last_seq: None });
     }
 
@@ -94,7 +101,19 @@ impl RetainedScans {
         if self.scans.front().is_some_and(|scan| *scan.rule.id == *id) {
             (self.page, self.request, self.not_before) = (VecDeque::new(), None, None);
         }
-        self.scans.retain(|scan| *scan.rule.id != *id);
+        self.end_scan(id);
+    }
+
+    fn end_scan(&mut self, id: &str) {
+        self.wanted.remove(id);
+        let is_wanted = |scan: &Scan| self.wanted.get(&scan.rule.id).is_some_and(|rule| Arc::ptr_eq(rule, &scan.rule));
+        while self.scans.pop_front_if(|scan| !is_wanted(scan)).is_some() {}
+        if self.scans.len() > 2 * self.wanted.len() {
+            self.scans.retain(is_wanted);
+        }
+        if self.scans.is_empty() {
+            *self = Self { number: self.number, ..Self::default() };
+        }
     }
 
     fn abandon(&mut self, error: Error) -> Error {
@@ -135,8 +154,8 @@ impl RetainedScans {
                 return;
             }
             if scan.last_seq.is_some_and(|last| scan.next_seq > last) {
-                self.scans.pop_front();
-                self.page = VecDeque::new();
+                let rule = Arc::clone(&scan.rule);
+                self.end_scan(&rule.id);
             } else if scan.next_seq > 1
                 && connection.outbound.pending_bytes() > PAGE_BYTES_MAX.min(connection.outbound.stall_mark() / 2)
             {
@@ -189,6 +208,7 @@ impl RetainedScans {
             self.not_before = Some(now + PAGE_PAUSE);
         } else {
             scan.last_seq = Some(0);
+            self.not_before = self.number.is_multiple_of(REQUESTS_PER_PAUSE).then(|| now + PAGE_PAUSE);
         }
         Ok(())
     }

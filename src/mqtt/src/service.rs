@@ -63,15 +63,16 @@ impl Mqtt {
         std::mem::take(&mut self.server.problems.lock())
     }
 
-    pub(crate) fn account(&self, state: &Arc<AccountState>) -> Arc<AccountSessions> {
+    /// The sessions of an account, and whether this is its first one.
+    pub(crate) fn account(&self, state: &Arc<AccountState>) -> (Arc<AccountSessions>, bool) {
         let mut accounts = self.accounts.lock();
         // An account that was removed and added again has another state.
         if let Some(known) = accounts.get(&state.name).filter(|known| Arc::ptr_eq(&known.state, state)) {
-            return Arc::clone(known);
+            return (Arc::clone(known), false);
         }
         let new = Arc::new(AccountSessions::new(Arc::clone(&self.server), Arc::clone(state)));
         accounts.insert(state.name.clone(), Arc::clone(&new));
-        new
+        (new, true)
     }
 }
 

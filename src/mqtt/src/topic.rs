@@ -9,7 +9,7 @@ const SUBJECT_BYTES_MAX: usize = 48 * 1024;
 
 /// Replaces the content of `subject` with the subject of a topic; `false` if it has none.
 ///
-/// White space and DEL would change the meaning of a protocol line, or of the server's tables.
+/// White space would change the meaning of a protocol line, and no stream stores a subject with a control character.
 #[inline]
 pub fn to_subject(topic: &str, subject: &mut Vec<u8>) -> bool {
     convert(topic, false, subject)
@@ -37,7 +37,7 @@ fn convert(topic: &str, is_filter: bool, subject: &mut Vec<u8>) -> bool {
             b'.' => subject.extend_from_slice(b"//"),
             b'+' if is_filter => subject.push(b'*'),
             b'#' if is_filter => subject.push(b'>'),
-            b'+' | b'#' | b' ' | b'\t' | b'\n' | b'\r' | 0x0c | 0x7f | 0 => return false,
+            b'+' | b'#' | 0..=b' ' | 0x7f => return false,
             _ => subject.push(byte),
         }
         is_level_empty = byte == b'/';
@@ -110,7 +110,7 @@ mod tests {
 
     #[test]
     fn nothing_that_ends_a_word_of_the_protocol_enters_a_subject() {
-        for topic in ["", "a b", "a\r\nPUB", "\t", "\x0c", "\x7f", "\0", &".".repeat(30_000)] {
+        for topic in ["", "a b", "a\r\nPUB", "\t", "\x0b", "\x7f", "\0", &".".repeat(30_000)] {
             assert!(!to_subject(topic, &mut Vec::new()) && filter_to_subject(topic).is_none(), "{topic:?}");
         }
         assert!(!to_subject("a/+", &mut Vec::new()) && !from_subject(b"a.\xff", &mut Vec::new()));

@@ -16,7 +16,7 @@ use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
 use crate::peer::Ingress;
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 use crate::trace::{Trace, disable};
-use crate::translator::translate;
+use crate::translator::{Offer, translate};
 use crate::view::ServerView;
 use crate::wire_trace;
 
@@ -201,11 +201,25 @@ impl Delivery<'_> {
     pub(crate) fn to_queue(&self, batch: &mut Batch, members: &[SubscriptionRef]) -> bool {
         let count = members.len();
         if count == 1 {
-            return self.to_subscription(batch, &members[0]);
+            return self.to_subscription(batch, &members[0]) || self.offer_again(batch, members.iter());
         }
         let start = usize::try_from(batch.rng.below(count as u64)).unwrap_or_default();
         let (before, after) = members.split_at(start);
-        after.iter().chain(before).any(|member| self.to_subscription(batch, member))
+        let members = after.iter().chain(before);
+        members.clone().any(|member| self.to_subscription(batch, member)) || self.offer_again(batch, members)
+    }
+
+    /// Offers a message that no member has taken again to those that the server keeps for a translator.
+    #[cold]
+    fn offer_again<'m>(&self, batch: &mut Batch, members: impl Iterator<Item = &'m SubscriptionRef> + Clone) -> bool {
+        let translated =
+            members.filter(|member| member.is_exempt() && !member.is_closed() && self.from.trace.is_none());
+        [Offer::Second, Offer::Last].into_iter().any(|offer| {
+            translated
+                .clone()
+                .filter_map(|member| Some((&**member, member.connection()?)))
+                .any(|to| translate(batch, self.from, to, std::iter::once(*self.message), offer))
+        })
     }
 
     #[inline]
@@ -243,7 +257,13 @@ impl Delivery<'_> {
             return false;
         }
         if connection.translator().is_some() {
-            return translate(batch, self.from, (subscription, connection), std::iter::once(*self.message));
+            return translate(
+                batch,
+                self.from,
+                (subscription, connection),
+                std::iter::once(*self.message),
+                Offer::First,
+            );
         }
         if !self.message.reply.is_empty() && connection.has_reply_permits.load(Ordering::Relaxed) {
             grant_reply(connection, self.message.reply, batch.now.mono);

@@ -57,5 +57,5 @@ pub use remote_latency::join_remote_latency;
 pub use session::{Admission, ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, expiry_error};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};
 pub use trace::{StreamVerdict, Trace};
-pub use translator::{Recipient, Translator};
+pub use translator::{Offer, Recipient, Translator};
 pub use view::{AccountEntry, Published, ServerCounters, ServerView, Settings, WebsocketSettings};

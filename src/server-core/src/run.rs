@@ -18,7 +18,7 @@ use crate::interest::Matches;
 use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
 use crate::peer::{Destination, append_to_peer, wire_message};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
-use crate::translator::translate;
+use crate::translator::{Offer, translate};
 
 /// A run is delivered when it holds so many bytes.
 const RUN_BYTES_MAX: usize = 32 * 1024;
@@ -253,7 +253,8 @@ fn run_to_subscription(
         }
         Receiver::Connection(connection) if subscription.importing.is_none() && connection.translator().is_some() => {
             if from.admits(batch, subscription, connection, (&run.subjects, &run.subjects)) {
-                translate(batch, from, (subscription, connection), run.messages(input).map(|(_, message, _)| message));
+                let messages = run.messages(input).map(|(_, message, _)| message);
+                translate(batch, from, (subscription, connection), messages, Offer::First);
             }
         }
         Receiver::Connection(_) | Receiver::Service(_) | Receiver::Internal(_) => {

@@ -25,6 +25,19 @@ pub struct Recipient<'a> {
     pub is_publisher: bool,
     /// Whether they were published in another account.
     pub is_imported: bool,
+    /// In a queue group: how often all members have declined the message.
+    pub offer: Offer,
+}
+
+/// The rounds in which the members of a queue group are offered a message, until one takes it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Offer {
+    /// For a client that can receive it now.
+    First,
+    /// For one that has to let it wait.
+    Second,
+    /// For one that has to discard it.
+    Last,
 }
 
 /// Hands messages that the publisher has admitted to the translator of a connection.
@@ -33,6 +46,7 @@ pub(crate) fn translate<'a>(
     from: &Publisher<'_>,
     (subscription, connection): (&Subscription, &Arc<Connection>),
     messages: impl Iterator<Item = Message<'a>>,
+    offer: Offer,
 ) -> bool {
     let is_foreign = || connection.account().is_some_and(|own| !Arc::ptr_eq(&own, from.account));
     let to = Recipient {
@@ -40,7 +54,8 @@ pub(crate) fn translate<'a>(
         sid: subscription.sid(),
         is_publisher: from.connection.is_some_and(|publisher| Arc::ptr_eq(publisher, connection)),
         is_imported: from.import_chain.is_some() || (subscription.has_shadows() && is_foreign()),
+        offer,
     };
-    let mut messages = messages.filter(|_| subscription.claim_delivery());
+    let mut messages = messages.filter(|_| offer != Offer::First || subscription.claim_delivery());
     connection.translator().is_some_and(|translator| translator.deliver(batch, &to, &mut messages))
 }

@@ -42,6 +42,10 @@ const STALL_SHORT: Duration = Duration::from_millis(2);
 const STALL_LONG: Duration = Duration::from_millis(5);
 const STALL_MAX: Duration = Duration::from_millis(10);
 
+/// How long the bytes of a rejected client are discarded: after its last ones, and in all.
+const LINGER_PAUSE: Duration = Duration::from_millis(250);
+const LINGER_MAX: Duration = Duration::from_secs(2);
+
 /// A socket that has been accepted or opened.
 #[derive(Debug)]
 pub(crate) struct Accepted {
@@ -165,6 +169,9 @@ impl Driver {
         };
         if let Err(fault) = farewell {
             self.report(&fault);
+        }
+        if matches!(&self.session, Session::Mqtt(mqtt) if mqtt.may_be_sending()) {
+            Box::pin(tokio::time::timeout(LINGER_MAX, self.discard_input())).await.ok();
         }
         if let Err(fault) = fault::catch(|| self.finish(reason, &subscriptions)) {
             self.report(&fault);
@@ -679,6 +686,12 @@ impl Driver {
             }
         };
         tokio::time::timeout(deadline, write).await.ok();
+    }
+
+    /// Reads until the client closes or pauses. Closing with unread bytes resets the connection, and the client would lose
+    /// the reason that it was sent.
+    async fn discard_input(&mut self) {
+        while let Ok(Ok(1..)) = tokio::time::timeout(LINGER_PAUSE, poll_fn(|context| self.poll_read(context))).await {}
     }
 
     /// Whether the socket has taken everything: what the queue held, and the records that were made of it.

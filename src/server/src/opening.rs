@@ -60,7 +60,7 @@ impl Driver {
         }
         let early = match tls {
             Some(tls) if self.wants_tls(&tls, greeting, &mut ahead).await? => {
-                self.secure(&tls, greeting, ahead).await?
+                Box::pin(self.secure(&tls, greeting, ahead)).await?
             }
             Some(_) | None => ahead,
         };

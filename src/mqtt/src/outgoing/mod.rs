@@ -9,12 +9,14 @@ mod writer;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
+use clock::Moment;
 use hashbrown::{HashMap, HashSet};
 use jetstream_api::api_subjects::{ACK_PREFIX, AckSubject};
 use parking_lot::{Mutex, MutexGuard};
 use protocol::HeaderBlock;
-use server_core::{Batch, Connection, Message, Recipient, Translator};
+use server_core::{Batch, Connection, Message, Offer, Recipient, Translator};
 use subject::overlap::matches_filter;
 
 use crate::codec::encode::Flags;
@@ -32,6 +34,9 @@ use writer::{Packets, Writer};
 
 /// What a waiting message takes besides its bytes, about.
 const PARCEL_BYTES: usize = 128;
+
+/// How often waiting deliveries are tried while the client has not read the earlier ones.
+const BACKLOG_PAUSE: Duration = Duration::from_millis(2);
 
 /// One subject of a subscription, with what the client wants of it.
 #[derive(Debug)]
@@ -56,10 +61,12 @@ impl Rule {
 
     /// Whether the client gets a message that has not come on the subscription's own subject.
     fn admits(&self, connection: &Connection, subject: &[u8], marks: &Marks<'_>) -> bool {
+        !self.hides(subject) && !marks.is_expired && self.is_permitted(connection, subject)
+    }
+
+    fn is_permitted(&self, connection: &Connection, subject: &[u8]) -> bool {
         let group = self.group.as_deref().map(str::as_bytes);
-        !self.hides(subject)
-            && !marks.is_expired
-            && connection.permissions.load().as_ref().is_some_and(|permissions| permissions.may_deliver(subject, group))
+        connection.permissions.load().as_ref().is_some_and(|permissions| permissions.may_deliver(subject, group))
     }
 
     #[inline]
@@ -97,13 +104,15 @@ pub(crate) struct Item<'a> {
 struct Parcel {
     parts: [Box<[u8]>; 5],
     rule: Arc<Rule>,
+    since: Moment,
 }
 
 impl Parcel {
-    fn new(item: &Item<'_>, rule: &Arc<Rule>) -> Self {
+    fn new(item: &Item<'_>, rule: &Arc<Rule>, since: Moment) -> Self {
         Self {
             parts: [item.subject, item.reply, item.headers, item.payload, item.ack].map(Box::from),
             rule: Arc::clone(rule),
+            since,
         }
     }
 
@@ -142,6 +151,7 @@ pub(crate) struct Deliveries {
     /// Deliveries of consumers that wait.
     held: VecDeque<(Key, Parcel)>,
     held_keys: HashSet<Key>,
+    shared_held: usize,
     /// Other messages that wait for the end of a pause.
     deferred: VecDeque<Parcel>,
     waiting_bytes: usize,
@@ -162,6 +172,7 @@ impl Outgoing {
             sources: HashMap::new(),
             held: VecDeque::new(),
             held_keys: HashSet::new(),
+            shared_held: 0,
             deferred: VecDeque::new(),
             waiting_bytes: 0,
             is_paused: false,
@@ -192,7 +203,12 @@ impl Translator for Outgoing {
                         && deliveries.live(batch, &mut packets, to, rule, &item)
                 }
                 Source::Stored(rule) => item.subject.strip_prefix(MESSAGES.as_bytes()).is_some_and(|subject| {
-                    deliveries.stored(batch, &mut packets, rule, &Item { subject, reply: b"", ack: item.reply, ..item })
+                    deliveries.stored(
+                        batch,
+                        &mut packets,
+                        (rule, to.offer),
+                        &Item { subject, reply: b"", ack: item.reply, ..item },
+                    )
                 }),
                 Source::Releases => deliveries.release(batch, &item).is_some(),
                 Source::Replies(inbox) => deliveries.reply(batch, &mut packets, inbox, &item).is_some(),
@@ -212,13 +228,34 @@ impl Deliveries {
         self.sources.remove(sid.as_bytes());
     }
 
+    pub(crate) fn has_source(&self, sid: &str) -> bool {
+        self.sources.contains_key(sid.as_bytes())
+    }
+
     /// Drops the waiting deliveries for one subject of a subscription. Returns those that other members can take.
     pub(crate) fn drop_held(&mut self, id: &str) -> Vec<Box<[u8]>> {
-        let (dropped, kept): (VecDeque<_>, _) = self.held.drain(..).partition(|(_, parcel)| *parcel.rule.id == *id);
+        self.drop_held_if(|_, parcel| *parcel.rule.id == *id)
+    }
+
+    /// Since when the oldest delivery of a shared subscription has waited.
+    pub(crate) fn shared_held_since(&self) -> Option<Moment> {
+        self.held
+            .iter()
+            .take_while(|_| self.shared_held > 0)
+            .find(|(key, _)| key.is_shared)
+            .map(|(_, parcel)| parcel.since)
+    }
+
+    /// Drops the waiting deliveries of shared subscriptions, and returns them.
+    pub(crate) fn drop_shared_held(&mut self) -> Vec<Box<[u8]>> {
+        self.drop_held_if(|key, _| key.is_shared)
+    }
+
+    fn drop_held_if(&mut self, is_dropped: impl Fn(&Key, &Parcel) -> bool) -> Vec<Box<[u8]>> {
+        let (dropped, kept): (VecDeque<_>, _) = self.held.drain(..).partition(|(key, parcel)| is_dropped(key, parcel));
         self.held = kept;
         for (key, parcel) in &dropped {
-            self.held_keys.remove(key);
-            self.waiting_bytes -= parcel.len_bytes();
+            self.note_unheld(*key, parcel);
         }
         dropped.iter().filter(|(key, _)| key.is_shared).map(|(_, parcel)| parcel.item().ack.into()).collect()
     }
@@ -240,7 +277,7 @@ impl Deliveries {
             return false;
         }
         if self.is_paused {
-            let parcel = Parcel::new(item, rule);
+            let parcel = Parcel::new(item, rule, batch.now.mono);
             self.waiting_bytes += parcel.len_bytes();
             self.deferred.push_back(parcel);
             if self.is_full(packets.connection) {
@@ -255,24 +292,48 @@ impl Deliveries {
         self.waiting_bytes > connection.outbound.pending_max() / 4
     }
 
-    fn stored(&mut self, batch: &mut Batch, packets: &mut Packets<'_>, rule: &Arc<Rule>, item: &Item<'_>) -> bool {
+    fn stored(
+        &mut self,
+        batch: &mut Batch,
+        packets: &mut Packets<'_>,
+        (rule, offer): (&Arc<Rule>, Offer),
+        item: &Item<'_>,
+    ) -> bool {
         let Some((key, is_repeated)) = Key::of(item.ack) else { return false };
         let is_in_flight = matches!(self.in_flight.stage(key), Stage::Sent(_) | Stage::Released(_));
         if !is_in_flight && (self.has_dropped || self.held_keys.contains(&key)) {
             return !self.has_dropped;
         }
-        let may_go = is_in_flight || (self.held.is_empty() && self.has_room());
-        if !(may_go && self.send_stored(batch, packets, rule, item, (key, is_repeated))) {
-            if self.is_full(packets.connection) {
-                self.has_dropped = true;
+        let may_go = is_in_flight || (self.held.is_empty() && self.has_room() && !has_backlog(packets.connection));
+        if key.is_shared {
+            let is_permitted = rule.is_permitted(packets.connection, item.subject);
+            if (!is_permitted && offer < Offer::Last) || (!may_go && offer < Offer::Second) {
                 return false;
             }
-            let parcel = Parcel::new(item, rule);
-            self.waiting_bytes += parcel.len_bytes();
-            self.held_keys.insert(key);
-            self.held.push_back((key, parcel));
         }
+        if may_go && self.send_stored(batch, packets, rule, item, (key, is_repeated)) {
+            return true;
+        }
+        // Its owner sends it when the client has read, or returns it to its group.
+        if self.held.is_empty() || (key.is_shared && self.shared_held == 0) {
+            self.mailbox.post(batch, Mail::Held);
+        }
+        if self.is_full(packets.connection) {
+            self.has_dropped |= !key.is_shared;
+            return false;
+        }
+        let parcel = Parcel::new(item, rule, batch.now.mono);
+        self.waiting_bytes += parcel.len_bytes();
+        self.shared_held += usize::from(key.is_shared);
+        self.held_keys.insert(key);
+        self.held.push_back((key, parcel));
         true
+    }
+
+    fn note_unheld(&mut self, key: Key, parcel: &Parcel) {
+        self.held_keys.remove(&key);
+        self.shared_held -= usize::from(key.is_shared);
+        self.waiting_bytes -= parcel.len_bytes();
     }
 
     fn has_room(&self) -> bool {
@@ -404,14 +465,20 @@ impl Deliveries {
         }
     }
 
-    /// Sends the waiting messages that may go now. `true` if the consumers have to deliver dropped ones again.
-    pub(crate) fn advance(&mut self, batch: &mut Batch, connection: &Arc<Connection>, ends_pause: bool) -> bool {
+    /// Sends the waiting messages that may go now. Returns when to try again if no acknowledgement comes.
+    pub(crate) fn advance(
+        &mut self,
+        batch: &mut Batch,
+        connection: &Arc<Connection>,
+        ends_pause: bool,
+    ) -> Option<Moment> {
         if (ends_pause && self.is_paused) || !self.held.is_empty() {
             let mut packets = Packets::new(batch, connection);
             if ends_pause {
                 self.end_pause(batch, &mut packets);
             }
             while self.has_room()
+                && !has_backlog(connection)
                 && let Some((key, parcel)) = self.held.pop_front()
             {
                 let (item, is_repeated) = (parcel.item(), Key::of(parcel.item().ack).is_some_and(|(_, again)| again));
@@ -419,18 +486,27 @@ impl Deliveries {
                     self.held.push_front((key, parcel));
                     break;
                 }
-                self.held_keys.remove(&key);
-                self.waiting_bytes -= parcel.len_bytes();
+                self.note_unheld(key, &parcel);
             }
             packets.finish(batch);
         }
-        self.held.is_empty() && self.in_flight.len() == 0 && !self.is_paused && std::mem::take(&mut self.has_dropped)
+        (!self.held.is_empty() && self.has_room()).then(|| batch.now.mono + BACKLOG_PAUSE)
+    }
+
+    /// Whether deliveries were dropped and all earlier ones are acknowledged, so that the consumers can start over.
+    pub(crate) fn needs_restart(&self) -> bool {
+        self.has_dropped && self.held.is_empty() && self.in_flight.len() == 0
+    }
+
+    /// The consumers have started over.
+    pub(crate) fn end_dropping(&mut self) {
+        self.has_dropped = false;
     }
 
     /// Ends all deliveries. Returns the packet IDs for the next connection, and what other members of groups can take.
     pub(crate) fn close(&mut self) -> (Option<InFlight>, Vec<Box<[u8]>>) {
         let (parked, mut shared) = std::mem::take(&mut self.in_flight).park();
-        shared.extend(self.held.drain(..).filter(|(key, _)| key.is_shared).map(|(_, parcel)| parcel.item().ack.into()));
+        shared.extend(self.drop_held_if(|_, _| true));
         (self.sources, self.held_keys, self.deferred) = Default::default();
         self.release_memory();
         (parked, shared)
@@ -442,4 +518,9 @@ impl Deliveries {
         self.held.shrink_to_fit();
         self.held_keys.shrink_to_fit();
     }
+}
+
+/// Whether the client has to read before it gets more stored messages, or it would be closed as a slow consumer.
+fn has_backlog(connection: &Connection) -> bool {
+    connection.outbound.pending_bytes() > connection.outbound.pending_max() / 8
 }

@@ -29,6 +29,9 @@ use crate::stored::{Failure, StoredSession};
 /// Has a consumer deliver a message again, to any member of its group.
 pub(super) const NAK: &[u8] = b"-NAK";
 
+/// A delivery of a shared subscription that has waited this long is offered to the whole group again.
+const SHARED_WAIT_MAX: Duration = Duration::from_secs(1);
+
 /// What the session is in the middle of. Without a deadline of its own, a task continues when the requests have ended.
 #[derive(Debug)]
 pub(super) enum Task {
@@ -53,6 +56,8 @@ pub(super) enum Task {
     Unsubscribing(Vec<u8>),
     /// The message with this packet ID is being loaded for its release.
     Releasing(u16),
+    /// The consumers with these deliver subjects start over, because deliveries were dropped.
+    Restarting(Vec<String>),
 }
 
 /// Whether a packet has been handled, or has to be decoded again later.
@@ -83,6 +88,8 @@ pub(super) struct Attached {
     pub(super) duty: Duty,
     /// PUBRELs that wait until the acknowledgement of their message is durable, each with its deadline.
     confirming: VecDeque<(u16, Moment)>,
+    /// When waiting deliveries are looked at.
+    held_check_at: Option<Moment>,
     last_input: Moment,
     ending: Ending,
 }
@@ -104,6 +111,7 @@ impl Attached {
             topics: Topics::default(),
             duty: Duty::None,
             confirming: VecDeque::new(),
+            held_check_at: None,
             last_input: batch.now.mono,
             ending: Ending::Unknown,
         }
@@ -118,7 +126,12 @@ impl Attached {
     pub(super) fn is_connected(&self) -> bool {
         matches!(
             self.task,
-            Task::Serving | Task::Draining | Task::Subscribing(_) | Task::Unsubscribing(_) | Task::Releasing(_)
+            Task::Serving
+                | Task::Draining
+                | Task::Subscribing(_)
+                | Task::Unsubscribing(_)
+                | Task::Releasing(_)
+                | Task::Restarting(_)
         )
     }
 
@@ -140,7 +153,7 @@ impl Attached {
         let of_task = if let Task::Flapping(at) | Task::Claiming(at) = self.task { Some(at) } else { None };
         let confirming = self.confirming.front().map(|(_, at)| *at);
         let of_requests = [self.stored.deadline(), self.publications.deadline(), self.retained.deadline(), confirming];
-        of_requests.into_iter().chain([of_task, self.silence_deadline()]).flatten().min()
+        of_requests.into_iter().chain([of_task, self.held_check_at, self.silence_deadline()]).flatten().min()
     }
 
     #[inline]
@@ -281,7 +294,7 @@ impl Attached {
                     self.duty = Duty::None;
                     self.yield_session(client, false, "a connection to another server")
                 }
-                Mail::StoredElsewhere(_) => Ok(()),
+                Mail::StoredElsewhere(_) | Mail::Held => Ok(()),
                 Mail::Settled(subject) => {
                     self.stored.requests.acknowledge(batch, &subject, None, b"");
                     Ok(())
@@ -375,14 +388,37 @@ impl Attached {
         }
         self.send_receipts(batch, client);
         let (requests, connection) = (&self.stored.requests, client.connection());
-        let window = self.hello.limits.receive_max.min(requests.account.server.options().mqtt.ack_pending_max);
-        self.outgoing.lock().window = window.into();
+        let settings = requests.account.server.options();
+        self.outgoing.lock().window = self.hello.limits.receive_max.min(settings.mqtt.ack_pending_max).into();
         self.retained.advance(batch, requests, &self.outgoing, connection);
-        let has_dropped = self.outgoing.lock().advance(batch, connection, self.retained.is_empty());
-        if has_dropped {
-            self.stored.redeliver(batch);
+        let (mut deliveries, mut returned) = (self.outgoing.lock(), Vec::new());
+        let retry_at = deliveries.advance(batch, connection, self.retained.is_empty());
+        let mut return_at =
+            deliveries.shared_held_since().map(|since| since + SHARED_WAIT_MAX.min(settings.mqtt.ack_wait / 2));
+        if return_at.take_if(|at| *at <= batch.now.mono).is_some() {
+            returned = deliveries.drop_shared_held();
+        }
+        let needs_restart = deliveries.needs_restart();
+        drop(deliveries);
+        self.held_check_at = retry_at.into_iter().chain(return_at).min();
+        returned.iter().for_each(|subject| requests.acknowledge(batch, subject, None, NAK));
+        if needs_restart && matches!(self.task, Task::Serving) {
+            self.restart_consumers(batch, client);
+            return self.advance(batch, client);
         }
         Ok(())
+    }
+
+    /// Stops listening to the session's own consumers and resumes them, so that no newer message precedes a dropped one.
+    fn restart_consumers(&mut self, batch: &mut Batch, client: &mut ClientSession) {
+        let own = self.stored.record.consumers().filter(|config| config.deliver_group.is_empty());
+        let subjects: Vec<_> = own
+            .map(|config| config.deliver_subject.clone())
+            .filter(|subject| self.outgoing.lock().has_source(subject))
+            .collect();
+        subjects.iter().for_each(|subject| client.unsubscribe(batch, subject));
+        self.stored.resume(batch);
+        self.task = Task::Restarting(subjects);
     }
 
     /// Takes the next step of the task; `false` if it has none now.
@@ -409,6 +445,12 @@ impl Attached {
                 batch.append_protocol(client.connection(), packet);
                 trace(client.connection(), "->>", "UNSUBACK", String::new);
                 self.stored.take_findings();
+                Task::Serving
+            }
+            Task::Restarting(subjects) => {
+                self.stored.take_findings();
+                self.outgoing.lock().end_dropping();
+                subjects.iter().for_each(|subject| client.subscribe_unchecked(batch, subject, None));
                 Task::Serving
             }
             &mut Task::Releasing(id) => {

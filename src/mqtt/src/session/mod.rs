@@ -128,6 +128,14 @@ impl MqttSession {
         self.rest.len()
     }
 
+    /// Whether the client was sent a reason code because of one of its packets, which others may have followed.
+    #[must_use]
+    pub fn may_be_sending(&self) -> bool {
+        let of_packets = [ClosedReason::ProtocolViolation, ClosedReason::MaxPayloadExceeded];
+        self.version == Some(Version::V5)
+            && self.refusal.as_ref().is_some_and(|refusal| of_packets.contains(&refusal.closed))
+    }
+
     /// The next effect, in the order they must happen.
     pub fn poll_output(&mut self) -> Option<SessionOutput> {
         self.client.poll_output()
@@ -217,9 +225,15 @@ impl MqttSession {
     fn advance(&mut self, batch: &mut Batch) {
         while !self.client.is_closed() {
             if matches!(self.phase, Phase::LoggingIn(_))
-                && let Some(account) = self.client.account().map(|state| self.service.account(state))
+                && let Some((account, is_new)) = self.client.account().map(|state| self.service.account(state))
                 && let Phase::LoggingIn(hello) = std::mem::replace(&mut self.phase, Phase::Closed)
             {
+                if is_new {
+                    let (replicas, name) =
+                        (account.server.options().mqtt.stream_replicas.max(1), account.state.name.as_str());
+                    let text = format!("Creating MQTT streams/consumers with replicas {replicas} for account {name:?}");
+                    self.client.log(LogLine::Info(text));
+                }
                 self.phase = Phase::Attached(Box::new(Attached::new(batch, &self.client, account, *hello)));
             }
             if let Phase::Attached(attached) = &mut self.phase {

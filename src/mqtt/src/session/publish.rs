@@ -64,7 +64,7 @@ impl Topics {
         let alias = publish.properties.as_ref().and_then(|properties| properties.topic_alias);
         if (alias.is_none() || !publish.topic.is_empty()) && !topic::to_subject(publish.topic, subject) {
             let reason = if publish.topic.is_empty() { Reason::ProtocolError } else { Reason::TopicNameInvalid };
-            let text = "a topic must not be empty or longer than 48 KiB, or contain white space, '+' or '#'";
+            let text = "a topic must not be empty or longer than 48 KiB, or contain white space, control characters, '+' or '#'";
             return Err(Refusal::new(reason, text));
         }
         let Some(alias) = alias else { return Ok(()) };

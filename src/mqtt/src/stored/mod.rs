@@ -23,6 +23,9 @@ use crate::properties::{FIRST_LINE, LINE_END, add};
 use crate::requests::{Error, Purpose, Requests, Response, Tag};
 use record::Record;
 
+/// For how many further timeouts a request may wait behind those of other sessions.
+const EXTENSIONS_MAX: u8 = 24;
+
 /// One request.
 #[derive(Debug)]
 enum Step {
@@ -100,6 +103,8 @@ pub(crate) struct StoredSession {
     /// The first one is running if there is a deadline.
     steps: VecDeque<Step>,
     deadline: Option<Moment>,
+    /// How often the deadline of the running step has been extended.
+    extensions: u8,
     number: u64,
 }
 
@@ -114,7 +119,7 @@ fn is_shared(config: &ConsumerConfig) -> bool {
 impl StoredSession {
     pub(crate) fn new(requests: Requests, hash: String) -> Self {
         let (record, steps) = (Record::default(), VecDeque::new());
-        Self { requests, hash, record, seq: 0, findings: None, steps, deadline: None, number: 0 }
+        Self { requests, hash, record, seq: 0, findings: None, steps, deadline: None, extensions: 0, number: 0 }
     }
 
     pub(crate) fn is_idle(&self) -> bool {
@@ -206,7 +211,7 @@ impl StoredSession {
     }
 
     /// Has the session's own consumers deliver again what is not acknowledged. A nats-server waits for `ack_wait` instead.
-    pub(crate) fn redeliver(&self, batch: &mut Batch) {
+    fn redeliver(&self, batch: &mut Batch) {
         for config in self.record.consumers().filter(|config| !is_shared(config)) {
             let subject = format!("{ACK_PREFIX}{}.{}.0.0.0.0.0", stream_of(config), config.durable_name);
             self.requests.acknowledge(batch, subject.as_bytes(), None, jetstream::REDELIVER_ALL);
@@ -222,7 +227,7 @@ impl StoredSession {
         let Some(step) = self.steps.front().filter(|_| self.deadline.is_none()) else { return };
         let (requests, account) = (&self.requests, &self.requests.account);
         self.deadline = Some(batch.now.mono + account.server.timeout);
-        self.number += 1;
+        (self.number, self.extensions) = (self.number + 1, 0);
         let tag = Tag(Purpose::Step, self.number);
         let of_consumer = |verb, config| format!("CONSUMER.{verb}.{}.{}", stream_of(config), config.durable_name);
         let (kind, request, body) = match step {
@@ -279,7 +284,13 @@ impl StoredSession {
         result
     }
 
+    /// Fails an overdue request. While JetStream responds to other sessions, this one is probably waiting for its turn.
     pub(crate) fn check_deadline(&mut self, now: Moment) -> Result<(), Failure> {
+        let account = &self.requests.account;
+        let extended = account.directory.last_step_response() + account.server.timeout;
+        if self.deadline.is_some_and(|at| at <= now) && extended > now && self.extensions < EXTENSIONS_MAX {
+            (self.deadline, self.extensions) = (Some(now + account.server.timeout), self.extensions + 1);
+        }
         let overdue = self.deadline.take_if(|at| *at <= now).and_then(|_| self.steps.pop_front());
         overdue.map_or(Ok(()), |step| Err(self.fail(&step, Error::Timeout)))
     }
@@ -336,6 +347,7 @@ impl StoredSession {
             }
             Step::CreateConsumer(config) => {
                 if let Err(source) = response.check() {
+                    has_streams.fetch_and(!is_refused(ErrorCode::StreamNotFound), Ordering::Relaxed);
                     findings.refused.push((config.durable_name.clone(), Failure { action: step.action(), source }));
                 }
             }

@@ -138,8 +138,9 @@ impl Record {
         let lacks_releases = options.qos == Qos::ExactlyOnce && self.releases.is_none();
         let count = missing.len() + usize::from(lacks_releases);
         let limits = self.consumers().map(|config| usize::try_from(config.max_ack_pending).unwrap_or(0));
-        let total = limits.fold(count * usize::from(settings.ack_pending_max), usize::saturating_add);
-        if count > 0 && total > u16::MAX.into() {
+        let added = count * usize::from(settings.ack_pending_max);
+        let total = limits.take_while(|_| count > 0).fold(added, usize::saturating_add);
+        if total > u16::MAX.into() {
             return false;
         }
         let hash = short_hash(&self.client_id);

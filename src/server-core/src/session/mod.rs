@@ -199,7 +199,12 @@ impl ClientSession {
 
     /// The next effect, in the order they must happen.
     pub fn poll_output(&mut self) -> Option<SessionOutput> {
-        self.outputs.pop_front()
+        let output = self.outputs.pop_front();
+        if output.is_some() && self.outputs.is_empty() {
+            // They are rare, so an idle connection keeps no room for them.
+            self.outputs = VecDeque::new();
+        }
+        output
     }
 
     /// The shared part of the connection.
