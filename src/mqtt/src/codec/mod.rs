@@ -289,7 +289,7 @@ pub enum Error {
     /// The packet is above the limit.
     #[error("a packet of {length} bytes exceeds the maximum of {max}")]
     TooLarge {
-        /// Its remaining length.
+        /// Its length, as far as it is known.
         length: usize,
         /// The limit.
         max: usize,

@@ -25,6 +25,11 @@ const CLAIM_TIMEOUTS: u32 = 4;
 /// What `max_payload` has to leave for the headers that every message gets. Properties may need more.
 const ADDED_HEADER_BYTES: usize = 64;
 
+/// The server's Maximum Packet Size.
+pub(super) fn announced_size(payload_max: usize) -> usize {
+    payload_max.saturating_sub(ADDED_HEADER_BYTES).max(payload_max / 2).max(1)
+}
+
 /// A client ID becomes a token of subjects, and a part of their length.
 pub(crate) fn is_valid_client_id(id: &str) -> bool {
     (1..=32 * 1024).contains(&id.len()) && !id.bytes().any(|byte| matches!(byte, 0..=b' ' | 0x7f | b'.' | b'*' | b'>'))
@@ -188,8 +193,7 @@ impl Attached {
         let mut granted = std::mem::take(&mut self.hello.granted);
         encode::fixed_property(&mut granted, property::RECEIVE_MAX, IN_PROGRESS_MAX.to_be_bytes());
         encode::fixed_property(&mut granted, property::TOPIC_ALIAS_MAX, ALIASES_MAX.to_be_bytes());
-        let packet_bytes_max =
-            u32::try_from(client.payload_max().saturating_sub(ADDED_HEADER_BYTES).max(1)).unwrap_or(u32::MAX);
+        let packet_bytes_max = u32::try_from(announced_size(client.payload_max())).unwrap_or(u32::MAX);
         encode::fixed_property(&mut granted, property::PACKET_BYTES_MAX, packet_bytes_max.to_be_bytes());
         // Subscribed before the client learns of its session, but nothing may overtake CONNACK.
         self.outgoing.lock().pause();

@@ -17,12 +17,12 @@ use crate::codec::{self, Packet, Reason, Version, encode};
 use crate::service::Mqtt;
 use crate::stored::Failure;
 use attached::{Attached, Taken};
-use connect::Hello;
 pub(crate) use connect::is_valid_client_id;
+use connect::{Hello, announced_size};
 use publish::Workspace;
 
-/// Bytes of a packet besides its payload and properties, at most: a topic and a packet ID.
-const PUBLISH_HEAD_BYTES_MAX: usize = 2 + u16::MAX as usize + 2;
+/// Bytes of a PUBLISH of MQTT 3.1.1 besides its payload, at most: the fixed header, a topic and a packet ID.
+const PUBLISH_HEAD_BYTES_MAX: usize = 5 + 2 + u16::MAX as usize + 2;
 
 /// Why the server closes a connection.
 #[derive(Debug)]
@@ -280,8 +280,14 @@ impl MqttSession {
     fn decode_one(&mut self, batch: &mut Batch, workspace: &mut Workspace, input: &[u8]) -> Result<usize, Refusal> {
         let payload_max = self.client.payload_max();
         if let Phase::Attached(attached) = &mut self.phase {
-            let length_max = payload_max.saturating_add(PUBLISH_HEAD_BYTES_MAX);
+            let length_max = match attached.version() {
+                Version::V3 => payload_max.saturating_add(PUBLISH_HEAD_BYTES_MAX),
+                Version::V5 => announced_size(payload_max),
+            };
             let Some((packet, length)) = codec::decode(input, self.version, length_max)? else { return Ok(0) };
+            if length > length_max {
+                return Err(codec::Error::TooLarge { length, max: length_max }.into());
+            }
             let taken = attached.handle_packet(batch, &mut self.client, workspace, packet)?;
             return Ok(if taken == Taken::Yes { length } else { 0 });
         }
