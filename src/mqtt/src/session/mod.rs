@@ -17,12 +17,12 @@ use crate::codec::{self, Packet, Reason, Version, encode};
 use crate::service::Mqtt;
 use crate::stored::Failure;
 use attached::{Attached, Taken};
-use connect::Hello;
 pub(crate) use connect::is_valid_client_id;
+use connect::{Hello, announced_size};
 use publish::Workspace;
 
-/// Bytes of a packet besides its payload and properties, at most: a topic and a packet ID.
-const PUBLISH_HEAD_BYTES_MAX: usize = 2 + u16::MAX as usize + 2;
+/// Bytes of a PUBLISH of MQTT 3.1.1 besides its payload, at most: the fixed header, a topic and a packet ID.
+const PUBLISH_HEAD_BYTES_MAX: usize = 5 + 2 + u16::MAX as usize + 2;
 
 /// Why the server closes a connection.
 #[derive(Debug)]
@@ -128,6 +128,14 @@ impl MqttSession {
         self.rest.len()
     }
 
+    /// Whether the client was sent a reason code because of one of its packets, which others may have followed.
+    #[must_use]
+    pub fn may_be_sending(&self) -> bool {
+        let of_packets = [ClosedReason::ProtocolViolation, ClosedReason::MaxPayloadExceeded];
+        self.version == Some(Version::V5)
+            && self.refusal.as_ref().is_some_and(|refusal| of_packets.contains(&refusal.closed))
+    }
+
     /// The next effect, in the order they must happen.
     pub fn poll_output(&mut self) -> Option<SessionOutput> {
         self.client.poll_output()
@@ -217,9 +225,15 @@ impl MqttSession {
     fn advance(&mut self, batch: &mut Batch) {
         while !self.client.is_closed() {
             if matches!(self.phase, Phase::LoggingIn(_))
-                && let Some(account) = self.client.account().map(|state| self.service.account(state))
+                && let Some((account, is_new)) = self.client.account().map(|state| self.service.account(state))
                 && let Phase::LoggingIn(hello) = std::mem::replace(&mut self.phase, Phase::Closed)
             {
+                if is_new {
+                    let (replicas, name) =
+                        (account.server.options().mqtt.stream_replicas.max(1), account.state.name.as_str());
+                    let text = format!("Creating MQTT streams/consumers with replicas {replicas} for account {name:?}");
+                    self.client.log(LogLine::Info(text));
+                }
                 self.phase = Phase::Attached(Box::new(Attached::new(batch, &self.client, account, *hello)));
             }
             if let Phase::Attached(attached) = &mut self.phase {
@@ -266,8 +280,14 @@ impl MqttSession {
     fn decode_one(&mut self, batch: &mut Batch, workspace: &mut Workspace, input: &[u8]) -> Result<usize, Refusal> {
         let payload_max = self.client.payload_max();
         if let Phase::Attached(attached) = &mut self.phase {
-            let length_max = payload_max.saturating_add(PUBLISH_HEAD_BYTES_MAX);
+            let length_max = match attached.version() {
+                Version::V3 => payload_max.saturating_add(PUBLISH_HEAD_BYTES_MAX),
+                Version::V5 => announced_size(payload_max),
+            };
             let Some((packet, length)) = codec::decode(input, self.version, length_max)? else { return Ok(0) };
+            if length > length_max {
+                return Err(codec::Error::TooLarge { length, max: length_max }.into());
+            }
             let taken = attached.handle_packet(batch, &mut self.client, workspace, packet)?;
             return Ok(if taken == Taken::Yes { length } else { 0 });
         }
