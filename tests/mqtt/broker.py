@@ -107,9 +107,9 @@ class Broker:
         with opener.open(f"http://{HOST}:{self.http_port}{path}", timeout=PATIENCE_SECONDS) as response:
             return json.load(response)
 
-    def resident_bytes(self):
+    def memory_bytes(self, kind):
         status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
-        return 1024 * int(status.split("VmRSS:")[1].split()[0])
+        return 1024 * int(status.split(f"{kind}:")[1].split()[0])
 
     def socket(self, port=None):
         connection = socket.create_connection((HOST, port or self.port), PATIENCE_SECONDS)
@@ -132,6 +132,9 @@ class Broker:
         """Connects to a session that the server must have kept."""
         device = self.connect(client_id, clean=False, **options)
         assert device.connack.session_present, f"the session of {client_id} is lost"
+        if self.side == GO:
+            # It restores the subscriptions after CONNACK.
+            device.ping()
         return device
 
     def connack(self, client_id="attempt", level=4, tls=None, **options):

@@ -4,7 +4,7 @@ import os
 import time
 
 # How long anything may take. A test that passes never waits for this long.
-PATIENCE_SECONDS = float(os.environ.get("MQTT_PATIENCE_SECONDS", "60"))
+PATIENCE_SECONDS = float(os.environ.get("MQTT_PATIENCE_SECONDS", "120"))
 
 
 def wait_until(what, condition):

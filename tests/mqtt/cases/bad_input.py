@@ -195,14 +195,19 @@ def a_silent_connection_is_closed_after_the_timeout(scene):
 def announced_lengths_are_not_allocated(scene, login):
     broker = scene.start()
     broker.connect()
-    before, count = broker.resident_bytes(), 1000 if login == "before" else 100
+    count = 1000 if login == "before" else 300
+    # Memory that is allocated but not written is only part of the second figure.
+    limits = {
+        kind: broker.memory_bytes(kind) + count * each for kind, each in [("VmRSS", 150_000), ("VmData", 400_000)]
+    }
     for number in range(count):
         device = broker.open() if login == "before" else broker.connect()
-        length = packets.variable(1_000_000 if number % 2 else 268_435_455)
+        length = packets.variable(1_000_000 if number % 10 else 268_435_455)
         device.send((b"\x10" if login == "before" else b"\x30") + length + b"\0\4MQTT")
         # paho-mqtt, which other tests use meanwhile, only works with file descriptors below 1024.
         scene.callback(os.close, fcntl.fcntl(device.transport, fcntl.F_DUPFD_CLOEXEC, 1024))
         device.transport.close()
     wait_until("all are accepted", lambda: broker.monitor("/varz")["total_connections"] > count)
     broker.connect().ping()
-    assert broker.resident_bytes() - before < 10_000_000 + count * 100_000
+    for kind, limit in limits.items():
+        assert broker.memory_bytes(kind) < limit, kind

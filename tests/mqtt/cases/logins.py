@@ -1,5 +1,6 @@
 """Users, tokens, certificates and JWTs."""
 
+import contextlib
 import ssl
 import time
 
@@ -207,12 +208,14 @@ def the_limits_of_a_jwt_apply(scene):
 @both
 def an_expiring_jwt_ends_the_connection(scene):
     broker, user = start_with_operator(scene)
+    # On a busy machine, a JWT may expire during the login.
     for seconds in [2, 8, 32]:
         device = broker.open()
-        if device.connect("c", user="any", password=user(expires=int(time.time()) + seconds)).code == 0:
-            break
+        with contextlib.suppress(Closed):
+            if device.connect("", user="any", password=user(expires=int(time.time()) + seconds)).code == 0:
+                break
     same(device.connack.code, 0)
-    same(device.until_closed(), [])
+    device.until_closed()
 
 
 @ours

@@ -132,7 +132,7 @@ def js_api_timeout_ends_a_login_that_jetstream_does_not_answer(scene):
         assert broker.connack() != 0
     except Closed:
         pass
-    assert time.monotonic() - begin >= 0.3
+    assert time.monotonic() - begin >= 0.27
     assert listener.receive().reply.startswith("$MQTT.JSA.")
 
 

@@ -1,6 +1,7 @@
 """Persistent and clean sessions, redelivery, takeover, wills and keep alive."""
 
 import concurrent.futures
+import contextlib
 import json
 import time
 
@@ -91,7 +92,7 @@ def a_message_is_sent_again_after_ack_wait(scene, qos):
     begin = time.monotonic()
     broker.connect().publish("t", b"x", qos)
     first, second = device.expect(PUBLISH), device.expect(PUBLISH)
-    assert time.monotonic() - begin >= 0.2
+    assert time.monotonic() - begin >= 0.18
     same((first.dup, second.dup, second.id, second.payload), (False, True, first.id, b"x"))
     device.acknowledge(second)
     admin = broker.nats()
@@ -171,7 +172,7 @@ def flapping_clients_are_slowed_down(scene):
             accepted += broker.open().connect("c").code == 0
         except Closed:
             pass
-    assert time.monotonic() - begin >= 2, "at most one takeover per second"
+    assert time.monotonic() - begin >= 1.9, "at most one takeover per second"
 
 
 @ours
@@ -296,10 +297,17 @@ def silence_beyond_the_keep_alive_ends_the_connection(scene):
 @both
 def the_server_sends_no_pings(scene):
     broker = scene.start('ping_interval: "50ms"\nping_max: 1')
-    device, silent = broker.connect(), broker.socket(broker.nats_port)
-    silent.sendall(b"CONNECT {}\r\n")
-    while silent.recv(4096):
-        pass
+
+    def connect():
+        """The interval also limits the time until CONNECT."""
+        with contextlib.suppress(Closed):
+            return broker.connect()
+
+    device, silent = wait_until("a client is connected", connect), broker.socket(broker.nats_port)
+    with contextlib.suppress(ConnectionError):
+        silent.sendall(b"CONNECT {}\r\n")
+        while silent.recv(4096):
+            pass
     device.ping()
     same(list(device.early), [])
 

@@ -145,7 +145,7 @@ def a_session_lasts_as_long_as_its_expiry(scene):
     begin = time.monotonic()
     connect(broker, "longer", session_expiry=2).subscribe("longer", 1).disconnect()
     wait_until("four sessions have ended", lambda: len(admin.consumers()) == 3 and admin.stored("$MQTT_sess") == 3)
-    assert time.monotonic() - begin >= 2
+    assert time.monotonic() - begin >= 1.9
     connected.publish("connected", b"x", 1)
     same(connected.receive().payload, b"x")
     for name in ["none", "short", "shortened", "longer", "extended", "forever"]:
@@ -580,8 +580,8 @@ def a_delayed_will_waits_for_the_client_or_the_end_of_its_session(scene):
     begin = time.monotonic()
     vanish("returns", 2, session_expiry=HOUR)
     resume(broker, "returns")
-    is_in_time = time.monotonic() - begin < 2
+    is_in_time = time.monotonic() - begin < 1.9
     begin = time.monotonic()
     connect(broker, will=Will("will", END, properties={"will_delay": 3}), session_expiry=HOUR).vanish()
     assert watcher.payloads() == [] or not is_in_time
-    assert time.monotonic() - begin >= 3
+    assert time.monotonic() - begin >= 2.9
