@@ -44,7 +44,7 @@ def sessions_and_retained_messages_continue(scene, first, second):
         wait_until(
             "all is acknowledged", lambda admin=admin: admin.stored("$MQTT_msgs") + admin.stored("$MQTT_out") == 0
         )
-        same(len(admin.consumers()), 3, side)
+        wait_until("only the consumers of the session exist", lambda admin=admin: len(admin.consumers()) == 3)
         device.disconnect()
     broker.connect("keeper")
     wait_until("the consumers are deleted", lambda: not admin.consumers() and not admin.consumers("$MQTT_out"))
