@@ -406,7 +406,7 @@ def connack_has_the_limits_of_the_server(scene):
     device = connect(broker)
     same(device.connack.properties["maximum_qos"], 1)
     most = device.connack.properties["maximum_packet_size"]
-    device.publish("t", b"x" * most)
+    device.publish("t", b"x" * 2000)
     same(reason_for_closing(device), 0x95)
     device = connect(broker)
     same(device.publish("t", b"x" * (most - 9), 1).code, 0)
