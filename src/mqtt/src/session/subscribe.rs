@@ -211,7 +211,7 @@ impl Attached {
     /// Starts the subscriptions of a resumed session. Those that are no longer permitted stay in its record.
     pub(super) fn restore_subscriptions(&mut self, batch: &mut Batch, client: &mut ClientSession) {
         self.listen_for_releases(batch, client);
-        for key in self.stored.record.keys().cloned().collect::<Vec<_>>() {
+        for key in self.stored.record.keys().map(str::to_owned).collect::<Vec<_>>() {
             let is_valid = targets(&key).all(|target| subject::subject::is_valid_subject(target.subject));
             if is_valid && !key.starts_with(RESERVED) && check(client, &key, targets(&key).count()).is_ok() {
                 self.listen(batch, client, &key, false);

@@ -3,6 +3,7 @@
 //! The record says what should exist. A consumer is created after the record names it, and deleted before the record
 //! drops it. So a kill leaves no consumer without a record, and a missing one is created when the session is resumed.
 
+mod consumer;
 pub(crate) mod publications;
 pub(crate) mod record;
 mod streams;
@@ -13,7 +14,7 @@ use std::sync::atomic::Ordering;
 use clock::Moment;
 use jetstream_api::api_subjects::ACK_PREFIX;
 use jetstream_api::headers::EXPECTED_LAST_SUBJECT_SEQUENCE;
-use jetstream_api::{ConsumerConfig, ErrorCode, PubAck, StoredMessage};
+use jetstream_api::{ErrorCode, PubAck, StoredMessage};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use server_core::Batch;
@@ -21,6 +22,7 @@ use server_core::Batch;
 use crate::names::{MESSAGES_STREAM, OUT, RELEASES_STREAM, SESSIONS_STREAM, UNRELEASED, UNRELEASED_STREAM};
 use crate::properties::{FIRST_LINE, LINE_END, add};
 use crate::requests::{Error, Purpose, Requests, Response, Tag};
+use consumer::Consumer;
 use record::Record;
 
 /// For how many further timeouts a request may wait behind those of other sessions.
@@ -38,14 +40,14 @@ enum Step {
     SaveRecord,
     DeleteRecord,
     /// Creates the consumer unless it exists.
-    FindConsumer(Box<ConsumerConfig>),
-    CreateConsumer(Box<ConsumerConfig>),
-    DeleteConsumer(Box<ConsumerConfig>),
+    FindConsumer(Box<Consumer>),
+    CreateConsumer(Box<Consumer>),
+    DeleteConsumer(Box<Consumer>),
     /// Notes the session as a member of a shared subscription.
-    Join(Box<ConsumerConfig>),
+    Join(Box<Consumer>),
     /// Deletes the consumer of a shared subscription without members. Afterwards, restores it for one that has just joined.
     FindMember {
-        config: Box<ConsumerConfig>,
+        config: Box<Consumer>,
         is_deleted: bool,
     },
 }
@@ -108,11 +110,11 @@ pub(crate) struct StoredSession {
     number: u64,
 }
 
-fn stream_of(config: &ConsumerConfig) -> &'static str {
+fn stream_of(config: &Consumer) -> &'static str {
     if config.filter_subject.starts_with(OUT) { RELEASES_STREAM } else { MESSAGES_STREAM }
 }
 
-fn is_shared(config: &ConsumerConfig) -> bool {
+fn is_shared(config: &Consumer) -> bool {
     !config.deliver_group.is_empty()
 }
 
@@ -188,7 +190,7 @@ impl StoredSession {
         self.steps.push_back(Step::DeleteRecord);
     }
 
-    fn leave(&mut self, config: &ConsumerConfig) {
+    fn leave(&mut self, config: &Consumer) {
         let config = Box::new(config.clone());
         if is_shared(&config) {
             self.steps.push_back(Step::Purge(SESSIONS_STREAM, self.member_subject(&config, &self.hash)));
@@ -218,7 +220,7 @@ impl StoredSession {
         }
     }
 
-    fn member_subject(&self, config: &ConsumerConfig, member: &str) -> String {
+    fn member_subject(&self, config: &Consumer, member: &str) -> String {
         format!("{}share.{}.{member}", self.requests.account.record_prefix, config.durable_name)
     }
 

@@ -5,10 +5,11 @@
 use std::collections::BTreeMap;
 
 use clock::{Rng, Timestamp};
-use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, short_hash};
+use jetstream_api::short_hash;
 use options::MqttOptions;
 use serde::{Deserialize, Serialize};
 
+use super::consumer::Consumer;
 use crate::codec::{Qos, SubscriptionOptions};
 use crate::names::{
     ID_LENGTH, MESSAGE_DELIVERIES, MESSAGES, PARENT_SUFFIX, RELEASE_DELIVERIES, RELEASES, RELEASES_CONSUMER,
@@ -31,12 +32,12 @@ pub(crate) struct Record {
     #[serde(rename = "clean", skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_clean: bool,
     #[serde(rename = "subs", skip_serializing_if = "BTreeMap::is_empty")]
-    subscriptions: BTreeMap<String, u8>,
+    subscriptions: BTreeMap<Box<str>, u8>,
     /// By the ID of their target.
     #[serde(rename = "cons", skip_serializing_if = "BTreeMap::is_empty")]
     consumers: Consumers,
     #[serde(rename = "pubrel", skip_serializing_if = "Option::is_none")]
-    pub(crate) releases: Option<Box<ConsumerConfig>>,
+    pub(crate) releases: Option<Box<Consumer>>,
     /// For how long the session outlives its connection; `None` without a limit.
     #[serde(rename = "expiry", skip_serializing_if = "Option::is_none")]
     pub(crate) expiry_seconds: Option<u32>,
@@ -46,7 +47,7 @@ pub(crate) struct Record {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     options: BTreeMap<String, StoredOptions>,
     #[serde(rename = "shared_subs", skip_serializing_if = "BTreeMap::is_empty")]
-    shared_subscriptions: BTreeMap<String, u8>,
+    shared_subscriptions: BTreeMap<Box<str>, u8>,
     #[serde(rename = "shared_cons", skip_serializing_if = "BTreeMap::is_empty")]
     shared_consumers: Consumers,
 }
@@ -102,8 +103,8 @@ impl Record {
         self.expires_at = at.map(Timestamp::nanos);
     }
 
-    pub(crate) fn keys(&self) -> impl Iterator<Item = &String> {
-        self.subscriptions.keys().chain(self.shared_subscriptions.keys())
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
+        self.subscriptions.keys().chain(self.shared_subscriptions.keys()).map(|key| &**key)
     }
 
     pub(crate) fn subscription(&self, key: &str) -> Option<SubscriptionOptions> {
@@ -113,11 +114,13 @@ impl Record {
         Some(SubscriptionOptions { qos, no_local, retain_as_published, identifier, ..SubscriptionOptions::default() })
     }
 
-    pub(crate) fn consumer(&self, target: &Target<'_>) -> Option<&ConsumerConfig> {
-        if target.group.is_some() { &self.shared_consumers } else { &self.consumers }.get(&target.id)?.as_deref()
+    pub(crate) fn consumer(&self, target: &Target<'_>) -> Option<&Consumer> {
+        if target.group.is_some() { &self.shared_consumers } else { &self.consumers }
+            .get(target.id.as_str())?
+            .as_deref()
     }
 
-    pub(crate) fn consumers(&self) -> impl Iterator<Item = &ConsumerConfig> {
+    pub(crate) fn consumers(&self) -> impl Iterator<Item = &Consumer> {
         let of_subscriptions = self.consumers.values().chain(self.shared_consumers.values());
         std::iter::once(&self.releases).chain(of_subscriptions).filter_map(Option::as_deref)
     }
@@ -146,7 +149,7 @@ impl Record {
         let hash = short_hash(&self.client_id);
         if lacks_releases {
             let names = [RELEASES_CONSUMER, RELEASES, RELEASE_DELIVERIES].map(|prefix| format!("{prefix}{hash}"));
-            self.releases = Some(consumer(names, None, settings));
+            self.releases = Some(Box::new(Consumer::new(names, None, settings)));
         }
         let (subscriptions, consumers) = self.tables(is_shared);
         for target in missing {
@@ -158,12 +161,12 @@ impl Record {
                 (format!("{hash}_{}", rng.alphanumeric(ID_LENGTH)), rng.alphanumeric(ID_LENGTH))
             };
             let names = [name, format!("{MESSAGES}{}", target.subject), format!("{MESSAGE_DELIVERIES}{inbox}")];
-            consumers.insert(target.id, Some(consumer(names, target.group, settings)));
+            consumers.insert(target.id.into(), Some(Box::new(Consumer::new(names, target.group, settings))));
         }
         for target in targets(key).filter(|_| !is_stored) {
-            consumers.remove(&target.id);
+            consumers.remove(target.id.as_str());
         }
-        subscriptions.insert(key.to_owned(), options.qos as u8);
+        subscriptions.insert(key.into(), options.qos as u8);
         let SubscriptionOptions { no_local, retain_as_published, identifier, .. } = options;
         match (StoredOptions { no_local, retain_as_published, identifier }) {
             stored if stored == StoredOptions::default() => self.options.remove(key),
@@ -187,12 +190,12 @@ impl Record {
         self.options.remove(key);
         let (subscriptions, consumers) = self.tables(key.contains(GROUP_MARK));
         for target in targets(key) {
-            consumers.remove(&target.id);
+            consumers.remove(target.id.as_str());
         }
         subscriptions.remove(key).is_some()
     }
 
-    fn tables(&mut self, is_shared: bool) -> (&mut BTreeMap<String, u8>, &mut Consumers) {
+    fn tables(&mut self, is_shared: bool) -> (&mut BTreeMap<Box<str>, u8>, &mut Consumers) {
         if is_shared {
             (&mut self.shared_subscriptions, &mut self.shared_consumers)
         } else {
@@ -201,25 +204,7 @@ impl Record {
     }
 }
 
-type Consumers = BTreeMap<String, Option<Box<ConsumerConfig>>>;
-
-fn consumer(names: [String; 3], group: Option<&str>, settings: &MqttOptions) -> Box<ConsumerConfig> {
-    let [durable_name, filter_subject, deliver_subject] = names;
-    let nanos = |span: std::time::Duration| Nanos::new(i64::try_from(span.as_nanos()).unwrap_or(i64::MAX));
-    Box::new(ConsumerConfig {
-        durable_name,
-        filter_subject,
-        deliver_subject,
-        deliver_group: group.unwrap_or_default().to_owned(),
-        deliver_policy: DeliverPolicy::New,
-        ack_policy: AckPolicy::Explicit,
-        ack_wait: nanos(settings.ack_wait),
-        max_ack_pending: settings.ack_pending_max.into(),
-        mem_storage: settings.consumers_in_memory,
-        inactive_threshold: nanos(settings.consumer_inactive_threshold.unwrap_or_default()),
-        ..ConsumerConfig::default()
-    })
-}
+type Consumers = BTreeMap<Box<str>, Option<Box<Consumer>>>;
 
 #[cfg(test)]
 mod tests {
