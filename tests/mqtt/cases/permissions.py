@@ -40,6 +40,13 @@ def random_rules(generator, count):
     ]
 
 
+def leave(broker, device):
+    """Ends a clean session, and waits until its consumer is deleted, so that this does not overlap the next round."""
+    device.disconnect()
+    admin = broker.nats()
+    wait_until("the consumer is deleted", lambda: not admin.consumers())
+
+
 def topics_until_end(device):
     return sorted(message.topic for message in device.until_end())
 
@@ -59,7 +66,7 @@ def only_permitted_topics_are_published(scene, qos):
         if round == 0:
             device.publish("end", END, 1)
             same([message.topic for message in broker.retained("#", len(expected))], expected, rules)
-        subscriber.disconnect()
+        leave(broker, subscriber)
 
 
 @both_with(0, 1, 2)
@@ -78,7 +85,7 @@ def denied_topics_do_not_arrive_live_or_retained(scene, qos):
             publisher.publish(topic, b"live", qos)
         publisher.publish("end", END, qos)
         same(sorted((m.topic, m.payload) for m in device.until_end()), [(topic, b"live") for topic in expected], rules)
-        device.disconnect()
+        leave(broker, device)
 
 
 @both_with("reload", "restart")

@@ -197,8 +197,9 @@ def of_many_connections_with_one_id_one_remains(scene):
     same(len(broker.nats().consumers()), 1)
 
 
-@both
+@ours
 def many_sessions_start_and_end_at_once(scene):
+    """nats-server sometimes does not deliver one of the messages."""
     broker = scene.start()
 
     def visit(number):
