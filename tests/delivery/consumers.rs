@@ -34,6 +34,8 @@ fn a_receiver_that_returns_is_served_at_once() {
             let subscribed = Instant::now();
             punctuality.note(client.expect([("s", payload.as_bytes())]) - subscribed);
             client.send(format!("UNSUB {round}\r\n"));
+            // Otherwise the consumer may send the next message just as the subscription ends, and never repeats it.
+            client.settle();
         }
     }
     punctuality.check();

@@ -34,6 +34,15 @@ fn fill(server: &Server) {
     client.publish_until("s.a", 0, MESSAGES);
 }
 
+/// Restarts the server so that it has no block in memory, from which it would repair the file without a loss.
+fn restart_without_blocks(server: &mut Server) {
+    server.stop().expect("it stops");
+    let stopped = Instant::now();
+    let is_past = || Ok((stopped.elapsed() > WINDOW * 2).then_some(()));
+    wait_until("the window to have passed", Duration::from_secs(5), is_past).expect("time goes by");
+    server.restart().expect("it starts");
+}
+
 /// A block that is full, and of which nothing is deleted.
 fn full_block(server: &Server) -> PathBuf {
     let folder = server.folder().join("js/jetstream/$G/streams/S/msgs");
@@ -64,14 +73,13 @@ fn a_backup_that_checks_first_refuses_what_is_damaged() {
     // Nobody else looks for damage meanwhile.
     let mut server = start(&["--scrub_interval", "0s"]);
     fill(&server);
-    server.stop().expect("it stops");
-    server.restart().expect("it starts");
-    let mut client = Client::connect(&server);
     // Nobody listens: what counts is the answer before the first piece.
-    let mut check = || client.ask("STREAM.SNAPSHOT.S", &json!({ "deliver_subject": "backup", "jsck": true }));
-    assert_eq!(check()["error"], Value::Null);
+    let request = json!({ "deliver_subject": "backup", "jsck": true });
+    let check = |server: &Server| Client::connect(server).ask("STREAM.SNAPSHOT.S", &request);
+    assert_eq!(check(&server)["error"], Value::Null);
+    restart_without_blocks(&mut server);
     flip(&full_block(&server), 2000);
-    let refused = check();
+    let refused = check(&server);
     assert_eq!(refused["error"]["err_code"], 10064, "{refused}");
     assert_eq!(refused["error"]["description"], "snapshot failed: snapshot check detected 1 bad messages");
 }
@@ -81,12 +89,7 @@ fn a_bit_that_flips_under_a_running_server_is_found() {
     // A round takes no time, so blocks follow each other as fast as a core allows.
     let mut server = start(&["--scrub_interval", "1ms", "--scrub_cpu", "100"]);
     fill(&server);
-    // What was just written is whole in memory. After a start nothing is.
-    server.stop().expect("it stops");
-    let stopped = Instant::now();
-    let is_past = || Ok((stopped.elapsed() > WINDOW * 2).then_some(()));
-    wait_until("the window to have passed", Duration::from_secs(5), is_past).expect("time goes by");
-    server.restart().expect("it starts");
+    restart_without_blocks(&mut server);
     wait_for(&server, "natsrs_scrub_rounds");
     assert_eq!(Client::connect(&server).api("STREAM.INFO.S", &json!({}))["state"]["lost"], Value::Null);
     flip(&full_block(&server), 2000);

@@ -92,6 +92,8 @@ fn keys(value: &Value) -> Value {
                 "active_servers",
                 "git_commit",
                 "inflight",
+                // nats-server lists subscriptions in no fixed order, and only the first one is compared.
+                "qgroup",
                 "rtt",
                 "slow_consumer_stats",
                 "stale_connection_stats",
