@@ -10,7 +10,7 @@ use crate::change::{Change, ConsumerChange, ENTRY_LEN_MAX, HEAD_LEN, RUN_LEN_MAX
 
 /// Shared by the stores of a leader, which count their positions together.
 ///
-/// They all have one owner, so nobody ever waits for the lock.
+/// They all have one owner, so no thread waits for the lock.
 #[derive(Debug)]
 pub(crate) struct Recorder {
     round: Mutex<Round>,

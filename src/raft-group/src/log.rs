@@ -58,7 +58,7 @@ pub trait RaftLog: Send + Sync {
 /// What an entry holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
-    /// Bytes of the caller. Leaders also append empty ones, which nobody applies.
+    /// Bytes of the caller. Leaders also append empty ones, which are not applied.
     Data(Bytes),
     /// The next membership.
     Membership(Membership),

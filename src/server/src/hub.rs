@@ -598,7 +598,7 @@ impl Hub {
         }
     }
 
-    /// Accepts nobody any more, tells clients to go elsewhere, closes them little by little. Revocations and expiries
+    /// Accepts no more clients, asks them to go elsewhere, closes them little by little. Revocations and expiries
     /// still apply.
     async fn lame_duck(&mut self, inbox: &mut mpsc::Receiver<HubCommand>, batch: &mut Batch) {
         let settings = &self.options.limits.lame_duck;

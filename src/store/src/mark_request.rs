@@ -37,7 +37,7 @@ pub struct MarkOutcome(pub(crate) std::result::Result<u64, MarkFailure>);
 
 #[derive(Debug)]
 pub(crate) enum MarkFailure {
-    /// Nobody can vouch for the blocks.
+    /// The blocks cannot be verified.
     Blocks(disk::Error),
     /// The file has this mark or the one before, and both are good.
     File(Error),

@@ -94,7 +94,7 @@ impl Stream {
 
     /// Responds to a direct get with what is durable.
     pub(super) fn answer_direct_get(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
-        // What is durable already is settled first, so that nobody sees what was replaced.
+        // What is durable already is settled first, so that no reader sees what was replaced.
         self.handle_durable(turn);
         self.direct_gets().answer(input, turn);
     }

@@ -27,7 +27,7 @@ pub(super) struct Schedules {
     subjects: BTreeMap<u64, Vec<u8>>,
     /// Whether the store knows them all.
     is_kept: bool,
-    /// The subjects whose schedules the store does not know yet, where it is told of them one by one.
+    /// The subjects whose schedules the store does not know yet, if it receives them one by one.
     changed: Option<BTreeSet<Vec<u8>>>,
 }
 

@@ -502,7 +502,7 @@ impl Attached {
     }
 }
 
-/// A subscription goes on without its retained messages if they cannot be read.
+/// A subscription continues without its retained messages if they cannot be read.
 fn log_scan(client: &mut ClientSession, result: Result<(), Error>) {
     if let Err(error) = result {
         client.log(LogLine::Error(format!("unable to read retained messages: {error}")));

@@ -318,7 +318,7 @@ impl MqttSession {
     }
 }
 
-/// What a client is told when something other than its packets ends the connection.
+/// What a client receives when something other than its packets ends the connection.
 fn reason_for(closed: ClosedReason) -> Option<Reason> {
     use ClosedReason as Closed;
     let reasons: [(&[Closed], Reason); 5] = [
