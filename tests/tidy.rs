@@ -33,6 +33,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("raft-group", 1),
     ("store-inspect", 2),
     ("jetstream", 2),
+    ("jetstream-meta", 2),
     ("options", 2),
     ("monitor", 2),
     ("jetstream-cluster", 3),

@@ -1,0 +1,64 @@
+//! What a server and the owners of its participants say to each other.
+//!
+//! The replica of a stream and that of the meta group both take [`HostInput`]s and return [`HostEffect`]s, so one piece of
+//! code connects all of them with links and log.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use crate::error::Result;
+use crate::ids::{PeerId, ServerId};
+use crate::liveness::ServerChange;
+use crate::log::{Entry, LogChange, LogRead};
+use crate::message::{Leaders, Leadership, Message, Report};
+use crate::soundness::Fact;
+
+/// One of the two connections between two servers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Lane {
+    /// Pulses, entries, votes and other small messages.
+    Log,
+    /// Marks and blocks.
+    Bulk,
+}
+
+/// What a server passes to the owner of a participant.
+#[derive(Debug)]
+pub enum HostInput {
+    /// A message from the participant on another server, or a query of the arbiter.
+    Message(ServerId, Message),
+    /// What the owner on another server has sent as [`HostEffect::Note`].
+    Note(ServerId, Bytes),
+    /// The groups that another server leads.
+    Leaders(ServerId, Arc<Leaders>),
+    /// News about another server.
+    Server(ServerChange),
+    /// The writes of this peer up to this number are complete.
+    Written(PeerId, u64),
+    /// The result of [`HostEffect::Read`].
+    Read(LogRead, Result<Vec<Entry>>),
+    /// The log needs the space of this participant's entries, so a mark is due.
+    MarkWanted,
+    /// The log has failed. The participant takes no part until the server starts again.
+    LogFailed,
+}
+
+/// What a server does for the owner of a participant, in this order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum HostEffect {
+    /// Send a message to the participant on another server.
+    Send(ServerId, Message),
+    /// Send bytes to the owner on another server. They keep their order within a lane, and are lost if its connection ends.
+    Note(ServerId, Lane, Bytes),
+    /// Send a report to the arbiter on this or another server.
+    Report(ServerId, Report),
+    /// Queue a change for the log.
+    Log(LogChange),
+    /// Read entries on a worker.
+    Read(LogRead),
+    /// Tell all other servers of a leadership.
+    Announce(Leadership),
+    /// Record this durably, **before the next effect**.
+    Record(Fact),
+}
