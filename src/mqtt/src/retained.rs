@@ -2,6 +2,8 @@
 //!
 //! Only messages that were stored before the subscription are sent; later ones reach it like all others. The next page is
 //! requested when the client has taken the last one, so no more than a page is in memory.
+//!
+//! In a cluster, pages come from a replica, which may lag. A scan starts when it has the leader's last message.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -34,6 +36,9 @@ const REQUESTS_PER_PAUSE: u64 = 256;
 /// The wait while the client has not read the last page.
 const BACKLOG_PAUSE: Duration = Duration::from_millis(5);
 
+/// How long a scan waits for a replica that lags. The leader's last message may have been removed meanwhile.
+const LAG_MAX: Duration = Duration::from_secs(1);
+
 /// The statuses of a direct get.
 const END_OF_BATCH: u16 = 204;
 const NOT_FOUND: u16 = 404;
@@ -56,6 +61,8 @@ struct Retained {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Request {
+    /// The last sequence according to the stream's leader.
+    LeaderSequence,
     LastSequence,
     /// A page of the first scan.
     Page,
@@ -72,6 +79,8 @@ pub(crate) struct RetainedScans {
     request: Option<(Request, Moment)>,
     number: u64,
     not_before: Option<Moment>,
+    /// The last sequence of the leader, and until when the replica may take to reach it.
+    awaited: Option<(u64, Moment)>,
 }
 
 impl RetainedScans {
@@ -92,7 +101,8 @@ impl RetainedScans {
     pub(crate) fn start(&mut self, rule: Arc<Rule>) {
         self.cancel(&rule.id);
         // A sequence that was asked for earlier could miss messages.
-        self.request.take_if(|(request, _)| *request == Request::LastSequence);
+        self.request.take_if(|(request, _)| *request != Request::Page);
+        self.awaited = None;
         self.wanted.insert(rule.id.clone(), Arc::clone(&rule));
         self.scans.push_back(Scan { rule, next_seq: 1, last_seq: None });
     }
@@ -138,12 +148,12 @@ impl RetainedScans {
             && let Some(scan) = self.scans.front()
         {
             if self.scans.back().is_some_and(|last| last.last_seq.is_none()) {
-                return self.send(
-                    batch,
-                    requests,
-                    Request::LastSequence,
-                    &json!({"last_by_subj": format!("{RETAINED}>")}),
-                );
+                if self.awaited.is_some() && self.not_before.is_some() {
+                    return;
+                }
+                let asks_leader = self.awaited.is_none() && requests.account.server.is_clustered();
+                let request = if asks_leader { Request::LeaderSequence } else { Request::LastSequence };
+                return self.send(batch, requests, request, &json!({"last_by_subj": format!("{RETAINED}>")}));
             }
             let items = self.page.iter().map(|Retained { subject, headers, payload, qos }| {
                 (Item { subject, reply: b"", headers, payload, ack: b"" }, *qos)
@@ -174,7 +184,8 @@ impl RetainedScans {
         self.number += 1;
         self.request = Some((request, batch.now.mono + requests.account.server.timeout));
         let reply = Some(("MG", Tag(Purpose::Page, self.number)));
-        requests.call(batch, &format!("DIRECT.GET.{RETAINED_STREAM}"), reply, body.to_string().as_bytes());
+        let verb = if request == Request::LeaderSequence { "STREAM.MSG.GET" } else { "DIRECT.GET" };
+        requests.call(batch, &format!("{verb}.{RETAINED_STREAM}"), reply, body.to_string().as_bytes());
     }
 
     /// Takes a message or the end of a page. After an error, all scans have ended.
@@ -185,6 +196,12 @@ impl RetainedScans {
         now: Moment,
     ) -> Result<(), Error> {
         let Some((request, _)) = self.request.filter(|_| response.tag.1 == self.number) else { return Ok(()) };
+        if request == Request::LeaderSequence {
+            // Without a message or a leader, the replica has to do.
+            let seq = response.decode::<serde_json::Value>().ok().and_then(|body| body["message"]["seq"].as_u64());
+            (self.request, self.not_before, self.awaited) = (None, None, Some((seq.unwrap_or(0), now + LAG_MAX)));
+            return Ok(());
+        }
         let headers = HeaderBlock::new(&response.headers);
         let (status, seq) = (response.status(), headers.get(SEQUENCE).and_then(number::<u64>));
         if !matches!(status, Some(END_OF_BATCH | NOT_FOUND)) && seq.is_none() {
@@ -192,6 +209,11 @@ impl RetainedScans {
         }
         if request == Request::LastSequence {
             self.request = None;
+            if self.awaited.is_some_and(|(awaited, until)| seq.unwrap_or(0) < awaited && now < until) {
+                self.not_before = Some(now + BACKLOG_PAUSE);
+                return Ok(());
+            }
+            self.awaited = None;
             self.scans.iter_mut().for_each(|scan| scan.last_seq = scan.last_seq.or(Some(seq.unwrap_or(0))));
             return Ok(());
         }

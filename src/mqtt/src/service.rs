@@ -81,6 +81,20 @@ impl Server {
         self.options.load()
     }
 
+    /// Whether this server has routes, so that streams may have replicas that lag.
+    pub(crate) fn is_clustered(&self) -> bool {
+        self.options().cluster.listen.port.is_some()
+    }
+
+    /// The replicas of new streams: `stream_replicas`, or one for each entry of `routes`, up to 3.
+    pub(crate) fn stream_replicas(&self) -> i64 {
+        let options = self.options();
+        match options.mqtt.stream_replicas {
+            0 if options.jetstream.is_enabled && self.is_clustered() => options.cluster.routes.len().clamp(1, 3) as i64,
+            replicas => replicas.max(1),
+        }
+    }
+
     /// Keeps an error for the log that has no connection to be logged with.
     pub(crate) fn report(&self, problem: String) {
         let mut problems = self.problems.lock();

@@ -229,8 +229,7 @@ impl MqttSession {
                 && let Phase::LoggingIn(hello) = std::mem::replace(&mut self.phase, Phase::Closed)
             {
                 if is_new {
-                    let (replicas, name) =
-                        (account.server.options().mqtt.stream_replicas.max(1), account.state.name.as_str());
+                    let (replicas, name) = (account.server.stream_replicas(), account.state.name.as_str());
                     let text = format!("Creating MQTT streams/consumers with replicas {replicas} for account {name:?}");
                     self.client.log(LogLine::Info(text));
                 }

@@ -25,7 +25,7 @@ pub(super) fn config(name: &str, account: &AccountSessions) -> Value {
     config["name"] = json!(name);
     config["subjects"] = json!([format!("{prefix}>")]);
     config["storage"] = json!("file");
-    config["num_replicas"] = json!(account.server.options().mqtt.stream_replicas.max(1));
+    config["num_replicas"] = json!(account.server.stream_replicas());
     upgrade(name, &mut config);
     config
 }
