@@ -5,8 +5,10 @@
 //! `high-water`, `block-stamps`, `message-ids`, `message-ids.old`, `convert/` and `quarantine/`; `nats-rs/creations` is the journal of new streams and consumers, `nats-rs/.removed/` what is being removed, `nats-rs/.restoring/` what is being restored. Whatever is
 //! incomplete is reported and left where it is.
 
+mod labels;
 mod sweep;
 
+pub use labels::Label;
 pub(crate) use sweep::is_unmade;
 
 use std::collections::BTreeSet;

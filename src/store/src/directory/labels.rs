@@ -1,0 +1,111 @@
+//! What a store directory says about the place of its streams in a cluster, and moving a stream out of the way.
+
+use std::path::{Path, PathBuf};
+
+use super::{FoundAsset, OWN, StoreDirectory, check_name, found, own_stream_dir};
+use crate::error::Result;
+use crate::mark_request::MARK;
+use crate::meta_pair::{MetaProblem, create_dir_durably};
+
+const LABEL_LEN_MAX: u64 = 1 << 16;
+
+/// A small text file among our own files of a stream.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Label {
+    /// The cluster does not know the stream. The text is the reason.
+    Orphan,
+    /// An operator wants the cluster to take the stream over. Each line names a server that has a replica of it.
+    Adopt,
+}
+
+impl Label {
+    /// Returns the file of this label in a store directory.
+    #[must_use]
+    pub fn path(self, store_dir: &Path, account: &str, stream: &str) -> PathBuf {
+        let name = match self {
+            Self::Orphan => "orphan",
+            Self::Adopt => "adopt",
+        };
+        own_stream_dir(store_dir, account, stream).join(name)
+    }
+}
+
+impl StoreDirectory {
+    /// Returns one stream as [`StoreDirectory::streams`] lists it.
+    ///
+    /// # Errors
+    /// The name is invalid, or the disk fails; the same goes for all that follow.
+    pub fn stream(&self, account: &str, stream: &str) -> Result<Option<FoundAsset>> {
+        check_name(account)?;
+        check_name(stream)?;
+        let dir = self.streams_dir(account).join(stream);
+        if !self.disk.exists(&dir)? {
+            return Ok(None);
+        }
+        let read = self.stream_meta(account, stream).read();
+        let is_unmade = matches!(read, Ok(Err(MetaProblem::Missing { .. }))) && self.is_unmade(&dir)?;
+        Ok((!is_unmade).then(|| found(read, stream.to_owned())))
+    }
+
+    /// Returns the file of a stream's mark, which only replicas have.
+    #[must_use]
+    pub fn mark_path(&self, account: &str, stream: &str) -> PathBuf {
+        self.own_stream_dir(account, stream).join(MARK)
+    }
+
+    /// Returns the text of a label, or `None` if the stream does not have it.
+    ///
+    /// # Errors
+    /// See [`StoreDirectory::stream`].
+    pub fn label(&self, account: &str, stream: &str, label: Label) -> Result<Option<String>> {
+        match self.disk.read(&label.path(&self.root, account, stream), LABEL_LEN_MAX) {
+            Err(error) if error.is_not_found() => Ok(None),
+            read => Ok(Some(String::from_utf8_lossy(&read?).into_owned())),
+        }
+    }
+
+    /// Gives a stream a label, or removes it. Durable on return.
+    ///
+    /// # Errors
+    /// See [`StoreDirectory::stream`].
+    pub fn set_label(&self, account: &str, stream: &str, label: Label, text: Option<&str>) -> Result<()> {
+        if self.label(account, stream, label)?.as_deref() == text {
+            return Ok(());
+        }
+        let (dir, path) = (self.own_stream_dir(account, stream), label.path(&self.root, account, stream));
+        if let Some(text) = text {
+            create_dir_durably(&*self.disk, &dir)?;
+            return Ok(self.disk.replace(&path, text.as_bytes())?);
+        }
+        self.disk.remove_file(&path)?;
+        Ok(self.disk.sync_dir(&dir)?)
+    }
+
+    /// Moves a stream to `nats-rs/set-aside/N`, so that its name is free. Returns that directory, which is a store
+    /// directory itself. Durable on return.
+    ///
+    /// # Errors
+    /// See [`StoreDirectory::stream`].
+    pub fn set_aside(&self, account: &str, stream: &str) -> Result<PathBuf> {
+        check_name(account)?;
+        check_name(stream)?;
+        let mut aside = self.clone();
+        for number in 1_u64.. {
+            aside.root = self.root.join(OWN).join("set-aside").join(number.to_string());
+            if !self.disk.exists(&aside.streams_dir(account).join(stream))? {
+                break;
+            }
+        }
+        // Our own files go first: a mark that stayed behind could be taken for that of the next stream.
+        let own = (self.own_stream_dir(account, stream), aside.own_stream_dir(account, stream));
+        for (from, to) in [own, (self.streams_dir(account).join(stream), aside.streams_dir(account).join(stream))] {
+            if let (true, Some(from_dir), Some(to_dir)) = (self.disk.exists(&from)?, from.parent(), to.parent()) {
+                create_dir_durably(&*self.disk, to_dir)?;
+                self.disk.move_tree(&from, &to)?;
+                self.disk.sync_dir(to_dir)?;
+                self.disk.sync_dir(from_dir)?;
+            }
+        }
+        Ok(aside.root)
+    }
+}
