@@ -10,6 +10,8 @@
 //! | `launch.rs` | configuration and arguments of a server that is about to start |
 //! | `jwt.rs` | signed JWTs |
 //! | `server.rs` | a running server: its address, folder, log, end |
+//! | `cluster.rs` | servers that form a JetStream cluster, and waiting for leaders |
+//! | `client.rs` | a client that sends requests |
 //! | `process.rs` | what the operating system says about a process: CPU time, memory |
 //! | `random.rs` | repeatable random numbers |
 //! | `peer.rs` | the other end of one connection, in raw protocol bytes |
@@ -22,6 +24,8 @@
 //! | `wait.rs` | the one polling loop |
 //! | `port.rs` | free and reserved ports |
 
+mod client;
+mod cluster;
 mod error;
 mod http;
 mod implementation;
@@ -40,6 +44,8 @@ mod tls;
 mod wait;
 mod websocket;
 
+pub use client::Client;
+pub use cluster::{Cluster, ClusterLaunch};
 pub use error::{Error, Result};
 pub use http::{HttpResponse, http_get, http_get_tls};
 pub use implementation::{Implementation, released_server};
@@ -54,5 +60,5 @@ pub use random::Random;
 pub use server::Server;
 pub use stream::Stream;
 pub use tls::{Certificate, TestAuthority, trusting_client, unverifying_client};
-pub use wait::wait_until;
+pub use wait::{retry, wait_until};
 pub use websocket::{Frame, Framed, OFFERS_DEFLATE, deflate, inflate, upgrade_request};

@@ -23,6 +23,18 @@ impl Message {
         let fields = self.headers.lines().filter_map(|line| line.split_once(':'));
         fields.filter(|(found, _)| *found == name).map(|(_, value)| value.trim()).next().unwrap_or_default()
     }
+
+    /// The status in the first line of the headers, such as 503 for "no responders".
+    pub fn status(&self) -> Option<u16> {
+        self.headers.lines().next()?.split(' ').nth(1)?.parse().ok()
+    }
+
+    /// The payload as JSON. Any other message becomes `{"error": {"status": …, "payload": …}}`.
+    pub fn json(&self) -> serde_json::Value {
+        serde_json::from_slice(&self.payload).unwrap_or_else(|_| {
+            serde_json::json!({"error": {"status": self.status(), "payload": String::from_utf8_lossy(&self.payload)}})
+        })
+    }
 }
 
 /// The first line of a message.

@@ -24,3 +24,23 @@ pub fn wait_until<T>(what: &str, patience: Duration, mut look: impl FnMut() -> R
         thread::sleep(POLL_INTERVAL);
     }
 }
+
+/// Repeats `attempt` until it succeeds. The pauses grow to 100 ms, so that a test that waits leaves the CPU to its servers.
+///
+/// # Errors
+/// [`Error::Deadline`] with the last failure after 60 s.
+pub fn retry<T>(
+    what: &str,
+    mut attempt: impl FnMut() -> std::result::Result<T, Box<dyn std::error::Error>>,
+) -> Result<T> {
+    let (start, patience) = (Instant::now(), Duration::from_secs(60));
+    loop {
+        match attempt() {
+            Ok(value) => return Ok(value),
+            Err(failure) if start.elapsed() >= patience => {
+                return Err(Error::Deadline { what: what.into(), patience, seen: format!("; last: {failure}") });
+            }
+            Err(_) => thread::sleep((start.elapsed() / 4).clamp(POLL_INTERVAL, Duration::from_millis(100))),
+        }
+    }
+}
