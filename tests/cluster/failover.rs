@@ -5,7 +5,7 @@ use support::{Cluster, Implementation, retry};
 
 #[test]
 fn a_stream_continues_after_its_leader_was_killed() {
-    let mut cluster = Cluster::launch(Implementation::NatsServer, 3).start().unwrap();
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     let leader = cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3})).unwrap();
     let mut client = cluster.client(cluster.other_than(leader)).unwrap();
     assert_eq!(client.request("s", &[], b"one").unwrap().json()["seq"], 1);
