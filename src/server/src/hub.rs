@@ -279,7 +279,7 @@ impl Hub {
         let loaded = Arc::new(store.as_ref().map(|store| store.loaded.clone()).unwrap_or_default());
         let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now)?;
         let (account_requests, resolver_inbox) = store.as_ref().map(|_| mpsc::channel(resolver::BATCH_MAX)).unzip();
-        let logins = Logins { identity: identity.clone(), resolver: account_requests };
+        let logins = Logins { identity: identity.clone(), resolver: account_requests.clone() };
         let (peer_ports, topology_changed) = (PeerPorts::take(&options)?, Arc::new(Notify::new()));
         let settings = PeerSettings::new(&options, &view, peer_ports.addresses(&options, &client_ports))
             .map_err(ViewError::from)?;
@@ -316,7 +316,11 @@ impl Hub {
             mqtt,
         });
         let readiness = watch::Sender::new(Readiness::Starting);
-        let jetstream = Arc::new(JetStreamSwitch::default());
+        let jetstream = Arc::new(JetStreamSwitch::new(move |account| {
+            // JetStream asks again if the resolver has too much to do.
+            let request = (account::AccountName::new(account), oneshot::channel().0);
+            drop(account_requests.as_ref().map(|resolver| resolver.try_send(request)));
+        }));
         let reports = Reports::new(
             Arc::clone(&shared),
             identity.clone(),
@@ -560,6 +564,7 @@ impl Hub {
         batch.flush();
         self.accounts.drop_unused();
         self.sweep_operator_accounts();
+        self.jetstream.stop_if_removed();
     }
 
     /// Tells launchers who and where the server is. A file that can't be written is no reason not to serve.
@@ -604,6 +609,7 @@ impl Hub {
         let settings = &self.options.limits.lame_duck;
         tracing::info!("Entering lame duck mode, stop accepting new clients");
         self.readiness.send_replace(Readiness::Leaving);
+        self.jetstream.get().into_iter().for_each(|jetstream| jetstream.begin_drain());
         self.shared.peering.enter_lame_duck_mode();
         peers::publish_facts(&self.shared);
         self.shared.events.lame_duck(&self.shared.published, &self.shared.clock);

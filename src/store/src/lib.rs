@@ -58,7 +58,7 @@ pub use blocks::{Backing, BlockStore, NoBacking, ScrubStep, SideFiles};
 pub use config::{Durability, Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite};
 pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery};
-pub use directory::{DirectoryKeys, FoundAsset, Label, StoreDirectory};
+pub use directory::{CLUSTER_DIRECTORIES, DirectoryKeys, FoundAsset, Label, StoreDirectory};
 pub use error::{Error, Refusal, Result};
 pub use expiry::message_ttl;
 pub use file::{FileBacking, FileStore, StoreKeys, StoreLocation};

@@ -108,7 +108,16 @@ impl JsAccount {
         config: StreamConfig,
         batch: &mut Batch,
     ) -> Result<Arc<StreamOwner>, ApiError> {
-        let created = self.context().clock.wall();
+        self.create_stream_at(config, self.context().clock.wall(), batch)
+    }
+
+    /// As [`JsAccount::create_stream`], with the creation time that a cluster has chosen.
+    pub(crate) fn create_stream_at(
+        self: &Arc<Self>,
+        config: StreamConfig,
+        created: Timestamp,
+        batch: &mut Batch,
+    ) -> Result<Arc<StreamOwner>, ApiError> {
         let made = self.make_stream(config, created);
         let owner = made.map_err(|error| ErrorCode::StreamStoreFailed.because(error))?;
         owner.start_sourcing(batch);

@@ -19,6 +19,7 @@ use crate::scrubber::ScrubCounts;
 use threads::fault;
 
 use crate::api::RequestQueue;
+use crate::cluster::{AccountLoader, Cluster, Node};
 use crate::disabled_responders::DisabledResponders;
 use crate::scrubber::Scrubber;
 use crate::settings::{Queues, Settings};
@@ -46,6 +47,9 @@ const UPKEEP_BATCH: u16 = TIMER_BATCH - 1;
 const SCRUB_BATCH: u16 = UPKEEP_BATCH - 1;
 const API_BATCH: u16 = SCRUB_BATCH - 1;
 const REPORT_BATCH: u16 = API_BATCH - 16;
+pub(crate) const META_BATCH: u16 = u16::MAX - 256;
+pub(crate) const FOLLOWER_BATCH: u16 = META_BATCH - 1;
+pub(crate) const FOLLOWER_HELPER_BATCH: u16 = FOLLOWER_BATCH - 1;
 pub(crate) const RECOVERY_BATCH: u16 = u16::MAX - 4096;
 
 /// Why JetStream does not start.
@@ -99,6 +103,17 @@ pub enum JetStreamError {
         /// The folder.
         dir: String,
     },
+    /// The same, and this server is to be one of a cluster.
+    #[error(
+        "the JetStream store in {dir} belongs to a cluster of nats-servers; stop all of them, and convert each store with 'nats-rs store adopt --cluster'"
+    )]
+    UnadoptedStore {
+        /// The folder.
+        dir: String,
+    },
+    /// The Raft log can't be opened.
+    #[error("cannot open the Raft log: {0}")]
+    Log(#[source] raft_group::Error),
     /// Recovering the streams was ended by a fault.
     #[error("an internal fault interrupted the recovery of the streams; see the log")]
     Fault,
@@ -130,12 +145,18 @@ pub(crate) struct JetStreamContext {
     scrubber: Arc<Scrubber>,
     /// Whether streams were recovered at the start.
     is_recovered: AtomicBool,
+    cluster: Option<Arc<Cluster>>,
 }
 
 impl JetStreamContext {
     /// The settings in force.
     pub(crate) fn settings(&self) -> arc_swap::Guard<Arc<Settings>> {
         self.settings.load()
+    }
+
+    /// Returns the cluster; `None` on a single server.
+    pub(crate) fn cluster(&self) -> Option<&Arc<Cluster>> {
+        self.cluster.as_ref()
     }
 
     /// Whether streams were recovered at the start; until then requests are answered with an error.
@@ -177,6 +198,22 @@ impl JetStream {
         self.context.is_recovered()
     }
 
+    /// Returns the cluster; `None` on a single server.
+    pub(crate) fn cluster(&self) -> Option<&Arc<Cluster>> {
+        self.context.cluster()
+    }
+
+    /// Returns why this server of a cluster cannot stand in for another one yet. A single server always can.
+    #[must_use]
+    pub fn unreadiness(&self) -> Option<String> {
+        self.cluster()?.readiness().err()
+    }
+
+    /// Begins to hand this server's leaderships to the other servers of its cluster.
+    pub fn begin_drain(&self) {
+        self.cluster().into_iter().for_each(|cluster| cluster.begin_drain());
+    }
+
     /// Whether an account has JetStream.
     pub fn serves(&self, account: &str) -> bool {
         self.accounts.read().contains_key(account)
@@ -191,15 +228,18 @@ impl JetStream {
     ///
     /// # Errors
     /// The settings contradict each other, another server has the stores, or no threads are to be had.
-    pub(crate) fn open(options: &Options, published: &Arc<Published>, clock: &Clock) -> Result<Self, JetStreamError> {
+    pub(crate) fn open(options: &Options, published: &Arc<Published>, clock: &Clock, load_account: AccountLoader) -> Result<Self, JetStreamError> {
         tracing::info!("Starting JetStream");
         let settings = Settings::new(options);
         crate::banner::tell(&settings);
         check_accounts(options, &settings)?;
         let journal = CreationJournal::new(Arc::new(RealDisk), &settings.store_dir);
         let directory = StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone());
-        let hold = take_hold(&settings)?;
-        let context = Arc::new(JetStreamContext {
+        let hold = take_hold(&settings, Node::is_wanted(options))?;
+        let node = Node::is_wanted(options).then(|| Node::open(options, &settings.store_dir, published, clock));
+        let node = node.transpose().map_err(JetStreamError::Log)?;
+        let context = Arc::new_cyclic(|context| JetStreamContext {
+            cluster: node.map(|node| Cluster::new(node, context.clone(), load_account)),
             published: Arc::clone(published),
             clock: clock.clone(),
             directory,
@@ -230,6 +270,8 @@ impl JetStream {
 
     /// Recovers the streams: every one that is there can be used on return. What can't be read stays offline.
     ///
+    /// In a cluster, streams start later: they wait for the other servers, which connect only after this has returned.
+    ///
     /// # Errors
     /// No threads are to be had.
     pub(crate) fn recover(&self, options: &Options) -> Result<(), JetStreamError> {
@@ -243,6 +285,11 @@ impl JetStream {
             tracing::warn!("Cannot remove files that a crash has left: {error}");
         }
         self.configure(options);
+        if let Some(cluster) = self.cluster() {
+            cluster.start(options, &self.context, &self.accounts).map_err(JetStreamError::Thread)?;
+        } else if self.context.directory.is_clustered() {
+            tracing::warn!("This store belongs to a server of a cluster, but the configuration has no cluster block");
+        }
         self.context.is_recovered.store(true, Ordering::Release);
         self.start_scrubber().map_err(JetStreamError::Thread)?;
         tracing::info!("Took {} to start JetStream", clock::format_duration(clock.mono().since(began)));
@@ -324,24 +371,30 @@ impl JetStream {
             }
             new.extend(known.is_none().then_some(account));
         }
-        crate::recover::recover(&self.context, &new);
+        if self.cluster().is_none() {
+            crate::recover::recover(&self.context, &new);
+        }
         for account in &new {
             account.find_missing_consumers();
             account.open_doors();
             self.accounts.write().insert(account.name().to_owned(), Arc::clone(account));
         }
-        self.start_sourcing(&new);
+        match self.cluster() {
+            Some(cluster) => new.iter().for_each(|account| cluster.open_account(account.name())),
+            None => self.start_sourcing(&new),
+        }
     }
 
     /// Stops the streams of accounts, so that nothing is left to be written, and forgets the accounts.
     fn close(&self, is_closed: impl Fn(&str) -> bool) {
-        let closed: Vec<_> = self.accounts.write().extract_if(.., |name, _| is_closed(name)).collect();
+        let closed: JsAccounts = self.accounts.write().extract_if(.., |name, _| is_closed(name)).collect();
+        let _following = self.cluster().filter(|_| !closed.is_empty()).map(|cluster| cluster.close_accounts(&closed));
         let mut owners = Vec::new();
-        for (_, account) in &closed {
+        for account in closed.values() {
             account.stop_listening();
             owners.extend(account.streams());
         }
-        crate::recover::side_by_side(&self.context, &owners, |owner, batch| {
+        crate::recover::side_by_side(&self.context, RECOVERY_BATCH, &owners, |owner, batch| {
             if let Err(fault) = fault::catch(|| owner.stop(batch)) {
                 fault.report(format_args!(
                     "the stream '{} > {}' was not stopped",
@@ -372,6 +425,7 @@ impl JetStream {
         }
         self.context.settings.store(Arc::new(settings));
         self.context.scrubber.wake(false);
+        self.cluster().into_iter().for_each(|cluster| cluster.reload(options, &self.context));
         self.configure(options);
     }
 
@@ -394,12 +448,17 @@ impl JetStream {
     pub(crate) fn stop(&self) {
         tracing::info!("Initiating JetStream Shutdown...");
         let context = &self.context;
+        if let Some(cluster) = self.cluster() {
+            cluster.drain(&context.clock);
+            cluster.stop();
+        }
         context.requests.stop();
         context.timers.stop();
         context.upkeep.stop();
         context.scrubber.wake(true);
         self.disabled_responders.close();
         self.close(|_| true);
+        self.cluster().into_iter().for_each(|cluster| cluster.close());
         context.sync_pool.stop();
         context.workers.stop();
         for thread in self.threads.lock().drain(..).flatten() {
@@ -413,8 +472,8 @@ impl JetStream {
     }
 }
 
-/// Takes the stores for this process, if a single server can use them.
-fn take_hold(settings: &Settings) -> Result<DirLock, JetStreamError> {
+/// Takes the stores for this process, unless they are those of a cluster of nats-servers.
+fn take_hold(settings: &Settings, is_clustered: bool) -> Result<DirLock, JetStreamError> {
     let dir = || settings.store_dir.display().to_string();
     let hold = |source| JetStreamError::Hold { dir: dir(), source };
     if settings.store_dir.exists() && !settings.store_dir.is_dir() {
@@ -426,7 +485,8 @@ fn take_hold(settings: &Settings) -> Result<DirLock, JetStreamError> {
     for account in accounts {
         // An account that can't be read is named when its streams are opened.
         if RealDisk.exists(&jetstream.join(&account.name).join(META_GROUP)).unwrap_or(false) {
-            return Err(JetStreamError::ClusterStore { dir: dir() });
+            let dir = dir();
+            return Err(if is_clustered { JetStreamError::UnadoptedStore { dir } } else { JetStreamError::ClusterStore { dir } });
         }
     }
     let own = settings.store_dir.join("nats-rs");

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use clock::{Rng, Timestamp};
 use jetstream::{ConsumerParts, consumer_store_config};
 use jetstream_api::{StoredConfig, StreamConfig, read_stored_consumer, read_stored_stream};
+use jetstream_meta::StoredStream;
 use server_core::Batch;
 use store::{FileConsumerStore, FileStore, FoundAsset};
 
@@ -42,23 +43,24 @@ pub(super) fn recover(context: &Arc<JetStreamContext>, accounts: &[Arc<JsAccount
         }
         account.set_missing(missing);
     }
-    side_by_side(context, &found, |(account, stream), batch| {
+    side_by_side(context, RECOVERY_BATCH, &found, |(account, stream), batch| {
         if let Err(fault) = fault::catch(|| recover_stream(context, account, stream, batch)) {
             fault.report(format_args!("the stream '{} > {}' stays offline", account.name(), stream.name));
-            keep_offline(account, &stream.name, None, "it can't be opened: internal fault".to_owned());
+            let reason = "it can't be opened: internal fault".to_owned();
+            keep_offline(account, &stream.name, OfflineStream { config: None, reason });
             batch.recover();
         }
     });
 }
 
-/// Does something with each of many, on several threads.
-pub(super) fn side_by_side<T: Sync>(context: &JetStreamContext, all: &[T], work: impl Fn(&T, &mut Batch) + Sync) {
+/// Does something with each of many, on several threads, whose batches are numbered downwards from `first_batch`.
+pub(super) fn side_by_side<T: Sync>(context: &JetStreamContext, first_batch: u16, all: &[T], work: impl Fn(&T, &mut Batch) + Sync) {
     let next = AtomicUsize::new(0);
     let threads = std::thread::available_parallelism().map_or(2, usize::from) * THREADS_PER_CORE;
     std::thread::scope(|scope| {
         for index in 0..threads.min(THREADS_MAX).min(all.len()) {
             let (next, work) = (&next, &work);
-            let number = RECOVERY_BATCH - u16::try_from(index).unwrap_or(0);
+            let number = first_batch - u16::try_from(index).unwrap_or(0);
             scope.spawn(move || {
                 let mut batch = Batch::new(number, Rng::from_system());
                 while let Some(one) = all.get(next.fetch_add(1, Ordering::Relaxed)) {
@@ -73,23 +75,43 @@ pub(super) fn side_by_side<T: Sync>(context: &JetStreamContext, all: &[T], work:
 
 /// Opens one stream, or keeps it offline.
 fn recover_stream(context: &Arc<JetStreamContext>, account: &Arc<JsAccount>, found: &FoundAsset, batch: &mut Batch) {
-    let meta = match &found.meta {
-        Ok(meta) => meta,
-        Err(problem) => return keep_offline(account, &found.name, None, problem.to_string()),
-    };
-    let StoredConfig { config, created, unsupported } = match read_stored_stream(meta) {
-        Ok(stored) => stored,
-        Err(problem) => return keep_offline(account, &found.name, None, problem.to_string()),
-    };
+    let opened = check_solo(context, account, &found.name).and_then(|()| open_found(context, account, found, batch));
+    if let Err(offline) = opened {
+        keep_offline(account, &found.name, *offline);
+    }
+}
+
+/// Refuses a replica of our own clusters: its blocks may lack what the log has, and its consumers are in its mark.
+fn check_solo(context: &JetStreamContext, account: &JsAccount, name: &str) -> Result<(), Box<OfflineStream>> {
+    let directory = &context.directory;
+    let has_mark = directory.disk().exists(&directory.mark_path(account.name(), name)).unwrap_or(false);
+    let stored = (has_mark || directory.is_clustered()).then(|| StoredStream::read(directory, account.name(), name));
+    let Some(stored) = stored.and_then(|read| read.ok()?).filter(StoredStream::is_replica) else { return Ok(()) };
+    let reason = "it is a replica of a cluster; start the server with its cluster block, or convert the store with 'nats-rs store adopt'";
+    Err(Box::new(OfflineStream { config: stored.meta.ok().map(|(config, _)| config), reason: reason.to_owned() }))
+}
+
+/// Opens a stream that was found on disk.
+///
+/// # Errors
+/// It cannot be run.
+pub(super) fn open_found(
+    context: &Arc<JetStreamContext>,
+    account: &Arc<JsAccount>,
+    found: &FoundAsset,
+    batch: &mut Batch,
+) -> Result<Arc<StreamOwner>, Box<OfflineStream>> {
+    let offline = |config, reason| Box::new(OfflineStream { config, reason });
+    let meta = found.meta.as_ref().map_err(|problem| offline(None, problem.to_string()))?;
+    let StoredConfig { config, created, unsupported } =
+        read_stored_stream(meta).map_err(|problem| offline(None, problem.to_string()))?;
     if let Some(reason) = unsupported {
-        return keep_offline(account, &found.name, Some(config), reason);
+        return Err(offline(Some(config), reason));
     }
     if found.is_from_copy {
         repair(context, account, &found.name);
     }
-    if let Err(error) = open(context, account, (config.clone(), created), batch) {
-        keep_offline(account, &found.name, Some(config), error.to_string());
-    }
+    open(context, account, (config.clone(), created), batch).map_err(|error| offline(Some(config), error.to_string()))
 }
 
 fn repair(context: &JetStreamContext, account: &JsAccount, name: &str) {
@@ -99,9 +121,9 @@ fn repair(context: &JetStreamContext, account: &JsAccount, name: &str) {
     }
 }
 
-fn keep_offline(account: &JsAccount, name: &str, config: Option<StreamConfig>, reason: String) {
-    tracing::warn!("  Stream '{} > {name}' stays offline: {reason}", account.name());
-    account.insert_offline(name, OfflineStream { config, reason });
+fn keep_offline(account: &JsAccount, name: &str, offline: OfflineStream) {
+    tracing::warn!("  Stream '{} > {name}' stays offline: {}", account.name(), offline.reason);
+    account.insert_offline(name, offline);
 }
 
 /// Opens a stream whose files are there, with its consumers.

@@ -8,13 +8,28 @@ use clock::Clock;
 use options::Options;
 use server_core::Published;
 
+use super::cluster::AccountLoader;
 use super::{JetStream, JetStreamError};
 
 /// JetStream while it is on.
-#[derive(Debug, Default)]
-pub struct JetStreamSwitch(ArcSwapOption<JetStream>);
+pub struct JetStreamSwitch {
+    running: ArcSwapOption<JetStream>,
+    load_account: AccountLoader,
+}
+
+impl std::fmt::Debug for JetStreamSwitch {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_tuple("JetStreamSwitch").field(&self.running).finish()
+    }
+}
 
 impl JetStreamSwitch {
+    /// Returns a switch that is off. `load_account` is called, and must not wait, when a cluster needs an account that has
+    /// no JetStream on this server.
+    pub fn new(load_account: impl Fn(&str) + Send + Sync + 'static) -> Self {
+        Self { running: ArcSwapOption::empty(), load_account: Arc::new(load_account) }
+    }
+
     /// Starts JetStream if the options say so; reports know it from then on, while it recovers its streams.
     ///
     /// # Errors
@@ -32,8 +47,8 @@ impl JetStreamSwitch {
         published: &Arc<Published>,
         clock: &Clock,
     ) -> Result<Arc<JetStream>, JetStreamError> {
-        let jetstream = Arc::new(JetStream::open(options, published, clock)?);
-        self.0.store(Some(Arc::clone(&jetstream)));
+        let jetstream = Arc::new(JetStream::open(options, published, clock, Arc::clone(&self.load_account))?);
+        self.running.store(Some(Arc::clone(&jetstream)));
         Ok(jetstream)
     }
 
@@ -67,7 +82,7 @@ impl JetStreamSwitch {
 
     /// JetStream; `None` if it is off.
     pub fn get(&self) -> Option<Arc<JetStream>> {
-        self.0.load_full()
+        self.running.load_full()
     }
 
     /// Takes over a configuration that was read again: JetStream starts, ends, or goes on with it. One that can't start
@@ -84,9 +99,16 @@ impl JetStreamSwitch {
         }
     }
 
+    /// Ends JetStream if its cluster has removed this server. Its files stay.
+    pub fn stop_if_removed(&self) {
+        if self.get().is_some_and(|jetstream| jetstream.cluster().is_some_and(|cluster| cluster.is_removed())) {
+            self.stop();
+        }
+    }
+
     /// Ends JetStream, if it is on; everything is durable on return.
     pub fn stop(&self) {
-        if let Some(jetstream) = self.0.swap(None) {
+        if let Some(jetstream) = self.running.swap(None) {
             jetstream.stop();
         }
     }

@@ -4,19 +4,27 @@ use std::path::PathBuf;
 
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
-use store_inspect::change::{plan_adopt_stream, plan_leave_cluster};
+use store_inspect::change::{plan_adopt_stream, plan_join_cluster, plan_leave_cluster};
 
 use super::changing::{ChangeArgs, propose};
 use super::place::{StoreArgs, inspect_error, now};
 
 /// Arguments of the command.
 ///
-/// Without `--stream-dir`, converts the store of a clustered server to one of a single server: its Raft groups are
-/// set aside, and streams and consumers get one replica.
+/// Without options, converts the store of a clustered server to one of a single server: its Raft groups are set aside,
+/// and streams and consumers get one replica.
+///
+/// With `--cluster`, prepares streams for a cluster of nats-rs servers, which takes them over at the server's next start.
+/// To take over a cluster of nats-servers, stop all of them, run this on the store of each, and start nats-rs in their
+/// places under the same server names. On any other store, this selects the orphans; give the directory of one stream to
+/// adopt only that one, on the server where its last sequence is highest.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     #[command(flatten)]
     store: StoreArgs,
+    /// Have a cluster take over a nats-server's streams, or orphans
+    #[arg(long, conflicts_with = "stream_dir")]
+    cluster: bool,
     /// Copy this stream's directory into the store
     #[arg(long, value_name = "DIR", requires = "into")]
     stream_dir: Option<PathBuf>,
@@ -33,6 +41,9 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let plan = match (&args.stream_dir, &args.into) {
         (Some(dir), Some(account)) => {
             plan_adopt_stream(&place.root, &std::path::absolute(dir)?, account, &place.keys, now())
+        }
+        (Some(_), None) | (None, _) if args.cluster => {
+            plan_join_cluster(&place.root, &place.streams(&[])?, &place.keys, now())
         }
         (Some(_), None) | (None, _) => plan_leave_cluster(&place.root, &place.keys, now()),
     };

@@ -1,9 +1,11 @@
 //! Streams taken over: from a directory into a store, and from a cluster into a server of its own.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use clock::Timestamp;
 use serde_json::{Value, json};
+use store::{Label, StoreDirectory};
 use store::reader::rules::check_name;
 use subject::overlap::filters_overlap;
 
@@ -13,8 +15,14 @@ use crate::asset::{AssetMeta, AssetNames, Config, Sum};
 use crate::consumer::ConsumerReader;
 use crate::key_ring::KeyRing;
 use crate::layout::StoreRoot;
+use crate::picture::{IndexStatus, Picture};
+use crate::raft::META_GROUP;
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
+
+const UNAPPLIED: &str = "what this server has in the log and not yet in the stream";
+const UNSTOPPED: &str =
+    "what its consumers did since the last clean stop; to keep it, start the server with its cluster block and stop it first";
 
 /// Plans to copy a stream's directory into an account.
 ///
@@ -79,11 +87,24 @@ fn check_account(account: &str) -> Result<()> {
 /// The store has no consensus groups, a stream is locked, or the disk fails.
 pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> Result<Plan> {
     let mut plan = Plan::new("adopt", root, now);
+    let mut has_marks = false;
+    let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None);
     for account in root.accounts()? {
         for entry in &account.streams {
             let reader = StreamReader::open(root, entry, keys)?;
             reader.state_key()?;
             let before = plan.actions.len();
+            let orphan = Label::Orphan.path(&root.store_dir, &entry.account, &entry.name);
+            if root.disk.exists(&orphan)? {
+                plan.push(Action::RemoveFile { file: root.relative(&orphan) }, format!("adopts the orphan {}", entry.name), "");
+            }
+            let mark = directory.mark_path(&entry.account, &entry.name);
+            if root.disk.exists(&mark)? {
+                has_marks = true;
+                let is_clean = matches!(Picture::load(&reader, &mut |_| {})?.status, IndexStatus::Fits);
+                let action = Action::RemoveFile { file: root.relative(&mark) };
+                plan.push(action, format!("detaches {} from its Raft log", entry.name), if is_clean { "" } else { UNSTOPPED });
+            }
             if let Some(config) = reader.meta().json().filter(|config| replicas(config) > 1) {
                 let asset = AssetRef::stream(&entry.account, &entry.name);
                 let does = format!("gives {} one replica", entry.name);
@@ -101,19 +122,40 @@ pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> R
                 plan.note_stream(root, &entry.account, &entry.name)?;
             }
         }
-        for group in &account.groups {
-            let dir = root.group_dir(&account.name, group);
-            let to = root.own_dir().join("set-aside").join(stamp(now)).join(&account.name).join(group);
-            let action = Action::MoveDir { from: root.relative(&dir), to: root.relative(&to) };
-            let loses = "what this server has in the log and not yet in the stream";
-            plan.push(action, format!("sets Raft group {group} aside"), loses);
+    }
+    set_groups_aside(&mut plan, root, now, |_| UNAPPLIED)?;
+    for part in store::CLUSTER_DIRECTORIES {
+        let dir = root.store_dir.join(part);
+        if directory.is_clustered() && root.disk.exists(&dir)? {
+            let to = root.own_dir().join("set-aside").join(stamp(now)).join(part);
+            plan.push(Action::MoveDir { from: part.to_owned(), to: root.relative(&to) }, format!("sets {part} aside"), "");
             plan.note_dir(root, &dir)?;
         }
     }
-    if root.groups()?.is_empty() {
+    if root.groups()?.is_empty() && !directory.is_clustered() && !has_marks {
         return Err(InspectError::refused("the store has no Raft groups: a single server can use it as it is"));
     }
     Ok(plan)
+}
+
+/// Adds the steps that move the Raft groups of a nats-server out of its reach.
+pub(super) fn set_groups_aside<'a>(
+    plan: &mut Plan,
+    root: &StoreRoot,
+    now: Timestamp,
+    loses: impl Fn(&str) -> &'a str,
+) -> Result<()> {
+    let mut groups = root.groups()?;
+    // As long as the meta group is there, no server starts on the store and the plan can be made again.
+    groups.sort_by_key(|(_, group)| group == META_GROUP);
+    for (account, group) in groups {
+        let dir = root.group_dir(&account, &group);
+        let to = root.own_dir().join("set-aside").join(stamp(now)).join(&account).join(&group);
+        let action = Action::MoveDir { from: root.relative(&dir), to: root.relative(&to) };
+        plan.push(action, format!("sets Raft group {group} aside"), loses(&group));
+        plan.note_dir(root, &dir)?;
+    }
+    Ok(())
 }
 
 /// A time as part of a name.
@@ -121,7 +163,7 @@ pub(super) fn stamp(now: Timestamp) -> String {
     now.to_string().chars().filter(char::is_ascii_alphanumeric).take(STAMP_LEN).collect()
 }
 
-fn replicas(config: &Value) -> u64 {
+pub(super) fn replicas(config: &Value) -> u64 {
     config.get("num_replicas").and_then(Value::as_u64).unwrap_or(0)
 }
 

@@ -137,6 +137,14 @@ impl Changer {
             }
             Action::RebuildIndex { asset } => index_build::rebuild(&self.reader(asset)?.1, journal),
             Action::RemoveFile { file } => journal.remove(&self.root.absolute(file)?),
+            Action::WriteText { file, text } => {
+                let path = self.root.absolute(file)?;
+                for dir in path.ancestors().skip(1).take_while(|dir| dir.starts_with(&self.root.store_dir)) {
+                    self.root.disk.create_dir_all(dir)?;
+                    self.root.disk.sync_dir(dir)?;
+                }
+                journal.write(&path, text.as_bytes())
+            }
             Action::WriteMetaSum { asset } => self.write_sum(asset, journal),
             Action::RestoreMeta { asset } => self.restore_meta(asset, journal),
             Action::NewKey { asset } => self.new_key(asset, journal),

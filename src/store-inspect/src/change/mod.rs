@@ -8,6 +8,7 @@ mod adopt;
 mod apply;
 mod compaction;
 mod index_build;
+mod join;
 mod journal;
 #[cfg(test)]
 mod kept_tests;
@@ -27,6 +28,7 @@ mod tests;
 pub use adopt::{plan_adopt_stream, plan_leave_cluster};
 pub use apply::{Applied, Changer, apply};
 pub use compaction::{Reclaimable, plan_compaction, reclaimable};
+pub use join::{orphan_reason, plan_join_cluster};
 pub use journal::{UndoEntry, cut_short, discard, undo, undo_entries};
 pub use keys::{plan_decrypt, plan_rotate};
 pub use metadata::plan_meta;

@@ -105,6 +105,13 @@ pub enum Action {
         /// The file, relative to the store.
         file: String,
     },
+    /// Writes a small text file.
+    WriteText {
+        /// The file, relative to the store.
+        file: String,
+        /// Its content.
+        text: String,
+    },
     /// Writes the checksum of the metadata that is there.
     WriteMetaSum {
         /// The stream or consumer.
@@ -187,7 +194,7 @@ impl Action {
             | Self::FoldConsumer { asset }
             | Self::Decrypt { asset }
             | Self::CopyStream { asset, .. } => Some(asset),
-            Self::RemoveFile { .. } | Self::SealKey { .. } | Self::MoveDir { .. } => None,
+            Self::RemoveFile { .. } | Self::WriteText { .. } | Self::SealKey { .. } | Self::MoveDir { .. } => None,
         }
     }
 }

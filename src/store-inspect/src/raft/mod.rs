@@ -2,6 +2,7 @@
 //!
 //! A group's directory is a store whose messages are log entries: a record's sequence is its index in the log.
 
+mod assigned;
 mod entry;
 mod operation;
 mod snapshot;
@@ -22,6 +23,7 @@ use super::picture::Picture;
 use super::stream::StreamReader;
 use super::{InspectError, Result};
 
+pub use assigned::{AssignedStream, assigned_streams};
 pub use entry::{AppendEntry, Entry, EntryKind};
 pub use operation::operation;
 pub use snapshot::{Snapshot, assignments, state_json};

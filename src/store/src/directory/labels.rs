@@ -7,6 +7,9 @@ use crate::error::Result;
 use crate::mark_request::MARK;
 use crate::meta_pair::{MetaProblem, create_dir_durably};
 
+/// Where a server of a cluster has its Raft log, and its copy of the cluster's table, relative to `store_dir`.
+pub const CLUSTER_DIRECTORIES: [&str; 2] = ["nats-rs/raft", "nats-rs/meta"];
+
 const LABEL_LEN_MAX: u64 = 1 << 16;
 
 /// A small text file among our own files of a stream.
@@ -31,6 +34,12 @@ impl Label {
 }
 
 impl StoreDirectory {
+    /// Whether a server has used the directory as a member of a cluster. Its first start as one writes this file.
+    #[must_use]
+    pub fn is_clustered(&self) -> bool {
+        self.disk.exists(&self.root.join(CLUSTER_DIRECTORIES[0]).join("doubt")).unwrap_or(false)
+    }
+
     /// Returns one stream as [`StoreDirectory::streams`] lists it.
     ///
     /// # Errors

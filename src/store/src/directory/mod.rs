@@ -8,7 +8,7 @@
 mod labels;
 mod sweep;
 
-pub use labels::Label;
+pub use labels::{CLUSTER_DIRECTORIES, Label};
 pub(crate) use sweep::is_unmade;
 
 use std::collections::BTreeSet;

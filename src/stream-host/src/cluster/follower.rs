@@ -1,0 +1,336 @@
+//! [`Follower`]: the thread that starts, changes and ends the streams of this server as the table says.
+//!
+//! It works by name, since a stream that was deleted and its successor share a directory. Names are independent of each
+//! other, so many are handled side by side, and their new files share a sync. `following` handles one name.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+use clock::{Moment, Rng};
+use jetstream_api::ErrorCode;
+use jetstream_meta::{StreamReport, Table};
+use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
+use raft_group::{ServerId, StreamId};
+use server_core::Batch;
+use threads::fault::{self, Fault};
+
+use super::following::Following;
+use super::shared_usage::SharedUsage;
+use super::{AccountLoader, Cluster};
+use crate::host::{FOLLOWER_BATCH, FOLLOWER_HELPER_BATCH};
+use crate::{JetStreamContext, JsAccounts};
+
+/// How often usage is exchanged with the other servers.
+const TICK: Duration = raft_group::PULSE_INTERVAL;
+
+/// How often streams that could not start are tried again.
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Up to this many names are handled without other threads.
+const IN_PLACE_MAX: usize = 4;
+
+/// At most this many names share a sync, so that the first ones do not wait for all.
+const ROUND_MAX: usize = 256;
+
+/// How long the files of new replicas may wait for their sync. Their log rebuilds them after a crash.
+const COMMIT_DELAY: Duration = Duration::from_millis(50);
+
+/// An account and a stream.
+pub(super) type Name = (Arc<str>, String);
+
+/// A stream on disk that the cluster does not assign to this server.
+#[derive(Clone, Debug)]
+pub(crate) struct Orphan {
+    pub(crate) account: String,
+    pub(crate) name: String,
+    pub(crate) reason: String,
+}
+
+/// What is known of a name under which no stream runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Idle {
+    /// The table assigns a stream to this server, and it cannot run for this reason.
+    Faulty(String),
+    /// The same while its account has no JetStream here.
+    WithoutAccount,
+    /// The files were offered to the cluster, which has not responded yet.
+    Offered,
+    /// The cluster has refused the offer.
+    Refused(String),
+    Orphan(String),
+}
+
+/// Each set has an element at most once, so the streams and accounts bound it.
+#[derive(Default)]
+struct Work {
+    has_table: bool,
+    streams: BTreeSet<StreamId>,
+    names: BTreeSet<Name>,
+    accounts: BTreeSet<String>,
+    transfers: BTreeMap<StreamId, ServerId>,
+    has_stopped: bool,
+}
+
+impl Work {
+    fn is_empty(&self) -> bool {
+        self.streams.is_empty() && self.names.is_empty() && self.accounts.is_empty() && self.transfers.is_empty()
+    }
+}
+
+/// The part of the follower that other threads see. All its locks but `following` are leaves.
+pub(super) struct Follower {
+    work: Mutex<Work>,
+    arrived: Condvar,
+    following: Mutex<()>,
+    /// Whether every stream of the first table was started or has its reason in `idle`.
+    has_started: std::sync::atomic::AtomicBool,
+    pub(super) idle: Mutex<BTreeMap<Name, Idle>>,
+    pub(super) usage: SharedUsage,
+    pub(super) load_account: AccountLoader,
+}
+
+impl Follower {
+    pub(super) fn new(load_account: AccountLoader) -> Self {
+        Self {
+            work: Mutex::default(),
+            arrived: Condvar::new(),
+            following: Mutex::default(),
+            has_started: false.into(),
+            idle: Mutex::default(),
+            usage: SharedUsage::default(),
+            load_account,
+        }
+    }
+
+    fn add(&self, add: impl FnOnce(&mut Work)) {
+        add(&mut self.work.lock());
+        self.arrived.notify_one();
+    }
+
+    /// Notes that a table with these changes was published.
+    pub(super) fn handle_table(&self, changed: Vec<StreamId>) {
+        self.add(|work| {
+            work.has_table = true;
+            work.streams.extend(changed);
+        });
+    }
+
+    /// Has a name looked at again.
+    pub(super) fn revisit(&self, name: Name) {
+        self.add(|work| _ = work.names.insert(name));
+    }
+
+    /// Has the leadership of a stream handed to another server.
+    pub(super) fn transfer(&self, stream: StreamId, to: ServerId) {
+        self.add(|work| _ = work.transfers.insert(stream, to));
+    }
+
+    pub(super) fn has_started(&self) -> bool {
+        self.has_started.load(std::sync::atomic::Ordering::Acquire)
+    }
+
+    pub(super) fn stop(&self) {
+        self.add(|work| work.has_stopped = true);
+    }
+}
+
+impl Cluster {
+    /// Starts the streams of an account that has just got JetStream.
+    pub(crate) fn open_account(&self, account: &str) {
+        self.follower.add(|work| _ = work.accounts.insert(account.to_owned()));
+    }
+
+    /// Forgets the streams of accounts that no longer have JetStream. The caller stops them while it holds the guard.
+    pub(crate) fn close_accounts(&self, closed: &JsAccounts) -> MutexGuard<'_, ()> {
+        let guard = self.follower.following.lock();
+        self.owners.write().retain(|_, (_, record)| !closed.contains_key(&*record.account));
+        closed.keys().for_each(|account| self.open_account(account));
+        guard
+    }
+}
+
+/// Starts the thread.
+pub(super) fn start(
+    cluster: &Arc<Cluster>,
+    context: &Arc<JetStreamContext>,
+    accounts: &Arc<RwLock<JsAccounts>>,
+) -> std::io::Result<JoinHandle<Result<(), Fault>>> {
+    let now = context.clock.mono();
+    let driver = Driver {
+        cluster: Arc::clone(cluster),
+        context: Arc::clone(context),
+        accounts: Arc::clone(accounts),
+        table: Arc::default(),
+        batch: Batch::new(FOLLOWER_BATCH, Rng::from_system()),
+        commit_at: None,
+        tick_at: now,
+        retry_at: now + RETRY_INTERVAL,
+    };
+    threads::tasks::start_plain_thread("follower".to_owned(), || {}, move || driver.run())
+}
+
+/// The state of the thread.
+struct Driver {
+    cluster: Arc<Cluster>,
+    context: Arc<JetStreamContext>,
+    accounts: Arc<RwLock<JsAccounts>>,
+    /// The table of the last round.
+    table: Arc<Table>,
+    batch: Batch,
+    commit_at: Option<Moment>,
+    tick_at: Moment,
+    retry_at: Moment,
+}
+
+impl Driver {
+    fn run(mut self) {
+        while let Some(work) = self.take() {
+            if let Err(fault) = fault::catch(|| self.turn(work)) {
+                fault.report("some streams may not follow the cluster's assignments");
+                self.batch.recover();
+            }
+        }
+    }
+
+    /// Waits for work or the next deadline; `None` at the stop.
+    fn take(&self) -> Option<Work> {
+        let follower = &self.cluster.follower;
+        let mut work = follower.work.lock();
+        let is_first = work.has_table && !follower.has_started();
+        if !work.has_stopped && !is_first && (work.is_empty() || !work.has_table) {
+            let until = self.commit_at.map_or(self.tick_at, |at| at.min(self.tick_at));
+            follower.arrived.wait_for(&mut work, until.since(self.context.clock.mono()));
+        }
+        match (work.has_stopped, work.has_table) {
+            (true, _) => None,
+            (false, false) => Some(Work::default()),
+            (false, true) => Some(std::mem::replace(&mut work, Work { has_table: true, ..Work::default() })),
+        }
+    }
+
+    fn turn(&mut self, work: Work) {
+        let (cluster, now) = (Arc::clone(&self.cluster), self.context.clock.mono());
+        let follower = &cluster.follower;
+        if now >= self.tick_at {
+            self.tick_at = now + TICK;
+            cluster.exchange_usage(&self.context, &self.accounts.read());
+        }
+        if !work.has_table {
+            return;
+        }
+        let table = cluster.table();
+        let mut names = self.names_of(&work, &table);
+        self.table = table;
+        if !follower.has_started() {
+            names.extend(self.names_on_disk());
+        }
+        if now >= self.retry_at || !follower.has_started() {
+            self.retry_at = now + RETRY_INTERVAL;
+            let idle = follower.idle.lock().clone();
+            let waiting = idle.into_iter().filter(|(_, idle)| matches!(idle, Idle::Faulty(_) | Idle::WithoutAccount));
+            names.extend(waiting.map(|(name, _)| name));
+            self.remove_stale_logs();
+        }
+        for names in Vec::from_iter(names).chunks(ROUND_MAX) {
+            if follower.work.lock().has_stopped {
+                return;
+            }
+            self.follow(names);
+        }
+        follower.has_started.store(true, std::sync::atomic::Ordering::Release);
+        if self.commit_at.take_if(|at| *at <= self.context.clock.mono()).is_some() {
+            // The next commit, or the first mark, tries again.
+            let _ = self.commit();
+        }
+        self.batch.begin(self.context.clock.now());
+        for (stream, to) in work.transfers {
+            // The meta leader asks again if the leaders are still uneven.
+            let _ = cluster.owner(stream).map(|owner| owner.step_down(&mut self.batch, |server| server == to));
+        }
+        self.batch.flush();
+    }
+
+    /// Returns the names that may need something done on this server.
+    fn names_of(&self, work: &Work, table: &Table) -> BTreeSet<Name> {
+        let cluster = &self.cluster;
+        let changed = work.streams.iter().filter_map(|id| table.stream(*id).or_else(|| self.table.stream(*id)));
+        let records = changed.chain(work.accounts.iter().flat_map(|account| table.streams_of(account)));
+        let mut names = work.names.clone();
+        for record in records {
+            let name = (Arc::clone(&record.account), record.name().to_owned());
+            let involved = |table: &Table| table.stream(record.id).is_some_and(|it| it.involves(cluster.node.id()));
+            let is_known = || cluster.owner(record.id).is_some() || cluster.follower.idle.lock().contains_key(&name);
+            if involved(table) || involved(&self.table) || is_known() {
+                names.insert(name);
+            }
+        }
+        // A stream that came and went between two tables may have been this server's before its log was lost.
+        if work.streams.iter().any(|id| table.stream(*id).is_none() && self.table.stream(*id).is_none()) {
+            names.extend(cluster.follower.idle.lock().keys().cloned());
+        }
+        names
+    }
+
+    fn names_on_disk(&self) -> Vec<Name> {
+        let directory = &self.context.directory;
+        let unlisted = |error| tracing::error!("JetStream cannot list its streams: {error}");
+        let mut names = Vec::new();
+        for account in directory.accounts().map_err(unlisted).unwrap_or_default() {
+            let streams = directory.streams(&account).map_err(unlisted).unwrap_or_default();
+            let account: Arc<str> = account.into();
+            names.extend(streams.into_iter().map(|stream| (Arc::clone(&account), stream.name)));
+        }
+        names
+    }
+
+    /// Removes the logs of streams that were dropped, or placed elsewhere, while this server was away. It runs before the
+    /// files are judged, so it leaves the logs that are the evidence for deleting them.
+    fn remove_stale_logs(&mut self) {
+        let (node, table) = (&self.cluster.node, &self.table);
+        self.batch.begin(self.context.clock.now());
+        for stream in node.logged_streams() {
+            if table.dropped(stream).is_some() {
+                node.remove_logs(stream, &mut self.batch);
+            }
+        }
+        self.batch.flush();
+    }
+
+    fn follow(&mut self, names: &[Name]) {
+        let _following = self.cluster.follower.following.lock();
+        let following = Following {
+            cluster: &self.cluster,
+            context: &self.context,
+            accounts: &self.accounts,
+            table: &self.table,
+            uncommitted: Mutex::default(),
+        };
+        if names.len() <= IN_PLACE_MAX {
+            for name in names {
+                self.batch.begin(self.context.clock.now());
+                following.follow(name, &mut self.batch);
+                self.batch.flush();
+            }
+        } else {
+            let follow = |name: &Name, batch: &mut Batch| following.follow(name, batch);
+            crate::recover::side_by_side(&self.context, FOLLOWER_HELPER_BATCH, names, follow);
+        }
+        let created = following.uncommitted.into_inner();
+        if !created.is_empty() {
+            let committed = self.commit();
+            for (stream, config_version) in created {
+                let failed = || StreamReport::Failed(ErrorCode::StreamCreate.because(crate::api::NO_STORE));
+                self.cluster.report(stream, if committed { StreamReport::Serving { config_version } } else { failed() });
+            }
+        } else if self.context.journal.has_uncommitted() {
+            self.commit_at.get_or_insert(self.context.clock.mono() + COMMIT_DELAY);
+        }
+    }
+
+    /// Makes new streams durable; returns whether they are.
+    fn commit(&self) -> bool {
+        self.context.journal.commit().inspect_err(|error| tracing::error!("Cannot sync new streams: {error}")).is_ok()
+    }
+}

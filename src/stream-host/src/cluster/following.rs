@@ -1,0 +1,279 @@
+//! [`Following`]: makes what this server has under one name agree with one table.
+//!
+//! [`StoredStream::judge`] decides about files. This module carries its verdicts out.
+
+use std::sync::Arc;
+
+use clock::Timestamp;
+use jetstream_api::{ErrorCode, StorageType};
+use jetstream_cluster::StreamSpec;
+use jetstream_meta::{Phase, Request, StoredStream, StreamRecord, StreamReport, Table, Verdict};
+use parking_lot::{Mutex, RwLock};
+use raft_group::StreamId;
+use server_core::Batch;
+use store::{FileStore, Label, StreamStore};
+use threads::fault;
+
+use super::Cluster;
+use super::follower::{Idle, Name};
+use crate::account::JsAccount;
+use crate::assets::stream_store_config;
+use crate::stream_owner::{Role, StreamOwner};
+use crate::{JetStreamContext, JsAccounts, recover};
+
+/// Why a stream does not run, as a sentence.
+type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
+
+/// One round of the follower.
+pub(super) struct Following<'a> {
+    pub(super) cluster: &'a Arc<Cluster>,
+    pub(super) context: &'a Arc<JetStreamContext>,
+    pub(super) accounts: &'a RwLock<JsAccounts>,
+    pub(super) table: &'a Table,
+    /// New streams with one replica, and the versions of their configurations. They serve after the journal's commit.
+    pub(super) uncommitted: Mutex<Vec<(StreamId, u64)>>,
+}
+
+impl Following<'_> {
+    /// Handles one name, and notes why no stream runs under it, if one should or has files.
+    pub(super) fn follow(&self, name: &Name, batch: &mut Batch) {
+        let before = self.cluster.follower.idle.lock().get(name).cloned();
+        let idle = match fault::catch(|| self.reconcile(name, before.as_ref(), batch).map_err(|it| it.to_string())) {
+            Ok(outcome) => outcome.unwrap_or_else(|reason| Some(Idle::Faulty(reason))),
+            Err(fault) => {
+                fault.report(format_args!("the stream '{} > {}' stays offline", name.0, name.1));
+                batch.recover();
+                Some(Idle::Faulty("internal fault".to_owned()))
+            }
+        };
+        if idle == before {
+            return;
+        }
+        let (account, stream) = name;
+        match &idle {
+            Some(Idle::Faulty(reason)) => tracing::error!("Stream '{account} > {stream}' stays offline: {reason}"),
+            Some(Idle::Orphan(reason)) => tracing::warn!(
+                "Stream '{account} > {stream}' is an orphan, because {reason}; its files stay, see 'nats-rs store adopt --help'"
+            ),
+            Some(Idle::Offered | Idle::Refused(_) | Idle::WithoutAccount) | None => {}
+        }
+        let mut known = self.cluster.follower.idle.lock();
+        match idle {
+            // The response may have come already.
+            Some(Idle::Offered) => {}
+            Some(idle) => _ = known.insert(name.clone(), idle),
+            None => _ = known.remove(name),
+        }
+    }
+
+    fn reconcile(&self, name: &Name, before: Option<&Idle>, batch: &mut Batch) -> Outcome<Option<Idle>> {
+        let (own, record) = (self.cluster.node.id(), self.table.find(&name.0, &name.1));
+        let account = self.accounts.read().get(&*name.0).cloned();
+        let wanted = record.filter(|record| record.involves(own) && !record.releases(own));
+        if let Some(owner) = account.as_ref().and_then(|account| account.stream(&name.1)) {
+            match wanted.filter(|record| self.runs(&owner, record)) {
+                Some(record) => return self.update(&owner, record, batch).map(|()| None),
+                None => self.end(&owner, batch)?,
+            }
+        }
+        let stored = match StoredStream::read(&self.context.directory, &name.0, &name.1)? {
+            Some(stored) => match self.settle_files(name, stored, before, batch)? {
+                Files::Followed(stored) => Some(stored),
+                Files::Gone => None,
+                Files::Idle(Idle::Orphan(reason)) if wanted.is_some() => return Err(reason.into()),
+                Files::Idle(idle) => return Ok(Some(idle)),
+            },
+            None => None,
+        };
+        if let Some(record) = record.filter(|record| record.releases(own)) {
+            self.cluster.node.remove_logs(record.id, batch);
+        }
+        let Some(record) = wanted.filter(|record| record.phase != Phase::Restoring) else { return Ok(None) };
+        let Some(account) = account else {
+            self.cluster.load_account(&name.0);
+            return Ok(Some(Idle::WithoutAccount));
+        };
+        let is_new = stored.is_none() && matches!(record.phase, Phase::Founding { .. });
+        self.start(&account, record, stored.as_deref(), batch).inspect_err(|_| {
+            if is_new && record.assignment.founder.server == own {
+                self.cluster.report(record.id, StreamReport::Failed(ErrorCode::StreamCreate.because(crate::api::NO_STORE)));
+            }
+        })?;
+        Ok(None)
+    }
+
+    /// Whether an owner is that of a record, and can go on following it.
+    fn runs(&self, owner: &StreamOwner, record: &StreamRecord) -> bool {
+        owner.created() == record.created && owner.stream_id().is_none_or(|id| id == record.id)
+    }
+
+    /// Ends an owner that has no place here. Its files are deleted on evidence; otherwise they are left to be judged.
+    fn end(&self, owner: &Arc<StreamOwner>, batch: &mut Batch) -> Outcome<()> {
+        let (account, name, created) = (owner.account(), owner.name(), owner.created());
+        let record = self.table.find(account.name(), name).filter(|record| record.created == created);
+        let dropped = self.table.find_dropped(account.name(), name, created);
+        let is_deleted = dropped.is_some() || record.is_some_and(|record| record.releases(self.cluster.node.id()));
+        {
+            let mut owners = self.cluster.owners.write();
+            match record.map(|record| record.id).or(dropped.map(|dropped| dropped.id)) {
+                Some(id) if owners.get(&id).is_some_and(|(known, _)| Arc::ptr_eq(known, owner)) => _ = owners.remove(&id),
+                Some(_) | None => owners.retain(|_, (known, _)| !Arc::ptr_eq(known, owner)),
+            }
+        }
+        if is_deleted && owner.stream_id().is_none() {
+            let deleted = account.delete_stream(name, batch);
+            account.remove_offline(name);
+            return deleted.map(drop).map_err(|error| error.description.into());
+        }
+        account.remove(name);
+        if is_deleted {
+            return Ok(owner.delete_replica(batch)?);
+        }
+        owner.stop(batch);
+        Ok(())
+    }
+
+    /// Carries out the verdict on files that no owner has.
+    fn settle_files(&self, name: &Name, stored: StoredStream, before: Option<&Idle>, batch: &mut Batch) -> Outcome<Files> {
+        let (directory, node, (account, stream)) = (self.context.directory(), &self.cluster.node, name);
+        let has_taken_part = self.table.find(account, stream).is_some_and(|record| node.has_logs(record.id));
+        let reason = match (stored.judge(self.table, node.id(), has_taken_part), before) {
+            (Verdict::Follow, _) => {
+                for label in [Label::Adopt, Label::Orphan] {
+                    directory.set_label(account, stream, label, None)?;
+                }
+                return Ok(Files::Followed(Box::new(stored)));
+            }
+            (Verdict::Delete, _) => {
+                tracing::info!("Deleting stream '{account} > {stream}', which the cluster has deleted or moved");
+                directory.delete_stream(account, stream)?;
+                return Ok(Files::Gone);
+            }
+            (Verdict::SetAside, _) => {
+                let place = directory.set_aside(account, stream)?;
+                tracing::warn!(
+                    "The files of '{account} > {stream}' are not those of the cluster's stream of this name, or are damaged; they were moved to {}",
+                    place.display()
+                );
+                return Ok(Files::Gone);
+            }
+            (Verdict::Offer, Some(Idle::Offered)) => return Ok(Files::Idle(Idle::Offered)),
+            (Verdict::Offer, Some(Idle::Refused(reason))) => {
+                directory.set_label(account, stream, Label::Adopt, None)?;
+                format!("the cluster has refused it: {reason}")
+            }
+            (Verdict::Offer, _) => return self.offer(name, &stored, batch).map(|()| Files::Idle(Idle::Offered)),
+            (Verdict::Orphan(reason), _) => reason,
+        };
+        directory.set_label(account, stream, Label::Orphan, Some(&reason))?;
+        Ok(Files::Idle(Idle::Orphan(reason)))
+    }
+
+    /// Asks the cluster to take over a stream that it does not know.
+    fn offer(&self, name: &Name, stored: &StoredStream, batch: &mut Batch) -> Outcome<()> {
+        let mut offer = stored.offer(0).ok_or("its metadata cannot be read")?;
+        if offer.servers.len() > 1 {
+            let location = self.context.directory.stream_location(&name.0, &name.1);
+            let config = stream_store_config(&offer.config, &self.context.settings());
+            offer.last_sequence = FileStore::open(location, config, Timestamp::EPOCH)?.state().last_seq;
+        }
+        tracing::info!("Entering stream '{} > {}' into the cluster", name.0, name.1);
+        self.cluster.follower.idle.lock().insert(name.clone(), Idle::Offered);
+        let (cluster, name) = (Arc::downgrade(self.cluster), name.clone());
+        let done = move |response: Result<_, jetstream_api::ApiError>, _: &mut Batch| {
+            let Some(cluster) = cluster.upgrade() else { return };
+            if let (Err(error), Some(idle @ Idle::Offered)) = (response, cluster.follower.idle.lock().get_mut(&name)) {
+                let is_final = !error.is(ErrorCode::ClusterNotAvail);
+                *idle = if is_final { Idle::Refused(error.description) } else { Idle::Faulty(error.description) };
+                if !is_final {
+                    return;
+                }
+            }
+            cluster.follower.revisit(name);
+        };
+        self.cluster.submit(Request::Adopt(Box::new(offer)), batch, Box::new(done));
+        Ok(())
+    }
+
+    /// Opens or creates the store of a record, and starts its owner.
+    fn start(
+        &self,
+        account: &Arc<JsAccount>,
+        record: &Arc<StreamRecord>,
+        stored: Option<&StoredStream>,
+        batch: &mut Batch,
+    ) -> Outcome<()> {
+        let (context, node) = (self.context, &self.cluster.node);
+        // A stream that has just become solo may still have the files of its last group.
+        let was_replica = |stored: &StoredStream| stored.has_mark || (stored.is_replica() && node.has_logs(record.id));
+        if !record.is_solo || stored.is_some_and(was_replica) {
+            let owner = StreamOwner::open_replica(spec(record), Arc::clone(account), Arc::clone(context))?;
+            self.cluster.owners.write().insert(record.id, (Arc::clone(&owner), Arc::clone(record)));
+            account.insert(Arc::clone(&owner));
+            owner.start(batch);
+            return if record.is_solo { self.update(&owner, record, batch) } else { Ok(()) };
+        }
+        node.remove_logs(record.id, batch);
+        if stored.is_some() {
+            let found = context.directory.stream(account.name(), record.name())?.ok_or("its directory is gone")?;
+            let owner = recover::open_found(context, account, &found, batch).map_err(|offline| offline.reason)?;
+            owner.start_sourcing(batch);
+            return self.update(&owner, record, batch);
+        }
+        if record.phase == Phase::Running && record.config.storage == StorageType::File {
+            tracing::error!("Stream '{} > {}' has lost its only replica and starts empty", account.name(), record.name());
+        }
+        let created = account.create_stream_at((*record.config).clone(), record.created, batch);
+        let owner = created.map_err(|error| error.description)?;
+        self.cluster.owners.write().insert(record.id, (owner, Arc::clone(record)));
+        self.uncommitted.lock().push((record.id, record.config_version));
+        Ok(())
+    }
+
+    /// Gives an owner its latest record.
+    fn update(&self, owner: &Arc<StreamOwner>, record: &Arc<StreamRecord>, batch: &mut Batch) -> Outcome<()> {
+        if record.phase == Phase::Restoring {
+            return Ok(());
+        }
+        let before = self.cluster.owners.write().insert(record.id, (Arc::clone(owner), Arc::clone(record)));
+        if !record.is_solo {
+            owner.follow(spec(record), batch);
+            return Ok(());
+        }
+        if owner.role() != Role::Solo {
+            owner.continue_solo((*record.config).clone(), batch);
+        }
+        if before.is_some_and(|(_, before)| before.phase == Phase::Restoring) {
+            owner.subscribe(&owner.config().subjects);
+            owner.start_sourcing(batch);
+        }
+        let (cluster, stream) = (Arc::clone(self.cluster), record.id);
+        let serving = StreamReport::Serving { config_version: record.config_version };
+        if owner.config() == record.config {
+            cluster.report(stream, serving);
+            return Ok(());
+        }
+        let _changing = owner.lock_changes();
+        let position = owner.account().update_stream(owner, &record.config, batch).map_err(|error| error.description)?;
+        // Only the removals that lower limits cause are still to be synced; the next start repeats them.
+        owner.when_durable(batch, position, Box::new(move |_, _| cluster.report(stream, serving)));
+        Ok(())
+    }
+}
+
+/// What is left of files after their verdict.
+enum Files {
+    Followed(Box<StoredStream>),
+    Gone,
+    Idle(Idle),
+}
+
+fn spec(record: &StreamRecord) -> StreamSpec {
+    StreamSpec {
+        account: record.account.to_string(),
+        created: record.created,
+        config: Arc::clone(&record.config),
+        config_version: record.config_version,
+        assignment: Arc::clone(&record.assignment),
+    }
+}

@@ -1,0 +1,64 @@
+//! Whether this server does all that the cluster expects of it.
+
+use raft_group::StreamId;
+
+use super::follower::Idle;
+use super::{Cluster, Orphan};
+use crate::stream_owner::Role;
+
+impl Cluster {
+    /// Returns the streams on disk that the cluster does not assign to this server.
+    pub(crate) fn orphans(&self) -> Vec<Orphan> {
+        let idle = self.follower.idle.lock();
+        let orphans = idle.iter().filter_map(|((account, name), idle)| {
+            let Idle::Orphan(reason) = idle else { return None };
+            Some(Orphan { account: account.to_string(), name: name.clone(), reason: reason.clone() })
+        });
+        orphans.collect()
+    }
+
+    /// Returns why a stream that is assigned to this server does not run, once that is known.
+    pub(crate) fn local_fault(&self, stream: StreamId) -> Option<String> {
+        let table = self.table();
+        let record = table.stream(stream)?;
+        match self.follower.idle.lock().get(&(record.account.clone(), record.name().to_owned()))? {
+            Idle::Faulty(reason) => Some(reason.clone()),
+            Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),
+            Idle::Offered | Idle::Refused(_) | Idle::Orphan(_) => None,
+        }
+    }
+
+    /// Returns why the meta replica does not run, if it has failed.
+    pub(crate) fn meta_failure(&self) -> Option<String> {
+        self.meta.failure()
+    }
+
+    /// Returns why this server cannot stand in for another one yet. If all servers are ready, any one may stop.
+    pub(crate) fn readiness(&self) -> Result<(), String> {
+        if let Some(reason) = self.meta_failure().or_else(|| self.node.trouble().map(|trouble| trouble.to_string())) {
+            return Err(reason);
+        }
+        if self.is_draining() {
+            return Err("JetStream is handing its leaderships to other servers".to_owned());
+        }
+        let status = self.meta_status().ok_or("JetStream has not read the metadata of its cluster")?;
+        if !status.standing.is_current() {
+            return Err(status.standing.to_string());
+        }
+        if !self.follower.has_started() || self.follower.idle.lock().values().any(|idle| *idle == Idle::Offered) {
+            return Err("JetStream is starting its streams".to_owned());
+        }
+        let (own, table) = (self.node.id(), self.table());
+        let assigned = table.streams().filter(|record| record.assignment.wants(own));
+        for record in assigned.filter(|record| !record.is_new()) {
+            let fault = match self.owner(record.id).map(|owner| owner.role()) {
+                Some(Role::Solo | Role::Leader | Role::Follower { is_current: true }) => continue,
+                Some(Role::Follower { is_current: false }) => "is not current".to_owned(),
+                Some(Role::Ended) => "has stopped".to_owned(),
+                None => self.local_fault(record.id).map_or("is starting".to_owned(), |why| format!("is offline: {why}")),
+            };
+            return Err(format!("JetStream stream '{} > {}' {fault}", record.account, record.name()));
+        }
+        Ok(())
+    }
+}

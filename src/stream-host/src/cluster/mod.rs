@@ -1,0 +1,256 @@
+//! [`Cluster`]: this server as a member of a JetStream cluster.
+//!
+//! `node` has the links and the log. `meta_owner` runs this server's replica of the meta group and publishes its table.
+//! `follower` makes the streams and files of this server follow that table.
+
+mod follower;
+mod following;
+mod health;
+mod meta_owner;
+mod node;
+mod replica_events;
+mod shared_usage;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use bytes::Bytes;
+use jetstream_api::ApiError;
+use jetstream_meta::{Done, MetaStatus, Request, StreamRecord, StreamReport, Table};
+use options::Options;
+use parking_lot::{Mutex, RwLock};
+use raft_group::{Report, ServerId, StreamId};
+use server_core::Batch;
+
+use crate::stream_owner::StreamOwner;
+use crate::sync_pool::Threads;
+use crate::{JetStreamContext, JsAccounts};
+use follower::Follower;
+use meta_owner::{MetaInput, MetaOwner};
+
+pub(crate) use follower::Orphan;
+pub(crate) use node::*;
+pub(crate) use replica_events::handle_replica_event;
+
+/// How long a stop waits for other servers to take over, in all and without any of them doing so.
+const DRAIN_MAX: Duration = Duration::from_secs(10);
+const DRAIN_STALL_MAX: Duration = Duration::from_secs(3);
+const DRAIN_POLL: Duration = Duration::from_millis(5);
+
+/// Receives the response to a request to the meta group. It must not wait.
+pub(crate) type Completion = Box<dyn FnOnce(Result<Done, ApiError>, &mut Batch) + Send>;
+
+/// Asks the server to load an account of operator mode. It must not wait.
+pub(crate) type AccountLoader = Arc<dyn Fn(&str) + Send + Sync>;
+
+/// The node, the meta replica and the table of this server.
+pub(crate) struct Cluster {
+    node: Arc<Node>,
+    table: ArcSwap<Table>,
+    meta: Arc<MetaOwner>,
+    follower: Follower,
+    /// The streams that run here, each with the record that it follows. The lock is a leaf.
+    owners: RwLock<BTreeMap<StreamId, (Arc<StreamOwner>, Arc<StreamRecord>)>>,
+    context: Weak<JetStreamContext>,
+    is_draining: AtomicBool,
+    is_removed: AtomicBool,
+    threads: Mutex<Threads>,
+}
+
+impl Cluster {
+    /// Returns a cluster that does nothing yet.
+    pub(crate) fn new(node: Arc<Node>, context: Weak<JetStreamContext>, load_account: AccountLoader) -> Arc<Self> {
+        Arc::new(Self {
+            node,
+            table: ArcSwap::default(),
+            meta: Arc::default(),
+            follower: Follower::new(load_account),
+            owners: RwLock::default(),
+            context,
+            is_draining: AtomicBool::new(false),
+            is_removed: AtomicBool::new(false),
+            threads: Mutex::default(),
+        })
+    }
+
+    /// Starts the threads and the links. Streams start later, when the meta replica has read its table.
+    ///
+    /// # Errors
+    /// The system starts no more threads.
+    pub(crate) fn start(
+        self: &Arc<Self>,
+        options: &Options,
+        context: &Arc<JetStreamContext>,
+        accounts: &Arc<RwLock<JsAccounts>>,
+    ) -> std::io::Result<()> {
+        tracing::info!("Starting JetStream cluster");
+        let mut threads = self.threads.lock();
+        threads.push(meta_owner::start(self, context, options)?);
+        threads.push(follower::start(self, context, accounts)?);
+        // A route with our own port may lead to this server.
+        let (routes, port) = (&options.cluster.routes, options.cluster.listen.port);
+        let others = routes.len() - usize::from(routes.iter().any(|route| route.port == port));
+        self.node.start(Arc::downgrade(self) as Weak<dyn NodeListener>, others.max(1))
+    }
+
+    /// Takes a configuration that was read again.
+    pub(crate) fn reload(&self, options: &Options, context: &JetStreamContext) {
+        self.node.reload(options);
+        self.meta.push(MetaInput::Settings(Box::new(meta_owner::settings(options, context))));
+    }
+
+    /// Has an account of operator mode loaded, unless it is. Never waits.
+    pub(crate) fn load_account(&self, account: &str) {
+        (self.follower.load_account)(account);
+    }
+
+    /// Takes the stream that a restore has made, which has no subscriptions yet. It serves when the meta group has noted that.
+    pub(crate) fn accept_restored(&self, record: &Arc<StreamRecord>, owner: Arc<StreamOwner>) {
+        owner.account().insert(Arc::clone(&owner));
+        self.owners.write().insert(record.id, (owner, Arc::clone(record)));
+        self.report(record.id, StreamReport::Restored);
+        // The record may have been dropped meanwhile.
+        self.follower.revisit((Arc::clone(&record.account), record.name().to_owned()));
+    }
+
+    /// Returns the links and the log.
+    pub(crate) fn node(&self) -> &Arc<Node> {
+        &self.node
+    }
+
+    /// Returns the table as far as this server has applied it. It is empty until the meta replica has started.
+    pub(crate) fn table(&self) -> Arc<Table> {
+        self.table.load_full()
+    }
+
+    /// Returns the leader of the meta group.
+    pub(crate) fn meta_leader(&self) -> Option<ServerId> {
+        self.meta.leader()
+    }
+
+    /// Whether this server leads the meta group and takes requests.
+    pub(crate) fn is_meta_leader(&self) -> bool {
+        self.meta_leader() == Some(self.node.id())
+    }
+
+    /// Returns the state of the meta replica; `None` until it has started. Waits for its thread, so not for network threads.
+    pub(crate) fn meta_status(&self) -> Option<MetaStatus> {
+        self.meta.status(self)
+    }
+
+    /// Passes a request to the meta replica. `done` is called exactly once: on the meta thread, or with `batch` if too many
+    /// requests wait or the server stops.
+    pub(crate) fn submit(&self, request: Request, batch: &mut Batch, done: Completion) {
+        self.meta.submit(request, false, batch, done);
+    }
+
+    /// As [`Self::submit`], but only computes what the request would do.
+    pub(crate) fn preview(&self, request: Request, batch: &mut Batch, done: Completion) {
+        self.meta.submit(request, true, batch, done);
+    }
+
+    /// Passes news of a stream on this server to the meta leader. Never waits.
+    pub(crate) fn report(&self, stream: StreamId, report: StreamReport) {
+        self.meta.push(MetaInput::Stream(stream, report));
+    }
+
+    /// Returns this server's replica of a stream, or the stream itself if it has one replica.
+    pub(crate) fn owner(&self, stream: StreamId) -> Option<Arc<StreamOwner>> {
+        self.owners.read().get(&stream).map(|(owner, _)| Arc::clone(owner))
+    }
+
+    /// Whether this server hands its leaderships over, because it stops.
+    pub(crate) fn is_draining(&self) -> bool {
+        self.is_draining.load(Ordering::Relaxed)
+    }
+
+    /// Whether the cluster has removed this server.
+    pub(crate) fn is_removed(&self) -> bool {
+        self.is_removed.load(Ordering::Relaxed)
+    }
+
+    /// Begins to hand all leaderships to other servers, and takes no new streams.
+    pub(crate) fn begin_drain(&self) {
+        if !self.is_draining.swap(true, Ordering::Relaxed) {
+            self.node.set_draining();
+        }
+    }
+
+    /// Hands the leaderships over, and waits for those that another server can take.
+    pub(crate) fn drain(&self, clock: &clock::Clock) {
+        self.begin_drain();
+        let began = clock.mono();
+        let (mut left, mut progress_at) = (self.transferable(), began);
+        if left > 0 {
+            tracing::info!("JetStream cluster is transferring {left} leaderships to other servers");
+        }
+        while left > 0 {
+            let now = clock.mono();
+            if now.since(began) >= DRAIN_MAX || now.since(progress_at) >= DRAIN_STALL_MAX {
+                return tracing::warn!("JetStream cluster stops with {left} leaderships that no server has taken");
+            }
+            std::thread::sleep(DRAIN_POLL);
+            let still = self.transferable();
+            if still < std::mem::replace(&mut left, still) {
+                progress_at = now;
+            }
+        }
+    }
+
+    /// Counts the groups that this server leads and that have another voter which is willing to lead.
+    fn transferable(&self) -> usize {
+        let (own, table, liveness) = (self.node.id(), self.table(), self.node.liveness());
+        let is_willing = |server: &ServerId| *server != own && self.node.is_live(*server) && !liveness.is_reluctant(*server);
+        let records: Vec<_> = self.owners.read().values().map(|(_, record)| Arc::clone(record)).collect();
+        let streams = records.iter().filter(|record| {
+            self.node.leader_of(record.id) == Some(own) && record.assignment.voters.iter().any(is_willing)
+        });
+        let has_meta_successor = table.servers().any(|server| server.is_voter && is_willing(&server.id));
+        streams.count() + usize::from(has_meta_successor && self.node.leader_of(StreamId::META) == Some(own))
+    }
+
+    /// Ends the threads that start and change streams. The caller then stops the streams, and calls [`Self::close`].
+    pub(crate) fn stop(&self) {
+        self.follower.stop();
+        self.meta.stop();
+        for thread in self.threads.lock().drain(..) {
+            // What has ended a thread was logged when it happened.
+            let _ = thread.join();
+        }
+    }
+
+    /// Closes the log and the links.
+    pub(crate) fn close(&self) {
+        self.node.stop();
+        self.owners.write().clear();
+    }
+}
+
+impl NodeListener for Cluster {
+    fn handle_ready(&self, _: &mut Batch) {
+        self.meta.push(MetaInput::Ready);
+    }
+
+    fn handle_servers_changed(&self, _: &mut Batch) {
+        self.meta.push(MetaInput::ServersChanged);
+    }
+
+    fn handle_report(&self, from: ServerId, stream: StreamId, report: Report, _: &mut Batch) {
+        self.meta.push(MetaInput::Arbiter(stream, from, Box::new(report)));
+    }
+
+    fn handle_note(&self, from: ServerId, note: Bytes, _: &mut Batch) {
+        let _ = (self.context.upgrade(), from, note);
+    }
+
+    fn handle_leader(&self, _: StreamId, _: &mut Batch) {}
+}
+
+impl std::fmt::Debug for Cluster {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Cluster").field("server", &self.node.id()).finish_non_exhaustive()
+    }
+}
