@@ -1,0 +1,115 @@
+//! How a replica ends: the server stops, the stream is deleted or continues without a group, or a local fault occurs.
+//!
+//! A stream leaves its group in three durable steps: a mark includes the whole log; the server records that the group is closed;
+//! the mark is removed. After a crash, the record shows whether the log or the files have the newer state.
+
+use jetstream::Turn;
+use raft_group::{Fact, HostEffect, Leadership, RaftGroup};
+
+use super::contents::Contents;
+use super::{Replica, ReplicaOutput, marks};
+use crate::{Group, LocalFault};
+
+/// How far a replica is from its end.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    Running,
+    /// Its group is closed, and the stream is about to continue without one.
+    Closed,
+    /// A fault has occurred, and the next step ends it.
+    Failing(String),
+    Failed(String),
+}
+
+impl Replica {
+    /// Stops cleanly: makes a mark, and writes the files that nats-server and the offline commands read. The caller performs the
+    /// outputs afterwards.
+    pub fn stop(&mut self, turn: &mut Turn<'_>) {
+        self.resign(true, turn);
+        let mark = self.contents.applied_mut().zip(self.participant.as_ref());
+        let mark = mark.and_then(|(applied, participant)| marks::present(applied, participant));
+        let is_working = self.is_working();
+        self.leave();
+        if let Some((applied, mark)) = self.contents.take().zip(mark.filter(|_| !is_working))
+            && let Err(fault) = self.home.stop(applied, &Group::of(&mark))
+        {
+            tracing::error!("JetStream stream '{}' stopped with an error: {fault}", self.label());
+        }
+    }
+
+    /// Removes the logs and files of a stream that the meta log has dropped. The caller performs the outputs afterwards.
+    ///
+    /// # Errors
+    /// The files cannot be removed.
+    pub fn delete(&mut self, turn: &mut Turn<'_>) -> Result<(), LocalFault> {
+        if let Some(leading) = self.contents.leading() {
+            leading.leader.stream().leave_origins(turn);
+            leading.leader.stream().dismiss_consumers(turn);
+        }
+        self.resign(true, turn);
+        self.contents = Contents::Ended;
+        self.remove_logs();
+        self.home.delete()
+    }
+
+    /// Whether the stream is to continue without its group, so that the leader accepts nothing more.
+    pub(super) fn is_ending(&self) -> bool {
+        self.spec.is_solo && self.group().is_some_and(|group| group.membership().members.len() == 1)
+    }
+
+    /// Takes the next step out of the group. Returns whether it has closed the group.
+    pub(super) fn review_ending(&mut self) -> bool {
+        let is_idle = self.is_ending()
+            && self.contents.leading().is_some_and(|leading| leading.is_idle(&self.spec))
+            && self.group().is_some_and(|group| group.entries_in_flight() == 0);
+        if !is_idle {
+            return false;
+        }
+        if self.marks.latest() != self.group().and_then(RaftGroup::mark).as_ref() {
+            self.marks.want_one();
+            // In memory, no outcome follows that would cause another step.
+            return self.is_in_memory();
+        }
+        let fact = Fact::Closed(self.spec.assignment.stream, self.spec.assignment.group);
+        self.outputs.push_back(ReplicaOutput::Host(HostEffect::Record(fact)));
+        self.stage = Stage::Closed;
+        true
+    }
+
+    /// Turns the replica of a closed group into a stream of its own.
+    pub(super) fn continue_solo(&mut self, turn: &mut Turn<'_>) -> Result<(), LocalFault> {
+        self.resign(true, turn);
+        self.contents.open(&self.home, &self.spec.config, turn)?;
+        let Some(applied) = self.contents.take() else { return Ok(()) };
+        let group = self.marks.latest().map(Group::of).unwrap_or_default();
+        let stream = self.home.release(applied, &group, self.settings.domain.clone(), turn)?;
+        self.remove_logs();
+        self.outputs.push_back(ReplicaOutput::Solo(Box::new(stream)));
+        Ok(())
+    }
+
+    /// Ends the replica after a local fault. Its files and logs stay, so it continues from them after a restart.
+    pub(super) fn fail(&mut self, reason: String, turn: &mut Turn<'_>) {
+        tracing::error!("The replica of JetStream stream '{}' has stopped: {reason}", self.label());
+        self.resign(true, turn);
+        self.leave();
+        self.contents = Contents::Ended;
+        self.outputs.push_back(ReplicaOutput::Failed(reason.clone()));
+        self.stage = Stage::Failed(reason);
+    }
+
+    /// Takes no more part in the group, and lets the others elect a leader at once.
+    fn leave(&mut self) {
+        if let Some(leadership) = self.group().and_then(RaftGroup::leadership) {
+            let resignation = HostEffect::Announce(Leadership { leads: false, ..leadership });
+            self.outputs.push_back(ReplicaOutput::Host(resignation));
+        }
+        self.participant = None;
+    }
+
+    fn remove_logs(&mut self) {
+        for output in self.participant.take().map(raft_group::Participant::end).unwrap_or_default() {
+            self.pass_on(output);
+        }
+    }
+}

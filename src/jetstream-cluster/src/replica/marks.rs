@@ -1,0 +1,133 @@
+//! [`Marks`]: when a replica makes a mark, and the compaction of the log that follows.
+//!
+//! A stream in memory has nothing to write, so each of its marks is durable at once.
+
+use std::time::Duration;
+
+use clock::Moment;
+use jetstream_api::StorageType;
+use raft_group::{Mark, Participant, Retention};
+use store::MarkOutcome;
+
+use super::output::{Job, Work};
+use crate::{Applied, EntryId, Group, LocalFault};
+
+/// After so many bytes of entries, a replica checks whether a mark is due, and one in memory compacts its log.
+pub(super) const CHECK_BYTES: u64 = 1 << 20;
+/// The pause after a mark that could not be written.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// The marks of one replica.
+#[derive(Debug, Default)]
+pub(super) struct Marks {
+    /// The last one that is durable.
+    latest: Option<Mark>,
+    /// The one that is being written.
+    making: Option<(Mark, Retention)>,
+    /// How many were started. The outcome of an earlier one is ignored.
+    started: u64,
+    wanted: Option<Retention>,
+    /// The mark from which a new group begins, until it is durable.
+    beginning: Option<Mark>,
+    retry_at: Option<Moment>,
+}
+
+impl Marks {
+    /// Continues from a mark that was found or installed. One that is being written is abandoned.
+    pub(super) fn reset(&mut self, latest: Option<Mark>) {
+        *self = Self { latest, started: self.started, ..Self::default() };
+    }
+
+    pub(super) fn latest(&self) -> Option<&Mark> {
+        self.latest.as_ref()
+    }
+
+    /// Asks for a mark as soon as one can be made.
+    pub(super) fn want(&mut self, retention: Retention) {
+        if self.wanted != Some(Retention::Nothing) {
+            self.wanted = Some(retention);
+        }
+    }
+
+    /// Asks for a mark unless one is being written.
+    pub(super) fn want_one(&mut self) {
+        if self.making.is_none() {
+            self.want(Retention::ForMembers);
+        }
+    }
+
+    /// Makes the present state the beginning of a new group.
+    pub(super) fn begin(&mut self, applied: &mut Applied, mark: Mark) {
+        applied.rebase(EntryId { index: mark.point.index, term: mark.point.term });
+        self.reset(None);
+        (self.beginning, self.wanted) = (Some(mark), Some(Retention::Nothing));
+    }
+
+    /// Starts the mark that is wanted. The participant has no outputs left, and may have new ones afterwards.
+    pub(super) fn start(
+        &mut self,
+        applied: &mut Applied,
+        participant: &mut Participant,
+        now: Moment,
+    ) -> Result<Option<Work>, LocalFault> {
+        self.retry_at.take_if(|at| *at <= now);
+        let Some(retention) = self.wanted.filter(|_| self.making.is_none() && self.retry_at.is_none()) else {
+            return Ok(None);
+        };
+        let Some(mark) = self.beginning.clone().or_else(|| present(applied, participant)) else { return Ok(None) };
+        self.wanted = None;
+        if applied.config().storage == StorageType::Memory || self.latest.as_ref() == Some(&mark) {
+            self.handle_durable(participant, mark, retention);
+            return Ok(None);
+        }
+        match applied.start_mark(&Group::of(&mark), now) {
+            Ok(Some(request)) => {
+                (self.making, self.started) = (Some((mark, retention)), self.started + 1);
+                Ok(Some(Work(Job::Mark(self.started, Box::new(request)))))
+            }
+            Ok(None) => {
+                self.retry(retention, now);
+                Ok(None)
+            }
+            Err(fault) => Err(fault),
+        }
+    }
+
+    /// Takes the outcome of a mark.
+    ///
+    /// # Errors
+    /// It was not written. The last one still counts, and another attempt follows.
+    pub(super) fn handle_outcome(
+        &mut self,
+        (applied, participant): (&mut Applied, &mut Participant),
+        (number, outcome): (u64, MarkOutcome),
+        now: Moment,
+    ) -> Result<(), LocalFault> {
+        let Some((mark, retention)) = self.making.take_if(|_| number == self.started) else { return Ok(()) };
+        applied.handle_marked(outcome).inspect_err(|_| self.retry(retention, now))?;
+        self.handle_durable(participant, mark, retention);
+        Ok(())
+    }
+
+    fn handle_durable(&mut self, participant: &mut Participant, mark: Mark, retention: Retention) {
+        participant.handle_mark_durable(&mark, retention);
+        (self.latest, self.beginning) = (Some(mark), None);
+    }
+
+    fn retry(&mut self, retention: Retention, now: Moment) {
+        self.want(retention);
+        self.retry_at = Some(now + RETRY_PAUSE);
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Moment> {
+        self.retry_at
+    }
+}
+
+/// Returns the mark of the applied state; `None` within a round, and while the replica is not a member of a group.
+pub(super) fn present(applied: &mut Applied, participant: &Participant) -> Option<Mark> {
+    let mark = participant.group()?.mark()?;
+    let id = EntryId { index: mark.point.index, term: mark.point.term };
+    applied.skip_to(id);
+    (applied.settled().index == id.index).then_some(mark)
+}

@@ -1,0 +1,115 @@
+//! What a replica asks of its server, and what it reports.
+
+use clock::Timestamp;
+use jetstream::{Stream, SubscriptionChange};
+use raft_group::{GroupId, GroupStatus, HostEffect, Placed, ReadId};
+use store::{MarkOutcome, MarkRequest};
+
+/// An effect. The caller performs effects in order, and before it publishes the outputs of the turn.
+#[derive(Debug)]
+pub enum ReplicaOutput {
+    /// Something for the links or the log.
+    Host(HostEffect),
+    /// Run this on any thread, and pass the result to [`Replica::handle_done`](super::Replica::handle_done).
+    Work(Work),
+    /// The replica serves as the leader: subscribe to the stream's subjects.
+    Leading,
+    /// It no longer does. Changes in flight and reads get no outcome.
+    Resigned {
+        /// False if the leadership has ended because too many servers are gone.
+        has_quorum: bool,
+    },
+    /// A mirror or source subscribes or unsubscribes.
+    Subscription(SubscriptionChange),
+    /// Report this to the meta group. It is repeated until the assignment shows it.
+    Placed(Placed),
+    /// The configuration of this version is committed. Each new leader reports it once more.
+    Configured(u64),
+    /// The number of consumers that count for limits. The leader reports it when it begins, and each change.
+    Consumers(u64),
+    /// The stream includes everything that was acknowledged before this read was requested.
+    ReadReady(ReadId),
+    /// Call [`Replica::maintain`](super::Replica::maintain) in about a second.
+    UpkeepDue,
+    /// The stream continues without a group. The replica has ended.
+    Solo(Box<Stream>),
+    /// The meta log has placed the stream elsewhere, and the files are deleted.
+    Released,
+    /// A local fault has ended the replica. Its files stay.
+    Failed(String),
+}
+
+/// Work that waits for the disk.
+#[derive(Debug)]
+pub struct Work(pub(super) Job);
+
+/// The result of [`Work`].
+#[derive(Debug)]
+pub struct WorkDone(pub(super) Done);
+
+#[derive(Debug)]
+pub(super) enum Job {
+    /// A mark, and its number among those of the replica.
+    Mark(u64, Box<MarkRequest>),
+}
+
+#[derive(Debug)]
+pub(super) enum Done {
+    Mark(u64, MarkOutcome),
+}
+
+impl Work {
+    /// Does the work. The replica continues meanwhile.
+    #[must_use]
+    pub fn run(self) -> WorkDone {
+        WorkDone(match self.0 {
+            Job::Mark(number, request) => Done::Mark(number, request.run()),
+        })
+    }
+}
+
+/// When upkeep has more to do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Upkeep {
+    /// At once.
+    More,
+    /// At this time.
+    At(Timestamp),
+    /// After the next [`ReplicaOutput::UpkeepDue`].
+    Done,
+}
+
+/// What a replica does for clients.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReplicaRole {
+    /// It runs the stream.
+    Leading,
+    /// It applies the entries of a leader, or waits for one.
+    Following {
+        /// Whether it lags by less than a second, so that it responds to direct gets.
+        is_current: bool,
+    },
+    /// It was deleted, stopped or placed elsewhere, or the stream continues without a group.
+    Released,
+    /// A local fault has ended it.
+    Failed,
+}
+
+/// A replica as monitoring shows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReplicaStatus {
+    /// What it does for clients.
+    pub role: ReplicaRole,
+    /// The stream's current group.
+    pub group: GroupId,
+    /// That group as this replica knows it; `None` while it takes no part.
+    pub raft: Option<GroupStatus>,
+    /// Whether it is not a member yet, because it is new or was in doubt.
+    pub is_joining: bool,
+    /// The version of the applied configuration.
+    pub config_version: Option<u64>,
+    /// When this replica began to lead.
+    pub leader_since: Option<Timestamp>,
+    /// The fault that has ended it.
+    pub failure: Option<String>,
+}
