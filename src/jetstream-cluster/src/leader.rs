@@ -2,7 +2,8 @@
 
 use clock::Timestamp;
 use jetstream::{Stream, StreamParts, SubscriptionChange, Turn};
-use jetstream_api::{ApiError, ConsumerConfig};
+use jetstream_api::{ApiError, ConsumerConfig, StreamConfig};
+use store::Position;
 
 use crate::applied::{Applied, EntryId};
 use crate::change::Change;
@@ -22,6 +23,8 @@ pub struct LeaderParts {
     pub account: String,
     /// The domain that acknowledgements name.
     pub domain: Option<String>,
+    /// The position before its first change.
+    pub start: Position,
 }
 
 /// A [`Stream`] on the applied state of a replica.
@@ -40,9 +43,9 @@ impl Leader {
     /// # Errors
     /// The store fails, or a consumer cannot be opened.
     pub fn new(parts: LeaderParts, turn: &mut Turn<'_>) -> Result<Self, LocalFault> {
-        let LeaderParts { applied, created, account, domain } = parts;
+        let LeaderParts { applied, created, account, domain, start } = parts;
         let config = applied.config().clone();
-        let store = Box::new(LeaderStore::new(applied));
+        let store = Box::new(LeaderStore::starting_at(applied, start));
         let consumers = store.consumers()?;
         let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, turn.now.wall)?;
         for parts in consumers {
@@ -87,6 +90,17 @@ impl Leader {
             // The replicas have replaced it. Deleting only records a change, which cannot fail.
             let _ = self.stream.delete_consumer(&name, turn);
         })
+    }
+
+    /// Records a configuration of the meta log with its version, as [`Stream::update`].
+    ///
+    /// # Errors
+    /// The store fails.
+    pub fn configure(&mut self, config: StreamConfig, version: u64, turn: &mut Turn<'_>) -> Result<(), LocalFault> {
+        let name = config.name.clone();
+        self.stream.update(config, turn).map_err(|error| LocalFault::Config { name, problem: error.description })?;
+        self.store().record(&Change::ConfigVersion(version));
+        Ok(())
     }
 
     /// About how many bytes the changes since the last round have; 0 if there are none.

@@ -64,12 +64,19 @@ impl LeaderStore {
     /// The store of a replica that has applied the first entry of its own term.
     #[must_use]
     pub fn new(applied: Applied) -> Self {
+        Self::starting_at(applied, Position::default())
+    }
+
+    /// The same, with positions that continue after `start`.
+    pub(crate) fn starting_at(applied: Applied, start: Position) -> Self {
+        let recorder = Recorder::new(applied.time());
+        recorder.start_at(start);
         let (store, state) = (applied.store(), applied.store().state());
         let by_name = store.sources().entries.into_iter().map(|source| (source.name.clone(), source)).collect();
         let next_slot = applied.consumers().next_back().map_or(1, |(slot, _)| slot.saturating_add(1));
         Self {
             term: applied.last().term,
-            recorder: Arc::new(Recorder::new(applied.time())),
+            recorder: Arc::new(recorder),
             rounds: VecDeque::new(),
             in_flight: InFlight::default(),
             last: (state.last_seq, state.last_time),

@@ -1,4 +1,6 @@
-//! Replicas of streams, without a log of their own and without input and output apart from their stores.
+//! Replicas of streams, without input and output apart from their stores.
+//!
+//! A server runs one [`Replica`] for each replicated stream. It takes part in the stream's Raft group, and follows or leads.
 //!
 //! Replication happens below [`jetstream::Stream`]. Only the [`Leader`] has one. Its stores record [`Change`]s instead of making
 //! them, and the changes of a round become an [`Entry`] of the log. Every replica, the leader too, applies committed entries to its
@@ -17,9 +19,11 @@ mod leader_consumer_store;
 mod leader_store;
 mod message_ids;
 mod recorder;
+mod replica;
 
 pub use applied::{Applied, AppliedConsumer, EntryId, FoundMark, Group};
 pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, Entry, LEVEL};
 pub use error::LocalFault;
 pub use leader::{Leader, LeaderParts};
 pub use leader_store::LeaderStore;
+pub use replica::{Replica, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, ReplicaStatus, StreamSpec, Upkeep, Work, WorkDone};

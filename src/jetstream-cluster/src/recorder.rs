@@ -40,6 +40,12 @@ impl Recorder {
         Self { round: Mutex::new(round), applied: AtomicU64::new(0) }
     }
 
+    /// Lets the first change follow `start`.
+    pub(crate) fn start_at(&self, start: Position) {
+        self.round().count = start.count();
+        self.set_applied(start);
+    }
+
     pub(crate) fn round(&self) -> MutexGuard<'_, Round> {
         self.round.lock()
     }

@@ -8,6 +8,7 @@
 //! | the group; its members | number; bytes |
 //! | index and term of the last entry; the time of the last round | numbers; time |
 //! | the stream's configuration | bytes of JSON |
+//! | its version plus 1, or 0 | number |
 //! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, u8 (1 if the state was set), state |
 //! | message IDs | count, then sequence, time, bytes |
 
@@ -122,6 +123,7 @@ impl Applied {
         put_uvarint(out, self.settled.term);
         put_time(out, self.time);
         put_counted(out, &json::encode(&self.config));
+        put_uvarint(out, self.config_version.map_or(0, |version| version.saturating_add(1)));
         put_uvarint(out, self.consumers.len() as u64);
         for (slot, consumer) in &self.consumers {
             put_uvarint(out, *slot);
@@ -154,6 +156,7 @@ pub struct FoundMark {
 /// What only [`Applied`] needs of a mark.
 #[derive(Debug)]
 struct Rest {
+    config_version: Option<u64>,
     time: Timestamp,
     consumers: Vec<(u64, AppliedConsumer)>,
     ids: MessageIds,
@@ -181,6 +184,7 @@ impl FoundMark {
         let store = FileStore::open_at_mark(location, configured(local, &config), mark)?;
         let mut applied = Applied::new(config, Box::new(store))?;
         (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
+        applied.config_version = rest.config_version;
         rest.consumers.into_iter().for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
         Ok(applied)
     }
@@ -195,6 +199,7 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     let group = Group { number: number(cursor)?, members: cursor.counted("the members")?.to_vec() };
     let (entry, last_time) = (EntryId { index: number(cursor)?, term: number(cursor)? }, time(cursor)?);
     let config = cursor.counted("the configuration")?;
+    let config_version = number(cursor)?.checked_sub(1);
     let mut consumers = Vec::new();
     for _ in 0..number(cursor)? {
         let (slot, name) = (number(cursor)?, name(cursor.counted("a consumer's name")?)?.to_owned());
@@ -203,5 +208,5 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
         let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?);
         consumers.push((slot, AppliedConsumer { name, created, json, store, is_set }));
     }
-    Ok((group, entry, config, Rest { time: last_time, consumers, ids: MessageIds::decode(cursor)? }))
+    Ok((group, entry, config, Rest { config_version, time: last_time, consumers, ids: MessageIds::decode(cursor)? }))
 }

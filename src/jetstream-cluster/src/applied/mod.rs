@@ -34,6 +34,7 @@ pub struct EntryId {
 #[derive(Debug)]
 pub struct Applied {
     config: StreamConfig,
+    config_version: Option<u64>,
     store: Box<dyn ReplicaStore>,
     consumers: BTreeMap<u64, AppliedConsumer>,
     slots: BTreeMap<String, u64>,
@@ -125,6 +126,7 @@ impl Applied {
         store.begin_applying()?;
         Ok(Self {
             config,
+            config_version: None,
             store,
             consumers: BTreeMap::new(),
             slots: BTreeMap::new(),
@@ -214,6 +216,7 @@ impl Applied {
                 store.update_config(configured(store.config(), &config))?;
                 self.config = config;
             }
+            Change::ConfigVersion(version) => self.config_version = Some(*version),
             Change::PutConsumer { slot, created, name } => {
                 self.put_consumer(*slot, AppliedConsumer::new(name, *created))
             }
@@ -270,6 +273,12 @@ impl Applied {
     #[must_use]
     pub fn config(&self) -> &StreamConfig {
         &self.config
+    }
+
+    /// The version that the configuration has in the meta log; `None` before the first leader has recorded it.
+    #[must_use]
+    pub fn config_version(&self) -> Option<u64> {
+        self.config_version
     }
 
     /// The messages.

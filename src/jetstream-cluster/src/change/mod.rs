@@ -17,6 +17,7 @@
 //! | 13, 14 | `ClearSources`; `Source` | nothing; sequence, name, identity |
 //! | 15 | `Config` | JSON |
 //! | 16, 17 | `PutConsumer`; `DropConsumer` | slot, creation time, name; slot |
+//! | 18 | `ConfigVersion` | version |
 //! | 32 | `Consumer`: configuration | slot, ack policy u8, maximum deliveries (0 for none), JSON |
 //! | 33 | `Consumer`: deliveries | slot, first consumer sequence, first stream sequence, delivery count, time, length of the run |
 //! | 34 | `Consumer`: acknowledgement | slot, consumer sequence, stream sequence |
@@ -106,6 +107,8 @@ pub enum Change<'a> {
     },
     /// Replaces the stream's configuration, given as JSON.
     Config(&'a [u8]),
+    /// Notes which version of the meta log's configuration the stream has now.
+    ConfigVersion(u64),
     /// Creates a consumer in place of any with the same name. Its configuration follows in the same round.
     PutConsumer {
         /// The number by which later changes name it.
@@ -277,6 +280,7 @@ impl<'a> Change<'a> {
                 (14, identity)
             }
             Self::Config(json) => (15, json),
+            Self::ConfigVersion(version) => numbers(out, 18, &[*version]),
             Self::PutConsumer { slot, created, name } => {
                 put_uvarint(out, *slot);
                 put_time(out, *created);
@@ -322,6 +326,7 @@ impl<'a> Change<'a> {
             15 => Self::Config(rest(fields)?),
             16 => Self::PutConsumer { slot: number(fields)?, created: time(fields)?, name: name(rest(fields)?)? },
             17 => Self::DropConsumer(number(fields)?),
+            18 => Self::ConfigVersion(number(fields)?),
             _ => Self::Consumer(number(fields)?, ConsumerChange::decode(kind, fields)?),
         })
     }

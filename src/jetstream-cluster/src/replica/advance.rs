@@ -198,7 +198,6 @@ impl Replica {
         let mut leading = Leading::new(leader, start, turn.now.wall);
         leading.configure(&self.spec, turn)?;
         self.contents = Contents::Leading(Box::new(leading));
-        self.currency.handle_leading();
         self.outputs.push_back(ReplicaOutput::Leading);
         Ok(())
     }
@@ -238,7 +237,9 @@ impl Replica {
     fn review_currency(&mut self, servers: &Liveness, turn: &mut Turn<'_>) {
         let now = turn.now.mono;
         let index = self.group().map_or(0, |group| group.applied_index());
-        if self.contents.leading().is_none() {
+        if self.contents.leading().is_some() {
+            self.currency.handle_leading();
+        } else {
             let leader = self.group().and_then(|group| Some((group.leader()?, group.term())));
             let leader = leader.filter(|(server, _)| *server != servers.server() && servers.is_live(*server, now));
             self.outputs.extend(self.currency.review(leader, index, now));

@@ -43,7 +43,6 @@ pub(super) struct Leading {
     config_version: Option<u64>,
     /// What was reported in this leadership.
     reported_version: Option<u64>,
-    reported_consumers: Option<u64>,
 }
 
 impl Leading {
@@ -57,7 +56,6 @@ impl Leading {
             timer_due: None,
             config_version: leader.applied().config_version(),
             reported_version: None,
-            reported_consumers: None,
             leader,
         }
     }
@@ -136,10 +134,6 @@ impl Leading {
         outputs.extend(std::iter::from_fn(|| stream.next_subscription_change()).map(ReplicaOutput::Subscription));
         if std::mem::replace(&mut self.reported_version, version) != version {
             outputs.extend(version.map(ReplicaOutput::Configured));
-        }
-        let consumers = stream.consumer_counts().limited;
-        if self.reported_consumers.replace(consumers) != Some(consumers) {
-            outputs.push_back(ReplicaOutput::Consumers(consumers));
         }
     }
 

@@ -25,8 +25,6 @@ pub enum ReplicaOutput {
     Placed(Placed),
     /// The configuration of this version is committed. Each new leader reports it once more.
     Configured(u64),
-    /// The number of consumers that count for limits. The leader reports it when it begins, and each change.
-    Consumers(u64),
     /// The stream includes everything that was acknowledged before this read was requested.
     ReadReady(ReadId),
     /// Call [`Replica::maintain`](super::Replica::maintain) in about a second.

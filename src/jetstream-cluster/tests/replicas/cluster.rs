@@ -310,7 +310,7 @@ impl Cluster {
         self.push(Vec::new());
         self.follow(server, self.log.len());
         let applied = self.followers[server].take().expect("it follows");
-        let parts = LeaderParts { applied, created: START, account: "A".to_owned(), domain: None };
+        let parts = LeaderParts { applied, created: START, account: "A".to_owned(), domain: None, start: store::Position::after(self.term << 32) };
         self.with_turn(|leader, turn| *leader = Some(Leader::new(parts, turn).expect("the disk works")));
     }
 

@@ -38,6 +38,8 @@ pub(super) struct Leader {
     /// The successor, and when the attempt ends.
     hand_over: Option<(PeerId, Moment)>,
     commit_due: Option<Moment>,
+    /// The commit of the entries up to this one is sent without delay.
+    pub(super) commit_wanted: LogIndex,
     /// The sum of the commit indexes in the last heartbeat for that purpose.
     commits_sent: u64,
     /// A learner that has this entry has caught up: the commit index at the last tick.
@@ -57,6 +59,7 @@ impl Leader {
             absent: Vec::new(),
             hand_over: None,
             commit_due: None,
+            commit_wanted: 0,
             commits_sent: 0,
             goal: driver.committed(),
             confirmation: None,
@@ -246,15 +249,16 @@ impl Leader {
     }
 
     fn send_commit(&mut self, driver: &mut Driver, turn: Turn<'_>) {
-        let (mut commits, mut is_news) = (0_u64, false);
+        let (mut commits, mut is_news, mut is_wanted) = (0_u64, false, false);
         for (_, progress) in self.followers(driver, turn) {
             let commit = progress.matched.min(driver.committed());
             commits = commits.wrapping_add(commit);
             is_news |= progress.committed_index < commit;
+            is_wanted |= progress.committed_index < commit.min(self.commit_wanted);
         }
         if !is_news || commits == self.commits_sent {
             self.commit_due = None;
-        } else if turn.now >= *self.commit_due.get_or_insert(turn.now + COMMIT_DELAY) {
+        } else if is_wanted || turn.now >= *self.commit_due.get_or_insert(turn.now + COMMIT_DELAY) {
             (self.commit_due, self.commits_sent) = (None, commits);
             driver.node.ping();
         }

@@ -145,6 +145,42 @@ impl RaftGroup {
         }
     }
 
+    /// Returns the current term.
+    #[must_use]
+    pub fn term(&self) -> Term {
+        self.driver.node.raft.term
+    }
+
+    /// Returns the server of the leader.
+    #[must_use]
+    pub fn leader(&self) -> Option<ServerId> {
+        self.driver.server_of(self.driver.leader()?)
+    }
+
+    /// Returns the last entry of the log.
+    #[must_use]
+    pub fn last_index(&self) -> LogIndex {
+        self.driver.last()
+    }
+
+    /// Returns the last entry that is applied, or waits as an output.
+    #[must_use]
+    pub fn applied_index(&self) -> LogIndex {
+        self.driver.applied()
+    }
+
+    /// Whether this peer leads, and transfers its leadership once nothing is in flight.
+    #[must_use]
+    pub fn is_handing_over(&self) -> bool {
+        self.leader.as_ref().is_some_and(Leader::is_handing_over)
+    }
+
+    /// Lets a leader send the commit of the entries so far without waiting for another entry: a follower needs it for a read.
+    pub fn hasten_commit(&mut self) {
+        let last = self.driver.last();
+        self.leader.iter_mut().for_each(|leader| leader.commit_wanted = last);
+    }
+
     /// Returns the number of entries that are appended but not applied.
     #[must_use]
     pub fn entries_in_flight(&self) -> u64 {
