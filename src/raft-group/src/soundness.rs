@@ -85,7 +85,9 @@ pub struct Start {
 }
 
 /// What a server knows about its own reliability. Every change is synced before its method returns.
-#[derive(Debug)]
+///
+/// A clone is for reading only.
+#[derive(Clone, Debug)]
 pub struct Soundness {
     disk: Arc<dyn Disk>,
     path: PathBuf,
@@ -94,7 +96,7 @@ pub struct Soundness {
     evidence: Option<Evidence>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct Record {
     server: ServerId,
     boot: Boot,

@@ -56,11 +56,10 @@ impl Marks {
         }
     }
 
-    /// Makes the present state the beginning of a new group.
+    /// Makes the present state the beginning of a new group. Its mark follows one that is being written.
     pub(super) fn begin(&mut self, applied: &mut Applied, mark: Mark) {
         applied.rebase(EntryId { index: mark.point.index, term: mark.point.term });
-        self.reset(None);
-        (self.beginning, self.wanted) = (Some(mark), Some(Retention::Nothing));
+        (self.latest, self.beginning, self.wanted) = (None, Some(mark), Some(Retention::Nothing));
     }
 
     /// Starts the mark that is wanted. The participant has no outputs left, and may have new ones afterwards.
@@ -111,7 +110,8 @@ impl Marks {
 
     fn handle_durable(&mut self, participant: &mut Participant, mark: Mark, retention: Retention) {
         participant.handle_mark_durable(&mark, retention);
-        (self.latest, self.beginning) = (Some(mark), None);
+        self.beginning.take_if(|beginning| *beginning == mark);
+        self.latest = Some(mark);
     }
 
     fn retry(&mut self, retention: Retention, now: Moment) {

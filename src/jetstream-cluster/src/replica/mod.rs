@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use clock::{Moment, Now, Rng, Timestamp};
 use jetstream::{Input, InputKind, Turn, store_config};
-use jetstream_api::{StorageType, StreamConfig};
+use jetstream_api::{ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
 use raft_group::{
     Assignment, Body, HostEffect, HostInput, Liveness, Message, Participant, RaftGroup, RaftMessage, ReadId, Recovered,
     Refusal, Retention, ServerChange, ServerId, Soundness, Store, StoredLog,
@@ -99,6 +99,8 @@ pub struct Replica {
     upkeep: UpkeepPace,
     /// The last position that a leadership has used. The next one continues after it, so a position names its leadership.
     position: Position,
+    /// Whether this server or a quorum lacks disk space, so that the leader rejects publishers.
+    lacks_space: bool,
     /// How many [`Work`]s have no result yet.
     works: usize,
     outputs: VecDeque<ReplicaOutput>,
@@ -166,6 +168,7 @@ impl Replica {
             currency: Currency::default(),
             upkeep: UpkeepPace::default(),
             position: Position::default(),
+            lacks_space: false,
             works: 0,
             outputs: VecDeque::new(),
         })
@@ -240,15 +243,27 @@ impl Replica {
     }
 
     /// Whether [`Self::handle`] may be called. If not, messages wait: too much is in flight, or the leadership is about to end.
-    #[must_use]
-    pub fn is_accepting(&self, servers: &Liveness, now: Moment) -> bool {
-        let accepts = |group: &RaftGroup| group.check_accepting(raft_group::Turn { now, servers }).is_ok();
-        !matches!(self.contents, Contents::Leading(_)) || (!self.is_ending() && self.group().is_some_and(accepts))
+    ///
+    /// The caller asks before each batch of messages.
+    pub fn is_accepting(&mut self, servers: &Liveness, now: Moment) -> bool {
+        if self.contents.leading().is_none() {
+            return true;
+        }
+        let turn = raft_group::Turn { now, servers };
+        self.lacks_space = !self.is_in_memory() && self.group().is_some_and(|group| !group.has_space(turn));
+        !self.is_ending() && self.group().is_some_and(|group| group.check_accepting(turn).is_ok())
     }
 
     /// Takes a message of a client. A follower responds to direct gets, and turns away what is meant for the leader.
     pub fn handle(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
         match &mut self.contents {
+            Contents::Leading(_) if self.lacks_space && input.kind == InputKind::Publish => {
+                if !input.reply.is_empty() {
+                    let error = ErrorCode::StorageResourcesExceeded.error();
+                    let response = json::encode(&PubAckResponse::refused(&self.spec.config.name, error));
+                    turn.outputs.send(input.reply, b"", b"", &response);
+                }
+            }
             Contents::Leading(leading) => leading.leader.stream().handle(input, turn),
             Contents::Following(applied) if input.kind == InputKind::DirectGet && self.currency.is_current() => {
                 let group = self.participant.as_ref().and_then(Participant::group);
