@@ -71,6 +71,12 @@ impl Options {
             || !self.leafnodes.remotes.is_empty()
     }
 
+    /// Whether JetStream is shared with the servers of a cluster or a supercluster.
+    #[must_use]
+    pub fn has_clustered_jetstream(&self) -> bool {
+        self.jetstream.is_enabled && (self.cluster.listen.port.is_some() || self.gateway.listen.port.is_some())
+    }
+
     /// How long a client may take to authenticate: as configured, else 2 s, or with TLS 1 s more than the handshake.
     #[must_use]
     pub fn auth_timeout(&self) -> Duration {

@@ -11,10 +11,6 @@ use crate::origin::Origins;
 /// A part of a server that a configuration can switch on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subsystem {
-    /// JetStream on a server with routes.
-    ClusteredJetStream,
-    /// JetStream on a server with gateways.
-    GatewayJetStream,
     /// Keys of JetStream's stores from a TPM.
     Tpm,
     /// Trusted keys instead of operator JWTs.
@@ -29,22 +25,13 @@ pub enum Subsystem {
 
 impl Subsystem {
     /// What this server does not have yet.
-    pub const UNBUILT: [Self; 7] = [
-        Self::ClusteredJetStream,
-        Self::GatewayJetStream,
-        Self::Tpm,
-        Self::TrustedKeys,
-        Self::ResolverAlone,
-        Self::Profiling,
-        Self::BlockProfile,
-    ];
+    pub const UNBUILT: [Self; 5] =
+        [Self::Tpm, Self::TrustedKeys, Self::ResolverAlone, Self::Profiling, Self::BlockProfile];
 
     /// The key that switches it on.
     #[must_use]
     pub fn key(self) -> &'static str {
         match self {
-            Self::ClusteredJetStream => "cluster",
-            Self::GatewayJetStream => "gateway",
             Self::Tpm => "jetstream.tpm",
             Self::TrustedKeys => "trusted",
             Self::ResolverAlone => "resolver",
@@ -56,21 +43,13 @@ impl Subsystem {
     /// That it is enabled, as a message says it.
     #[must_use]
     pub fn description(self) -> String {
-        let how = if matches!(self, Self::ClusteredJetStream | Self::GatewayJetStream) {
-            " together with \"jetstream\""
-        } else if self == Self::ResolverAlone {
-            " without \"operator\""
-        } else {
-            ""
-        };
+        let how = if self == Self::ResolverAlone { " without \"operator\"" } else { "" };
         format!("{:?} is enabled{how}", self.key())
     }
 
     /// Paths under which it stands in a file; the first one present is reported.
     fn paths(self) -> &'static [&'static str] {
         match self {
-            Self::ClusteredJetStream => &["cluster"],
-            Self::GatewayJetStream => &["gateway"],
             Self::Tpm => &["jetstream.tpm"],
             Self::TrustedKeys => &["trusted"],
             Self::ResolverAlone => &["resolver"],
@@ -83,8 +62,6 @@ impl Subsystem {
     #[must_use]
     pub fn is_enabled(self, options: &Options) -> bool {
         match self {
-            Self::ClusteredJetStream => options.jetstream.is_enabled && options.cluster.listen.port.is_some(),
-            Self::GatewayJetStream => options.jetstream.is_enabled && options.gateway.listen.port.is_some(),
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
             Self::TrustedKeys => !options.operator.trusted_keys.is_empty(),
             Self::ResolverAlone => {

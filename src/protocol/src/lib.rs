@@ -19,6 +19,7 @@ mod server_error;
 pub use client::{MessageHead, MessageHeads, write_error, write_no_responders};
 pub use closed_reason::ClosedReason;
 pub use connect::ConnectOptions;
+pub use decoder::frame::{Frame, decode_frame};
 pub use decoder::peer::{PeerDecoded, PeerGrammar, PeerInterest, PeerMessage, PeerOp, decode_peer, queue_names};
 pub use decoder::{ClientOp, Decoded, DecoderLimits, Front, Publish, decode_client};
 pub use error::Error;

@@ -146,6 +146,12 @@ pub struct PeerInfo {
     /// Which implementation this is; nats-server sends none.
     #[serde(skip_serializing_if = "is_default")]
     pub implementation: String,
+    /// The version of the frames with which it replicates JetStream; 0 if it does not. nats-server sends none.
+    #[serde(skip_serializing_if = "is_default")]
+    pub frames: u8,
+    /// `log` or `bulk` if this connection carries nothing but these frames.
+    #[serde(skip_serializing_if = "is_default")]
+    pub route_frames: String,
 }
 
 /// Allowed and denied subjects; a blank and a queue group may follow each.

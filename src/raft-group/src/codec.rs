@@ -55,6 +55,10 @@ impl<'a> Reader<'a> {
         self.rest.is_empty()
     }
 
+    pub(crate) fn skip(&mut self, count: usize) {
+        self.rest = self.rest.get(count..).unwrap_or_default();
+    }
+
     pub(crate) fn number(&mut self) -> Decoded<u64> {
         let mut number = 0;
         let mut shift = 0;

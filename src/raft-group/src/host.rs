@@ -42,6 +42,12 @@ pub enum HostInput {
     MarkWanted,
     /// The log has failed. The participant takes no part until the server starts again.
     LogFailed,
+    /// The disk was restored from an image; see
+    /// [`handle_earlier_logs_in_doubt`](crate::Participant::handle_earlier_logs_in_doubt).
+    EarlierLogsInDoubt,
+    /// This server drains, or its disk or clock is bad. A leader hands over to a server that is not
+    /// [reluctant](crate::Liveness::is_reluctant), if there is one.
+    StepDown,
 }
 
 /// What a server does for the owner of a participant, in this order.

@@ -43,6 +43,11 @@ id! {
     ReadId
 }
 
+impl StreamId {
+    /// The meta group. Its log is always synced.
+    pub const META: Self = Self(0);
+}
+
 impl PeerId {
     /// Returns the ID of the member that begins `group`.
     #[must_use]

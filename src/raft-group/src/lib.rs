@@ -24,8 +24,10 @@ mod arbiter;
 mod assignment;
 mod bugs;
 mod codec;
+mod condition;
 mod engine_log;
 mod error;
+mod greeting;
 mod group;
 mod host;
 mod ids;
@@ -44,12 +46,14 @@ mod wire;
 
 pub use arbiter::{Arbiter, ArbiterOutput};
 pub use assignment::{Assignment, Founder, Placed};
+pub use condition::{Condition, DiskSpace, Trouble};
 pub use engine_log::{EngineLog, EngineSettings};
 pub use error::{Error, Refusal, Result, WireError};
+pub use greeting::{Figures, Hello};
 pub use group::{GroupStatus, MemberStatus, RaftGroup, Retention};
 pub use host::{HostEffect, HostInput, Lane};
 pub use ids::{Boot, GroupId, LogIndex, LogPoint, PeerId, ReadId, ServerId, StreamId, Term};
-pub use liveness::{Liveness, PULSE_INTERVAL, ServerChange, Turn};
+pub use liveness::{Fitness, Liveness, PULSE_INTERVAL, ServerChange, Turn};
 pub use log::{Entry, LogChange, LogIdentity, LogRead, LogState, LogWrite, Mark, Payload, RaftLog, StoredLog};
 pub use membership::{Member, Membership, Role};
 pub use memory_log::MemoryLog;
@@ -58,4 +62,6 @@ pub use output::Output;
 pub use participant::{Participant, Recovered, Store};
 pub use settings::{Settings, WindowBudget};
 pub use soundness::{Evidence, Fact, Soundness, Start};
-pub use wire::{ENTRY_BYTES_MAX, FRAME_BYTES_MAX, decode_frame, encode_frame};
+pub use wire::{
+    ENTRY_BYTES_MAX, FRAME_BYTES_MAX, FRAME_KIND, FrameContent, decode_content, decode_frame, encode_frame,
+};

@@ -48,7 +48,7 @@ pub struct Liveness {
     server: ServerId,
     boot: Boot,
     started: Moment,
-    is_reluctant: bool,
+    fitness: Fitness,
     /// Ordered by ID.
     others: Vec<Other>,
 }
@@ -62,13 +62,23 @@ struct Other {
     earlier: Option<(Boot, u64)>,
     /// `None` while it is gone.
     heard: Option<Moment>,
+    fitness: Fitness,
+}
+
+/// How well a server can take part in groups.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Fitness {
+    /// It should lead no group.
+    pub is_reluctant: bool,
+    /// Its disk is almost full.
+    pub lacks_space: bool,
 }
 
 impl Liveness {
     /// Begins with no other server.
     #[must_use]
     pub fn new(server: ServerId, boot: Boot, now: Moment) -> Self {
-        Self { server, boot, started: now, is_reluctant: false, others: Vec::new() }
+        Self { server, boot, started: now, fitness: Fitness::default(), others: Vec::new() }
     }
 
     /// Returns the ID of this server.
@@ -94,11 +104,32 @@ impl Liveness {
     ///
     /// It may hold the only log that can win. The caller transfers the leaderships that the server has or gains.
     pub fn set_reluctant(&mut self, is_reluctant: bool) {
-        self.is_reluctant = is_reluctant;
+        self.fitness.is_reluctant = is_reluctant;
     }
 
-    pub(crate) fn is_reluctant(&self) -> bool {
-        self.is_reluctant
+    /// Notes the fitness of this server, or of another one that has sent a pulse.
+    pub fn set_fitness(&mut self, server: ServerId, fitness: Fitness) {
+        if server == self.server {
+            self.fitness = fitness;
+        } else if let Some(other) = self.other_mut(server) {
+            other.fitness = fitness;
+        }
+    }
+
+    /// Whether this or another server should lead no group.
+    #[must_use]
+    pub fn is_reluctant(&self, server: ServerId) -> bool {
+        self.fitness(server).is_reluctant
+    }
+
+    /// Whether the disk of this or another server is almost full.
+    #[must_use]
+    pub fn lacks_space(&self, server: ServerId) -> bool {
+        self.fitness(server).lacks_space
+    }
+
+    fn fitness(&self, server: ServerId) -> Fitness {
+        if server == self.server { self.fitness } else { self.other(server).map(|it| it.fitness).unwrap_or_default() }
     }
 
     /// Whether groups may start: each of `expected` other servers has sent a pulse, or has had a second to do so.

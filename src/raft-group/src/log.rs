@@ -235,8 +235,17 @@ pub enum LogChange {
 }
 
 impl LogChange {
-    pub(crate) fn must_sync(&self) -> bool {
+    /// Whether the change is complete only after a sync.
+    #[must_use]
+    pub fn must_sync(&self) -> bool {
         matches!(self, Self::Write(write) if write.must_sync)
+    }
+
+    /// Returns about how many bytes the change adds to the log.
+    #[must_use]
+    pub fn len_bytes(&self) -> u64 {
+        let entries = if let Self::Write(write) = self { &write.entries[..] } else { &[] };
+        128 + entries.iter().map(Entry::cost_bytes).sum::<u64>()
     }
 }
 

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 
+use crate::greeting::Hello;
 use crate::ids::{Boot, GroupId, LogIndex, LogPoint, PeerId, StreamId, Term};
 use crate::log::{Entry, Mark};
 use crate::membership::Membership;
@@ -9,7 +10,7 @@ use crate::membership::Membership;
 /// One part of a frame. A connection delivers items in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Item {
-    /// For [`Liveness`](crate::Liveness) and [`Soundness`](crate::Soundness). It is the first item of a connection.
+    /// For [`Liveness`](crate::Liveness) and [`Soundness`](crate::Soundness). It precedes the messages of groups.
     Pulse(Pulse),
     /// For all participants, or those that it names.
     Leaders(Leaders),
@@ -17,6 +18,10 @@ pub enum Item {
     Message(StreamId, Message),
     /// For the [`Arbiter`](crate::Arbiter) of a stream.
     Report(StreamId, Report),
+    /// Who the sender is. It begins a connection, and is repeated when it changes.
+    Hello(Box<Hello>),
+    /// Bytes for the owner of a stream's participant, or without a stream for the server.
+    Note(Option<StreamId>, Bytes),
 }
 
 /// The heartbeat of a server, on behalf of all its groups.

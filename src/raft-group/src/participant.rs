@@ -170,11 +170,21 @@ impl Participant {
 
     /// Takes doubt that [`Soundness::handle_pulse`] has found after the start.
     pub fn handle_soundness(&mut self, soundness: &Soundness) {
-        if self.group.as_ref().is_some_and(|group| soundness.doubts(&group.identity())) {
+        self.doubt_logs(|log| soundness.doubts(log));
+    }
+
+    /// The same for a caller that only knows that [`Soundness::handle_pulse`] has returned true.
+    pub fn handle_earlier_logs_in_doubt(&mut self) {
+        let boot = self.own.boot;
+        self.doubt_logs(|log| log.boot < boot);
+    }
+
+    fn doubt_logs(&mut self, doubts: impl Fn(&LogIdentity) -> bool) {
+        if self.group.as_ref().is_some_and(|group| doubts(&group.identity())) {
             self.retire();
         }
         if let Some(retired) = &mut self.retired {
-            retired.summary.is_sound &= retired.identity.is_some_and(|identity| !soundness.doubts(&identity));
+            retired.summary.is_sound &= retired.identity.is_some_and(|identity| !doubts(&identity));
         }
         self.follow_assignment();
     }

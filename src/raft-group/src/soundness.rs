@@ -1,7 +1,7 @@
 //! Evidence that a replica may have lost a vote or an entry, and the file that records doubt and closed groups.
 //!
 //! The file `doubt` is replaced as a whole. It holds varints and ends with their crc32c: format 1, server, boot, the
-//! first sound boot, the machine's boot if entries are not synced, the doubted peers, and (stream, closed group).
+//! first sound boot, the same for the meta group, the machine's boot if entries are not synced, the doubted peers, and (stream, closed group).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -100,6 +100,8 @@ struct Record {
     boot: Boot,
     /// Logs that an earlier run created are in doubt.
     sound_since: Boot,
+    /// The same for the meta group, whose log is synced even if the others are not.
+    meta_sound_since: Boot,
     unsynced_on: Option<u64>,
     doubted: BTreeSet<PeerId>,
     closed: BTreeMap<StreamId, GroupId>,
@@ -140,6 +142,9 @@ impl Soundness {
         if evidence.is_some() {
             record.sound_since = record.boot;
         }
+        if evidence.filter(|it| *it != Evidence::MachineRestarted).or(log.loss()).is_some() {
+            record.meta_sound_since = record.boot;
+        }
         record.unsynced_on = (!start.syncs_entries).then_some(start.machine_boot);
         record.doubted.retain(|peer| logs.contains_key(peer));
         disk.create_dir_all(directory)?;
@@ -169,7 +174,9 @@ impl Soundness {
     /// Whether a log may have lost a vote or an acknowledged entry.
     #[must_use]
     pub fn doubts(&self, log: &LogIdentity) -> bool {
-        !Bug::DoubtIgnored.is_on() && (log.boot < self.record.sound_since || self.record.doubted.contains(&log.peer))
+        let record = &self.record;
+        let since = if log.stream == StreamId::META { record.meta_sound_since } else { record.sound_since };
+        !Bug::DoubtIgnored.is_on() && (log.boot < since || record.doubted.contains(&log.peer))
     }
 
     /// Returns the last group of `stream` that this server has closed; 0 if there is none.
@@ -188,9 +195,9 @@ impl Soundness {
     pub fn handle_pulse(&mut self, pulse: &Pulse) -> Result<bool> {
         let Some((boot, position)) = pulse.remembered else { return Ok(false) };
         let is_evidence =
-            (self.record.sound_since..self.record.boot).contains(&boot) && position > self.position_at_start;
+            (self.record.meta_sound_since..self.record.boot).contains(&boot) && position > self.position_at_start;
         if is_evidence {
-            self.record.sound_since = self.record.boot;
+            (self.record.sound_since, self.record.meta_sound_since) = (self.record.boot, self.record.boot);
             self.evidence = Some(Evidence::PeerRemembersMore);
             self.store()?;
         }
@@ -202,6 +209,10 @@ impl Soundness {
     /// # Errors
     /// The file cannot be written; all groups must stop.
     pub fn record(&mut self, facts: &[Fact]) -> Result<()> {
+        let is_known = |fact: &Fact| matches!(fact, Fact::Dropped(stream) if !self.record.closed.contains_key(stream));
+        if facts.iter().all(is_known) {
+            return Ok(());
+        }
         for fact in facts {
             match *fact {
                 Fact::Doubt(peer, _) => _ = self.record.doubted.insert(peer),
@@ -216,16 +227,16 @@ impl Soundness {
     ///
     /// # Errors
     /// The log or the file cannot be synced.
-    pub fn stop(mut self, log: &dyn RaftLog) -> Result<()> {
+    pub fn stop(&mut self, log: &dyn RaftLog) -> Result<()> {
         log.sync()?;
         self.record.unsynced_on = None;
         self.store()
     }
 
     fn store(&self) -> Result<()> {
-        let Record { server, boot, sound_since, unsynced_on, doubted, closed } = &self.record;
+        let Record { server, boot, sound_since, meta_sound_since, unsynced_on, doubted, closed } = &self.record;
         let mut out = Vec::new();
-        put(&mut out, &[1, server.0, boot.0, sound_since.0, unsynced_on.is_some().into()]);
+        put(&mut out, &[1, server.0, boot.0, sound_since.0, meta_sound_since.0, unsynced_on.is_some().into()]);
         put(&mut out, unsynced_on.as_slice());
         put(&mut out, &[doubted.len() as u64]);
         doubted.iter().for_each(|peer| put(&mut out, &[peer.0]));
@@ -241,9 +252,18 @@ impl Record {
             return Err(WireError::Invalid("format"));
         }
         let (server, boot, sound_since) = (ServerId(reader.number()?), Boot(reader.number()?), Boot(reader.number()?));
+        let meta_sound_since = Boot(reader.number()?);
         let unsynced_on = reader.optional(Reader::number)?;
         let doubted = reader.list(usize::MAX, |reader| reader.number().map(PeerId))?.into_iter().collect();
         let closed = reader.list(usize::MAX, |reader| Ok((StreamId(reader.number()?), GroupId(reader.number()?))))?;
-        Ok(Self { server, boot, sound_since, unsynced_on, doubted, closed: closed.into_iter().collect() })
+        Ok(Self {
+            server,
+            boot,
+            sound_since,
+            meta_sound_since,
+            unsynced_on,
+            doubted,
+            closed: closed.into_iter().collect(),
+        })
     }
 }

@@ -6,13 +6,16 @@
 //! | 4 | 4 | crc32c of the items, little-endian |
 //! | 8 | | items |
 //!
+//! Checksum and items are the *content*. Between servers, an `NRF` line takes the place of the length.
+//!
 //! An item is its kind and its fields, all as varints, in the order of `message.rs`. Bytes and lists begin with their
 //! length, optional fields with a flag. An entry is `term, kind, content`; its index follows from its place.
 
-use bytes::{Buf, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 
 use crate::codec::{Decoded, Reader, put, put_bytes};
 use crate::error::WireError;
+use crate::greeting::Hello;
 use crate::ids::{Boot, GroupId, LogPoint, PeerId, StreamId};
 use crate::log::{Entry, Mark, Payload};
 use crate::membership::Membership;
@@ -27,50 +30,60 @@ pub const FRAME_BYTES_MAX: usize = 72 << 20;
 /// Elements of one list, and items of one frame, so that a small frame cannot become large in memory.
 const COUNT_MAX: usize = 1 << 20;
 
-const HEAD_BYTES: usize = 8;
+/// The kind of the `NRF` frames that have this content.
+pub const FRAME_KIND: u8 = 1;
 
-/// Appends the items as one frame, or as several if they exceed the limits of one.
-pub fn encode_frame(items: &[Item], out: &mut Vec<u8>) {
-    let mut rest = items;
-    while !rest.is_empty() {
-        let head = out.len();
-        out.extend_from_slice(&[0; HEAD_BYTES]);
-        let mut count = 0;
-        for item in rest.iter().take(COUNT_MAX) {
-            let before = out.len();
-            put_item(out, item);
-            if count > 0 && out.len() - head - HEAD_BYTES > FRAME_BYTES_MAX {
-                out.truncate(before);
-                break;
-            }
-            count += 1;
+const LENGTH_BYTES: usize = 4;
+const CHECKSUM_BYTES: usize = 4;
+
+/// The content of a frame while items are added to it.
+#[derive(Debug, Default)]
+pub struct FrameContent {
+    bytes: Vec<u8>,
+    count: usize,
+}
+
+impl FrameContent {
+    /// Adds an item. The caller finishes the frame when it [is full](Self::is_full).
+    pub fn push(&mut self, item: &Item) {
+        if self.count == 0 {
+            self.bytes.clear();
+            self.bytes.resize(CHECKSUM_BYTES, 0);
         }
-        rest = &rest[count..];
-        let (head, content) = out[head..].split_at_mut(HEAD_BYTES);
-        head[..4].copy_from_slice(&(content.len() as u32).to_le_bytes());
-        head[4..].copy_from_slice(&crc32c::crc32c(content).to_le_bytes());
+        put_item(&mut self.bytes, item);
+        self.count += 1;
+    }
+
+    /// Whether the frame is worth a write of its own. Until then, any item fits.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.count > 0 && self.bytes.len() >= 64 << 10
+    }
+
+    /// Passes checksum and items to `send`, unless there are no items, and begins the next frame.
+    pub fn finish(&mut self, send: impl FnOnce(&[u8])) {
+        if std::mem::take(&mut self.count) == 0 {
+            return;
+        }
+        let (checksum, items) = self.bytes.split_at_mut(CHECKSUM_BYTES);
+        checksum.copy_from_slice(&crc32c::crc32c(items).to_le_bytes());
+        send(&self.bytes);
+        self.bytes.clear();
+        self.bytes.shrink_to(256 << 10);
     }
 }
 
-/// Takes the first frame out of `input`, or returns `None` if it is not complete. Entries share the input's memory.
+/// Returns the items of a frame's content. Entries and notes share its memory.
 ///
 /// # Errors
-/// The bytes are not a frame; the caller closes the connection.
-pub fn decode_frame(input: &mut BytesMut) -> Result<Option<Vec<Item>>, WireError> {
-    let Some(mut head) = input.get(..HEAD_BYTES) else { return Ok(None) };
-    let (length, checksum) = (head.get_u32_le() as usize, head.get_u32_le());
-    if length > FRAME_BYTES_MAX {
-        return Err(WireError::TooLarge);
-    }
-    if input.len() < HEAD_BYTES + length {
-        return Ok(None);
-    }
-    input.advance(HEAD_BYTES);
-    let content = input.split_to(length).freeze();
-    if crc32c::crc32c(&content) != checksum {
+/// The bytes are not such a content; the caller closes the connection.
+pub fn decode_content(content: &Bytes) -> Result<Vec<Item>, WireError> {
+    let (checksum, items) = content.split_first_chunk().ok_or(WireError::Truncated)?;
+    if crc32c::crc32c(items) != u32::from_le_bytes(*checksum) {
         return Err(WireError::Checksum);
     }
-    let mut reader = Reader::new(&content);
+    let mut reader = Reader::new(content);
+    reader.skip(CHECKSUM_BYTES);
     let mut items = Vec::new();
     while !reader.is_empty() {
         if items.len() == COUNT_MAX {
@@ -78,7 +91,38 @@ pub fn decode_frame(input: &mut BytesMut) -> Result<Option<Vec<Item>>, WireError
         }
         items.push(read_item(&mut reader)?);
     }
-    Ok(Some(items))
+    Ok(items)
+}
+
+/// Appends the items as frames with their lengths, for a connection that carries nothing else.
+pub fn encode_frame(items: &[Item], out: &mut Vec<u8>) {
+    let mut content = FrameContent::default();
+    for (number, item) in (1..).zip(items) {
+        content.push(item);
+        if content.is_full() || number == items.len() {
+            content.finish(|bytes| {
+                out.extend_from_slice(&((bytes.len() - CHECKSUM_BYTES) as u32).to_le_bytes());
+                out.extend_from_slice(bytes);
+            });
+        }
+    }
+}
+
+/// Takes the first frame of [`encode_frame`] out of `input`, or returns `None` if it is not complete.
+///
+/// # Errors
+/// As [`decode_content`].
+pub fn decode_frame(input: &mut BytesMut) -> Result<Option<Vec<Item>>, WireError> {
+    let Some(mut head) = input.get(..LENGTH_BYTES + CHECKSUM_BYTES) else { return Ok(None) };
+    let length = head.get_u32_le() as usize;
+    if length > FRAME_BYTES_MAX {
+        return Err(WireError::TooLarge);
+    }
+    if input.len() < LENGTH_BYTES + CHECKSUM_BYTES + length {
+        return Ok(None);
+    }
+    input.advance(LENGTH_BYTES);
+    decode_content(&input.split_to(CHECKSUM_BYTES + length).freeze()).map(Some)
 }
 
 fn put_item(out: &mut Vec<u8>, item: &Item) {
@@ -95,6 +139,15 @@ fn put_item(out: &mut Vec<u8>, item: &Item) {
             for entry in groups {
                 put(out, &[entry.stream.0, entry.group.0, entry.term, entry.leads.into()]);
             }
+        }
+        Item::Hello(hello) => {
+            put(out, &[8]);
+            hello.encode(out);
+        }
+        Item::Note(stream, note) => {
+            put(out, &[9, stream.is_some().into()]);
+            put(out, stream.map(|stream| stream.0).as_slice());
+            put_bytes(out, note);
         }
         Item::Message(stream, Message::Raft(message)) => {
             put(out, &[3, stream.0, message.group.0, message.from.0, message.to.0, message.term]);
@@ -180,6 +233,8 @@ fn read_item(reader: &mut Reader<'_>) -> Decoded<Item> {
             Item::Message(stream, message)
         }
         7 => Item::Report(StreamId(reader.number()?), read_report(reader)?),
+        8 => Item::Hello(Box::new(Hello::read(reader)?)),
+        9 => Item::Note(reader.optional(|reader| reader.number().map(StreamId))?, reader.bytes()?),
         _ => return Err(WireError::Invalid("kind of item")),
     })
 }

@@ -163,7 +163,7 @@ impl Batch {
 
     /// The number of the current batch, never that of another thread's.
     #[inline]
-    pub(crate) fn number(&self) -> u64 {
+    pub fn number(&self) -> u64 {
         self.number
     }
 
@@ -247,6 +247,11 @@ impl Batch {
     #[inline]
     pub fn touch_owner(&mut self, owner: Arc<dyn Owner>) {
         self.owners.push(owner);
+    }
+
+    /// Lists an owner that collects the output of the others, so that it runs after them.
+    pub fn touch_owner_last(&mut self, owner: Arc<dyn Owner>) {
+        self.owners.insert(0, owner);
     }
 
     /// Whether queues wait to be written, or owners to be run.

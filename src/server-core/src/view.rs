@@ -203,6 +203,8 @@ pub struct Published {
     pub counters: ServerCounters,
     /// What events begin with.
     pub event_source: Arc<EventSource>,
+    /// Set while this server replicates JetStream.
+    pub frame_host: parking_lot::Mutex<Option<Arc<dyn crate::FrameHost>>>,
 }
 
 impl Published {
@@ -214,6 +216,7 @@ impl Published {
             generation: AtomicU64::new(1),
             counters: ServerCounters::default(),
             event_source: Arc::default(),
+            frame_host: parking_lot::Mutex::default(),
         }
     }
 

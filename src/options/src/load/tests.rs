@@ -600,7 +600,6 @@ fn unbuilt_subsystems_are_named_with_their_lines() {
     assert_eq!(
         named,
         [
-            "test.conf:1:1: \"cluster\" is enabled together with \"jetstream\", but this server does not support it yet",
             "test.conf:2:13: \"jetstream.tpm\" is enabled, but this server does not support it yet",
             "test.conf:7:1: \"prof_block_rate\" is enabled, but this server does not support it yet",
         ]

@@ -5,6 +5,7 @@
 //!
 //! Source: NATS documentation, "Client Protocol".
 
+pub(crate) mod frame;
 pub(crate) mod peer;
 
 use crate::error::Error;

@@ -19,6 +19,15 @@ use crate::soundness::Evidence;
 /// Bytes that are copied at a time.
 const CHUNK_BYTES: u64 = 1 << 20;
 
+/// Zeros that are written ahead of short writes. A sync that changes neither length nor blocks needs no journal.
+static ZEROS: [u8; 256 << 10] = [0; 256 << 10];
+
+/// With more bytes between two syncs, writing everything twice costs more than it saves.
+const SHORT_SYNC_BYTES: u64 = 32 << 10;
+
+/// Short syncs in a row after which zeros are written.
+const SHORT_SYNCS_MIN: u64 = 8;
+
 pub(super) struct Shared {
     pub(super) disk: Arc<dyn Disk>,
     pub(super) directory: PathBuf,
@@ -29,6 +38,8 @@ pub(super) struct Shared {
     pub(super) loss: OnceLock<Evidence>,
     /// Until the first write, `synced` keeps its evidence for the next start, since doubt may not be recorded yet.
     pub(super) is_recovering: AtomicBool,
+    /// The length of the file that takes new writes.
+    pub(super) active_bytes: AtomicU64,
     failure: OnceLock<String>,
 }
 
@@ -42,6 +53,7 @@ impl Shared {
             spans: Mutex::default(),
             loss: OnceLock::new(),
             is_recovering: AtomicBool::new(true),
+            active_bytes: AtomicU64::new(u64::MAX),
             failure: OnceLock::new(),
         }
     }
@@ -114,12 +126,31 @@ pub(super) struct LogFile {
     shared: Arc<Shared>,
     file: Arc<dyn File>,
     name: FileName,
+    /// Where the data ends.
     length: AtomicU64,
+    /// Where the zeros after it end, if there are any.
+    filled: AtomicU64,
+    /// The length at the last sync, and how many short syncs there were in a row.
+    syncs: Mutex<(u64, u64)>,
 }
 
 pub(super) struct Cursor {
     file: Arc<LogFile>,
     offset: u64,
+    /// The engine truncates the file before it begins the next one, but only if it has allocated more than it wrote.
+    allocated: u64,
+}
+
+/// Whether the file has only zeros from `offset` on.
+fn is_blank(file: &dyn File, mut offset: u64) -> disk::Result<bool> {
+    let mut buffer = vec![0; 64 << 10];
+    loop {
+        let count = file.read_up_to(&mut buffer, offset)?;
+        if count == 0 || buffer[..count] != ZEROS[..count] {
+            return Ok(count == 0);
+        }
+        offset += count as u64;
+    }
 }
 
 impl Hook {
@@ -128,7 +159,8 @@ impl Hook {
             FileName::parse(path).ok_or_else(|| io::Error::other(format!("{} is not a log file", path.display())))?;
         self.0.change(|| {
             let file = self.0.disk.open(path, mode)?;
-            Ok(LogFile { shared: self.0.clone(), name, length: AtomicU64::new(file.len()?), file })
+            let (length, filled) = (AtomicU64::new(file.len()?), AtomicU64::new(0));
+            Ok(LogFile { shared: self.0.clone(), name, length, filled, syncs: Mutex::default(), file })
         })
     }
 }
@@ -169,28 +201,32 @@ impl FileSystem for Hook {
     }
 
     fn new_reader(&self, file: Arc<LogFile>) -> io::Result<Cursor> {
-        Ok(Cursor { file, offset: 0 })
+        Ok(Cursor { file, offset: 0, allocated: 0 })
     }
 
     fn new_writer(&self, file: Arc<LogFile>) -> io::Result<Cursor> {
-        Ok(Cursor { file, offset: 0 })
+        Ok(Cursor { file, offset: 0, allocated: 0 })
     }
 }
 
 impl Handle for LogFile {
     fn truncate(&self, offset: usize) -> io::Result<()> {
         let (shared, offset) = (&self.shared, offset as u64);
-        if offset >= self.length.load(Ordering::Relaxed) {
-            return Ok(());
+        let filled = self.filled.swap(0, Ordering::Relaxed);
+        let length = self.length.load(Ordering::Relaxed);
+        if offset >= length {
+            return if filled > length { shared.change(|| self.file.set_len(length)) } else { Ok(()) };
         }
         shared.change(|| {
             // After the synced position, it is only a torn tail.
             if (self.name.number, offset) < shared.spans.lock()[self.name.queue].end {
                 shared.note_loss(Evidence::LogTruncated)?;
             }
-            let copy = shared.disk.open(&shared.quarantine_path(self.file.path(), offset)?, OpenMode::CreateNew)?;
-            copy_tail(&*self.file, offset, &*copy, 0)?;
-            shared.disk.sync_dir(&shared.quarantine)?;
+            if !is_blank(&*self.file, offset)? {
+                let copy = shared.disk.open(&shared.quarantine_path(self.file.path(), offset)?, OpenMode::CreateNew)?;
+                copy_tail(&*self.file, offset, &*copy, 0)?;
+                shared.disk.sync_dir(&shared.quarantine)?;
+            }
             self.length.store(offset, Ordering::Relaxed);
             self.file.set_len(offset)
         })
@@ -207,7 +243,11 @@ impl Handle for LogFile {
             if shared.is_recovering.load(Ordering::Relaxed) {
                 return Ok(());
             }
-            shared.spans.lock()[self.name.queue].end = (self.name.number, self.length.load(Ordering::Relaxed));
+            let length = self.length.load(Ordering::Relaxed);
+            let (before, short) = &mut *self.syncs.lock();
+            *short = if length.saturating_sub(*before) <= SHORT_SYNC_BYTES { *short + 1 } else { 0 };
+            *before = length;
+            shared.spans.lock()[self.name.queue].end = (self.name.number, length);
             shared.store_spans()
         });
         Ok(())
@@ -222,11 +262,32 @@ impl Read for Cursor {
     }
 }
 
+impl Cursor {
+    /// Writes zeros after the data, if that has reached their end and the file is synced often.
+    fn fill_ahead(&self) {
+        let file = &self.file;
+        if self.offset < file.filled.load(Ordering::Relaxed) {
+            return;
+        }
+        let (synced, short) = *file.syncs.lock();
+        let count = self.allocated.saturating_sub(self.offset).min(ZEROS.len() as u64);
+        if short >= SHORT_SYNCS_MIN && self.offset.saturating_sub(synced) <= SHORT_SYNC_BYTES && count > 0 {
+            file.filled.store(self.offset + count, Ordering::Relaxed);
+            // Without space for the zeros, there may still be enough for the data.
+            let _ = file.file.write_all_at(&ZEROS[..count as usize], self.offset);
+        }
+    }
+}
+
 impl Write for Cursor {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.file.shared.change(|| self.file.file.write_all_at(bytes, self.offset))?;
         self.offset += bytes.len() as u64;
         self.file.length.fetch_max(self.offset, Ordering::Relaxed);
+        if self.file.name.queue == 0 {
+            self.file.shared.active_bytes.store(self.offset, Ordering::Relaxed);
+            self.fill_ahead();
+        }
         Ok(bytes.len())
     }
 
@@ -248,12 +309,13 @@ impl Seek for Cursor {
 
 impl WriteExt for Cursor {
     fn truncate(&mut self, offset: usize) -> io::Result<()> {
-        self.offset = offset as u64;
+        (self.offset, self.allocated) = (offset as u64, offset as u64);
         self.file.truncate(offset)
     }
 
-    // Files end where their data ends, so that a truncation always means a torn or damaged batch.
-    fn allocate(&mut self, _: usize, _: usize) -> io::Result<()> {
+    // Blocks that are only reserved would still need the journal when they are written.
+    fn allocate(&mut self, offset: usize, size: usize) -> io::Result<()> {
+        self.allocated = (offset + size) as u64;
         Ok(())
     }
 }

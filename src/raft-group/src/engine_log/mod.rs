@@ -51,6 +51,7 @@ pub struct EngineLog {
     shared: Arc<Shared>,
     /// Held for every change: when a sync fails, the engine reports success to the writers that waited with it.
     batch: Mutex<LogBatch>,
+    settings: EngineSettings,
 }
 
 impl fmt::Debug for EngineLog {
@@ -110,7 +111,7 @@ impl EngineLog {
         shared.check()?;
         settle_spans(&shared)?;
         shared.disk.sync_dir(directory)?;
-        Ok(Self { engine, shared, batch: Mutex::default() })
+        Ok(Self { engine, shared, batch: Mutex::default(), settings })
     }
 
     /// Syncs the record of the synced position. The caller does this once a second.
@@ -153,6 +154,18 @@ impl EngineLog {
     #[must_use]
     pub fn used_bytes(&self) -> u64 {
         self.engine.get_used_size() as u64
+    }
+
+    /// Whether [`Self::purge`] has something to do.
+    #[must_use]
+    pub fn needs_purge(&self) -> bool {
+        self.used_bytes() > self.settings.purge_bytes
+    }
+
+    /// Whether a write of this size fits into the current file. Beginning the next one takes syncs.
+    #[must_use]
+    pub fn has_room_for(&self, bytes: u64) -> bool {
+        self.shared.active_bytes.load(Ordering::Relaxed).saturating_add(bytes) < self.settings.file_bytes
     }
 
     fn write_and_sync(&self, batch: &mut LogBatch) -> raft_engine::Result<()> {

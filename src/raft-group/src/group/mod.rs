@@ -145,6 +145,16 @@ impl RaftGroup {
         }
     }
 
+    /// Whether this server and a quorum have the disk space for new messages. Deletions need none.
+    #[must_use]
+    pub fn has_space(&self, turn: Turn<'_>) -> bool {
+        let (servers, membership) = (turn.servers, &self.driver.membership);
+        let is_low = |member: &Member| servers.lacks_space(member.server);
+        !membership.members.iter().any(is_low)
+            || !servers.lacks_space(servers.server())
+                && membership.has_quorum(|it| !is_low(it) && turn.is_live(it.server))
+    }
+
     /// Returns the number of entries that are appended but not applied.
     #[must_use]
     pub fn entries_in_flight(&self) -> u64 {

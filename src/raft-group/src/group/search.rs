@@ -102,7 +102,8 @@ impl Search {
             self.campaign_due = None;
             return;
         };
-        let delay = STAGGER * rank as u32 + if turn.servers.is_reluctant() { RELUCTANCE } else { Duration::ZERO };
+        let is_reluctant = turn.servers.is_reluctant(turn.servers.server());
+        let delay = STAGGER * rank as u32 + if is_reluctant { RELUCTANCE } else { Duration::ZERO };
         let due = *self.campaign_due.get_or_insert(turn.now.max(self.quiet_until) + delay);
         if turn.now < due {
             return;

@@ -310,7 +310,7 @@ impl World {
         let change = self.process(slot).liveness.handle_traffic(sender, now);
         concerns |= self.tell(slot, change);
         match item {
-            Item::Pulse(_) => return concerns,
+            Item::Pulse(_) | Item::Hello(_) | Item::Note(..) => return concerns,
             Item::Leaders(leaders) => {
                 _ = self.with(slot, |participant, _| participant.handle_leaders(sender, &leaders))
             }

@@ -387,12 +387,18 @@ impl Outbound {
 
     /// Appends protocol bytes that are no message.
     pub fn append_protocol(&self, bytes: &[u8], batch: u64, pool: &mut BufferPool) -> Appended {
-        let mut state = self.state.lock();
-        if let Some(refused) = self.check(&mut state, bytes.len()) {
+        self.append_protocol_parts(&[bytes], batch, pool)
+    }
+
+    /// The same for one operation in several parts.
+    #[inline]
+    pub fn append_protocol_parts(&self, parts: &[&[u8]], batch: u64, pool: &mut BufferPool) -> Appended {
+        let (mut state, size) = (self.state.lock(), parts.iter().map(|part| part.len()).sum());
+        if let Some(refused) = self.check(&mut state, size) {
             return refused;
         }
-        state.extend(&[bytes], pool);
-        self.appended(&mut state, bytes.len(), batch, CHUNK_BYTES)
+        state.extend(parts, pool);
+        self.appended(&mut state, size, batch, CHUNK_BYTES)
     }
 
     #[inline]

@@ -1,0 +1,107 @@
+//! What a server says about itself: once in a [`Hello`], and with each pulse in its [`Figures`].
+//!
+//! Both are varints in the order of their fields. A later version may add fields at the end, which this one skips.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::Timestamp;
+
+use crate::codec::{Decoded, Reader, put, put_bytes};
+use crate::error::WireError;
+use crate::ids::{Boot, ServerId};
+use crate::liveness::Fitness;
+
+const TAGS_MAX: usize = 4096;
+
+/// Who a server is.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Hello {
+    /// The server.
+    pub server: ServerId,
+    /// Its run.
+    pub boot: Boot,
+    /// The highest level of entries that it can apply.
+    pub level: u8,
+    /// Its JetStream cluster; `None` until it has begun or joined one.
+    pub cluster_id: Option<u64>,
+    /// Its `server_tags`.
+    pub tags: Vec<String>,
+}
+
+impl Hello {
+    pub(crate) fn encode(&self, out: &mut Vec<u8>) {
+        let mut fields = Vec::new();
+        put(&mut fields, &[self.server.0, self.boot.0, self.level.into(), self.cluster_id.is_some().into()]);
+        put(&mut fields, self.cluster_id.as_slice());
+        put(&mut fields, &[self.tags.len().min(TAGS_MAX) as u64]);
+        self.tags.iter().take(TAGS_MAX).for_each(|tag| put_bytes(&mut fields, tag.as_bytes()));
+        put_bytes(out, &fields);
+    }
+
+    pub(crate) fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
+        let fields = reader.bytes()?;
+        let reader = &mut Reader::new(&fields);
+        Ok(Self {
+            server: ServerId(reader.number()?),
+            boot: Boot(reader.number()?),
+            level: reader.number()?.try_into().map_err(|_| WireError::Invalid("level"))?,
+            cluster_id: reader.optional(Reader::number)?,
+            tags: reader.list(TAGS_MAX, |reader| {
+                String::from_utf8(reader.bytes()?.to_vec()).map_err(|_| WireError::Invalid("tag"))
+            })?,
+        })
+    }
+}
+
+/// The state of a server, in [`Pulse::figures`](crate::Pulse::figures).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Figures {
+    /// Its wall clock.
+    pub time: Timestamp,
+    /// The free space on the disk of its log.
+    pub free_bytes: u64,
+    /// How long its last sync took, or the current one if that is longer. Whole microseconds.
+    pub sync_latency: Duration,
+    /// What follows from its disk, its clock and draining.
+    pub fitness: Fitness,
+    /// It is about to stop.
+    pub is_draining: bool,
+    /// Its log has failed, so it takes part in no group.
+    pub has_failed: bool,
+    /// The usage of accounts, in the caller's format; `None` if it is the same as in the pulse before.
+    pub usage: Option<Bytes>,
+}
+
+impl Figures {
+    /// Returns the bytes for a pulse.
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        let mut out = Vec::with_capacity(32);
+        let micros = u64::try_from(self.sync_latency.as_micros()).unwrap_or(u64::MAX);
+        put(&mut out, &[self.time.nanos().cast_unsigned(), self.free_bytes, micros]);
+        let Fitness { is_reluctant, lacks_space } = self.fitness;
+        let flags = [is_reluctant, lacks_space, self.is_draining, self.has_failed, self.usage.is_some()];
+        put(&mut out, &flags.map(u64::from));
+        self.usage.iter().for_each(|usage| put_bytes(&mut out, usage));
+        out.into()
+    }
+
+    /// Reverses [`Self::encode`].
+    ///
+    /// # Errors
+    /// The bytes are malformed.
+    pub fn decode(bytes: &Bytes) -> Result<Self, WireError> {
+        let reader = &mut Reader::new(bytes);
+        Ok(Self {
+            time: Timestamp::from_nanos(reader.number()?.cast_signed()),
+            free_bytes: reader.number()?,
+            sync_latency: Duration::from_micros(reader.number()?),
+            fitness: Fitness { is_reluctant: reader.flag()?, lacks_space: reader.flag()? },
+            is_draining: reader.flag()?,
+            has_failed: reader.flag()?,
+            // A copy, because it is kept for longer than the frame.
+            usage: reader.optional(|reader| Ok(Bytes::copy_from_slice(&reader.bytes()?)))?,
+        })
+    }
+}
