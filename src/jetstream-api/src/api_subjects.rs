@@ -73,10 +73,14 @@ pub enum StreamVerb {
     PeerEvacuate,
     /// `STREAM.CANCEL_MOVE`.
     CancelMove,
+    /// `STREAM.RESCUE`, which nats-server does not have.
+    Rescue,
+    /// `STREAM.HASH`, which nats-server does not have.
+    Hash,
 }
 
 impl StreamVerb {
-    const ALL: [(Self, &'static str); 13] = [
+    const ALL: [(Self, &'static str); 15] = [
         (Self::Create, "STREAM.CREATE"),
         (Self::Update, "STREAM.UPDATE"),
         (Self::Info, "STREAM.INFO"),
@@ -90,6 +94,8 @@ impl StreamVerb {
         (Self::PeerRemove, "STREAM.PEER.REMOVE"),
         (Self::PeerEvacuate, "STREAM.PEER.EVACUATE"),
         (Self::CancelMove, "STREAM.CANCEL_MOVE"),
+        (Self::Rescue, "STREAM.RESCUE"),
+        (Self::Hash, "STREAM.HASH"),
     ];
 
     /// The subject behind `$JS.API.`, without the stream.
@@ -149,6 +155,8 @@ pub enum SystemVerb {
     MetaLeaderStepDown,
     /// `META.RESCUE`.
     MetaRescue,
+    /// `META.BEGIN`, which nats-server does not have.
+    MetaBegin,
     /// `SERVER.REMOVE`.
     ServerRemove,
     /// `SERVER.EVACUATE`.
@@ -232,6 +240,7 @@ impl<'a> ApiRequest<'a> {
             "STREAM.LIST" => return Some(Self::StreamList),
             "META.LEADER.STEPDOWN" => return Some(Self::System(SystemVerb::MetaLeaderStepDown)),
             "META.RESCUE" => return Some(Self::System(SystemVerb::MetaRescue)),
+            "META.BEGIN" => return Some(Self::System(SystemVerb::MetaBegin)),
             "SERVER.REMOVE" => return Some(Self::System(SystemVerb::ServerRemove)),
             "SERVER.EVACUATE" => return Some(Self::System(SystemVerb::ServerEvacuate)),
             _ => {}
@@ -318,6 +327,7 @@ pub fn request_subjects() -> Vec<String> {
     let system = [
         "META.LEADER.STEPDOWN",
         "META.RESCUE",
+        "META.BEGIN",
         "SERVER.REMOVE",
         "SERVER.EVACUATE",
         "ACCOUNT.PURGE.*",

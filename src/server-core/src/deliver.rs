@@ -13,7 +13,7 @@ use crate::imports::{ImportChain, ImportingSubscription, send_request};
 use crate::interest::Matches;
 use crate::internal::{InternalDelivery, InternalReceiver, OtherReceivers, Traced};
 use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
-use crate::peer::Ingress;
+use crate::peer::{Arrival, Ingress, SERVER_QUEUE};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 use crate::trace::{Trace, disable};
 use crate::translator::{Offer, translate};
@@ -348,20 +348,25 @@ impl Delivery<'_> {
     /// Who gets the message besides `receiver`.
     #[inline]
     fn others(&self, receiver: &SubscriptionRef) -> OtherReceivers {
-        let (plain, queues) = (&self.matches.plain, &self.matches.queues);
-        if self.matches.remote.iter().any(|found| found.is_permitted) {
+        let (plain, queues, remote) = (&self.matches.plain, &self.matches.queues, &self.matches.remote);
+        if remote.iter().any(|found| found.is_permitted && !found.is_in_server_queue()) {
             return OtherReceivers::Services;
         }
+        // The servers of a cluster know each other's subscribers, so the matches show all who have received the request.
+        let is_from_cluster = || self.from.ingress.is_some_and(|ingress| !ingress.peer.kind.is_leafnode());
+        let is_server = !queues.is_empty() && receiver.queue() == Some(SERVER_QUEUE);
+        let before = if is_server && is_from_cluster() { OtherReceivers::None } else { self.from.others };
         if plain.len() + queues.len() <= 1 {
-            return self.from.others;
+            return before;
         }
-        let in_queues = if queues.is_empty() { OtherReceivers::None } else { OtherReceivers::Subscribers };
-        let others = plain.iter().filter(|other| !Arc::ptr_eq(other, receiver)).map(|other| match &other.receiver {
+        let members = queues.iter().filter_map(|group| group.members.first());
+        let others = plain.iter().chain(members).filter(|other| !Arc::ptr_eq(other, receiver));
+        let others = others.map(|other| match &other.receiver {
             Receiver::Service(_) => OtherReceivers::Services,
             Receiver::Internal(receiver) if receiver.is_fallback() => OtherReceivers::None,
             Receiver::Connection(_) | Receiver::Internal(_) => OtherReceivers::Subscribers,
         });
-        others.fold(self.from.others.max(in_queues), OtherReceivers::max)
+        others.fold(before, OtherReceivers::max)
     }
 
     fn to_internal(&self, batch: &mut Batch, subscription: &SubscriptionRef, receiver: &dyn InternalReceiver) -> bool {
@@ -380,6 +385,7 @@ impl Delivery<'_> {
             from: self.from.connection,
             may_command: self.from.may_command,
             others: self.others(subscription),
+            arrival: self.from.ingress.map_or(Arrival::First, Ingress::arrival),
             trace: None,
         };
         if let Some(trace) = self.from.trace {

@@ -8,6 +8,7 @@ use monitor::message_trace::TraceEvent;
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::connection::Connection;
+use crate::peer::Arrival;
 use crate::trace::Trace;
 
 /// Who may answer a request besides the part of this server that has received it.
@@ -41,6 +42,8 @@ pub struct InternalMessage {
     pub from: Option<Arc<Connection>>,
     /// Who else has received it.
     pub others: OtherReceivers,
+    /// Whether other servers have seen it.
+    pub arrival: Arrival,
 }
 
 /// A message for a part of this server, borrowed from the read that brought it.
@@ -64,6 +67,8 @@ pub struct InternalDelivery<'a> {
     pub may_command: bool,
     /// Who else has received it, in this account or on the way here.
     pub others: OtherReceivers,
+    /// Whether other servers have seen it.
+    pub arrival: Arrival,
     /// The trace that goes with it, where [`Traced::Followed`] was said.
     pub trace: Option<&'a Trace>,
 }
@@ -91,6 +96,27 @@ impl InternalDelivery<'_> {
             account: Arc::clone(self.account),
             from: self.from.cloned(),
             others: self.others,
+            arrival: self.arrival,
+        }
+    }
+}
+
+impl InternalMessage {
+    /// The request as it was delivered.
+    #[must_use]
+    pub fn as_delivery(&self) -> InternalDelivery<'_> {
+        InternalDelivery {
+            subject: self.subject.as_bytes(),
+            shown: self.subject.as_bytes(),
+            reply: self.reply.as_bytes(),
+            headers: &self.headers,
+            payload: &self.payload,
+            account: &self.account,
+            from: self.from.as_ref(),
+            may_command: true,
+            others: self.others,
+            arrival: self.arrival,
+            trace: None,
         }
     }
 }

@@ -160,6 +160,7 @@ mod tests {
                 from: None,
                 may_command: true,
                 others: OtherReceivers::None,
+                arrival: server_core::Arrival::First,
                 trace: None,
             };
             inbox.push(InputKind::Publish, &message);

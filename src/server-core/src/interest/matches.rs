@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use subject::MatchResult;
 
-use crate::peer::{Destination, PeerKind, Redirect};
+use crate::peer::{Destination, PeerKind, Redirect, SERVER_QUEUE};
 use crate::subscription::SubscriptionRef;
 
 /// The receivers of a subject. It dereferences to the subscriptions on this server.
@@ -31,6 +31,11 @@ pub(crate) struct RemoteMatch {
 impl RemoteMatch {
     pub(crate) fn is_client_of_route(&self) -> bool {
         self.destination.peer.kind == PeerKind::Route && self.destination.origin.is_none()
+    }
+
+    /// Whether it is the JetStream of another server of this cluster or supercluster.
+    pub(crate) fn is_in_server_queue(&self) -> bool {
+        self.destination.origin.is_none() && self.queue.as_deref() == Some(SERVER_QUEUE)
     }
 }
 

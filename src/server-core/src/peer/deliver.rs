@@ -9,7 +9,7 @@ use protocol::PeerMessage;
 use smallvec::SmallVec;
 use subject::subject::token_at;
 
-use super::{Destination, OriginSupport, Peer, PeerKind, gateway_reply};
+use super::{Destination, Ingress, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply};
 use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher, grant_reply};
 use crate::interest::RemoteMatch;
@@ -39,12 +39,17 @@ impl<'a> Delivery<'a> {
             }
         }
         let mut delivered = false;
-        for subscription in &matches.plain {
+        let is_relayed = from.ingress.is_some_and(Ingress::is_relayed);
+        for subscription in matches.plain.iter().filter(|_| !is_relayed) {
             delivered |= self.to_subscription(batch, subscription);
         }
         let mut chosen = Chosen::new();
         for (queue, local, remote) in matches.groups() {
             if from.ingress.is_some_and(|ingress| !ingress.serves(queue)) {
+                continue;
+            }
+            if queue == SERVER_QUEUE && !local.is_empty() {
+                delivered |= self.to_queue(batch, local);
                 continue;
             }
             match self.serve_group(batch, local, remote) {
@@ -61,7 +66,7 @@ impl<'a> Delivery<'a> {
                 }
             }
         }
-        for found in matches.remote_plain() {
+        for found in matches.remote_plain().iter().filter(|_| !is_relayed) {
             let to = &*found.destination;
             if chosen.iter().any(|(other, _)| other.line_key() == to.line_key())
                 || !from.reaches(to, self.message.subject)

@@ -4,6 +4,7 @@ mod deliver;
 mod gateway_reply;
 mod ingress;
 mod publisher;
+mod server_queue;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -18,6 +19,7 @@ pub(crate) use gateway_reply::{GATEWAY_REPLIES, GATEWAY_REPLY_INTEREST, GatewayR
 pub use gateway_reply::{Gateways, NameHash, name_hash};
 pub use ingress::Ingress;
 pub use publisher::{PeerContext, PeerPublisher, PublishDenied};
+pub use server_queue::{Arrival, SERVER_QUEUE, relay};
 
 /// What the subjects start with by which servers detect loops of leafnode connections.
 pub(crate) const LOOP_DETECTION_PREFIX: &str = "$LDS.";

@@ -10,10 +10,8 @@ use super::{ClientSession, LogLine, Shadow};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::imports::{ImportingSubscription, end_unwanted, reuse};
+use crate::peer::SERVER_QUEUE;
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
-
-/// The queue that servers keep for themselves.
-const SYSTEM_QUEUE: &[u8] = b"_sys_";
 
 impl ClientSession {
     pub(super) fn handle_subscribe(&mut self, batch: &mut Batch, subject: &[u8], queue: Option<&[u8]>, sid: &[u8]) {
@@ -44,7 +42,7 @@ impl ClientSession {
         added: usize,
     ) -> Result<SubscribeVerdict, ServerError> {
         let verdict = self.may_subscribe(subject, queue);
-        if verdict == SubscribeVerdict::Denied || queue == Some(SYSTEM_QUEUE) {
+        if verdict == SubscribeVerdict::Denied || queue == Some(SERVER_QUEUE.as_bytes()) {
             return Err(self.refuse_subscribe(subject, queue, sid));
         }
         if let Some(max) = self.view.settings.subscription_tokens_max

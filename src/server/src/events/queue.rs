@@ -138,6 +138,7 @@ mod tests {
                     from,
                     may_command: true,
                     others: OtherReceivers::None,
+                    arrival: server_core::Arrival::First,
                     trace: None,
                 },
             );

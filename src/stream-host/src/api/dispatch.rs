@@ -108,7 +108,9 @@ fn answer_stream(call: &mut Call<'_>, verb: StreamVerb, name: &str) -> Option<An
         StreamVerb::LeaderStepDown => Some(needs_cluster::<StreamSteppedDown>(call)),
         StreamVerb::PeerRemove => Some(needs_cluster::<StreamPeerRemoved>(call)),
         StreamVerb::PeerEvacuate => Some(needs_cluster::<StreamPeerEvacuated>(call)),
-        StreamVerb::CancelMove => Some(needs_cluster::<StreamMoveCancelled>(call)),
+        StreamVerb::CancelMove | StreamVerb::Rescue | StreamVerb::Hash => {
+            Some(needs_cluster::<StreamMoveCancelled>(call))
+        }
     }
 }
 

@@ -232,6 +232,7 @@ mod tests {
                 from: None,
                 may_command: true,
                 others: OtherReceivers::None,
+                arrival: server_core::Arrival::First,
                 trace: None,
             },
         );
