@@ -110,16 +110,9 @@ impl LeaderStore {
     /// A configuration cannot be read.
     pub fn consumers(&self) -> std::result::Result<Vec<ConsumerParts>, LocalFault> {
         let parts = |(slot, consumer): (u64, &AppliedConsumer)| {
-            let name = consumer.name.clone();
-            let config = json::decode_fields::<ConsumerConfig>(&consumer.json, "ConsumerConfig")
-                .map_err(|problem| LocalFault::Config { name: name.clone(), problem: problem.to_string() })?;
             let store =
                 LeaderConsumerStore::new(slot, consumer.clone(), Arc::clone(&self.recorder), Position::default());
-            Ok(ConsumerParts {
-                config: ConsumerConfig { name, ..config },
-                created: consumer.created,
-                store: Box::new(store),
-            })
+            Ok(ConsumerParts { config: consumer.config()?, created: consumer.created, store: Box::new(store) })
         };
         self.applied.consumers().map(parts).collect()
     }

@@ -11,15 +11,19 @@
 mod applied;
 mod change;
 mod error;
+mod home;
 mod in_flight;
 mod leader;
 mod leader_consumer_store;
 mod leader_store;
 mod message_ids;
+mod meta_file;
 mod recorder;
 
 pub use applied::{Applied, AppliedConsumer, EntryId, FoundMark, Group};
 pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, Entry, LEVEL};
 pub use error::LocalFault;
+pub use home::{Found, ReplicaHome};
 pub use leader::{Leader, LeaderParts};
 pub use leader_store::LeaderStore;
+pub use meta_file::{consumer_meta, stream_meta};

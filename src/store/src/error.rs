@@ -27,6 +27,12 @@ pub enum Error {
         /// The block.
         number: u64,
     },
+    /// A replica serves no reads until it has fetched its damaged messages.
+    #[error("message {seq} is damaged on this server, and is being fetched from another replica")]
+    Missing {
+        /// The first such message.
+        seq: u64,
+    },
     /// A file that was just written reads back differently. What it was to replace is unharmed.
     #[error("{file} does not read back as it was written")]
     NotAsWritten {
@@ -145,6 +151,7 @@ impl Error {
             | Self::BadSubject
             | Self::TooManyResults { .. }
             | Self::Damaged { .. }
+            | Self::Missing { .. }
             | Self::NotAsWritten { .. }
             | Self::OutOfOrder { .. }
             | Self::BeginsTooHigh { .. }

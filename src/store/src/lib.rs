@@ -28,6 +28,7 @@ mod filter;
 #[cfg(test)]
 mod fixtures;
 pub mod format;
+mod held_mark;
 mod journal;
 mod key_copy;
 mod ledger;
@@ -39,6 +40,7 @@ mod meta_pair;
 mod model_tests;
 mod own_name;
 mod per_subject;
+mod permit;
 pub mod reader;
 mod replica_store;
 mod restore;
@@ -46,6 +48,7 @@ mod scrub_pace;
 mod sequence_set;
 mod snapshot;
 mod staged;
+mod staging;
 mod state;
 mod stream_store;
 mod sync_request;
@@ -61,8 +64,9 @@ pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStor
 pub use directory::{DirectoryKeys, FoundAsset, StoreDirectory};
 pub use error::{Error, Refusal, Result};
 pub use expiry::message_ttl;
-pub use file::{FileBacking, FileStore, StoreKeys, StoreLocation};
+pub use file::{CATCH_UP, FileBacking, FileStore, StoreKeys, StoreLocation};
 pub use filter::Filter;
+pub use held_mark::{HeldMark, Hold};
 pub use journal::CreationJournal;
 pub use ledger::Position;
 pub use mark_request::{MarkOutcome, MarkRequest};
@@ -76,6 +80,7 @@ pub use sequence_set::SequenceSet;
 pub use snapshot::{
     BackupDamage, BackupItem, BackupVersion, BackupWriter, ItemVisitor, read_backup, write_files_backup,
 };
+pub use staging::{Base, Fetch, Staging, StagingAccess};
 pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState, Utilization};
 pub use stream_store::StreamStore;
 pub use sync_request::{SyncOutcome, SyncRequest};

@@ -9,6 +9,7 @@ use crate::error::{Error, Result};
 use crate::format::checksum::Hasher;
 use crate::format::cipher::AssetKey;
 use crate::format::mark::Mark;
+use crate::permit::Permit;
 use crate::sync_request::SyncRequest;
 
 /// The name of the file, in our own directory of the stream.
@@ -23,12 +24,16 @@ const OWN_DEPTH: usize = 4;
 pub struct MarkRequest {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) dir: PathBuf,
+    /// The stream's directory, with the blocks.
+    pub(crate) stream_dir: PathBuf,
     pub(crate) stream: String,
     pub(crate) key: Option<AssetKey>,
     pub(crate) blocks: Option<SyncRequest>,
     pub(crate) mark: Mark,
-    /// Whether the directory may be missing, or not durable.
+    /// Whether the directories may be missing, or not durable.
     pub(crate) is_first: bool,
+    /// Ends when the store is dropped, whose files may then be deleted or replaced.
+    pub(crate) permit: Permit,
 }
 
 /// The outcome of a [`MarkRequest`].
@@ -48,7 +53,8 @@ impl MarkRequest {
     #[must_use]
     pub fn run(mut self) -> MarkOutcome {
         let synced = self.blocks.take().map_or(Ok(()), |blocks| blocks.run().result);
-        MarkOutcome(synced.map_err(MarkFailure::Blocks).and_then(|()| self.write().map_err(MarkFailure::File)))
+        let write = |()| self.permit.run(|| self.write()).map_err(MarkFailure::File);
+        MarkOutcome(synced.map_err(MarkFailure::Blocks).and_then(write))
     }
 
     fn write(&self) -> Result<u64> {
@@ -56,7 +62,8 @@ impl MarkRequest {
         let bytes = bytes.map_err(|source| Error::Format { file: MARK.to_owned(), source })?;
         if self.is_first {
             self.disk.create_dir_all(&self.dir)?;
-            for above in self.dir.ancestors().skip(1).take(OWN_DEPTH) {
+            let of_stream = self.stream_dir.ancestors().take(OWN_DEPTH);
+            for above in of_stream.chain(self.dir.ancestors().skip(1).take(OWN_DEPTH)) {
                 self.disk.sync_dir(if above.as_os_str().is_empty() { Path::new(".") } else { above })?;
             }
         }

@@ -1,9 +1,16 @@
 //! [`MemoryStore`]: a stream's messages in memory only.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use crate::blocks::{Block, BlockStore, Books, Content, Edge, NoBacking};
 use crate::config::StoreConfig;
+use crate::error::{Error, Result};
+use crate::file::books_of;
+use crate::format::FormatError;
+use crate::format::checksum::CHECKSUM_LEN;
+use crate::format::mark::Mark;
+use crate::mark_request::MARK;
+use crate::sequence_set::SequenceSet;
 
 /// A stream's messages in memory only: durable at once, gone with the process.
 pub type MemoryStore = BlockStore<NoBacking>;
@@ -18,5 +25,20 @@ impl MemoryStore {
         let config = StoreConfig { block_len: BLOCK_LEN.min(config.block_len), ..config };
         let blocks = VecDeque::from([Block::with_content(1, Edge::default(), Content::in_memory(0))]);
         Self::from_books(config, NoBacking, Books { blocks, ..Books::default() })
+    }
+
+    /// A store in the state of a mark, to which a log is applied. `contents` has the mark's blocks.
+    pub(crate) fn at_mark(config: StoreConfig, mark: Mark, mut contents: BTreeMap<u64, Content>) -> Result<Self> {
+        let config = StoreConfig { block_len: BLOCK_LEN.min(config.block_len), ..config };
+        let mut books = books_of(&mark.index);
+        for block in &mut books.blocks {
+            let source = FormatError::Inconsistent { what: "a block that it lists is missing" };
+            let content = contents.remove(&block.number).ok_or(Error::Format { file: MARK.to_owned(), source })?;
+            block.raw_len = Some(content.bytes().len() + content.slots().len() * CHECKSUM_LEN);
+            (block.content, block.tombstones) = (Some(content), Some(SequenceSet::new()));
+        }
+        let mut store = Self::from_books(config, NoBacking, books);
+        store.resume_applying(mark);
+        Ok(store)
     }
 }

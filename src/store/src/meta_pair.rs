@@ -301,6 +301,11 @@ impl MetaPair {
         })
     }
 
+    /// Whether there is no `meta.key`, or one that can be opened.
+    pub(crate) fn has_usable_key(&self) -> Result<bool> {
+        Ok(self.open_key()?.is_ok())
+    }
+
     fn is_sealed_with(&self, key: &AssetKey) -> Result<bool> {
         Ok(self.read_file(&self.path(META), META_LEN_MAX)?.is_some_and(|inf| key.unseal(&inf).is_ok()))
     }

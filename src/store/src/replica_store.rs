@@ -1,12 +1,16 @@
 //! [`ReplicaStore`]: what a replica needs of its store, beside what a stream needs.
 
+use std::sync::Arc;
+
 use clock::Timestamp;
 
 use crate::blocks::{Backing, BlockStore};
 use crate::config::Limits;
 use crate::error::Result;
+use crate::held_mark::{HeldMark, Hold};
 use crate::mark_request::{MarkOutcome, MarkRequest};
-use crate::message::NewMessage;
+use crate::message::{NewMessage, StoredMessage};
+use crate::sequence_set::SequenceSet;
 use crate::stream_store::StreamStore;
 
 /// What the changes in flight add to a store; negative if they remove more.
@@ -37,7 +41,7 @@ pub trait ReplicaStore: StreamStore {
     /// The highest sequence that was ever used.
     fn last_seq(&self) -> u64;
 
-    /// Whether there is a message with this sequence.
+    /// Whether there is a message with this sequence, also if its record is damaged.
     fn contains(&self, seq: u64) -> bool;
 
     /// See [`BlockStore::expire_up_to`].
@@ -60,6 +64,48 @@ pub trait ReplicaStore: StreamStore {
 
     /// See [`BlockStore::blocks_awaiting_mark`].
     fn blocks_awaiting_mark(&self) -> usize;
+
+    /// See [`BlockStore::hold_mark`].
+    ///
+    /// # Errors
+    /// See there.
+    fn hold_mark(&mut self, replica: Vec<u8>) -> Result<HeldMark>;
+
+    /// See [`BlockStore::hold_files`].
+    fn hold_files(&mut self) -> Arc<Hold>;
+
+    /// See [`BlockStore::copy_block`].
+    fn copy_block(&self, number: u64) -> Option<Vec<u8>>;
+
+    /// See [`BlockStore::end_applying`].
+    fn end_applying(&mut self);
+
+    /// See [`BlockStore::missing`].
+    fn missing(&self) -> Option<&SequenceSet>;
+
+    /// See [`BlockStore::has_damaged_blocks`].
+    fn has_damaged_blocks(&self) -> bool;
+
+    /// See [`BlockStore::set_allows_gaps`].
+    fn set_allows_gaps(&mut self, allows_gaps: bool);
+
+    /// See [`BlockStore::scrub_number`].
+    ///
+    /// # Errors
+    /// See there.
+    fn scrub_number(&mut self, number: u64) -> Result<()>;
+
+    /// See [`BlockStore::is_mending_after_mark`].
+    fn is_mending_after_mark(&self) -> bool;
+
+    /// See [`BlockStore::forget_missing`].
+    fn forget_missing(&mut self, seqs: &SequenceSet, is_lost: bool);
+
+    /// See [`BlockStore::mend_blocks`].
+    ///
+    /// # Errors
+    /// See there.
+    fn mend_blocks(&mut self, messages: &[StoredMessage]) -> Result<()>;
 }
 
 impl<B: Backing> ReplicaStore for BlockStore<B> {
@@ -76,7 +122,7 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
     }
 
     fn contains(&self, seq: u64) -> bool {
-        self.is_live(seq)
+        self.is_live(seq) || Self::missing(self).is_some_and(|missing| missing.contains(seq))
     }
 
     fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64> {
@@ -93,5 +139,49 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
 
     fn blocks_awaiting_mark(&self) -> usize {
         Self::blocks_awaiting_mark(self)
+    }
+
+    fn hold_mark(&mut self, replica: Vec<u8>) -> Result<HeldMark> {
+        Self::hold_mark(self, replica)
+    }
+
+    fn hold_files(&mut self) -> Arc<Hold> {
+        Self::hold_files(self)
+    }
+
+    fn copy_block(&self, number: u64) -> Option<Vec<u8>> {
+        Self::copy_block(self, number)
+    }
+
+    fn end_applying(&mut self) {
+        Self::end_applying(self);
+    }
+
+    fn missing(&self) -> Option<&SequenceSet> {
+        Self::missing(self)
+    }
+
+    fn has_damaged_blocks(&self) -> bool {
+        Self::has_damaged_blocks(self)
+    }
+
+    fn set_allows_gaps(&mut self, allows_gaps: bool) {
+        Self::set_allows_gaps(self, allows_gaps);
+    }
+
+    fn scrub_number(&mut self, number: u64) -> Result<()> {
+        Self::scrub_number(self, number)
+    }
+
+    fn is_mending_after_mark(&self) -> bool {
+        Self::is_mending_after_mark(self)
+    }
+
+    fn forget_missing(&mut self, seqs: &SequenceSet, is_lost: bool) {
+        Self::forget_missing(self, seqs, is_lost);
+    }
+
+    fn mend_blocks(&mut self, messages: &[StoredMessage]) -> Result<()> {
+        Self::mend_blocks(self, messages)
     }
 }

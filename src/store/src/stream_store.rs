@@ -20,6 +20,7 @@ use crate::usage::{RemovedMessage, UsageChange};
 macro_rules! stream_store {
     ($(#[$outer:meta])*
      $(fn $name:ident(&mut self $(, $arg:ident: $kind:ty)*) $(-> $result:ty)?;)*
+     $(read fn $read_name:ident(&mut self $(, $read_arg:ident: $read_kind:ty)*) -> $read_result:ty;)*
      $(ref fn $ref_name:ident(&self $(, $ref_arg:ident: $ref_kind:ty)*) -> $ref_result:ty;)*) => {
         $(#[$outer])*
         pub trait StreamStore: std::any::Any + std::fmt::Debug + Send {
@@ -29,6 +30,13 @@ macro_rules! stream_store {
                 /// # Errors
                 /// See there.
                 fn $name(&mut self $(, $arg: $kind)*) $(-> $result)?;
+            )*
+            $(
+                #[doc = concat!("See [`BlockStore::", stringify!($read_name), "`].")]
+                ///
+                /// # Errors
+                /// See there; on a replica also [`crate::Error::Missing`].
+                fn $read_name(&mut self $(, $read_arg: $read_kind)*) -> $read_result;
             )*
             $(
                 #[doc = concat!("See [`BlockStore::", stringify!($ref_name), "`].")]
@@ -65,6 +73,11 @@ macro_rules! stream_store {
             $(fn $name(&mut self $(, $arg: $kind)*) $(-> $result)? {
                 BlockStore::$name(self $(, $arg)*)
             })*
+            $(fn $read_name(&mut self $(, $read_arg: $read_kind)*) -> $read_result {
+                let found = BlockStore::$read_name(self $(, $read_arg)*)?;
+                self.check_complete()?;
+                Ok(found)
+            })*
             $(fn $ref_name(&self $(, $ref_arg: $ref_kind)*) -> $ref_result {
                 BlockStore::$ref_name(self $(, $ref_arg)*)
             })*
@@ -82,15 +95,6 @@ stream_store! {
     fn append(&mut self, message: NewMessage<'_>, now: Timestamp) -> Result<Appended>;
     fn append_at(&mut self, message: NewMessage<'_>, seq: u64, timestamp: Timestamp) -> Result<Appended>;
     fn skip(&mut self, count: u64, now: Timestamp) -> Result<Position>;
-    fn load_seq(&mut self, seq: u64) -> Result<Option<StoredMessage>>;
-    fn load_next(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;
-    fn load_previous(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;
-    fn load_last(&mut self, filter: &Filter) -> Result<Option<StoredMessage>>;
-    fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
-    fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;
-    fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
-    fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
-    fn subject_states(&mut self, filters: &[Filter]) -> Result<Vec<SubjectState>>;
     fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>>;
     fn purge(&mut self, what: &Purge) -> Result<Purged>;
     fn purge_on_request(&mut self, what: &Purge) -> Result<Purged>;
@@ -102,10 +106,6 @@ stream_store! {
     fn start_upkeep_sync(&mut self, now: Timestamp, wants_state: bool) -> Result<Option<SyncRequest>>;
     fn handle_synced(&mut self, outcome: SyncOutcome) -> Result<Position>;
     fn maintain(&mut self, now: Timestamp) -> Result<bool>;
-    fn load_seq_into(&mut self, seq: u64, message: &mut StoredMessage) -> Result<bool>;
-    fn load_last_into(&mut self, filter: &Filter, message: &mut StoredMessage) -> Result<bool>;
-    fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool>;
-    fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
     fn truncate(&mut self, seq: u64) -> Result<Position>;
     fn reset(&mut self) -> Result<Position>;
     fn sync_deleted(&mut self, deleted: &SequenceSet) -> Result<Purged>;
@@ -125,6 +125,19 @@ stream_store! {
     fn append_message_ids(&mut self, ids: &[MessageId], now: Timestamp, is_synced: bool) -> Result<()>;
     fn age_message_ids(&mut self) -> Result<()>;
     fn message_ids(&mut self) -> KeptMessageIds;
+    read fn load_seq(&mut self, seq: u64) -> Result<Option<StoredMessage>>;
+    read fn load_next(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;
+    read fn load_previous(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;
+    read fn load_last(&mut self, filter: &Filter) -> Result<Option<StoredMessage>>;
+    read fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
+    read fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;
+    read fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
+    read fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
+    read fn subject_states(&mut self, filters: &[Filter]) -> Result<Vec<SubjectState>>;
+    read fn load_seq_into(&mut self, seq: u64, message: &mut StoredMessage) -> Result<bool>;
+    read fn load_last_into(&mut self, filter: &Filter, message: &mut StoredMessage) -> Result<bool>;
+    read fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool>;
+    read fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
     ref fn schedules(&self) -> Schedules;
     ref fn sources(&self) -> Sources;
     ref fn deleted(&self) -> SequenceSet;

@@ -4,10 +4,8 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream::{ConsumerParts, Stream, StreamParts, Turn, consumer_store_config, store_config};
-use jetstream_api::json;
-use jetstream_api::time::time_text;
 use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StorageType, StreamConfig};
-use serde::Serialize;
+pub(crate) use jetstream_cluster::{consumer_meta, stream_meta};
 use server_core::Batch;
 use store::{
     ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, MemoryConsumerStore, MemoryStore,
@@ -18,34 +16,6 @@ use super::JetStreamContext;
 use super::account::{JsAccount, OfflineStream};
 use super::settings::Settings;
 use super::stream_owner::{StreamOwner, UPKEEP_DELAY};
-
-#[derive(Serialize)]
-struct StreamMeta<'a> {
-    #[serde(rename = "Created")]
-    created: String,
-    #[serde(flatten)]
-    config: &'a StreamConfig,
-}
-
-#[derive(Serialize)]
-struct ConsumerMeta<'a> {
-    #[serde(rename = "Created")]
-    created: String,
-    #[serde(rename = "Name")]
-    name: &'a str,
-    #[serde(flatten)]
-    config: &'a ConsumerConfig,
-}
-
-/// The JSON of a stream's `meta.inf`.
-pub(crate) fn stream_meta(config: &StreamConfig, created: Timestamp) -> Vec<u8> {
-    json::encode(&StreamMeta { created: time_text(created), config })
-}
-
-/// The JSON of a consumer's `meta.inf`.
-pub(crate) fn consumer_meta(config: &ConsumerConfig, created: Timestamp) -> Vec<u8> {
-    json::encode(&ConsumerMeta { created: time_text(created), name: &config.name, config })
-}
 
 /// How a stream's store is to be kept.
 pub(super) fn stream_store_config(config: &StreamConfig, settings: &Settings) -> StoreConfig {

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream_api::{StreamConfig, json};
+use raft_group::{GroupId, LogPoint, Membership};
 use store::format::FormatError;
 use store::format::consumer::ConsumerState;
 use store::format::cursor::{Cursor, put_counted, put_uvarint};
@@ -40,6 +41,22 @@ pub struct Group {
     pub number: u64,
     /// Its members after the mark's entry, as the group encodes them.
     pub members: Vec<u8>,
+}
+
+impl Group {
+    /// The group and members of a Raft mark.
+    #[must_use]
+    pub fn of(mark: &raft_group::Mark) -> Self {
+        let mut members = Vec::new();
+        mark.membership.encode(&mut members);
+        Self { number: mark.group.0, members }
+    }
+
+    /// Reverses [`Group::of`]; `None` without members.
+    pub(crate) fn raft_mark(&self, EntryId { index, term }: EntryId) -> Option<raft_group::Mark> {
+        let membership = Membership::decode(&self.members).ok().filter(|membership| !membership.members.is_empty())?;
+        Some(raft_group::Mark { group: GroupId(self.number), point: LogPoint { term, index }, membership })
+    }
 }
 
 /// What has happened since the last mark.
@@ -107,10 +124,14 @@ impl Applied {
     /// # Errors
     /// The store fails, or the replica has stopped. The last durable mark is good all the same.
     pub fn stop(mut self, group: &Group) -> Result<(), LocalFault> {
-        if let Some(request) = self.start_mark(group, self.marks.started_at)? {
-            self.handle_marked(request.run())?;
-        }
+        self.mark_now(group)?;
         Ok(self.store.stop()?)
+    }
+
+    /// Makes a mark on this thread, unless another one is under way.
+    pub(crate) fn mark_now(&mut self, group: &Group) -> Result<(), LocalFault> {
+        let Some(request) = self.start_mark(group, self.marks.started_at)? else { return Ok(()) };
+        self.handle_marked(request.run()).map(|_| ())
     }
 
     fn encode(&self, group: &Group) -> Vec<u8> {
@@ -169,6 +190,12 @@ impl FoundMark {
         let bytes = std::mem::take(&mut mark.replica);
         let (group, entry, config, rest) = decode(&bytes).map_err(LocalFault::Mark)?;
         Ok(Some(Self { group, entry, config: read_config(stream, config)?, location, mark, rest }))
+    }
+
+    /// The mark as its group knows it; `None` if it was made before the replica knew its group.
+    #[must_use]
+    pub fn raft_mark(&self) -> Option<raft_group::Mark> {
+        self.group.raft_mark(self.entry)
     }
 
     /// Opens the replica in the state of the mark, and cuts off what its blocks hold after that. So the caller must have checked that

@@ -5,13 +5,13 @@ mod mark;
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
-use jetstream::{DirectGets, Input, Turn, store_config};
-use jetstream_api::{StreamConfig, json};
+use jetstream::{DirectGets, Input, Turn, consumer_store_config, store_config};
+use jetstream_api::{ConsumerConfig, StreamConfig, json};
 use store::format::consumer::ConsumerState;
 use store::format::message_ids::MessageId;
 use store::{
-    AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, MemoryConsumerStore, ReplicaStore, StoreConfig,
-    StoredMessage, StreamStore,
+    AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, Durability, MemoryConsumerStore, ReplicaStore,
+    StoreConfig, StoredMessage, StreamStore,
 };
 
 use crate::change::{Change, ConsumerChange, Entry};
@@ -103,6 +103,25 @@ impl AppliedConsumer {
         Ok(())
     }
 
+    /// Its configuration.
+    ///
+    /// # Errors
+    /// The JSON cannot be read.
+    pub fn config(&self) -> Result<ConsumerConfig, LocalFault> {
+        let name = self.name.clone();
+        match json::decode_fields::<ConsumerConfig>(&self.json, "ConsumerConfig") {
+            Ok(config) => Ok(ConsumerConfig { name, ..config }),
+            Err(problem) => Err(LocalFault::Config { name, problem: problem.to_string() }),
+        }
+    }
+
+    /// A consumer of a stream that had one replica.
+    pub(crate) fn of(config: &ConsumerConfig, created: Timestamp, state: Option<ConsumerState>) -> Self {
+        let (rules, is_set) = (consumer_store_config(config, Durability::Synced), state.is_some());
+        let store = MemoryConsumerStore::with_state(rules, state.unwrap_or_default());
+        Self { name: config.name.clone(), created, json: json::encode(config), store, is_set }
+    }
+
     pub(crate) fn new(name: &str, created: Timestamp) -> Self {
         let store = MemoryConsumerStore::new(ConsumerStoreConfig::new(AckPolicy::None));
         Self { name: name.to_owned(), created, json: Vec::new(), store, is_set: false }
@@ -150,6 +169,41 @@ impl Applied {
     pub fn apply(&mut self, id: EntryId, bytes: &[u8]) -> Result<bool, LocalFault> {
         self.check_running()?;
         self.apply_next(id, bytes).inspect_err(|fault| self.failure = Some(fault.to_string()))
+    }
+
+    /// Passes the entries that the log has for itself, up to `id`. It does nothing if that entry is not ahead.
+    pub fn skip_to(&mut self, id: EntryId) {
+        if id.index <= self.last.index {
+            return;
+        }
+        if id.term != self.last.term {
+            self.incomplete.clear();
+        }
+        self.last = id;
+        if self.incomplete.is_empty() {
+            self.settled = id;
+        }
+    }
+
+    /// Makes the state that after entry `id` of a new log. An incomplete round is discarded.
+    pub fn rebase(&mut self, id: EntryId) {
+        self.incomplete.clear();
+        (self.last, self.settled) = (id, id);
+    }
+
+    /// Takes the consumers and message IDs of a stream that had one replica.
+    pub(crate) fn take_over(&mut self, consumers: impl Iterator<Item = AppliedConsumer>, ids: &[MessageId]) {
+        self.store.set_reports_removed(false);
+        while self.store.next_removed().is_some() {}
+        (1..).zip(consumers).for_each(|(slot, consumer)| self.put_consumer(slot, consumer));
+        for id in ids {
+            self.time = self.time.max(id.time);
+            self.ids.push(&id.id, id.seq, self.time);
+        }
+    }
+
+    pub(crate) fn into_store(self) -> Box<dyn ReplicaStore> {
+        self.store
     }
 
     fn apply_next(&mut self, id: EntryId, bytes: &[u8]) -> Result<bool, LocalFault> {
@@ -319,7 +373,7 @@ fn read_config(name: &str, json: &[u8]) -> Result<StreamConfig, LocalFault> {
 }
 
 /// What the stream's configuration decides for all replicas, with the rest as this server has it.
-fn configured(local: &StoreConfig, config: &StreamConfig) -> StoreConfig {
+pub(crate) fn configured(local: &StoreConfig, config: &StreamConfig) -> StoreConfig {
     let StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, .. } =
         store_config(config, false, local.durability);
     StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, ..local.clone() }

@@ -223,6 +223,11 @@ impl Consumer {
         self.store.state()
     }
 
+    /// Whether it continues from that state, instead of starting by its policy.
+    pub(crate) fn has_stored_state(&self) -> bool {
+        self.store.has_state()
+    }
+
     /// When it was made.
     #[must_use]
     pub fn created(&self) -> Timestamp {

@@ -148,6 +148,11 @@ impl Dedupe {
         self.left
     }
 
+    /// All ids, oldest first.
+    pub(super) fn all(&self) -> Vec<MessageId> {
+        (0..self.entries.len()).filter_map(|place| self.message_id(place)).collect()
+    }
+
     /// The ids of messages that have left the stream.
     pub(super) fn left(&self) -> Vec<MessageId> {
         let places =

@@ -505,6 +505,7 @@ pub(super) fn store_error(error: &store::Error) -> ApiError {
         | store::Error::ConsumerRefused(_)
         | store::Error::Meta { .. }
         | store::Error::BadName { .. }
+        | store::Error::Missing { .. }
         | store::Error::AlreadyThere { .. }
         | store::Error::Backup(_)
         | store::Error::NotAsWritten { .. } => ErrorCode::StreamStoreFailed.because(error),

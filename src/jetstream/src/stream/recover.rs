@@ -78,13 +78,13 @@ impl Stream {
     }
 
     /// The first sequence that may have an id within the window; one behind the last if ids aren't remembered.
-    fn first_of_window(&mut self, now: Timestamp) -> Result<u64, store::Error> {
+    pub(super) fn first_of_window(&mut self, now: Timestamp) -> Result<u64, store::Error> {
         let window = self.dedupe.window();
         if window.is_zero() { Ok(self.last.seq + 1) } else { self.store.seq_from_time(now - window) }
     }
 
     /// Reads what messages tell, from a sequence on; schedules from another one on.
-    fn read_from(&mut self, from: u64, schedules_from: u64, now: Timestamp) -> Result<(), store::Error> {
+    pub(super) fn read_from(&mut self, from: u64, schedules_from: u64, now: Timestamp) -> Result<(), store::Error> {
         let mut left = self.kept_ids().into_iter().peekable();
         let mut loaded = std::mem::take(&mut self.loaded);
         let mut next = from.max(1);

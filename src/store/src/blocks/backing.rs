@@ -4,6 +4,7 @@ use clock::Timestamp;
 
 use super::side_state::SideFiles;
 use crate::error::Result;
+use crate::file::StoreLocation;
 use crate::format::block_file::BlockFile;
 use crate::format::high_water::HighWater;
 use crate::format::index::Index;
@@ -145,6 +146,11 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     /// There is no place for it; nothing was taken then.
     fn request_mark(&mut self, _mark: Mark, _is_first: bool) -> Result<Option<MarkRequest>> {
         Ok(None)
+    }
+
+    /// Where the files are; `None` if there are none.
+    fn location(&self) -> Option<&StoreLocation> {
+        None
     }
 
     /// Forgets what is written aside.

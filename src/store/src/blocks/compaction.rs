@@ -140,6 +140,7 @@ impl<B: Backing> BlockStore<B> {
     fn adopt_compacted(&mut self, index: usize, bytes: Vec<u8>) {
         let before = self.edge_before(index);
         let is_last_block = index + 1 == self.blocks.len();
+        self.save_for_holds(index);
         let Some(block) = self.blocks.get_mut(index) else { return };
         let parsed = Parsed::from_bytes(bytes, &Hasher::for_block(&self.config.name, block.number));
         let mut rebuilt = Block::from_parsed(block.number, parsed, before, |seq| block.is_live(seq));

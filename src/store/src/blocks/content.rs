@@ -180,6 +180,28 @@ impl Content {
         Self { bytes: Vec::with_capacity(len), is_unsummed: true, ..Self::default() }
     }
 
+    /// A content that stays in memory, with the records of a verified block.
+    pub(crate) fn unsummed(mut records: &[u8]) -> Self {
+        let (mut content, unused) = (Self::in_memory(records.len()), Hasher::named(""));
+        while let Ok((record, len)) = Record::frame(records) {
+            content.push(&record, &unused);
+            records = records.get(len..).unwrap_or_default();
+        }
+        content
+    }
+
+    /// The bytes of a content that stays in memory, with the checksums that they would have in a file.
+    pub(crate) fn summed(mut records: &[u8], hasher: &Hasher) -> Vec<u8> {
+        let mut bytes = Vec::with_capacity(records.len());
+        while let Some(len) = records.first_chunk().map(|word| (u32::from_le_bytes(*word) & (u32::MAX >> 1)) as usize)
+            && let Some(record) = Record::parse_trusted(records, len)
+        {
+            record.encode(hasher, &mut bytes);
+            records = records.get(len - CHECKSUM_LEN..).unwrap_or_default();
+        }
+        bytes
+    }
+
     /// Goes on in the memory of another content, with room for `len` bytes. There must be nothing in this one.
     pub(crate) fn take_buffer(&mut self, buffer: Vec<u8>, len: usize) {
         self.bytes = buffer;

@@ -87,7 +87,7 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// What is known of a block's damage, as a line of JSON.
-    fn damage_note(&self, number: u64) -> String {
+    pub(super) fn damage_note(&self, number: u64) -> String {
         let block = self.blocks.iter().find(|block| block.number == number);
         let (first, last) = block.map_or((0, 0), |block| (block.first.seq, block.last.seq));
         let stream = serde_json::Value::from(self.config.name.as_str());
@@ -135,7 +135,7 @@ impl<B: Backing> BlockStore<B> {
         content.is_none_or(|content| content.bytes().len() == self.backing.written_len())
     }
 
-    fn scrub_block(&mut self, index: usize, step: &mut ScrubStep) -> Result<()> {
+    pub(super) fn scrub_block(&mut self, index: usize, step: &mut ScrubStep) -> Result<()> {
         let Some(block) = self.blocks.get_mut(index) else { return Ok(()) };
         let number = block.number;
         let before = block.content.take();

@@ -75,7 +75,12 @@ impl<B: Backing> BlockStore<B> {
         block.places = None;
         let missing = missing_ranges(block, &parsed);
         let is_torn_only = missing.is_empty() && parsed.damage.iter().all(|damage| damage.before_seq.is_none());
-        for damage in parsed.damage.iter().filter(|_| !is_torn_only) {
+        if let Some(marks) = &mut self.marks {
+            marks.repair.has_damaged_blocks |=
+                !missing.is_empty() || !parsed.damage.is_empty() || parsed.has_damaged_form;
+        }
+        // A replica has lost nothing as long as another one may have the messages.
+        for damage in parsed.damage.iter().filter(|_| !is_torn_only && self.marks.is_none()) {
             self.lost.note_place(block.number, damage.offset, damage.len);
         }
         if missing.is_empty() {
@@ -93,8 +98,9 @@ impl<B: Backing> BlockStore<B> {
         self.msgs = self.msgs.saturating_sub(block.msgs().saturating_sub(rebuilt.msgs()));
         self.bytes = self.bytes.saturating_sub(block.bytes.saturating_sub(rebuilt.bytes));
         *block = rebuilt;
+        let seqs = self.marks.as_mut().map_or(&mut self.lost.seqs, |marks| &mut marks.repair.missing);
         for (first, last) in missing {
-            self.lost.seqs.insert_range(first, last);
+            seqs.insert_range(first, last);
         }
         self.cache.needs_recount = true;
     }
@@ -213,7 +219,7 @@ impl<B: Backing> BlockStore<B> {
 }
 
 /// The live sequences of a block for which there is no record.
-fn missing_ranges(block: &Block, parsed: &Parsed) -> Vec<(u64, u64)> {
+pub(super) fn missing_ranges(block: &Block, parsed: &Parsed) -> Vec<(u64, u64)> {
     let mut slots = parsed.content.slots().map(|slot| slot.seq).peekable();
     let mut missing = Vec::new();
     for (first, last) in live_ranges(block) {

@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 
 use super::compaction::is_mostly_dead;
+use super::hold::Holds;
+use super::repair::Repair;
 use super::{Backing, Block, BlockStore, SideState};
 use crate::config::Durability;
 use crate::error::Result;
@@ -13,6 +15,7 @@ use crate::format::index::Index;
 use crate::format::mark::Mark;
 use crate::ledger::Position;
 use crate::mark_request::{MarkFailure, MarkOutcome, MarkRequest};
+use crate::permit::Permits;
 
 /// What a store to which a log is applied knows of its marks.
 #[derive(Debug, Default)]
@@ -23,6 +26,9 @@ pub(super) struct Marks {
     durable: Option<Marked>,
     /// The mark that is being written.
     making: Option<Marked>,
+    permits: Permits,
+    pub(super) holds: Holds,
+    pub(super) repair: Repair,
 }
 
 /// What upkeep needs of a mark.
@@ -70,8 +76,14 @@ impl<B: Backing> BlockStore<B> {
             self.backing.remove_state()?;
         }
         self.config.durability = Durability::Written;
-        self.marks = Some(Box::default());
+        let has_damaged_blocks = self.blocks.iter().any(|block| block.is_damaged);
+        self.marks.insert(Box::default()).repair.has_damaged_blocks = has_damaged_blocks;
         Ok(())
+    }
+
+    /// Reverses [`BlockStore::begin_applying`] for a store in memory. Files are opened anew instead.
+    pub fn end_applying(&mut self) {
+        self.marks.take_if(|_| B::IS_VOLATILE);
     }
 
     /// Whether a log is applied to the store.
@@ -86,7 +98,8 @@ impl<B: Backing> BlockStore<B> {
         let durable = Some(Marked::new(position, &mark.index, |_, number| erasing.contains_key(&number)));
         self.side = SideState::from_mark(&mark.side);
         self.config.durability = Durability::Written;
-        self.marks = Some(Box::new(Marks { erasing, durable, making: None }));
+        self.marks.insert(Box::new(Marks { erasing, durable, ..Marks::default() })).repair.missing = mark.missing;
+        self.lost.seqs = mark.lost;
         if self.config.is_compressed {
             // The blocks that had waited for this mark may not be compressed yet.
             self.start_resealing();
@@ -104,24 +117,35 @@ impl<B: Backing> BlockStore<B> {
             return Ok(None);
         };
         let is_first = marks.durable.is_none();
-        let is_listed = |number: &u64| self.blocks.binary_search_by_key(number, |block| block.number).is_ok();
-        let erasing: Vec<u64> = marks.erasing.keys().copied().filter(is_listed).collect();
-        self.flush()?;
-        if self.blocks.back().is_some_and(|block| erasing.last() == Some(&block.number)) {
-            // The block in which a mark ends is never rewritten.
-            self.rotate()?;
-        }
-        self.load_last_block()?;
-        let (index, side) = (self.to_index(), self.side.to_mark(self.last.seq));
+        let (permit, mark) = (marks.permits.grant(), self.present_mark(replica)?);
         let is_due = |place, number| {
-            erasing.binary_search(&number).is_ok() || self.blocks.get(place).is_some_and(is_mostly_dead)
+            mark.erasing.binary_search(&number).is_ok() || self.blocks.get(place).is_some_and(is_mostly_dead)
         };
-        let making = Marked::new(self.ledger.assigned(), &index, is_due);
-        let mark = Mark { index, tail_len: self.backing.written_len() as u64, side, erasing, replica };
+        let making = Marked::new(self.ledger.assigned(), &mark.index, is_due);
         let request = self.backing.request_mark(mark, is_first)?;
         self.ledger.set_syncing(true);
         self.marks.get_or_insert_default().making = Some(making);
-        Ok(request)
+        Ok(request.map(|request| MarkRequest { permit, ..request }))
+    }
+
+    /// The mark of the present state. Everything in it is written, but not synced.
+    pub(super) fn present_mark(&mut self, replica: Vec<u8>) -> Result<Mark> {
+        let is_listed = |number: &u64| self.blocks.binary_search_by_key(number, |block| block.number).is_ok();
+        let erasing: Vec<u64> =
+            self.marks.iter().flat_map(|marks| marks.erasing.keys().copied()).filter(is_listed).collect();
+        self.flush()?;
+        self.load_last_block()?;
+        if self.blocks.back().is_some_and(|block| erasing.last() == Some(&block.number))
+            || self.needs_mending_from(self.blocks.len() - 1)
+        {
+            // The block in which a mark ends is never rewritten.
+            self.rotate()?;
+        }
+        let tail = self.blocks.back().and_then(|block| block.content.as_ref()).filter(|_| B::IS_VOLATILE);
+        let tail_len = tail.map_or(self.backing.written_len(), |content| content.bytes().len()) as u64;
+        let (missing, lost) = (self.missing().cloned().unwrap_or_default(), self.lost.seqs.clone());
+        let (index, side) = (self.to_index(), self.side.to_mark(self.last.seq));
+        Ok(Mark { index, tail_len, side, erasing, missing, lost, replica })
     }
 
     /// Takes the outcome of a mark; returns the length of its file. [`BlockStore::maintain`] may have work afterwards.
@@ -166,9 +190,13 @@ impl<B: Backing> BlockStore<B> {
         self.blocks.partition_point(|block| block.number < last_block).min(full)
     }
 
-    /// As [`BlockStore::maintain`], but it touches only blocks before the one in which the last durable mark ends.
+    /// As [`BlockStore::maintain`], but it touches only blocks before the one in which the last durable mark ends, and none
+    /// during a transfer or a repair.
     pub(super) fn maintain_marked(&mut self) -> Result<bool> {
         self.flush()?;
+        if self.missing().is_some() || self.marks.as_ref().is_some_and(|marks| marks.holds.is_held()) {
+            return Ok(false);
+        }
         if self.remove_next_dead()? || self.rewrite_next()? {
             return Ok(true);
         }

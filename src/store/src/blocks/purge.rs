@@ -33,6 +33,9 @@ impl<B: Backing> BlockStore<B> {
                 self.purge_matching(filter, to, count_max)?;
             }
         }
+        if matches!(what, Purge::All | Purge::Below(_)) {
+            self.note_removed_if_missing(0, self.extent(what).0.min(self.last.seq));
+        }
         let position = self.change()?;
         Ok(Purged { msgs: before - self.msgs, position })
     }
@@ -80,6 +83,7 @@ impl<B: Backing> BlockStore<B> {
         if let Some(content) = &mut block.content {
             content.push_bytes(&bytes);
         }
+        (0..self.blocks.len()).for_each(|index| self.save_for_holds(index));
         self.blocks = VecDeque::from([block]);
         self.forget_messages(last);
         self.debts = Debts { revoked: self.debts.revoked.take(), ..Debts::default() };

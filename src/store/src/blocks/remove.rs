@@ -21,11 +21,15 @@ impl<B: Backing> BlockStore<B> {
     /// first; if overwriting fails then, or is refused by [`Error::Damaged`], it is deleted but its bytes are there.
     pub fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>> {
         self.ledger.check_healthy()?;
-        let Some(index) = self.live_index(seq) else { return Ok(None) };
+        let Some(index) = self.live_index(seq) else {
+            self.note_removed_if_missing(seq, seq);
+            return Ok(None);
+        };
         let (number, before) = (self.blocks.get(index).map_or(0, |block| block.number), self.msgs);
         self.remove_marked(index, seq)?;
         if self.msgs == before {
             // Reading has shown that it is lost.
+            self.note_removed_if_missing(seq, seq);
             return Ok(None);
         }
         let position = self.change()?;
@@ -86,6 +90,7 @@ impl<B: Backing> BlockStore<B> {
                 self.debts.unsealed.push_back(number);
             }
         }
+        self.save_for_holds(index);
         if let Some(content) = self.blocks.get_mut(index).and_then(|block| block.content.as_mut()) {
             content.overwrite(slot, &erased);
         }
@@ -214,7 +219,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(false);
         }
         self.ensure_loaded(index)?;
-        if !self.needed_tombstones(index).is_empty() {
+        if !self.needed_tombstones(index).is_empty() || self.missing().is_some() {
             return Ok(false);
         }
         if self.blocks.get(index).is_some_and(|block| block.last.seq == self.last.seq) && !self.is_live(self.last.seq) {
@@ -227,6 +232,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Takes a block off the books; its file stays until that is durable.
     pub(super) fn doom(&mut self, index: usize) {
+        self.save_for_holds(index);
         if let Some(block) = self.blocks.remove(index) {
             self.leave_first_block(block.number);
             let lowest_seq = block.content.as_ref().and_then(|content| content.lowest_seq()).unwrap_or(u64::MAX);

@@ -2,9 +2,10 @@
 //!
 //! `jetstream/ACCOUNT/streams/STREAM/` is as the Go server lays it out. What is ours alone lies beside it:
 //! `nats-rs/ACCOUNT/streams/STREAM/` holds `stream.meta`, `stream.key`, `consumers/` with `NAME.meta`, `NAME.key` and `NAME.log`,
-//! `high-water`, `block-stamps`, `message-ids`, `message-ids.old`, `convert/` and `quarantine/`; `nats-rs/creations` is the journal of new streams and consumers, `nats-rs/.removed/` what is being removed, `nats-rs/.restoring/` what is being restored. Whatever is
+//! `high-water`, `block-stamps`, `message-ids`, `message-ids.old`, `mark`, `convert/` and `quarantine/`; `nats-rs/creations` is the journal of new streams and consumers, `nats-rs/.removed/` what is being removed, `nats-rs/.restoring/` what is being restored. Whatever is
 //! incomplete is reported and left where it is.
 
+mod replica;
 mod sweep;
 
 pub(crate) use sweep::is_unmade;
@@ -24,6 +25,7 @@ use crate::file::{Evidence, HIGH_WATER, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, Stor
 use crate::format::cipher::{Cipher, ServerKey};
 use crate::journal::CreationJournal;
 use crate::key_copy::STREAM_KEY;
+use crate::mark_request::MARK;
 use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir, create_dir_durably};
 use crate::own_name::own_name;
 
@@ -361,7 +363,7 @@ impl StoreDirectory {
         }
         self.remove_own_dir(&own.join(OWN_CONSUMERS), &format!("{account}.{stream}"))?;
         // The new stream has neither the sequences nor the message ids of the old one.
-        for file in [OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS].map(|name| own.join(name)) {
+        for file in [MARK, OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS].map(|name| own.join(name)) {
             if self.disk.exists(&file)? {
                 self.disk.remove_file(&file)?;
                 self.sync_dir(&own)?;

@@ -26,6 +26,7 @@ use crate::format::schedule::Schedules;
 use crate::format::sources::Sources;
 use crate::format::ttl::Expiries;
 use crate::mark_request::MarkRequest;
+use crate::permit::Permit;
 use crate::staged::{Staged, sealed};
 use crate::sync_request::{SyncRequest, staging_path, sync_at_once, sync_closed};
 
@@ -92,6 +93,8 @@ pub struct FileBacking {
     pub(super) staged: Option<StateFiles>,
     /// Memory for blocks, while the store is opened.
     pub(super) buffers: Buffers,
+    /// Whether other servers have the messages too.
+    pub(super) is_replica: bool,
 }
 
 impl FileBacking {
@@ -111,6 +114,7 @@ impl FileBacking {
             empty_in_state: None,
             staged: None,
             buffers: Buffers::new(BUFFERS_MAX, BUFFER_LEN_MAX),
+            is_replica: false,
         }
     }
 
@@ -629,8 +633,13 @@ impl Backing for FileBacking {
 
     fn request_mark(&mut self, mark: Mark, is_first: bool) -> Result<Option<MarkRequest>> {
         let (disk, dir) = (Arc::clone(&self.location.disk), super::mark::dir_of(&self.location)?);
-        let (stream, key) = (self.stream.clone(), self.stream_key.clone());
-        Ok(Some(MarkRequest { disk, dir, stream, key, blocks: self.take_unsynced(), mark, is_first }))
+        let (stream, key, permit) = (self.stream.clone(), self.stream_key.clone(), Permit::default());
+        let (stream_dir, blocks) = (self.location.dir.clone(), self.take_unsynced());
+        Ok(Some(MarkRequest { disk, dir, stream_dir, stream, key, blocks, mark, is_first, permit }))
+    }
+
+    fn location(&self) -> Option<&StoreLocation> {
+        Some(&self.location)
     }
 
     fn drop_staged_state(&mut self) {

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use super::backing::{FileBacking, INDEX, own_place};
 use super::open::{books_of, stream_key};
-use super::{FileStore, StoreLocation};
+use super::{FileStore, StagedFiles, StoreLocation};
 use crate::blocks::{Backing, BlockStore};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
@@ -23,12 +23,14 @@ fn unfit(what: &'static str) -> Error {
 }
 
 impl FileStore {
-    /// Reads the mark of a stream, which is durable on return; `None` if it has none. Changes nothing.
+    /// Reads the mark of a stream, which is durable on return; `None` if it has none. It finishes an installation that a crash has
+    /// cut, and changes nothing else.
     ///
     /// # Errors
     /// [`Error::Format`] if it is damaged, [`Error::Key`], or the disk fails.
     pub fn read_mark(location: &StoreLocation, stream: &str) -> Result<Option<Mark>> {
         let dir = dir_of(location)?;
+        StagedFiles::new(location.clone(), stream).finish_installation()?;
         let file = match location.disk.read(&dir.join(MARK), u64::MAX) {
             Err(error) if error.is_not_found() => return Ok(None),
             read => read?,
@@ -48,6 +50,7 @@ impl FileStore {
     pub fn open_at_mark(location: StoreLocation, config: StoreConfig, mark: Mark) -> Result<Self> {
         let (key, has_keys) = (stream_key(&location, &config.name)?, location.keys.is_some());
         let mut backing = FileBacking::new(location, &config.name, key);
+        backing.is_replica = true;
         backing.finish_conversions()?;
         backing.go_back_to(&mark)?;
         let mut store = BlockStore::from_books(config, backing, books_of(&mark.index));

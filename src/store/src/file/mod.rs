@@ -15,6 +15,7 @@ mod open;
 mod quarantine;
 mod recovery;
 pub(crate) mod sources_copy;
+mod staged_files;
 mod state_files;
 
 use std::path::{Path, PathBuf};
@@ -29,7 +30,10 @@ pub use evidence::Evidence;
 pub(crate) use evidence::HIGH_WATER;
 pub use keys::StoreKeys;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
+pub(crate) use open::books_of;
 pub(crate) use quarantine::QUARANTINE;
+pub use staged_files::CATCH_UP;
+pub(crate) use staged_files::StagedFiles;
 
 use crate::blocks::BlockStore;
 use crate::config::StoreConfig;

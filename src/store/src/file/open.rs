@@ -147,7 +147,7 @@ struct Found {
 }
 
 /// The books as an index has them.
-pub(super) fn books_of(index: &Index) -> Books {
+pub(crate) fn books_of(index: &Index) -> Books {
     let mut subjects = SubjectIndex::default();
     for subject in &index.subjects {
         subjects.set(&subject.subject, SubjectShare::new(subject.total, subject.first_block, subject.last_block));

@@ -41,12 +41,12 @@ impl FileBacking {
     }
 
     /// Whether a block's key file that can't be opened is damaged, and not made with another key: the stream's own key opens, and
-    /// so do those of all other blocks.
+    /// so do those of all other blocks, unless the store is a replica.
     pub(super) fn is_key_damaged(&self, number: u64) -> Result<bool> {
         if self.stream_key.is_none() || own_place(&self.location.dir).is_none() {
             return Ok(false);
         }
-        for other in self.list_blocks()?.into_iter().filter(|other| *other != number) {
+        for other in self.list_blocks()?.into_iter().filter(|other| *other != number && !self.is_replica) {
             match self.read_block_key(other) {
                 Ok(_) => {}
                 Err(Error::Key { .. }) => return Ok(false),

@@ -12,6 +12,7 @@
 //! | schedules | stamp, u8 (1 if the log has all changes), list of subject, due time, sequence |
 //! | sources | stamp, u8 (the same), list of name, sequence, identity |
 //! | blocks that still have the bytes of erased messages | list of numbers |
+//! | messages that are damaged here; those that are damaged on every replica | lists of first and last sequence |
 //! | what the replica adds | bytes |
 
 use clock::Timestamp;
@@ -21,8 +22,10 @@ use super::checksum::{CHECKSUM_LEN, Hasher};
 use super::cipher::AssetKey;
 use super::cursor::{Cursor, put_counted, put_uvarint, put_varint};
 use super::index::Index;
+use super::record::SEQUENCE_MAX;
 use super::schedule::{ScheduleEntry, Schedules};
 use super::sources::{SourceEntry, Sources};
+use crate::sequence_set::SequenceSet;
 
 const MAGIC: u8 = 77;
 const VERSION: u8 = 1;
@@ -38,6 +41,10 @@ pub struct Mark {
     pub side: MarkedSide,
     /// Blocks that still have the bytes of erased messages.
     pub erasing: Vec<u64>,
+    /// Messages whose records are damaged, and that another replica may have.
+    pub missing: SequenceSet,
+    /// Messages that no replica has any more.
+    pub lost: SequenceSet,
     /// What the replica adds: its place in the log, its consumers, its message IDs.
     pub replica: Vec<u8>,
 }
@@ -86,6 +93,8 @@ impl Mark {
             put_counted(out, &entry.identity);
         });
         put_list(&mut body, &self.erasing, |out, number| put_uvarint(out, *number));
+        put_ranges(&mut body, &self.missing);
+        put_ranges(&mut body, &self.lost);
         put_counted(&mut body, &self.replica);
         if let Some(key) = key {
             body = key.seal(&body)?;
@@ -135,12 +144,38 @@ impl Mark {
             Ok(SourceEntry { name: bytes(cursor)?, seq: number(cursor)?, identity: bytes(cursor)? })
         })?;
         let side = MarkedSide { aging, expiries, schedules, sources: (Sources { stamp, entries }, is_current) };
-        let (erasing, replica) = (list(cursor, number)?, cursor.counted("the replica")?.to_vec());
+        let (erasing, missing, lost) = (list(cursor, number)?, ranges(cursor)?, ranges(cursor)?);
+        let replica = cursor.counted("the replica")?.to_vec();
         if cursor.remaining() > 0 {
             return Err(FormatError::Inconsistent { what: "the mark is longer than its fields" });
         }
-        Ok(Self { index, tail_len, side, erasing, replica })
+        Ok(Self { index, tail_len, side, erasing, missing, lost, replica })
     }
+}
+
+/// Appends a set as its number of runs, then the first and last sequence of each.
+pub fn put_ranges(out: &mut Vec<u8>, set: &SequenceSet) {
+    put_list(out, &set.ranges().collect::<Vec<_>>(), |out, (first, last)| {
+        put_uvarint(out, *first);
+        put_uvarint(out, *last);
+    });
+}
+
+/// Reverses [`put_ranges`].
+///
+/// # Errors
+/// The bytes end early, or the runs are not ascending.
+pub fn ranges(cursor: &mut Cursor<'_>) -> Result<SequenceSet, FormatError> {
+    let (mut set, mut before) = (SequenceSet::new(), 0);
+    for _ in 0..cursor.uvarint("the number of runs")? {
+        let (first, last) = (cursor.uvarint("a sequence")?, cursor.uvarint("a sequence")?);
+        if first <= before || last < first || last > SEQUENCE_MAX {
+            return Err(FormatError::Inconsistent { what: "runs of sequences are not ascending" });
+        }
+        set.insert_range(first, last);
+        before = last;
+    }
+    Ok(set)
 }
 
 fn put_list<T>(out: &mut Vec<u8>, items: &[T], put: impl Fn(&mut Vec<u8>, &T)) {
@@ -180,7 +215,10 @@ mod tests {
             schedules: (schedules, true),
             sources: (sources, false),
         };
-        Mark { index, tail_len: 70, side, erasing: vec![1, 2], replica: b"secret".to_vec() }
+        let (mut missing, mut lost) = (SequenceSet::new(), SequenceSet::new());
+        missing.insert_range(3, 5);
+        lost.insert(1);
+        Mark { index, tail_len: 70, side, erasing: vec![1, 2], missing, lost, replica: b"secret".to_vec() }
     }
 
     #[test]

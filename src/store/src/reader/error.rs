@@ -101,6 +101,7 @@ impl InspectError {
             | crate::Error::ConsumerRefused(_)
             | crate::Error::Meta { .. }
             | crate::Error::BadName { .. }
+            | crate::Error::Missing { .. }
             | crate::Error::AlreadyThere { .. }) => Self::Backup { file, source: std::io::Error::other(error) },
         }
     }

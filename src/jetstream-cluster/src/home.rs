@@ -1,0 +1,312 @@
+//! [`ReplicaHome`]: the files of a replica from their creation to their deletion, and the change between one replica and several.
+//!
+//! **Invariant:** the mark decides. With one, the files are a replica's, and everything except the blocks is written from it. Without
+//! one, they are complete as those of a stream with one replica.
+
+use std::any::Any;
+
+use clock::Timestamp;
+use jetstream::{ConsumerParts, Stream, StreamParts, SubscriptionChange, Turn, consumer_store_config};
+use jetstream_api::{ConsumerConfig, StorageType, StreamConfig, read_stored_consumer};
+use store::{
+    ConsumerStore, Durability, FileConsumerStore, FileStore, MemoryStore, Purge, ReplicaStore, StoreConfig,
+    StoreDirectory, StoreLocation, StreamStore,
+};
+
+use crate::applied::{Applied, AppliedConsumer, FoundMark, Group, configured};
+use crate::error::LocalFault;
+use crate::meta_file::{consumer_meta, stream_meta};
+
+/// A mark and its upkeep can leave more blocks that wait for a mark; a release repeats both this many times at most.
+const RELEASE_MARKS_MAX: usize = 8;
+
+/// Where a replica is kept on this server. Its methods wait for the disk; a stream in memory has no files.
+#[derive(Clone, Debug)]
+pub struct ReplicaHome {
+    /// The server's store directory.
+    pub directory: StoreDirectory,
+    /// The stream's account.
+    pub account: String,
+    /// When the stream was created.
+    pub created: Timestamp,
+    /// Whether it has files.
+    pub storage: StorageType,
+    /// The stream's name, and this server's settings for its store.
+    pub local: StoreConfig,
+}
+
+/// What a server has of a stream when it starts.
+#[derive(Debug)]
+pub enum Found {
+    /// No message and no consumer.
+    Nothing,
+    /// A mark.
+    Marked(Box<FoundMark>),
+    /// Messages or consumers without a mark.
+    Unmarked,
+    /// A mark that cannot be read.
+    Damaged(LocalFault),
+}
+
+impl ReplicaHome {
+    /// Looks at the files. It finishes an installation that a crash has cut, and restores metadata from its second copy.
+    #[must_use]
+    pub fn find(&self) -> Found {
+        let Some(location) = self.location() else { return Found::Nothing };
+        // Without the stream's key the mark cannot be read, which is reported below.
+        let _ = self.directory.repair_stream(&self.account, self.name());
+        match FoundMark::read(location, self.name()) {
+            Ok(Some(mark)) => Found::Marked(Box::new(mark)),
+            Ok(None) => match self.directory.has_contents(&self.account, self.name()) {
+                Ok(true) => Found::Unmarked,
+                Ok(false) => Found::Nothing,
+                Err(error) => Found::Damaged(error.into()),
+            },
+            Err(fault) => Found::Damaged(fault),
+        }
+    }
+
+    /// Opens the replica as [`FoundMark::open`] does, and writes its metadata if that is damaged or outdated.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn open(&self, mark: FoundMark) -> Result<Applied, LocalFault> {
+        self.write_meta(&mark.config)?;
+        mark.open(&self.local)
+    }
+
+    /// Creates an empty replica, after [`Found::Nothing`] or [`ReplicaHome::delete`]. Nothing of it is durable before its first mark.
+    ///
+    /// # Errors
+    /// The disk fails or is full, or the stream has files with contents.
+    pub fn create(&self, config: StreamConfig) -> Result<Applied, LocalFault> {
+        let (local, account, name) = (configured(&self.local, &config), &self.account, self.name());
+        let store: Box<dyn ReplicaStore> = match self.location() {
+            None => Box::new(MemoryStore::new(local)),
+            Some(location) => {
+                if location.disk.exists(&location.dir).map_err(store::Error::from)?
+                    && !self.directory.has_contents(account, name)?
+                {
+                    self.delete()?;
+                }
+                let directory = self.directory.with_durability(Durability::Written);
+                let location = directory.create_stream(account, name, &stream_meta(&config, self.created))?;
+                Box::new(FileStore::create(location, local)?)
+            }
+        };
+        let first_seq = config.first_seq;
+        let mut applied = Applied::new(config, store)?;
+        if first_seq > 1 {
+            applied.store_mut().purge(&Purge::Below(first_seq))?;
+        }
+        Ok(applied)
+    }
+
+    /// Makes a replica of files that no usable mark describes, as a single server would recover them. The consumers are those of the
+    /// last clean stop.
+    ///
+    /// # Errors
+    /// The disk fails, or the keys do not fit.
+    pub fn salvage(&self, config: StreamConfig, turn: &mut Turn<'_>) -> Result<Applied, LocalFault> {
+        let Some(location) = self.location() else { return self.create(config) };
+        self.write_meta(&config)?;
+        let stream = self.open_solo(location, config, None, turn)?;
+        self.adopt(stream, turn).map(|(applied, _)| applied)
+    }
+
+    /// Makes a replica of a running stream, with its consumers, message IDs, schedules and sources. No sync may be under way.
+    /// Also returns the subscriptions of mirrors and sources that end. Until the first mark, a crash leaves the stream as it was.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub fn adopt(&self, stream: Stream, turn: &mut Turn<'_>) -> Result<(Applied, Vec<SubscriptionChange>), LocalFault> {
+        let mut handed = stream.hand_over(turn)?;
+        let store: Box<dyn ReplicaStore> = match (handed.store as Box<dyn Any>).downcast::<FileStore>() {
+            Ok(files) => files,
+            Err(other) => other.downcast::<MemoryStore>().expect("a stream with one replica is in files or in memory"),
+        };
+        let mut applied = Applied::new(handed.config, store)?;
+        handed.consumers.sort_by(|a, b| (a.1, &a.0.name).cmp(&(b.1, &b.0.name)));
+        let consumers = handed.consumers.into_iter();
+        applied.take_over(
+            consumers.map(|(config, created, state)| AppliedConsumer::of(&config, created, state)),
+            &handed.ids,
+        );
+        Ok((applied, handed.subscription_changes))
+    }
+
+    /// Makes a stream with one replica of the only voter, which has applied its whole log. No mark may be under way. The mark is
+    /// removed last, so a crash leaves the replica or the stream. The caller removes the logs afterwards.
+    ///
+    /// # Errors
+    /// The store fails, or a consumer cannot be opened.
+    pub fn release(
+        &self,
+        mut applied: Applied,
+        group: &Group,
+        domain: Option<String>,
+        turn: &mut Turn<'_>,
+    ) -> Result<Stream, LocalFault> {
+        let (config, ids): (_, Vec<_>) = (applied.config().clone(), applied.message_ids().collect());
+        let mut unfiled = Vec::new();
+        for (_, consumer) in applied.consumers() {
+            let config = consumer.config()?;
+            if !self.has_files(&config) {
+                unfiled.push(ConsumerParts {
+                    config,
+                    created: consumer.created,
+                    store: Box::new(consumer.clone().store),
+                });
+            }
+        }
+        let mut stream = match self.location() {
+            None => {
+                let mut store = applied.into_store();
+                store.end_applying();
+                let (created, account) = (self.created, self.account.clone());
+                let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, turn.now.wall)?;
+                stream.set_message_ids(&ids);
+                stream
+            }
+            Some(location) => {
+                // A single server finishes no erasures, and would recover blocks that were only waiting for a mark.
+                for _ in 0..RELEASE_MARKS_MAX {
+                    applied.mark_now(group)?;
+                    while applied.store_mut().maintain(turn.now.wall)? {}
+                    if applied.store().blocks_awaiting_mark() == 0 {
+                        break;
+                    }
+                }
+                let store = applied.store_mut();
+                let left: Vec<_> = ids.into_iter().filter(|id| !store.contains(id.seq)).collect();
+                store.age_message_ids().and_then(|()| store.age_message_ids())?;
+                if !left.is_empty() {
+                    store.append_message_ids(&left, turn.now.wall, true)?;
+                }
+                self.write_consumers(&applied, Durability::Synced)?;
+                self.write_meta(&config)?;
+                applied.stop(group)?;
+                self.directory.remove_mark(&self.account, self.name())?;
+                self.open_solo(location, config, domain, turn)?
+            }
+        };
+        for parts in unfiled {
+            let name = parts.config.name.clone();
+            stream
+                .add_consumer(parts, turn)
+                .map_err(|error| LocalFault::Config { name, problem: error.description })?;
+        }
+        Ok(stream)
+    }
+
+    /// Writes the stream's `meta.inf`, unless it has this configuration.
+    ///
+    /// # Errors
+    /// The disk fails or is full.
+    pub fn write_meta(&self, config: &StreamConfig) -> Result<(), LocalFault> {
+        Ok(self.mend_directory(config)?)
+    }
+
+    /// Stops cleanly, as [`Applied::stop`], and writes the metadata and the consumers for nats-server and the offline commands.
+    ///
+    /// # Errors
+    /// The disk fails or is full, or the replica has stopped. The last durable mark is good all the same.
+    pub fn stop(&self, applied: Applied, group: &Group) -> Result<(), LocalFault> {
+        if self.storage == StorageType::Memory || applied.failure().is_some() {
+            return applied.stop(group);
+        }
+        let written =
+            self.write_meta(applied.config()).and_then(|()| self.write_consumers(&applied, Durability::Written));
+        applied.stop(group).and(written)
+    }
+
+    /// Deletes the files, durably. The replica's [`Applied`] must be dropped.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn delete(&self) -> Result<(), LocalFault> {
+        self.location().map_or(Ok(()), |_| Ok(self.directory.delete_stream(&self.account, self.name())?))
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.local.name
+    }
+
+    pub(crate) fn location(&self) -> Option<StoreLocation> {
+        (self.storage == StorageType::File).then(|| self.directory.stream_location(&self.account, self.name()))
+    }
+
+    pub(crate) fn mend_directory(&self, config: &StreamConfig) -> store::Result<()> {
+        let mend = |_| self.directory.mend_stream(&self.account, self.name(), &stream_meta(config, self.created));
+        self.location().map_or(Ok(()), mend)
+    }
+
+    fn has_files(&self, consumer: &ConsumerConfig) -> bool {
+        self.storage == StorageType::File && !consumer.mem_storage && !consumer.direct
+    }
+
+    /// Makes the consumers on disk those of the replica.
+    fn write_consumers(&self, applied: &Applied, durability: Durability) -> Result<(), LocalFault> {
+        let location = |name: &str| self.directory.consumer_location(&self.account, self.name(), name);
+        let mut found = self.directory.consumers(&self.account, self.name())?;
+        for (_, consumer) in applied.consumers() {
+            let config = consumer.config()?;
+            if !self.has_files(&config) {
+                continue;
+            }
+            let (meta, rules) = (consumer_meta(&config, consumer.created), consumer_store_config(&config, durability));
+            let before = found.binary_search_by(|found| found.name.cmp(&consumer.name)).ok().map(|at| found.remove(at));
+            let is_same = before.as_ref().is_some_and(|before| before.meta.as_ref() == Ok(&meta));
+            let opened = is_same.then(|| FileConsumerStore::open(location(&consumer.name), rules).ok()).flatten();
+            let mut store = match opened {
+                Some((store, _)) => store,
+                None => {
+                    before.map_or(Ok(()), |_| FileConsumerStore::remove(&location(&consumer.name)))?;
+                    FileConsumerStore::create(location(&consumer.name), rules, &meta)?
+                }
+            };
+            if store.state() != consumer.state() || (consumer.is_set && !store.has_state()) {
+                store.force_update(consumer.state().clone())?;
+            }
+            store.stop()?;
+        }
+        Ok(found.iter().try_for_each(|deleted| FileConsumerStore::remove(&location(&deleted.name)))?)
+    }
+
+    /// Opens the files as those of a stream with one replica. A consumer that cannot be read is logged and left out.
+    fn open_solo(
+        &self,
+        location: StoreLocation,
+        config: StreamConfig,
+        domain: Option<String>,
+        turn: &mut Turn<'_>,
+    ) -> Result<Stream, LocalFault> {
+        let local = configured(&self.local, &config);
+        let durability = local.durability;
+        // The stream expires messages itself, with their delete markers.
+        let store: Box<dyn StreamStore> = Box::new(FileStore::open(location, local, Timestamp::EPOCH)?);
+        let (created, account) = (self.created, self.account.clone());
+        let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, turn.now.wall)?;
+        for found in self.directory.consumers(&self.account, self.name())? {
+            let mut open = || -> Result<(), String> {
+                let meta = found.meta.as_ref().map_err(ToString::to_string)?;
+                let stored = read_stored_consumer(meta).map_err(|problem| problem.to_string())?;
+                let config = ConsumerConfig { name: found.name.clone(), ..stored.config };
+                let location = self.directory.consumer_location(&self.account, self.name(), &found.name);
+                let opened = FileConsumerStore::open(location, consumer_store_config(&config, durability));
+                let store = Box::new(opened.map_err(|error| error.to_string())?.0);
+                let parts = ConsumerParts { config, created: stored.created, store };
+                stream.add_consumer(parts, turn).map_err(|error| error.description)
+            };
+            if let Err(reason) = open() {
+                tracing::warn!(
+                    "Consumer '{} > {} > {}' cannot be opened: {reason}",
+                    self.account,
+                    self.name(),
+                    found.name
+                );
+            }
+        }
+        Ok(stream)
+    }
+}

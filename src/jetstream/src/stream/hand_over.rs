@@ -1,0 +1,66 @@
+//! [`HandedOver`]: what a stream with one replica leaves to the replica that continues it.
+
+use clock::Timestamp;
+use jetstream_api::{ConsumerConfig, StreamConfig};
+use store::StreamStore;
+use store::format::consumer::ConsumerState;
+use store::format::message_ids::MessageId;
+
+use super::{Stream, SubscriptionChange};
+use crate::environment::Turn;
+
+/// The state of a stream that has ended. The store also has its schedules and the positions of its sources.
+#[derive(Debug)]
+pub struct HandedOver {
+    /// The configuration.
+    pub config: StreamConfig,
+    /// The messages, all durable.
+    pub store: Box<dyn StreamStore>,
+    /// The consumers with their creation times, and their states if they have any.
+    pub consumers: Vec<(ConsumerConfig, Timestamp, Option<ConsumerState>)>,
+    /// The message IDs of the duplicate window, oldest first.
+    pub ids: Vec<MessageId>,
+    /// The subscriptions of mirrors and sources that end.
+    pub subscription_changes: Vec<SubscriptionChange>,
+}
+
+impl Stream {
+    /// Finishes the messages in flight and ends the stream, as [`Stream::resign`]. No sync may be under way. The files stay valid
+    /// for a stream with one replica.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub fn hand_over(mut self, turn: &mut Turn<'_>) -> Result<HandedOver, store::Error> {
+        self.stop_sourcing();
+        self.abandon_batches(turn.environment);
+        while let Some(request) = self.start_sync(turn) {
+            self.handle_synced(request.run(), turn);
+        }
+        self.keep_schedules();
+        if self.dedupe.take_unread() {
+            let from = self.first_of_window(turn.now.wall)?;
+            self.read_from(from, u64::MAX, turn.now.wall)?;
+        }
+        let mut consumers = Vec::new();
+        while let Some(mut consumer) = self.consumers.set.pop_first() {
+            consumer.flush();
+            consumer.resign(turn);
+            let state = consumer.has_stored_state().then(|| consumer.store_state().clone());
+            consumers.push((consumer.config().clone(), consumer.created(), state));
+        }
+        let subscription_changes = std::iter::from_fn(|| self.next_subscription_change()).collect();
+        Ok(HandedOver {
+            config: self.config,
+            store: self.store,
+            consumers,
+            ids: self.dedupe.all(),
+            subscription_changes,
+        })
+    }
+
+    /// Replaces the message IDs of a stream in memory by those of the replica that it continues, oldest first.
+    pub fn set_message_ids(&mut self, ids: &[MessageId]) {
+        self.dedupe = super::Dedupe::new(self.dedupe.window());
+        ids.iter().for_each(|id| self.dedupe.insert(&id.id, id.seq, id.time));
+    }
+}

@@ -1,0 +1,76 @@
+//! Keeping the blocks of a state for a transfer, and checking blocks against the mark of that state.
+
+use std::sync::{Arc, Weak};
+
+use super::load::missing_ranges;
+use super::{Backing, Block, BlockStore, Parsed};
+use crate::error::{Error, Result};
+use crate::format::FormatError;
+use crate::format::mark::Mark;
+use crate::held_mark::{HeldMark, Hold};
+
+/// The holds on a store's blocks, including some that have ended.
+#[derive(Debug, Default)]
+pub(super) struct Holds(Vec<Weak<Hold>>);
+
+impl Holds {
+    pub(super) fn is_held(&self) -> bool {
+        self.0.iter().any(|hold| hold.strong_count() > 0)
+    }
+
+    fn add(&mut self, last_block: u64) -> Arc<Hold> {
+        let hold = Arc::new(Hold { last_block, ..Hold::default() });
+        self.0.retain(|hold| hold.strong_count() > 0);
+        self.0.push(Arc::downgrade(&hold));
+        hold
+    }
+}
+
+impl<B: Backing> BlockStore<B> {
+    /// Returns a mark of the present state, with the bytes that the replica adds, and keeps its blocks readable. It syncs nothing.
+    ///
+    /// # Errors
+    /// The disk fails or is full, or the store is poisoned.
+    pub fn hold_mark(&mut self, replica: Vec<u8>) -> Result<HeldMark> {
+        let mark = self.present_mark(replica)?;
+        let hold = self.marks.get_or_insert_default().holds.add(mark.index.last_block);
+        Ok(HeldMark { mark, stream: self.config.name.clone(), hold, location: self.backing.location().cloned() })
+    }
+
+    /// Stops upkeep from removing and rewriting block files while the result exists.
+    pub fn hold_files(&mut self) -> Arc<Hold> {
+        self.marks.get_or_insert_default().holds.add(0)
+    }
+
+    /// The bytes of a block of a store in memory; `None` for files, which other threads read themselves.
+    pub fn copy_block(&self, number: u64) -> Option<Vec<u8>> {
+        let index = self.blocks.binary_search_by_key(&number, |block| block.number).ok().filter(|_| B::IS_VOLATILE)?;
+        Some(self.blocks.get(index)?.content.as_ref()?.bytes().to_vec())
+    }
+
+    /// Gives the transfers of a store in memory the bytes of a block that is about to be changed or dropped.
+    pub(super) fn save_for_holds(&self, index: usize) {
+        let Some((marks, block)) = self.marks.as_ref().zip(self.blocks.get(index)).filter(|_| B::IS_VOLATILE) else {
+            return;
+        };
+        for hold in marks.holds.0.iter().filter_map(Weak::upgrade).filter(|hold| block.number <= hold.last_block) {
+            hold.saved.lock().entry(block.number).or_insert_with(|| self.copy_block(block.number).unwrap_or_default());
+        }
+    }
+}
+
+/// Checks that a block has no damage and all messages that a mark lists in it. The last file must also end as the mark says.
+pub(crate) fn verify_block(mark: &Mark, number: u64, parsed: &Parsed, is_file: bool) -> Result<()> {
+    let (index, bytes) = (&mark.index, parsed.content.bytes());
+    let listed = index.blocks.binary_search_by_key(&number, |block| block.number).ok();
+    let ends_right =
+        || bytes.len() as u64 == mark.tail_len && (bytes.is_empty() || bytes.ends_with(&index.last_checksum));
+    let what = match listed.and_then(|place| index.blocks.get(place)) {
+        None => "the mark does not list it",
+        Some(_) if !parsed.damage.is_empty() => "it is damaged",
+        Some(listed) if !missing_ranges(&Block::from_index(listed), parsed).is_empty() => "it lacks messages",
+        Some(_) if is_file && number == index.last_block && !ends_right() => "it does not end as the mark says",
+        Some(_) => return Ok(()),
+    };
+    Err(Error::Format { file: format!("{number}.blk"), source: FormatError::Inconsistent { what } })
+}

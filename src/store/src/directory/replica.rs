@@ -1,0 +1,71 @@
+//! The directory of a replica, whose metadata follows from its mark or its leader.
+
+use super::{StoreDirectory, check_name};
+use crate::error::Result;
+use crate::file::{MSGS, QUARANTINE};
+use crate::key_copy::STREAM_KEY;
+use crate::mark_request::MARK;
+use crate::meta_pair::create_dir_durably;
+
+impl StoreDirectory {
+    /// Makes a replica's directory exist with this metadata, whatever is missing or damaged. A key that cannot be opened moves to the
+    /// quarantine. Writes nothing if all is as it should be.
+    ///
+    /// # Errors
+    /// [`crate::Error::BadName`]; the disk fails or is full.
+    pub fn mend_stream(&self, account: &str, stream: &str, meta: &[u8]) -> Result<()> {
+        check_name(account)?;
+        check_name(stream)?;
+        let (pair, own) = (self.stream_meta(account, stream), self.own_stream_dir(account, stream));
+        create_dir_durably(&*self.disk, &pair.dir.join(MSGS))?;
+        match pair.read()? {
+            Ok(found) if found.json == meta && !found.is_restored && found.is_plain == self.keys.is_none() => {
+                return pair.keep_copy();
+            }
+            Ok(_) => {}
+            Err(_) if pair.has_usable_key()? => {}
+            Err(_) => {
+                create_dir_durably(&*self.disk, &own.join(QUARANTINE))?;
+                let key = pair.dir.join("meta.key");
+                self.disk.replace(&own.join(QUARANTINE).join(STREAM_KEY), &self.disk.read(&key, u64::MAX)?)?;
+                self.disk.remove_file(&key)?;
+            }
+        }
+        pair.write(meta).map(|_| ())
+    }
+
+    /// Whether a stream has a block with bytes, or a consumer.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn has_contents(&self, account: &str, stream: &str) -> Result<bool> {
+        let dir = self.streams_dir(account).join(stream);
+        let blocks = match self.disk.list(&dir.join(MSGS)) {
+            Err(error) if error.is_not_found() => Vec::new(),
+            entries => entries?,
+        };
+        let has_bytes = |name: &str| self.disk.metadata(&dir.join(MSGS).join(name)).is_ok_and(|found| found.len > 0);
+        Ok(blocks.iter().any(|entry| entry.name.ends_with(".blk") && has_bytes(&entry.name))
+            || !self.list(&dir.join(super::CONSUMERS))?.is_empty())
+    }
+
+    /// Whether a stream is a replica with a mark.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn has_mark(&self, account: &str, stream: &str) -> Result<bool> {
+        Ok(self.disk.exists(&self.own_stream_dir(account, stream).join(MARK))?)
+    }
+
+    /// Removes a stream's mark, durably. Its files are those of a stream with one replica from then on.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn remove_mark(&self, account: &str, stream: &str) -> Result<()> {
+        let own = self.own_stream_dir(account, stream);
+        match self.disk.remove_file(&own.join(MARK)) {
+            Err(error) if error.is_not_found() => Ok(()),
+            removed => Ok(removed.and_then(|()| self.disk.sync_dir(&own))?),
+        }
+    }
+}

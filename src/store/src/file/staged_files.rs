@@ -1,0 +1,168 @@
+//! [`StagedFiles`]: fetched blocks on disk, and their installation.
+//!
+//! They are in `catch-up/` in the stream's directory, so on the same file system as `msgs/`. A block that the store already has is
+//! not copied. The installation takes effect when `catch-up/mark` is renamed to `catch-up/installing`. From then on the files move
+//! to their places, and a start finishes that.
+
+use std::path::PathBuf;
+
+use disk::{Disk, OpenMode};
+
+use super::StoreLocation;
+use super::backing::{FileBacking, INDEX};
+use super::mark::dir_of;
+use super::open::stream_key;
+use crate::blocks::{Backing, Parsed};
+use crate::error::{Error, Result};
+use crate::format::checksum::Hasher;
+use crate::format::mark::Mark;
+use crate::mark_request::MARK;
+use crate::meta_pair::create_dir_durably;
+use crate::staged::sealed;
+use crate::staging::{Base, Origin};
+
+/// The directory of fetched blocks, in that of the stream.
+pub const CATCH_UP: &str = "catch-up";
+const INSTALLING: &str = "installing";
+
+/// The fetched blocks of one stream.
+#[derive(Clone, Debug)]
+pub(crate) struct StagedFiles {
+    location: StoreLocation,
+    stream: String,
+}
+
+impl FileBacking {
+    /// The records of a block, without opening the store and without changing a file. A missing block has none.
+    pub(crate) fn read_plain(location: &StoreLocation, stream: &str, number: u64) -> Result<Vec<u8>> {
+        match Self::new(location.clone(), stream, None).read_whole_block(number) {
+            Err(Error::Disk(error)) if error.is_not_found() => Ok(Vec::new()),
+            read => read.map(|file| file.plain),
+        }
+    }
+}
+
+impl StagedFiles {
+    pub(crate) fn new(location: StoreLocation, stream: &str) -> Self {
+        Self { location, stream: stream.to_owned() }
+    }
+
+    fn disk(&self) -> &dyn Disk {
+        &*self.location.disk
+    }
+
+    fn dir(&self) -> PathBuf {
+        self.location.dir.join(CATCH_UP)
+    }
+
+    fn stored(&self) -> FileBacking {
+        FileBacking::new(self.location.clone(), &self.stream, None)
+    }
+
+    fn staged(&self) -> FileBacking {
+        FileBacking::new(StoreLocation { dir: self.dir(), ..self.location.clone() }, &self.stream, None)
+    }
+
+    pub(crate) fn exist(&self) -> bool {
+        self.disk().exists(&self.dir()).unwrap_or(false)
+    }
+
+    pub(crate) fn prepare(&self) -> Result<()> {
+        self.finish_installation()?;
+        create_dir_durably(self.disk(), &self.stored().msgs_dir())?;
+        create_dir_durably(self.disk(), &self.staged().msgs_dir())
+    }
+
+    pub(crate) fn discard(&self) -> Result<()> {
+        self.finish_installation()?;
+        Ok(self.disk().remove_tree(&self.dir())?)
+    }
+
+    pub(crate) fn find_base(&self, number: u64) -> Base {
+        let (staged, stored) = (self.staged(), self.stored());
+        let (backing, origin) = match self.disk().exists(&staged.block_path(number)) {
+            Ok(false) => (&stored, Origin::Store),
+            Ok(true) | Err(_) => (&staged, Origin::Staging),
+        };
+        // The store may still append to its last block, so that one is copied.
+        let is_final = origin == Origin::Staging
+            || stored.list_blocks().is_ok_and(|numbers| numbers.last().is_some_and(|last| number < *last));
+        let Ok(file) = backing.read_whole_block(number) else { return Base::default() };
+        let parsed = Parsed::from_bytes(file.plain, &Hasher::for_block(&self.stream, number));
+        if origin == Origin::Store && parsed.damage.iter().any(|damage| damage.before_seq.is_some()) {
+            // The leader has the messages, so the transfer does not depend on the copy.
+            let _ = stored.keep_damaged(number, &format!("{{\"block\":{number},\"lost_in_stream\":[]}}\n"));
+        }
+        let good = parsed.damage.first().map(|damage| damage.offset);
+        let mut bytes = parsed.content.into_bytes();
+        bytes.truncate(good.unwrap_or(usize::MAX));
+        Base { bytes, whole: (is_final && good.is_none() && !file.is_damaged).then_some(origin) }
+    }
+
+    /// Lets the store's own block stay. The store may not have synced it.
+    pub(crate) fn keep_stored(&self, number: u64) -> Result<()> {
+        self.stored().remove_if_there(&self.staged().key_path(number))?;
+        Ok(self.disk().open(&self.stored().block_path(number), OpenMode::Write)?.sync_data()?)
+    }
+
+    pub(crate) fn put_block(&self, number: u64, plain: Vec<u8>, is_compressed: bool) -> Result<()> {
+        let staged = self.staged();
+        let mut bytes = if is_compressed { sealed(&plain) } else { plain };
+        match &self.location.keys {
+            Some(keys) => {
+                let (key, file) = keys.generate(&staged.key_context(number))?;
+                self.disk().put(&staged.key_path(number), &file, true)?;
+                key.apply_keystream(&mut bytes, 0);
+            }
+            None => _ = staged.remove_if_there(&staged.key_path(number))?,
+        }
+        Ok(self.disk().put(&staged.block_path(number), &bytes, true)?)
+    }
+
+    pub(crate) fn put_mark(&self, mark: &Mark) -> Result<()> {
+        let bytes = mark.encode(&Hasher::named(&self.stream), stream_key(&self.location, &self.stream)?.as_ref());
+        let bytes = bytes.map_err(|source| Error::Format { file: MARK.to_owned(), source })?;
+        self.disk().sync_dir(&self.staged().msgs_dir())?;
+        self.disk().sync_dir(&self.stored().msgs_dir())?;
+        Ok(self.disk().replace(&self.dir().join(MARK), &bytes)?)
+    }
+
+    /// Makes the fetched mark and blocks those of the store; returns where that is.
+    pub(crate) fn install(&self) -> Result<StoreLocation> {
+        self.disk().rename(&self.dir().join(MARK), &self.dir().join(INSTALLING))?;
+        self.finish_installation()?;
+        Ok(self.location.clone())
+    }
+
+    /// Moves the files of an installation that has begun to their places. It can be repeated after a crash at any point.
+    pub(super) fn finish_installation(&self) -> Result<()> {
+        let (disk, staged, mut stored) = (self.disk(), self.staged(), self.stored());
+        let mark = match disk.read(&self.dir().join(INSTALLING), u64::MAX) {
+            Err(error) if error.is_not_found() => return Ok(()),
+            read => read?,
+        };
+        disk.sync_dir(&self.dir())?;
+        // They describe the old blocks.
+        stored.remove_if_there(&stored.msgs_dir().join(INDEX))?;
+        stored.forget_high_water()?;
+        for number in staged.list_blocks()? {
+            // The key goes first, so a block is staged for as long as anything of it is left to be done.
+            if disk.exists(&staged.key_path(number))? {
+                disk.rename(&staged.key_path(number), &stored.key_path(number))?;
+            } else if self.location.keys.is_none() {
+                stored.remove_if_there(&stored.key_path(number))?;
+            }
+        }
+        disk.sync_dir(&stored.msgs_dir())?;
+        for number in staged.list_blocks()? {
+            disk.rename(&staged.block_path(number), &stored.block_path(number))?;
+        }
+        disk.sync_dir(&stored.msgs_dir())?;
+        let own = dir_of(&self.location)?;
+        create_dir_durably(disk, &own)?;
+        disk.replace(&own.join(MARK), &mark)?;
+        disk.remove_file(&self.dir().join(INSTALLING))?;
+        disk.sync_dir(&self.dir())?;
+        Ok(disk.remove_tree(&self.dir())?)
+    }
+}
