@@ -165,7 +165,8 @@ impl Currency {
             self.waiting_bytes -= get.len_bytes();
             let [subject, reply, headers, payload] = &get.parts;
             if let Some(applied) = &mut applied {
-                applied.answer_direct_get(&Input { kind: InputKind::DirectGet, subject, reply, headers, payload }, turn);
+                applied
+                    .answer_direct_get(&Input { kind: InputKind::DirectGet, subject, reply, headers, payload }, turn);
             }
         }
     }

@@ -140,11 +140,16 @@ impl Replica {
             let participant =
                 Participant::new(settings.raft.clone(), soundness, spec.assignment.clone(), recovered, rng);
             let is_resumed = |group: &RaftGroup| logs.iter().any(|log| log.state.identity == group.identity());
-            if participant.group().is_some_and(|group| is_resumed(group) || (logs.is_empty() && store == Store::Empty)) {
+            if participant.group().is_some_and(|group| is_resumed(group) || (logs.is_empty() && store == Store::Empty))
+            {
                 match contents.open_known(&home, &spec.config) {
                     Ok(()) => {}
                     Err(fault) if store != Store::Empty && contents::is_damage(&fault) => {
-                        tracing::warn!("JetStream stream '{} > {}' is damaged: {fault}", spec.account, spec.config.name);
+                        tracing::warn!(
+                            "JetStream stream '{} > {}' is damaged: {fault}",
+                            spec.account,
+                            spec.config.name
+                        );
                         contents = Contents::without_mark(replayable);
                         continue;
                     }
