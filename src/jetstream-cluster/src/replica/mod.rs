@@ -23,7 +23,7 @@ use raft_group::{
     Assignment, Body, HostEffect, HostInput, Liveness, Message, Participant, RaftGroup, RaftMessage, ReadId, Recovered,
     Refusal, Retention, ServerChange, ServerId, Soundness, Store, StoredLog,
 };
-use store::{Durability, Position, StoreDirectory, StreamStore};
+use store::{Durability, Position, StoreDirectory};
 
 use crate::{Applied, Leader, LocalFault, ReplicaHome};
 use contents::Contents;

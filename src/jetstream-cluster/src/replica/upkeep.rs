@@ -4,7 +4,6 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use clock::{Moment, Now};
-use store::StreamStore;
 
 use super::ending::Stage;
 use super::marks::CHECK_BYTES;
