@@ -95,11 +95,7 @@ impl Gateway {
             self.confirm(wire, batch);
             return Ok(());
         }
-        let ((user, pass), name, gateway) = (wire.url_login(), own.server_id.clone(), own.gateway.clone());
-        wire.send(
-            batch,
-            &PeerConnect { user, pass, tls_required: own.tls_required, name, gateway, ..PeerConnect::default() }.line(),
-        );
+        send_connect(wire, batch, &own);
         wire.send(batch, &own.line());
         wire.send_ping(batch);
         wire.view.gateways.iter().for_each(|gateways| gateways.add(&peer));
@@ -133,6 +129,15 @@ impl Gateway {
             gateways.remove(&exchange.peer);
         }
     }
+}
+
+/// Logs in on a gateway port.
+pub(crate) fn send_connect(wire: &Wire, batch: &mut Batch, own: &PeerInfo) {
+        let ((user, pass), name, gateway) = (wire.url_login(), own.server_id.clone(), own.gateway.clone());
+        wire.send(
+            batch,
+            &PeerConnect { user, pass, tls_required: own.tls_required, name, gateway, ..PeerConnect::default() }.line(),
+        );
 }
 
 /// The INFO with which the cluster `gateway` starts or ends the existing interest of an account.

@@ -6,6 +6,7 @@
 mod compression;
 mod credentials;
 mod exchange;
+mod frames;
 mod gateway;
 mod input_buffer;
 mod leafnode;

@@ -38,22 +38,7 @@ impl Route {
         if wire.dial.is_none() {
             return wire.send(batch, &PeerInfo { nonce: wire.nonce.clone(), ..info }.line());
         }
-        let (user, pass) = wire.url_login();
-        let PeerInfo { server_id: name, cluster, cluster_dynamic, headers, tls_required, .. } = info;
-        let connect = PeerConnect {
-            echo: true,
-            user,
-            pass,
-            tls_required,
-            headers,
-            name,
-            cluster,
-            cluster_dynamic,
-            lnoc: true,
-            ln: true,
-            ..PeerConnect::default()
-        };
-        wire.send(batch, &connect.line());
+        send_connect(wire, batch);
     }
 
     pub(crate) fn handle_connect(wire: &mut Wire, connect: &PeerConnect) -> Handled {
@@ -129,10 +114,6 @@ impl Route {
             &self.info,
             format!("Route connection created - Remote: {}", self.info.server_name),
         );
-        if self.info.jetstream {
-            let name = &self.info.server_name;
-            wire.log(LogLine::Error(format!("Server {name:?} has JetStream, but this server does not support it in a cluster; JetStream clients must connect to that server")));
-        }
     }
 
     fn handle_later_info(&mut self, wire: &mut Wire, batch: &mut Batch, mut info: PeerInfo) -> Handled {
@@ -201,6 +182,26 @@ impl Route {
     }
 }
 
+/// Logs in on a route port.
+pub(crate) fn send_connect(wire: &Wire, batch: &mut Batch) {
+        let (user, pass) = wire.url_login();
+        let PeerInfo { server_id: name, cluster, cluster_dynamic, headers, tls_required, .. } = wire.own_info();
+        let connect = PeerConnect {
+            echo: true,
+            user,
+            pass,
+            tls_required,
+            headers,
+            name,
+            cluster,
+            cluster_dynamic,
+            lnoc: true,
+            ln: true,
+            ..PeerConnect::default()
+        };
+        wire.send(batch, &connect.line());
+    }
+
 /// Checks that an INFO of the handshake comes from another server of this cluster.
 fn check_peer(wire: &mut Wire, info: &PeerInfo) -> Handled {
     wire.check_port(info)?;
@@ -221,6 +222,7 @@ fn check_peer(wire: &mut Wire, info: &PeerInfo) -> Handled {
         return Err(Failure::violation("The INFO of a route has no server_id"));
     }
     wire.check_name(info)?;
+    check_jetstream(wire, info)?;
     if info.cluster.is_empty() {
         return Ok(());
     }
@@ -232,6 +234,29 @@ fn check_peer(wire: &mut Wire, info: &PeerInfo) -> Handled {
         }
         (NameVerdict::Conflict, _) => Err(Failure { sent: String::new(), ..name_conflict(wire, &info.cluster) }),
     }
+}
+
+/// Checks that two servers with JetStream can share it. Otherwise both would respond to its requests.
+fn check_jetstream(wire: &Wire, info: &PeerInfo) -> Handled {
+    let (own, name) = (&wire.port().info, &info.server_name);
+    let text = if own.frames == 0 || !info.jetstream {
+        return Ok(());
+    } else if info.frames == 0 {
+        format!(
+            "Server {name:?} is a nats-server with JetStream, which cannot replicate with the nats-rs server {:?}; disable JetStream on one kind of server, or move all servers with 'nats-rs store adopt --cluster'",
+            own.server_name
+        )
+    } else if info.domain != own.domain {
+        format!(
+            "Server {name:?} has the JetStream domain {:?}, and {:?} has {:?}; give all servers of the cluster the same domain",
+            info.domain, own.server_name, own.domain
+        )
+    } else if wire.peering.read(|topology| topology.is_foreign(&info.server_id)) {
+        return Err(Failure::logged(ClosedReason::RouteRemoved, crate::frames::foreign_error(name)));
+    } else {
+        return Ok(());
+    };
+    Err(Failure { sent: text.clone(), ..Failure::logged(ClosedReason::ProtocolViolation, text) })
 }
 
 fn compare_name(wire: &mut Wire, name: &str, is_dynamic: bool) -> NameVerdict {

@@ -15,6 +15,8 @@ use crate::{compression, permission};
 
 /// The protocol between servers, with message traces.
 pub(crate) const PROTOCOL: i64 = 3;
+/// The version of the frames of replicated JetStream.
+const FRAMES_VERSION: u8 = 1;
 const AUTH_TIMEOUT: Duration = Duration::from_secs(2);
 /// How much longer than a TLS handshake a login may take by default.
 const TLS_EXTRA: Duration = Duration::from_secs(1);
@@ -319,6 +321,7 @@ fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &O
         jetstream: server.jetstream,
         domain: options.jetstream.domain.clone().unwrap_or_default(),
         implementation: server.implementation.clone(),
+        frames: if options.has_clustered_jetstream() && kind != PortKind::Leafnode { FRAMES_VERSION } else { 0 },
         ..PeerInfo::default()
     };
     match kind {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use clock::{Moment, Rng};
 use parking_lot::Mutex;
 use protocol::{ClosedReason, PeerInfo};
-use server_core::{AccountDirectory, BufferPool, Connection, ConnectionCommand, ConnectionId, Peer};
+use server_core::{AccountDirectory, BufferPool, Connection, ConnectionCommand, ConnectionId, FrameHost, Peer};
 
 use crate::s2::Compressor;
 use crate::settings::PeerSettings;
@@ -81,6 +81,13 @@ impl Peering {
     /// Notes that a connection could not be opened. Returns the number of the attempt if it should be logged.
     pub fn dial_failed(&self, dial: &Dial, cause: &str, now: Moment) -> Option<u64> {
         self.change(|topology| topology.dial_failed(dial.target, cause, now))
+    }
+
+    /// Tells replicated JetStream which servers are gone and which have yet to respond; after [`Self::poll_dials`].
+    pub fn inform(&self, host: &dyn FrameHost) {
+        let (refused, neighbours) = self.state.lock().topology.take_frame_news();
+        refused.iter().for_each(|server_id| host.handle_refused(server_id));
+        host.handle_neighbours(neighbours);
     }
 
     /// What clients learn of the cluster.

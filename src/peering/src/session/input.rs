@@ -3,11 +3,12 @@
 use std::sync::atomic::Ordering;
 
 use protocol::{
-    ClosedReason, DecoderLimits, Error, PeerConnect, PeerDecoded, PeerInfo, PeerInterest, PeerOp, decode_peer,
+    ClosedReason, DecoderLimits, Error, Front, PeerConnect, PeerDecoded, PeerInfo, PeerInterest, PeerOp, decode_frame, decode_peer,
 };
 use server_core::{Batch, InterestKey, LogLine, PeerContext, wire_trace};
 
 use super::{PeerSession, Role};
+use crate::frames::{CONTENT_BYTES_MAX, Frames};
 use crate::input_buffer::{InputBuffer, Progress};
 use crate::leafnode;
 use crate::s2::{Chunk, decode_chunk};
@@ -119,6 +120,19 @@ impl PeerSession {
         let (mut taken, was_compressed) = (0, self.wire.reads_chunks());
         while !self.wire.is_paused && self.wire.reads_chunks() == was_compressed {
             self.check_order(input.get(taken))?;
+            if let Role::Frames(frames) = &mut self.role
+                && frames.is_open()
+                && input.get(taken).is_none_or(|first| *first == b'N')
+            {
+                match decode_frame(&input[taken..], CONTENT_BYTES_MAX)? {
+                    Front::Partial { needed } => return Ok(Progress { taken, needed: Some(needed) }),
+                    Front::Op(frame, length) => {
+                        frames.handle_frame(&mut self.wire, batch, frame)?;
+                        taken += length;
+                    }
+                }
+                continue;
+            }
             match self.publish_messages(batch, input, &mut taken)? {
                 PeerDecoded::Partial { needed } => return Ok(Progress { taken, needed: Some(needed) }),
                 PeerDecoded::Op(operation, length) => {
@@ -152,7 +166,7 @@ impl PeerSession {
         let payload_max = match &self.role {
             _ if self.wire.exchange.is_none() => Some(0),
             Role::Leafnode(leafnode) => leafnode.payload_max(&self.wire),
-            Role::Route(_) | Role::Gateway(_) => None,
+            Role::Route(_) | Role::Gateway(_) | Role::Frames(_) => None,
         };
         let wire = &mut self.wire;
         let control_line_max = wire.view.settings.control_line_max.saturating_mul(CONTROL_LINE_FACTOR);
@@ -205,12 +219,27 @@ impl PeerSession {
             PeerOp::Pong => self.handle_pong(batch)?,
             PeerOp::Connect(json) => self.handle_connect(batch, PeerConnect::parse(json)?)?,
             PeerOp::Info(json) => match (&mut self.role, PeerInfo::parse(json)?) {
+                (Role::Frames(frames), info) => frames.handle_info(wire, batch, &self.published, &info)?,
+                (role @ (Role::Route(_) | Role::Gateway(_)), info)
+                    if !info.route_frames.is_empty()
+                        && wire.dial.is_none()
+                        && wire.compression.offered.is_none()
+                        && wire.exchange.is_none() =>
+                {
+                    let mut frames = Frames::default();
+                    let handled = frames.handle_info(wire, batch, &self.published, &info);
+                    *role = Role::Frames(frames);
+                    handled?;
+                }
                 (Role::Route(route), info) => route.handle_info(wire, batch, info)?,
                 (Role::Gateway(gateway), info) => gateway.handle_info(wire, batch, info)?,
                 (Role::Leafnode(leafnode), info) => leafnode.handle_info(wire, batch, info)?,
             },
             PeerOp::Err(text) => {
                 let text = String::from_utf8_lossy(&text[..text.len().min(1024)]);
+                if let Some(failure) = Frames::expected_error(&text).filter(|_| matches!(self.role, Role::Frames(_))) {
+                    return Err(failure);
+                }
                 let logged = format!(
                     "Error from the other server on the {} connection: {}",
                     wire.kind.name(),
@@ -262,7 +291,7 @@ impl PeerSession {
             Role::Route(_) if weight > 0 && !wire.settings.exports.allow_interest(interest.subject, None) => {
                 return Ok(());
             }
-            Role::Route(_) | Role::Gateway(_) => {}
+            Role::Route(_) | Role::Gateway(_) | Role::Frames(_) => {}
         }
         let account = exchange.account.as_ref().map_or(account, |bound| bound.name.as_str());
         if is_of_leafnode && weight == 0 && origin.is_empty() {

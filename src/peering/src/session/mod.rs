@@ -14,6 +14,7 @@ use protocol::{ClosedReason, PeerConnect, PeerGrammar, ServerError};
 use server_core::{Batch, Connection, ConnectionCommand, LogLine, Published, SessionOutput};
 
 use crate::credentials::Credentials;
+use crate::frames::{self, Frames};
 use crate::gateway::Gateway;
 use crate::leafnode::Leafnode;
 use crate::probation::Probation;
@@ -57,9 +58,10 @@ enum Role {
     Route(Route),
     Gateway(Gateway),
     Leafnode(Box<Leafnode>),
+    Frames(Frames),
 }
 
-/// The session of a route, a gateway connection or a leafnode connection.
+/// The session of a route, a gateway connection, a leafnode connection, or a connection for the frames of JetStream.
 #[derive(Debug)]
 pub struct PeerSession {
     published: Arc<Published>,
@@ -93,6 +95,7 @@ impl PeerSession {
         let role = match (kind, dial.as_ref().map(|dial| &dial.purpose)) {
             (_, Some(Purpose::Gateway(name))) => Role::Gateway(Gateway::to(name)),
             (_, Some(Purpose::Leafnode(remote))) => Role::Leafnode(Box::new(Leafnode::to(remote, credentials))),
+            (_, Some(Purpose::Frames { .. })) => Role::Frames(Frames::default()),
             (PortKind::Route, _) => Role::Route(Route::default()),
             (PortKind::Gateway, _) => Role::Gateway(Gateway::default()),
             (PortKind::Leafnode, _) => Role::Leafnode(Box::default()),
@@ -174,6 +177,9 @@ impl PeerSession {
     /// How long a write may take, and whether a peer that takes some bytes gets that time again.
     #[must_use]
     pub fn write_policy(&self) -> (Duration, bool) {
+        if matches!(self.role, Role::Frames(_)) {
+            return (frames::SILENCE_MAX, true);
+        }
         (self.wire.port().write_deadline, self.wire.port().retries_slow_writes)
     }
 
@@ -211,6 +217,7 @@ impl PeerSession {
             Role::Route(route) => route.greet(&self.wire, batch),
             Role::Gateway(_) => Gateway::greet(&self.wire, batch),
             Role::Leafnode(_) => Leafnode::greet(&self.wire, batch),
+            Role::Frames(_) => Frames::greet(&self.wire, batch),
         }
     }
 
@@ -219,7 +226,7 @@ impl PeerSession {
         let timeout = match self.dial().map(|dial| &dial.purpose) {
             None => self.wire.port().auth_timeout,
             Some(Purpose::Leafnode(remote)) => remote.timeouts.0,
-            Some(Purpose::Route { .. } | Purpose::Gateway(_)) => HANDSHAKE_TIMEOUT,
+            Some(Purpose::Route { .. } | Purpose::Gateway(_) | Purpose::Frames { .. }) => HANDSHAKE_TIMEOUT,
         };
         self.wire.timers = Timers { handshake_until: Some(now + timeout), ping_sent: now, ..Timers::default() };
     }
@@ -237,6 +244,9 @@ impl PeerSession {
     pub fn handle_bytes(&mut self, batch: &mut Batch, bytes: &[u8]) {
         if self.published.generation() != self.view_generation {
             self.refresh(batch);
+        }
+        if let Role::Frames(frames) = &mut self.role {
+            frames.handle_traffic(batch);
         }
         self.take_input(batch, bytes);
         // Much interest may precede the response that confirms a connection.
@@ -311,6 +321,7 @@ impl PeerSession {
             Role::Route(_) => Route::handle_connect(wire, connect),
             Role::Gateway(gateway) => gateway.handle_connect(wire, connect),
             Role::Leafnode(leafnode) => leafnode.handle_connect(wire, batch, connect, grant),
+            Role::Frames(_) => Ok(()),
         }
     }
 
@@ -323,7 +334,7 @@ impl PeerSession {
         match &self.role {
             Role::Route(route) if !wire.is_confirmed => route.confirm(wire, batch),
             Role::Gateway(gateway) if !wire.is_confirmed => gateway.confirm(wire, batch),
-            Role::Route(_) | Role::Gateway(_) | Role::Leafnode(_) => {}
+            Role::Route(_) | Role::Gateway(_) | Role::Leafnode(_) | Role::Frames(_) => {}
         }
         self.follow_compression()
     }
@@ -331,7 +342,7 @@ impl PeerSession {
     fn compression_mode(&self) -> Option<&options::Compression> {
         match &self.role {
             Role::Route(_) => Some(&self.wire.settings.options.cluster.compression),
-            Role::Gateway(_) => None,
+            Role::Gateway(_) | Role::Frames(_) => None,
             Role::Leafnode(leafnode) => leafnode.compression(&self.wire),
         }
     }
@@ -385,6 +396,7 @@ impl PeerSession {
             Role::Route(route) => route.refresh(wire, batch)?,
             Role::Gateway(_) => Gateway::refresh(wire, batch),
             Role::Leafnode(leafnode) => leafnode.refresh(wire, batch)?,
+            Role::Frames(_) => {}
         }
         if Arc::ptr_eq(&old, &wire.settings) {
             return Ok(());
@@ -402,9 +414,10 @@ impl PeerSession {
     pub fn next_deadline(&self) -> Option<Moment> {
         let announce_at =
             self.wire.exchange.as_ref().filter(|exchange| !exchange.announcing.is_complete()).map(|_| self.announce_at);
+        let frames = if let Role::Frames(frames) = &self.role { frames.next_deadline() } else { None };
         [self.wire.timers.handshake_until, self.wire.timers.ping_at, announce_at, self.login.expires_at]
             .into_iter()
-            .chain([self.wire.probation.next_deadline()])
+            .chain([self.wire.probation.next_deadline(), frames])
             .flatten()
             .min()
             .filter(|_| self.failure.is_none())
@@ -432,6 +445,10 @@ impl PeerSession {
                 )
             };
             return self.fail(batch, failure);
+        }
+        if let Role::Frames(frames) = &mut self.role {
+            let handled = frames.handle_deadline(&mut self.wire, batch);
+            return self.settle(batch, handled);
         }
         let Some(exchange) = self.wire.exchange.as_mut().filter(|_| self.failure.is_none()) else { return };
         exchange.announcing.proceed(batch);
@@ -484,10 +501,15 @@ impl PeerSession {
         let wire = &mut self.wire;
         wire.is_paused = true;
         wire.peering.set_connection(&wire.connection, None);
+        // First, so that JetStream knows of the end before it learns that the next attempt has failed.
+        if let Role::Frames(frames) = &mut self.role {
+            frames.handle_closed();
+        }
         let delay = self.failure.as_ref().and_then(|failure| failure.retry_delay);
         wire.peering.change(|topology| topology.closed(wire.connection.id, delay, batch.now.mono));
         match self.role {
             Role::Route(_) => {}
+            Role::Frames(_) => return LogLine::Debug(format!("JetStream connection closed: {reason}")),
             Role::Gateway(_) => Gateway::handle_closed(wire),
             Role::Leafnode(_) => Leafnode::handle_closed(wire),
         }
@@ -510,7 +532,7 @@ impl PeerSession {
     pub fn remove_interest(&mut self, batch: &mut Batch) -> bool {
         match (&mut self.role, &mut self.wire.exchange) {
             (Role::Leafnode(leafnode), _) => leafnode.remove_page(batch),
-            (Role::Route(_) | Role::Gateway(_), exchange) => {
+            (Role::Route(_) | Role::Gateway(_) | Role::Frames(_), exchange) => {
                 exchange.as_mut().is_some_and(|exchange| exchange.interest.remove_page(batch))
             }
         }

@@ -3,6 +3,7 @@
 //! A [`Target`] is a server, cluster or hub that this server solicits. Nothing schedules single connections:
 //! [`Topology::poll_dials`] compares what exists with what should, so no order of events can leave one out.
 
+mod frames;
 mod gateways;
 mod leafnodes;
 mod routes;
@@ -18,6 +19,7 @@ use server_core::ConnectionId;
 
 use crate::settings::{PeerSettings, PortKind, configured_cluster_name};
 
+use frames::{FRAMES_RETRY_DELAY, FrameLinks};
 use leafnodes::AcceptedLeafnode;
 pub(crate) use leafnodes::{LeafnodeKey, Replaced};
 use routes::Server;
@@ -32,6 +34,8 @@ const RETRY_DELAY_MAX: Duration = Duration::from_secs(30);
 const JITTER_MILLIS: u64 = 100;
 /// Handshakes with a gossiped server that may fail beyond `connect_retries`; they do when both sides connect at once.
 const HANDSHAKE_RETRIES: u64 = 3;
+/// The one failed attempt at a connection for frames that is logged.
+const FRAMES_ATTEMPT_LOGGED: u64 = 20;
 /// Servers and clusters that gossip may add.
 const TARGETS_MAX: usize = 4096;
 
@@ -71,6 +75,7 @@ pub(crate) struct Topology {
     servers: BTreeMap<String, Server>,
     inbound_gateways: BTreeSet<ConnectionId>,
     accepted_leafnodes: BTreeMap<ConnectionId, AcceptedLeafnode>,
+    frames: FrameLinks,
     rng: Rng,
 }
 
@@ -91,6 +96,7 @@ impl Topology {
             servers: BTreeMap::new(),
             inbound_gateways: BTreeSet::new(),
             accepted_leafnodes: BTreeMap::new(),
+            frames: FrameLinks::default(),
             rng,
         };
         topology.configure(settings);
@@ -160,6 +166,7 @@ impl Topology {
 
     /// The connections to open now, and when the next one is due.
     pub(crate) fn poll_dials(&mut self, now: Moment) -> (Vec<Dial>, Option<Moment>) {
+        self.follow_frames(now);
         let idle = self.targets.iter().filter(|(_, target)| !target.is_busy);
         let wanted = idle.filter_map(|(id, target)| Some((target.due, self.dial_for(*id, target)?)));
         let (due, later): (Vec<_>, Vec<_>) = wanted.partition(|(due, _)| *due <= now);
@@ -178,6 +185,7 @@ impl Topology {
             Goal::Route(route) => self.route_dial(id, target, route),
             Goal::Gateway(name) => self.gateway_dial(id, target, name),
             Goal::Leafnode(remote) => self.leafnode_dial(id, target, remote),
+            Goal::Frames(goal) => self.frames_dial(id, target, goal),
         }
     }
 
@@ -192,7 +200,7 @@ impl Topology {
         (target.failures, target.was_connected) = (0, true);
         target.logged.clear();
         // A server needs further routes; a cluster or hub stays busy with its one connection.
-        if matches!(target.goal, Goal::Route(_)) {
+        if matches!(target.goal, Goal::Route(_) | Goal::Frames(_)) {
             (target.is_busy, target.connection) = (false, None);
         }
     }
@@ -203,7 +211,9 @@ impl Topology {
         let attempt = target.failures + 1;
         let every = if target.was_connected { limits.reconnect_error_reports } else { limits.connect_error_reports };
         let is_own = matches!(&target.goal, Goal::Route(route) if !route.own_addresses.is_empty());
-        let is_logged = !is_own && (target.is_new_cause(cause) || every > 1 && attempt % every == 0);
+        // The route or gateway reports a server that is gone. This is about one that has routes, but can't be reached.
+        let is_early = matches!(target.goal, Goal::Frames(_)) && attempt != FRAMES_ATTEMPT_LOGGED;
+        let is_logged = !is_own && !is_early && (target.is_new_cause(cause) || every > 1 && attempt % every == 0);
         self.retry(id, 0, None, now);
         is_logged.then_some(attempt)
     }
@@ -213,6 +223,7 @@ impl Topology {
         self.inbound_gateways.remove(&connection);
         self.accepted_leafnodes.remove(&connection);
         self.route_closed(connection, now);
+        self.frames_closed(connection, delay, now);
         if let Some((id, _)) = self.targets.iter().find(|(_, target)| target.connection == Some(connection)) {
             self.retry(*id, HANDSHAKE_RETRIES, delay, now);
         }
@@ -241,6 +252,13 @@ impl Topology {
                 )
             }
             Goal::Leafnode(_) => (options.leafnodes.reconnect_interval, false, 0, true),
+            Goal::Frames(goal) => {
+                // A delay is given if the other server has responded.
+                if delay.is_none() {
+                    self.frames.note_failure(goal);
+                }
+                (if target.failures < FRAMES_ATTEMPT_LOGGED { FRAMES_RETRY_DELAY } else { RETRY_DELAY }, false, 0, true)
+            }
         };
         let backoff = (RETRY_DELAY * (1 << target.failures.min(5))).min(RETRY_DELAY_MAX);
         target.due = now

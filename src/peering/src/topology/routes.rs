@@ -201,7 +201,7 @@ impl Topology {
     ) -> Result<Slot, RouteRefusal> {
         let (account, gossip_mode) = match dial.map(|dial| &dial.purpose) {
             Some(Purpose::Route { account, gossip_mode }) => (account, *gossip_mode),
-            Some(Purpose::Gateway(_) | Purpose::Leafnode(_)) | None => (&info.route_account, info.gossip_mode),
+            Some(Purpose::Gateway(_) | Purpose::Leafnode(_) | Purpose::Frames { .. }) | None => (&info.route_account, info.gossip_mode),
         };
         if let Some(server) = self.servers.get_mut(&info.server_id) {
             server.info.route_pool_size = info.route_pool_size;
@@ -373,7 +373,7 @@ impl Topology {
         self.send(leafnodes, &self.info(PortKind::Leafnode));
     }
 
-    fn close_routes(&mut self, reason: ClosedReason, is_closed: impl Fn(&str, &Slot) -> bool) {
+    pub(super) fn close_routes(&mut self, reason: ClosedReason, is_closed: impl Fn(&str, &Slot) -> bool) {
         for (id, server) in &self.servers {
             self.effects.extend(
                 server
@@ -385,7 +385,7 @@ impl Topology {
         }
     }
 
-    fn route_targets(&self) -> impl Iterator<Item = (&Target, &RouteGoal)> {
+    pub(super) fn route_targets(&self) -> impl Iterator<Item = (&Target, &RouteGoal)> {
         self.targets
             .values()
             .filter_map(|target| if let Goal::Route(route) = &target.goal { Some((target, route)) } else { None })

@@ -9,6 +9,7 @@ use clock::Moment;
 use options::{PeerAuthOptions, RemoteLeafOptions, ServerUrl, TlsOptions};
 use server_core::ConnectionId;
 
+use super::frames::FramesGoal;
 use crate::settings::PortKind;
 
 /// How long the TCP connection of a route or gateway may take.
@@ -55,6 +56,13 @@ pub enum Purpose {
     Gateway(String),
     /// A leafnode remote.
     Leafnode(Arc<RemoteLeafOptions>),
+    /// A connection for the frames of replicated JetStream.
+    Frames {
+        /// Whether it is the one for catch-up.
+        is_bulk: bool,
+        /// The cluster of the other server, unless it is this one.
+        gateway: Option<String>,
+    },
 }
 
 impl Dial {
@@ -62,8 +70,8 @@ impl Dial {
     #[must_use]
     pub fn kind(&self) -> PortKind {
         match self.purpose {
-            Purpose::Route { .. } => PortKind::Route,
-            Purpose::Gateway(_) => PortKind::Gateway,
+            Purpose::Route { .. } | Purpose::Frames { gateway: None, .. } => PortKind::Route,
+            Purpose::Gateway(_) | Purpose::Frames { gateway: Some(_), .. } => PortKind::Gateway,
             Purpose::Leafnode(_) => PortKind::Leafnode,
         }
     }
@@ -88,6 +96,7 @@ pub(super) enum Goal {
     Route(RouteGoal),
     Gateway(String),
     Leafnode(Arc<RemoteLeafOptions>),
+    Frames(FramesGoal),
 }
 
 /// What is known of the server behind the URL of a route.

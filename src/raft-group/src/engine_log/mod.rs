@@ -156,6 +156,12 @@ impl EngineLog {
         self.engine.get_used_size() as u64
     }
 
+    /// Returns the state of one log.
+    #[must_use]
+    pub fn state(&self, peer: PeerId) -> Option<LogState> {
+        decode_all(&self.engine.get(peer.0, STATE_KEY)?, LogState::read).ok()
+    }
+
     /// Whether [`Self::purge`] has something to do.
     #[must_use]
     pub fn needs_purge(&self) -> bool {
@@ -282,8 +288,7 @@ impl RaftLog for EngineLog {
     fn states(&self) -> Vec<LogState> {
         let mut regions = self.engine.raft_groups();
         regions.sort_unstable();
-        let state = |region| decode_all(&self.engine.get(region, STATE_KEY)?, LogState::read).ok();
-        regions.into_iter().filter_map(state).collect()
+        regions.into_iter().filter_map(|region| self.state(PeerId(region))).collect()
     }
 
     fn synced_position(&self) -> u64 {

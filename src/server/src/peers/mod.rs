@@ -25,6 +25,8 @@ pub(crate) async fn follow_topology(shared: Arc<Shared>, threads: Arc<[NetworkTh
             shared.registry.open().iter().for_each(|connection| connection.send(ConnectionCommand::SendInfo));
         }
         let (dials, next) = shared.peering.poll_dials(shared.clock.mono());
+        let frame_host = shared.published.frame_host.lock().clone();
+        frame_host.into_iter().for_each(|host| shared.peering.inform(&*host));
         for dial in dials {
             threads::tasks::spawn_local("solicit", solicit::solicit(Arc::clone(&shared), Arc::clone(&threads), dial));
         }

@@ -38,6 +38,7 @@ fn report(shared: &Shared, dial: &Dial, cause: &str) {
         Purpose::Route { .. } => "to route".to_owned(),
         Purpose::Gateway(name) => format!("to gateway {name:?}"),
         Purpose::Leafnode(_) => "as leafnode to remote server".to_owned(),
+        Purpose::Frames { .. } => "to a JetStream server".to_owned(),
     };
     match shared.peering.dial_failed(dial, cause, shared.clock.mono()) {
         Some(attempt) => tracing::error!("Error trying to connect {what} (attempt {attempt}): {cause}"),

@@ -1,0 +1,144 @@
+//! The sending side of the connections to other servers.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use arc_swap::ArcSwap;
+use parking_lot::Mutex;
+use protocol::{ClosedReason, Frame};
+use raft_group::{FRAME_KIND, FrameContent, Item, Lane, ServerId, StreamId};
+use server_core::{Batch, BufferPool, ConnectionCommand, FrameLink, Owner};
+
+/// While more bytes wait for a server, appends to it are dropped.
+const CONGESTION_BYTES: usize = 16 << 20;
+
+/// One connection. The items of all groups that run in one batch become one frame, and one write.
+#[derive(Debug)]
+pub(super) struct Link {
+    pub(super) peer: FrameLink,
+    frame: Mutex<OpenFrame>,
+    /// Cleared when the connection is closed or replaced; what still arrives on it is dropped.
+    is_open: AtomicBool,
+    is_foreign: AtomicBool,
+}
+
+#[derive(Debug, Default)]
+struct OpenFrame {
+    content: FrameContent,
+    line: Vec<u8>,
+    /// The batch that has last listed the link.
+    batch: Option<u64>,
+}
+
+impl Link {
+    pub(super) fn new(peer: FrameLink) -> Self {
+        Self { peer, frame: Mutex::default(), is_open: AtomicBool::new(true), is_foreign: AtomicBool::new(false) }
+    }
+
+    pub(super) fn lane(&self) -> Lane {
+        if self.peer.is_bulk { Lane::Bulk } else { Lane::Log }
+    }
+
+    pub(super) fn is_open(&self) -> bool {
+        self.is_open.load(Ordering::Acquire)
+    }
+
+    pub(super) fn is_foreign(&self) -> bool {
+        self.is_foreign.load(Ordering::Acquire)
+    }
+
+    pub(super) fn set_foreign(&self, is_foreign: bool) {
+        self.is_foreign.store(is_foreign, Ordering::Release);
+    }
+
+    /// Whether the item may pass, in either direction. The numbers of groups mean nothing in another cluster.
+    pub(super) fn carries(&self, item: &Item) -> bool {
+        !self.is_foreign() || matches!(item, Item::Hello(_) | Item::Note(Some(StreamId::META), _))
+    }
+
+    pub(super) fn is_congested(&self) -> bool {
+        self.peer.connection.outbound.pending_bytes() > CONGESTION_BYTES
+    }
+
+    /// Adds an item to the frame that leaves when the batch is flushed.
+    pub(super) fn send(self: &Arc<Self>, item: &Item, batch: &mut Batch) {
+        let mut frame = self.frame.lock();
+        frame.content.push(item);
+        if frame.content.is_full() {
+            self.finish(&mut frame, &mut batch.pool);
+            drop(frame);
+            self.peer.connection.outbound.flush(&mut batch.pool);
+        } else if frame.batch.replace(batch.number()) != Some(batch.number()) {
+            batch.touch_owner_last(Arc::clone(self) as _);
+        }
+    }
+
+    /// Sends an item at once, for callers without a batch.
+    pub(super) fn send_now(&self, item: &Item) {
+        let (mut frame, mut pool) = (self.frame.lock(), BufferPool::default());
+        frame.content.push(item);
+        self.finish(&mut frame, &mut pool);
+        drop(frame);
+        self.peer.connection.outbound.flush(&mut pool);
+    }
+
+    /// Appends the frame under its lock, so that frames keep their order.
+    fn finish(&self, OpenFrame { content, line, .. }: &mut OpenFrame, pool: &mut BufferPool) {
+        content.finish(|content| {
+            line.clear();
+            Frame { kind: FRAME_KIND, content }.write_line(line);
+            self.peer.connection.outbound.append_protocol_parts(&[line, content], 0, pool);
+        });
+    }
+
+    pub(super) fn close(&self, reason: ClosedReason) {
+        if self.is_open.swap(false, Ordering::AcqRel) {
+            self.peer.connection.send(ConnectionCommand::Close(reason));
+        }
+    }
+}
+
+impl Owner for Link {
+    fn run(&self, batch: &mut Batch) {
+        let mut frame = self.frame.lock();
+        frame.batch = None;
+        self.finish(&mut frame, &mut batch.pool);
+        drop(frame);
+        self.peer.connection.outbound.flush(&mut batch.pool);
+    }
+}
+
+/// The current links. Senders read them without a lock; changes are made under the lock of the servers.
+#[derive(Debug, Default)]
+pub(super) struct Links(ArcSwap<BTreeMap<(ServerId, Lane), Arc<Link>>>);
+
+impl Links {
+    pub(super) fn get(&self, server: ServerId, lane: Lane) -> Option<Arc<Link>> {
+        self.0.load().get(&(server, lane)).cloned()
+    }
+
+    /// Calls `act` with the link for the log of each server of this cluster.
+    pub(super) fn for_each_member(&self, mut act: impl FnMut(ServerId, &Arc<Link>)) {
+        for ((server, lane), link) in self.0.load().iter() {
+            if *lane == Lane::Log && !link.is_foreign() {
+                act(*server, link);
+            }
+        }
+    }
+
+    /// Replaces or removes a link, and closes the old one.
+    pub(super) fn set(&self, server: ServerId, lane: Lane, link: Option<Arc<Link>>) {
+        let mut links = BTreeMap::clone(&self.0.load());
+        let old = match link {
+            Some(link) => links.insert((server, lane), link),
+            None => links.remove(&(server, lane)),
+        };
+        self.0.store(Arc::new(links));
+        old.iter().for_each(|old| old.close(ClosedReason::DuplicateRoute));
+    }
+
+    pub(super) fn close_all(&self) {
+        self.0.swap(Arc::default()).values().for_each(|link| link.close(ClosedReason::ServerShutdown));
+    }
+}

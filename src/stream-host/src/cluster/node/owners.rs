@@ -1,0 +1,241 @@
+//! The owners of this server's groups: which inputs reach them, and what becomes of their effects.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use clock::Moment;
+use parking_lot::{Mutex, RwLock};
+use raft_group::{
+    Body, Fact, HostEffect, HostInput, Item, Lane, LogChange, Message, RaftLog, RaftMessage, ServerChange, ServerId, StreamId,
+};
+use server_core::Batch;
+
+use super::Node;
+
+/// How long a request waits for the owner or the leader that it is meant for.
+const EARLY_PERIOD: Duration = Duration::from_secs(2);
+
+/// Requests that wait; further ones are dropped, and their senders repeat them.
+const EARLY_MAX: usize = 8192;
+
+/// The owner of a participant.
+pub(crate) trait GroupOwner: Send + Sync {
+    /// Puts an input into the inbox, and lists the owner in the batch. It never waits, and does not call the node.
+    fn receive(self: Arc<Self>, input: HostInput, batch: &mut Batch);
+}
+
+/// Where the log of a group is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum LogKind {
+    /// In the log that all groups share.
+    Disk,
+    /// In memory.
+    Memory,
+}
+
+#[derive(Default)]
+pub(super) struct Owners {
+    registered: RwLock<HashMap<StreamId, Weak<dyn GroupOwner>>>,
+    /// The latest request of each server that has overtaken the meta log. A repetition would delay a new stream.
+    early: Mutex<BTreeMap<(StreamId, ServerId), (Moment, Message)>>,
+}
+
+impl Owners {
+    pub(super) fn get(&self, stream: StreamId) -> Option<Arc<dyn GroupOwner>> {
+        self.registered.read().get(&stream)?.upgrade()
+    }
+
+    pub(super) fn all(&self) -> Vec<Arc<dyn GroupOwner>> {
+        self.registered.read().values().filter_map(Weak::upgrade).collect()
+    }
+
+    pub(super) fn drop_expired(&self, now: Moment) {
+        self.early.lock().retain(|_, (arrived, _)| now < *arrived + EARLY_PERIOD);
+    }
+
+    fn keep_early(&self, stream: StreamId, from: ServerId, message: Message, now: Moment) {
+        let mut early = self.early.lock();
+        // An older request must not follow the newer one that is dropped.
+        if early.remove(&(stream, from)).is_some() || early.len() < EARLY_MAX {
+            early.insert((stream, from), (now, message));
+        }
+    }
+
+    /// Delivers the requests to join, or the others.
+    fn deliver_early(&self, stream: StreamId, joins: bool, batch: &mut Batch) {
+        let Some(owner) = self.get(stream) else { return };
+        let range = (stream, ServerId(0))..=(stream, ServerId(u64::MAX));
+        let mut early = self.early.lock();
+        for ((_, from), (_, message)) in early.extract_if(range, |_, (_, it)| matches!(it, Message::Join { .. }) == joins) {
+            Arc::clone(&owner).receive(HostInput::Message(from, message), batch);
+        }
+    }
+}
+
+/// The connection of an owner to the node. Dropping it ends that, and the group's leadership.
+pub(crate) struct Registration {
+    node: Arc<Node>,
+    stream: StreamId,
+    kind: LogKind,
+    owner: Weak<dyn GroupOwner>,
+}
+
+impl std::fmt::Debug for Registration {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Registration").field("stream", &self.stream).finish_non_exhaustive()
+    }
+}
+
+impl Node {
+    /// Passes the inputs for a stream to `owner` from now on, in place of any earlier owner.
+    pub(crate) fn register(
+        self: &Arc<Self>,
+        stream: StreamId,
+        kind: LogKind,
+        owner: Weak<dyn GroupOwner>,
+        batch: &mut Batch,
+    ) -> Registration {
+        if self.owners.registered.write().insert(stream, Weak::clone(&owner)).is_some() {
+            self.resign(stream);
+        }
+        if self.has_failed() {
+            self.tell(stream, HostInput::LogFailed, batch);
+        }
+        self.owners.deliver_early(stream, false, batch);
+        Registration { node: Arc::clone(self), stream, kind, owner }
+    }
+
+    pub(super) fn tell(&self, stream: StreamId, input: HostInput, batch: &mut Batch) {
+        if let Some(owner) = self.owners.get(stream) {
+            owner.receive(input, batch);
+        }
+    }
+
+    /// Passes an item of this or another server to the owner or the listener that it is for.
+    pub(super) fn deliver(&self, from: ServerId, item: Item, batch: &mut Batch) {
+        match item {
+            Item::Message(stream, message) => self.deliver_message(from, stream, message, batch),
+            Item::Note(Some(stream), note) => self.tell(stream, HostInput::Note(from, note), batch),
+            Item::Note(None, note) => self.listener().into_iter().for_each(|it| it.handle_note(from, note.clone(), batch)),
+            Item::Report(stream, report) => {
+                if let Some(listener) = self.listener() {
+                    listener.handle_report(from, stream, report, batch);
+                }
+            }
+            Item::Leaders(leaders) => self.handle_leaders(from, leaders, batch),
+            Item::Hello(_) | Item::Pulse(_) => {}
+        }
+    }
+
+    fn deliver_message(&self, from: ServerId, stream: StreamId, message: Message, batch: &mut Batch) {
+        let owner = self.owners.get(stream);
+        match &message {
+            Message::Join { .. } if self.leader_of(stream).is_none() => {
+                self.owners.keep_early(stream, from, message.clone(), batch.now.mono);
+            }
+            Message::Query { .. } if owner.is_none() => {
+                self.owners.keep_early(stream, from, message.clone(), batch.now.mono);
+            }
+            // The replica lags until there is space again. A write that fails would stop all groups until a restart.
+            Message::Raft(RaftMessage { body: Body::Append { entries, .. }, .. })
+                if self.logs.is_exhausted.load(Ordering::Relaxed) && !entries.is_empty() && stream != StreamId::META =>
+            {
+                return;
+            }
+            Message::Raft(_) | Message::Join { .. } | Message::Absent { .. } | Message::Query { .. } => {}
+        }
+        if let Some(owner) = owner {
+            owner.receive(HostInput::Message(from, message), batch);
+        }
+    }
+
+    /// Returns false if there is no link for the item.
+    pub(super) fn send(&self, to: ServerId, lane: Lane, item: Item, batch: &mut Batch) -> bool {
+        if to == self.id {
+            self.deliver(to, item, batch);
+            return true;
+        }
+        let Some(link) = self.links.get(to, lane).filter(|link| link.carries(&item)) else { return false };
+        if let Item::Message(stream, message) = &item
+            && message.is_droppable()
+            && link.is_congested()
+        {
+            self.tell(*stream, HostInput::Server(ServerChange::Congested(to)), batch);
+        } else {
+            link.send(&item, batch);
+        }
+        true
+    }
+}
+
+impl Registration {
+    /// Performs an effect. Frames and writes leave when the batch is flushed; only [`HostEffect::Record`] waits.
+    ///
+    /// It may call [`GroupOwner::receive`] of the same owner.
+    pub(crate) fn perform(&self, effect: HostEffect, batch: &mut Batch) {
+        let (node, stream) = (&*self.node, self.stream);
+        if node.has_failed() {
+            return;
+        }
+        match effect {
+            HostEffect::Send(to, message) => _ = node.send(to, Lane::Log, Item::Message(stream, message), batch),
+            HostEffect::Note(to, lane, note) => _ = node.send(to, lane, Item::Note(Some(stream), note), batch),
+            HostEffect::Report(to, report) => _ = node.send(to, Lane::Log, Item::Report(stream, report), batch),
+            HostEffect::Log(change) => match self.kind {
+                LogKind::Disk => node.logs.disk.submit(change, Some(Weak::clone(&self.owner)), batch),
+                LogKind::Memory => self.write_in_memory(change, batch),
+            },
+            HostEffect::Read(read) => match self.kind {
+                LogKind::Disk => node.workers.read(read, Weak::clone(&self.owner)),
+                LogKind::Memory => self.receive(HostInput::Read(read, node.logs.memory.read(&read)), batch),
+            },
+            HostEffect::Announce(leadership) => {
+                node.announce(leadership, batch);
+                if leadership.leads {
+                    node.owners.deliver_early(stream, true, batch);
+                }
+            }
+            HostEffect::Record(fact) => self.record(fact),
+        }
+    }
+
+    /// Has the files of the log rewritten soon, so that none holds the bytes of compacted entries.
+    pub(crate) fn erase_compacted(&self) {
+        if self.kind == LogKind::Disk {
+            self.node.workers.erase_compacted();
+        }
+    }
+
+    fn receive(&self, input: HostInput, batch: &mut Batch) {
+        if let Some(owner) = self.owner.upgrade() {
+            owner.receive(input, batch);
+        }
+    }
+
+    fn write_in_memory(&self, change: LogChange, batch: &mut Batch) {
+        // Only a simulated log fails.
+        if self.node.logs.memory.write(std::slice::from_ref(&change)).is_ok()
+            && let LogChange::Write(write) = change
+        {
+            self.receive(HostInput::Written(write.state.identity.peer, write.number), batch);
+        }
+    }
+
+    fn record(&self, fact: Fact) {
+        let recorded = self.node.soundness.lock().record(&[fact]);
+        recorded.unwrap_or_else(|error| self.node.fail(&error));
+    }
+}
+
+impl Drop for Registration {
+    fn drop(&mut self) {
+        let mut registered = self.node.owners.registered.write();
+        if registered.get(&self.stream).is_some_and(|owner| Weak::ptr_eq(owner, &self.owner)) {
+            registered.remove(&self.stream);
+            drop(registered);
+            self.node.resign(self.stream);
+        }
+    }
+}

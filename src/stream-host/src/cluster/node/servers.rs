@@ -1,0 +1,389 @@
+//! The other servers: who they are, their links, their pulses, and when they are gone.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::{Moment, Now};
+use protocol::ClosedReason;
+use raft_group::{
+    Boot, Evidence, Figures, Fitness, Hello, HostInput, Item, Lane, Liveness, Pulse, RaftLog, ServerChange, ServerId,
+};
+use server_core::Neighbours;
+
+use super::Node;
+use super::link::Link;
+
+/// Servers that are remembered. Beyond that, those without a link are forgotten.
+const SERVERS_MAX: usize = 4096;
+
+/// What is known of a server with JetStream.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ServerState {
+    pub(crate) id: ServerId,
+    pub(crate) boot: Boot,
+    pub(crate) name: String,
+    /// The `server_id` in its INFO, which changes with each start.
+    pub(crate) nats_id: String,
+    /// The name of its cluster.
+    pub(crate) cluster: String,
+    pub(crate) tags: Vec<String>,
+    /// The highest level of entries that it can apply.
+    pub(crate) level: u8,
+    pub(crate) cluster_id: Option<u64>,
+    /// It belongs to another JetStream cluster.
+    pub(crate) is_foreign: bool,
+    /// Its connection for the log is open.
+    pub(crate) is_linked: bool,
+    pub(crate) is_draining: bool,
+    /// It should lead no group.
+    pub(crate) is_reluctant: bool,
+    pub(crate) lacks_space: bool,
+    /// Its log has failed; it counts as gone.
+    pub(crate) has_failed: bool,
+    pub(crate) free_bytes: u64,
+    pub(crate) sync_latency: Duration,
+    /// By how much its clock is ahead of this server's.
+    pub(crate) clock_offset_nanos: i64,
+    /// What it has passed to [`Node::set_usage`].
+    pub(crate) usage: Bytes,
+}
+
+impl ServerState {
+    fn take_hello(&mut self, hello: Hello) {
+        let Hello { server, boot, level, cluster_id, tags } = hello;
+        (self.id, self.boot, self.level, self.cluster_id, self.tags) = (server, boot, level, cluster_id, tags);
+    }
+
+    /// Returns whether anything has changed that is more than a measurement.
+    fn take_figures(&mut self, figures: Figures) -> bool {
+        let flags = |it: &Self| (it.is_draining, it.is_reluctant, it.lacks_space, it.has_failed);
+        let before = flags(self);
+        (self.is_draining, self.has_failed) = (figures.is_draining, figures.has_failed);
+        (self.is_reluctant, self.lacks_space) = (figures.fitness.is_reluctant, figures.fitness.lacks_space);
+        (self.free_bytes, self.sync_latency) = (figures.free_bytes, figures.sync_latency);
+        if let Some(usage) = figures.usage {
+            self.usage = usage;
+        }
+        before != flags(self)
+    }
+}
+
+pub(super) struct Servers {
+    hello: Hello,
+    /// The figures of this server's last pulse.
+    figures: Figures,
+    usage: Bytes,
+    has_new_usage: bool,
+    liveness: Liveness,
+    others: BTreeMap<ServerId, Other>,
+    /// `None` until the task that connects to other servers has begun.
+    neighbours: Option<Neighbours>,
+    /// How many servers the groups wait for, until they may start.
+    expected: Option<usize>,
+    is_closed: bool,
+}
+
+#[derive(Default)]
+struct Other {
+    state: Arc<ServerState>,
+    /// The serial numbers of its last links.
+    serials: [u64; 2],
+    heard: Option<Moment>,
+}
+
+impl Servers {
+    pub(super) fn new(hello: Hello, liveness: Liveness) -> Self {
+        Self {
+            hello,
+            figures: Figures::default(),
+            usage: Bytes::new(),
+            has_new_usage: false,
+            liveness,
+            others: BTreeMap::new(),
+            neighbours: None,
+            expected: None,
+            is_closed: false,
+        }
+    }
+
+    /// Begins the wait for the first pulses.
+    pub(super) fn begin(&mut self, expected: usize, now: Moment) {
+        (self.liveness, self.expected) = (Liveness::new(self.hello.server, self.hello.boot, now), Some(expected));
+    }
+
+    pub(super) fn hello(&self) -> Item {
+        Item::Hello(Box::new(self.hello.clone()))
+    }
+}
+
+impl Node {
+    /// The other servers that this run has had a link with, ordered by ID.
+    pub(crate) fn servers(&self) -> Vec<Arc<ServerState>> {
+        self.servers.lock().others.values().map(|other| Arc::clone(&other.state)).collect()
+    }
+
+    /// This or another server.
+    pub(crate) fn server(&self, id: ServerId) -> Option<Arc<ServerState>> {
+        let servers = self.servers.lock();
+        if id != self.id {
+            return servers.others.get(&id).map(|other| Arc::clone(&other.state));
+        }
+        let info = &self.published.view().info;
+        let (name, nats_id, cluster) = (info.server_name.clone(), info.server_id.clone(), info.cluster.clone());
+        let mut state = ServerState { name, nats_id, cluster, is_linked: true, ..ServerState::default() };
+        state.take_hello(servers.hello.clone());
+        state.take_figures(Figures { usage: Some(servers.usage.clone()), ..servers.figures.clone() });
+        Some(Arc::new(state))
+    }
+
+    /// The time since a server was last heard; `None` if it was not in this run.
+    pub(crate) fn silence(&self, id: ServerId) -> Option<Duration> {
+        if id == self.id {
+            return Some(Duration::ZERO);
+        }
+        let heard = self.servers.lock().others.get(&id)?.heard?;
+        Some(self.clock.mono().since(heard))
+    }
+
+    /// Forgets a server that was removed from the cluster, unless it is still connected.
+    pub(crate) fn forget(&self, id: ServerId) {
+        let mut servers = self.servers.lock();
+        if servers.others.get(&id).is_some_and(|other| !other.state.is_linked) {
+            servers.others.remove(&id);
+            servers.liveness.forget(id);
+            self.publish(&mut servers, None);
+        }
+    }
+
+    /// The configured routes and gateways that may lead to a server with JetStream, but have no link.
+    pub(crate) fn routes_unanswered(&self) -> Vec<String> {
+        let servers = self.servers.lock();
+        servers.neighbours.as_ref().map_or_else(|| vec!["all routes".to_owned()], |it| it.unanswered.clone())
+    }
+
+    /// Whether the configuration may name another server than this one.
+    pub(crate) fn has_other_routes(&self) -> bool {
+        self.servers.lock().neighbours.as_ref().is_none_or(|neighbours| neighbours.has_others)
+    }
+
+    /// Sets the usage of accounts, which the next pulse carries.
+    pub(crate) fn set_usage(&self, usage: Bytes) {
+        let mut servers = self.servers.lock();
+        servers.has_new_usage |= servers.usage != usage;
+        servers.usage = usage;
+    }
+
+    /// Changes what this server says about itself.
+    pub(super) fn change_hello(&self, change: impl FnOnce(&mut Hello)) {
+        let servers = &mut *self.servers.lock();
+        let before = servers.hello.clone();
+        change(&mut servers.hello);
+        if servers.hello == before {
+            return;
+        }
+        for id in servers.others.keys().copied().collect::<Vec<_>>() {
+            self.links.get(id, Lane::Log).iter().for_each(|link| link.send_now(&servers.hello()));
+            self.review_membership(servers, id, false);
+        }
+        self.workers.note_servers_changed();
+    }
+
+    /// Takes the first item of a link, or a change of it.
+    pub(super) fn handle_hello(&self, link: &Arc<Link>, hello: Hello, is_first: bool) -> Result<(), String> {
+        const COPIED: &str = "start one of them with an empty store directory";
+        let (id, lane, peer) = (hello.server, link.lane(), &link.peer);
+        if id == self.id {
+            return Err(format!("its store directory is a copy of this server's; {COPIED}"));
+        }
+        let servers = &mut *self.servers.lock();
+        if servers.others.len() >= SERVERS_MAX {
+            servers.others.retain(|_, other| other.state.is_linked);
+        }
+        let other = servers.others.entry(id).or_default();
+        let is_new_run = hello.boot > other.state.boot;
+        if hello.boot < other.state.boot || is_new_run && other.state.is_linked && other.state.name != peer.name {
+            let name = &other.state.name;
+            return Err(format!("it has the same store directory as another run of server {name:?}; {COPIED}"));
+        }
+        if servers.is_closed || !link.is_open() || !is_new_run && peer.serial < other.serials[lane as usize] {
+            link.close(ClosedReason::DuplicateRoute);
+            return Ok(());
+        }
+        if is_new_run {
+            (other.state, other.serials) = Default::default();
+            [Lane::Log, Lane::Bulk].into_iter().for_each(|lane| self.links.set(id, lane, None));
+        }
+        other.serials[lane as usize] = peer.serial;
+        let state = Arc::make_mut(&mut other.state);
+        if is_new_run || lane == Lane::Log {
+            (state.name, state.nats_id, state.cluster) = (peer.name.clone(), peer.server_id.clone(), peer.cluster.clone());
+            state.take_hello(hello);
+        }
+        state.is_linked |= lane == Lane::Log;
+        if is_first || is_new_run {
+            // Until the review, nothing but the greeting passes.
+            link.set_foreign(true);
+            self.links.set(id, lane, Some(Arc::clone(link)));
+            // It may have changed since the connection was opened.
+            link.send_now(&servers.hello());
+        }
+        self.review_membership(servers, id, is_first);
+        self.workers.note_servers_changed();
+        Ok(())
+    }
+
+    /// Opens the links of a server for groups if it belongs to this cluster, and otherwise closes them for groups.
+    fn review_membership(&self, servers: &mut Servers, id: ServerId, has_new_link: bool) {
+        let Some(other) = servers.others.get_mut(&id) else { return };
+        let is_foreign = other.state.cluster_id.zip(servers.hello.cluster_id).is_some_and(|(its, own)| its != own);
+        let was_foreign = std::mem::replace(&mut Arc::make_mut(&mut other.state).is_foreign, is_foreign);
+        self.links.get(id, Lane::Bulk).iter().for_each(|link| link.set_foreign(is_foreign));
+        if let Some(link) = self.links.get(id, Lane::Log).filter(|link| link.is_foreign() != is_foreign) {
+            if is_foreign {
+                link.set_foreign(true);
+            } else {
+                let figures = Figures { time: self.clock.wall(), usage: Some(servers.usage.clone()), ..servers.figures.clone() };
+                link.send_now(&self.pulse(servers, id, figures.encode()));
+                self.admit(&link);
+            }
+        }
+        if is_foreign {
+            let change = servers.liveness.handle_refused(id);
+            self.publish(servers, change);
+        } else if (has_new_link || was_foreign) && servers.liveness.is_live(id, self.clock.mono()) {
+            // Otherwise its first pulse has this effect.
+            self.publish(servers, Some(ServerChange::Connected(id)));
+        }
+    }
+
+    fn pulse(&self, servers: &Servers, to: ServerId, figures: Bytes) -> Item {
+        let boot = servers.others.get(&to).map(|other| other.state.boot).unwrap_or_default();
+        Item::Pulse(servers.liveness.pulse(to, boot, self.logs.disk.log().synced_position(), figures))
+    }
+
+    pub(super) fn handle_pulse(&self, from: ServerId, link: &Link, pulse: &Pulse, now: Now) -> Result<(), String> {
+        let figures = Figures::decode(&pulse.figures).map_err(|error| error.to_string())?;
+        // Only the first pulse of a run can show that the disk is an old image. The others must not wait for the file.
+        if !self.liveness().is_current(from, pulse.boot) {
+            let weighed = self.soundness.lock().handle_pulse(pulse);
+            match weighed {
+                Ok(false) => {}
+                Ok(true) => {
+                    super::report_doubt(Evidence::PeerRemembersMore);
+                    self.tell_all(|| HostInput::EarlierLogsInDoubt);
+                }
+                Err(error) => self.fail(&error),
+            }
+        }
+        let servers = &mut *self.servers.lock();
+        let Some(other) = servers.others.get_mut(&from).filter(|_| link.is_open()) else { return Ok(()) };
+        if pulse.boot != other.state.boot {
+            return Err("its pulse is from another run".to_owned());
+        }
+        let (state, fitness) = (Arc::make_mut(&mut other.state), figures.fitness);
+        state.clock_offset_nanos = figures.time.nanos().saturating_sub(now.wall.nanos());
+        if state.take_figures(figures) {
+            self.workers.note_servers_changed();
+        }
+        let restart = servers.liveness.handle_pulse(from, pulse);
+        servers.liveness.set_fitness(from, fitness);
+        if restart.is_some() {
+            self.publish(servers, restart);
+        }
+        self.hear(servers, from, now.mono);
+        Ok(())
+    }
+
+    pub(super) fn note_traffic(&self, from: ServerId, link: &Link, now: Moment) {
+        let servers = &mut *self.servers.lock();
+        let is_current = servers.others.get(&from).is_some_and(|it| servers.liveness.is_current(from, it.state.boot));
+        if is_current && link.is_open() && !link.is_foreign() {
+            self.hear(servers, from, now);
+        }
+    }
+
+    fn hear(&self, servers: &mut Servers, from: ServerId, now: Moment) {
+        let Some(other) = servers.others.get_mut(&from) else { return };
+        other.heard = Some(now);
+        let liveness = &mut servers.liveness;
+        let change = if other.state.has_failed { liveness.handle_refused(from) } else { liveness.handle_traffic(from, now) };
+        self.publish(servers, change);
+    }
+
+    pub(super) fn note_closed(&self, id: ServerId, link: &Arc<Link>) {
+        let mut servers = self.servers.lock();
+        if self.links.get(id, link.lane()).is_none_or(|current| !Arc::ptr_eq(&current, link)) {
+            return;
+        }
+        self.links.set(id, link.lane(), None);
+        if let Some(other) = servers.others.get_mut(&id).filter(|_| link.lane() == Lane::Log) {
+            Arc::make_mut(&mut other.state).is_linked = false;
+            self.workers.note_servers_changed();
+        }
+    }
+
+    pub(super) fn note_refused(&self, nats_id: &str) {
+        let servers = &mut *self.servers.lock();
+        let found = servers.others.iter().find(|(_, other)| other.state.nats_id == nats_id && !other.state.is_linked);
+        let change = found.and_then(|(id, _)| servers.liveness.handle_refused(*id));
+        self.publish(servers, change);
+    }
+
+    pub(super) fn note_neighbours(&self, neighbours: Neighbours) {
+        let mut servers = self.servers.lock();
+        if servers.neighbours.as_ref() != Some(&neighbours) {
+            servers.neighbours = Some(neighbours);
+            self.workers.note_servers_changed();
+        }
+    }
+
+    /// By how much the clocks of the live servers are ahead.
+    pub(super) fn clock_offsets(&self, now: Moment) -> Vec<i64> {
+        let servers = self.servers.lock();
+        let live = servers.others.iter().filter(|(id, _)| servers.liveness.is_live(**id, now));
+        live.map(|(_, other)| other.state.clock_offset_nanos).collect()
+    }
+
+    /// Sends a pulse to each server, and finds those that have fallen silent. Returns when the next one may have.
+    pub(super) fn send_pulses(&self, figures: Figures, now: Moment) -> Option<Moment> {
+        let servers = &mut *self.servers.lock();
+        let fitness: Fitness = figures.fitness;
+        if (fitness, figures.is_draining) != (servers.figures.fitness, servers.figures.is_draining) {
+            self.workers.note_servers_changed();
+        }
+        let usage = std::mem::take(&mut servers.has_new_usage).then(|| servers.usage.clone());
+        let encoded = Figures { usage, ..figures.clone() }.encode();
+        servers.figures = figures;
+        servers.liveness.set_fitness(self.id, fitness);
+        self.publish(servers, None);
+        self.links.for_each_member(|id, link| link.send_now(&self.pulse(servers, id, encoded.clone())));
+        while let Some(change) = servers.liveness.handle_deadline(now) {
+            self.publish(servers, Some(change));
+        }
+        servers.liveness.next_deadline()
+    }
+
+    /// Shows the liveness to the groups, and then tells them of a change.
+    fn publish(&self, servers: &mut Servers, change: Option<ServerChange>) {
+        self.liveness.store(Arc::new(servers.liveness.clone()));
+        if servers.expected.take_if(|expected| servers.liveness.has_heard(*expected, self.clock.mono())).is_some() {
+            self.workers.note_ready();
+        }
+        let Some(change) = change else { return };
+        if let ServerChange::Gone(id) = change
+            && let Some(other) = servers.others.get(&id)
+        {
+            tracing::warn!("JetStream server {:?} is gone", other.state.name);
+        }
+        self.tell_all(|| HostInput::Server(change));
+        self.workers.note_servers_changed();
+    }
+
+    pub(super) fn close_links(&self) {
+        let mut servers = self.servers.lock();
+        servers.is_closed = true;
+        self.links.close_all();
+    }
+}
