@@ -156,7 +156,10 @@ impl Frames {
         self.period_end = Some(batch.now.mono + SILENCE_MAX / PERIODS);
         self.silent_periods += 1;
         if self.silent_periods > PERIODS {
-            let text = format!("Stale Connection: nothing has arrived from JetStream server {:?}; check its load and the network", self.name);
+            let text = format!(
+                "Stale Connection: nothing has arrived from JetStream server {:?}; check its load and the network",
+                self.name
+            );
             return Err(Failure::logged(ClosedReason::StaleConnection, text));
         }
         if self.silent_periods > 1 {

@@ -133,11 +133,11 @@ impl Gateway {
 
 /// Logs in on a gateway port.
 pub(crate) fn send_connect(wire: &Wire, batch: &mut Batch, own: &PeerInfo) {
-        let ((user, pass), name, gateway) = (wire.url_login(), own.server_id.clone(), own.gateway.clone());
-        wire.send(
-            batch,
-            &PeerConnect { user, pass, tls_required: own.tls_required, name, gateway, ..PeerConnect::default() }.line(),
-        );
+    let ((user, pass), name, gateway) = (wire.url_login(), own.server_id.clone(), own.gateway.clone());
+    wire.send(
+        batch,
+        &PeerConnect { user, pass, tls_required: own.tls_required, name, gateway, ..PeerConnect::default() }.line(),
+    );
 }
 
 /// The INFO with which the cluster `gateway` starts or ends the existing interest of an account.

@@ -184,23 +184,23 @@ impl Route {
 
 /// Logs in on a route port.
 pub(crate) fn send_connect(wire: &Wire, batch: &mut Batch) {
-        let (user, pass) = wire.url_login();
-        let PeerInfo { server_id: name, cluster, cluster_dynamic, headers, tls_required, .. } = wire.own_info();
-        let connect = PeerConnect {
-            echo: true,
-            user,
-            pass,
-            tls_required,
-            headers,
-            name,
-            cluster,
-            cluster_dynamic,
-            lnoc: true,
-            ln: true,
-            ..PeerConnect::default()
-        };
-        wire.send(batch, &connect.line());
-    }
+    let (user, pass) = wire.url_login();
+    let PeerInfo { server_id: name, cluster, cluster_dynamic, headers, tls_required, .. } = wire.own_info();
+    let connect = PeerConnect {
+        echo: true,
+        user,
+        pass,
+        tls_required,
+        headers,
+        name,
+        cluster,
+        cluster_dynamic,
+        lnoc: true,
+        ln: true,
+        ..PeerConnect::default()
+    };
+    wire.send(batch, &connect.line());
+}
 
 /// Checks that an INFO of the handshake comes from another server of this cluster.
 fn check_peer(wire: &mut Wire, info: &PeerInfo) -> Handled {

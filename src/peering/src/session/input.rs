@@ -3,7 +3,8 @@
 use std::sync::atomic::Ordering;
 
 use protocol::{
-    ClosedReason, DecoderLimits, Error, Front, PeerConnect, PeerDecoded, PeerInfo, PeerInterest, PeerOp, decode_frame, decode_peer,
+    ClosedReason, DecoderLimits, Error, Front, PeerConnect, PeerDecoded, PeerInfo, PeerInterest, PeerOp, decode_frame,
+    decode_peer,
 };
 use server_core::{Batch, InterestKey, LogLine, PeerContext, wire_trace};
 

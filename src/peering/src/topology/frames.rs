@@ -90,9 +90,11 @@ impl Topology {
                 wanted.extend(urls.into_iter().map(|url| (Some(name.clone()), String::new(), url)));
             }
         }
-        let fits = |target: &Target, goal: &FramesGoal, (gateway, server_id, url): &(Option<String>, String, String)| {
-            goal.gateway == *gateway && if gateway.is_some() { has_url(target, url) } else { goal.server_id == *server_id }
-        };
+        let fits =
+            |target: &Target, goal: &FramesGoal, (gateway, server_id, url): &(Option<String>, String, String)| {
+                goal.gateway == *gateway
+                    && if gateway.is_some() { has_url(target, url) } else { goal.server_id == *server_id }
+            };
         let frames = &self.frames;
         self.targets.retain(|_, target| {
             let Goal::Frames(goal) = &target.goal else { return true };

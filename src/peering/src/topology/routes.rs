@@ -201,7 +201,9 @@ impl Topology {
     ) -> Result<Slot, RouteRefusal> {
         let (account, gossip_mode) = match dial.map(|dial| &dial.purpose) {
             Some(Purpose::Route { account, gossip_mode }) => (account, *gossip_mode),
-            Some(Purpose::Gateway(_) | Purpose::Leafnode(_) | Purpose::Frames { .. }) | None => (&info.route_account, info.gossip_mode),
+            Some(Purpose::Gateway(_) | Purpose::Leafnode(_) | Purpose::Frames { .. }) | None => {
+                (&info.route_account, info.gossip_mode)
+            }
         };
         if let Some(server) = self.servers.get_mut(&info.server_id) {
             server.info.route_pool_size = info.route_pool_size;

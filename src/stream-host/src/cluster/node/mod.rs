@@ -33,8 +33,8 @@ use disk::{Disk, RealDisk};
 use options::Options;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use raft_group::{
-    Boot, DiskSpace, EngineLog, Evidence, Hello, HostInput, Item, Lane, Liveness, LogChange, LogState, MemoryLog, RaftLog,
-    Report, ServerId, Settings, Soundness, Start, StoredLog, StreamId, Trouble,
+    Boot, DiskSpace, EngineLog, Evidence, Hello, HostInput, Item, Lane, Liveness, LogChange, LogState, MemoryLog,
+    RaftLog, Report, ServerId, Settings, Soundness, Start, StoredLog, StreamId, Trouble,
 };
 use server_core::{Batch, Published};
 
@@ -192,7 +192,10 @@ impl Node {
             soundness: Mutex::new(soundness),
             failure: OnceLock::new(),
             owners: Owners::default(),
-            servers: Mutex::new(Servers::new(Hello { server: id, boot, level, cluster_id: None, tags }, liveness.clone())),
+            servers: Mutex::new(Servers::new(
+                Hello { server: id, boot, level, cluster_id: None, tags },
+                liveness.clone(),
+            )),
             liveness: ArcSwap::from_pointee(liveness),
             links: Links::default(),
             leaders: RwLock::default(),
@@ -224,7 +227,12 @@ impl Node {
     }
 
     /// Starts a thread that runs `step` until it returns false. A fault in an owner does not end the thread.
-    fn start_thread(self: &Arc<Self>, name: &str, number: u16, step: fn(&Self, &mut Batch) -> bool) -> std::io::Result<()> {
+    fn start_thread(
+        self: &Arc<Self>,
+        name: &str,
+        number: u16,
+        step: fn(&Self, &mut Batch) -> bool,
+    ) -> std::io::Result<()> {
         let (node, mut batch) = (Arc::clone(self), Batch::new(number, Rng::from_system()));
         let main = move || loop {
             match threads::fault::catch(|| step(&node, &mut batch)) {
@@ -365,7 +373,9 @@ impl Node {
 }
 
 fn report_doubt(evidence: Evidence) {
-    tracing::warn!("JetStream replicas of this server are in doubt, and will be restored from other servers: {evidence}");
+    tracing::warn!(
+        "JetStream replicas of this server are in doubt, and will be restored from other servers: {evidence}"
+    );
 }
 
 /// A file system that does not report its size is taken to be large.

@@ -8,7 +8,8 @@ use std::time::Duration;
 use clock::Moment;
 use parking_lot::{Mutex, RwLock};
 use raft_group::{
-    Body, Fact, HostEffect, HostInput, Item, Lane, LogChange, Message, RaftLog, RaftMessage, ServerChange, ServerId, StreamId,
+    Body, Fact, HostEffect, HostInput, Item, Lane, LogChange, Message, RaftLog, RaftMessage, ServerChange, ServerId,
+    StreamId,
 };
 use server_core::Batch;
 
@@ -68,7 +69,9 @@ impl Owners {
         let Some(owner) = self.get(stream) else { return };
         let range = (stream, ServerId(0))..=(stream, ServerId(u64::MAX));
         let mut early = self.early.lock();
-        for ((_, from), (_, message)) in early.extract_if(range, |_, (_, it)| matches!(it, Message::Join { .. }) == joins) {
+        for ((_, from), (_, message)) in
+            early.extract_if(range, |_, (_, it)| matches!(it, Message::Join { .. }) == joins)
+        {
             Arc::clone(&owner).receive(HostInput::Message(from, message), batch);
         }
     }
@@ -118,7 +121,9 @@ impl Node {
         match item {
             Item::Message(stream, message) => self.deliver_message(from, stream, message, batch),
             Item::Note(Some(stream), note) => self.tell(stream, HostInput::Note(from, note), batch),
-            Item::Note(None, note) => self.listener().into_iter().for_each(|it| it.handle_note(from, note.clone(), batch)),
+            Item::Note(None, note) => {
+                self.listener().into_iter().for_each(|it| it.handle_note(from, note.clone(), batch))
+            }
             Item::Report(stream, report) => {
                 if let Some(listener) = self.listener() {
                     listener.handle_report(from, stream, report, batch);
@@ -140,7 +145,9 @@ impl Node {
             }
             // The replica lags until there is space again. A write that fails would stop all groups until a restart.
             Message::Raft(RaftMessage { body: Body::Append { entries, .. }, .. })
-                if self.logs.is_exhausted.load(Ordering::Relaxed) && !entries.is_empty() && stream != StreamId::META =>
+                if self.logs.is_exhausted.load(Ordering::Relaxed)
+                    && !entries.is_empty()
+                    && stream != StreamId::META =>
             {
                 return;
             }

@@ -89,7 +89,8 @@ impl Node {
         let (free_bytes, is_draining, has_failed) = (state.free_bytes, state.is_draining, self.has_failed());
         drop(state);
 
-        let figures = Figures { time: now.wall, free_bytes, sync_latency, fitness, is_draining, has_failed, usage: None };
+        let figures =
+            Figures { time: now.wall, free_bytes, sync_latency, fitness, is_draining, has_failed, usage: None };
         let silence_ends = self.send_pulses(figures, now.mono);
         match trouble.filter(|_| is_news) {
             Some(trouble) => tracing::warn!("JetStream hands its leaderships to other servers: {trouble}"),

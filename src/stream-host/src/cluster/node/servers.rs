@@ -218,7 +218,8 @@ impl Node {
         other.serials[lane as usize] = peer.serial;
         let state = Arc::make_mut(&mut other.state);
         if is_new_run || lane == Lane::Log {
-            (state.name, state.nats_id, state.cluster) = (peer.name.clone(), peer.server_id.clone(), peer.cluster.clone());
+            (state.name, state.nats_id, state.cluster) =
+                (peer.name.clone(), peer.server_id.clone(), peer.cluster.clone());
             state.take_hello(hello);
         }
         state.is_linked |= lane == Lane::Log;
@@ -244,7 +245,8 @@ impl Node {
             if is_foreign {
                 link.set_foreign(true);
             } else {
-                let figures = Figures { time: self.clock.wall(), usage: Some(servers.usage.clone()), ..servers.figures.clone() };
+                let figures =
+                    Figures { time: self.clock.wall(), usage: Some(servers.usage.clone()), ..servers.figures.clone() };
                 link.send_now(&self.pulse(servers, id, figures.encode()));
                 self.admit(&link);
             }
@@ -308,7 +310,8 @@ impl Node {
         let Some(other) = servers.others.get_mut(&from) else { return };
         other.heard = Some(now);
         let liveness = &mut servers.liveness;
-        let change = if other.state.has_failed { liveness.handle_refused(from) } else { liveness.handle_traffic(from, now) };
+        let change =
+            if other.state.has_failed { liveness.handle_refused(from) } else { liveness.handle_traffic(from, now) };
         self.publish(servers, change);
     }
 

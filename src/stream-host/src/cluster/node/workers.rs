@@ -114,7 +114,8 @@ impl Node {
         });
         let mut touched = Touched::default();
         news.batch.move_touched(&mut touched);
-        let (is_ready, have_changed) = (std::mem::take(&mut news.is_ready), std::mem::take(&mut news.have_servers_changed));
+        let (is_ready, have_changed) =
+            (std::mem::take(&mut news.is_ready), std::mem::take(&mut news.have_servers_changed));
         if news.has_stopped {
             drop(news);
             return false;
@@ -167,7 +168,8 @@ impl Node {
         let (writer, writes) = (&self.logs.disk, self.logs.disk.status().writes);
         let mut upkeep = self.workers.upkeep.lock();
         let (synced_at, synced_writes) = upkeep.lazy_sync;
-        let syncs = self.logs.lazy_interval.is_some_and(|interval| writes > synced_writes && now >= synced_at + interval);
+        let syncs =
+            self.logs.lazy_interval.is_some_and(|interval| writes > synced_writes && now >= synced_at + interval);
         if syncs {
             upkeep.lazy_sync = (now, writes);
         }
