@@ -1,3 +1,4 @@
 //! Replicated JetStream on real processes, one file per subject. [`support::Cluster`] starts the servers.
 
 mod failover;
+mod life;

@@ -31,9 +31,17 @@ impl Client {
     /// # Errors
     /// As of [`Peer::handshake`].
     pub fn connect(address: SocketAddr, user: &str) -> Result<Self> {
+        let login = if user.is_empty() { String::new() } else { format!(r#","user":"{user}","pass":"{user}""#) };
+        Self::connect_with(address, &login)
+    }
+
+    /// Connects with more fields in CONNECT, each with a comma before it.
+    ///
+    /// # Errors
+    /// As of [`Peer::handshake`].
+    pub fn connect_with(address: SocketAddr, login: &str) -> Result<Self> {
         let mut peer = Peer::open(address)?;
         peer.set_patience(PATIENCE);
-        let login = if user.is_empty() { String::new() } else { format!(r#","user":"{user}","pass":"{user}""#) };
         peer.handshake(&format!(r#"{{"verbose":false,"headers":true,"no_responders":true{login}}}"#))?;
         let inbox = format!("_INBOX.{}-{}", std::process::id(), CLIENTS.fetch_add(1, Ordering::Relaxed));
         peer.send(format!("SUB {inbox}.* 0\r\n"))?;

@@ -1,0 +1,121 @@
+//! Clusters that grow and shrink, and servers that are replaced.
+
+use std::fs;
+
+use serde_json::{Value, json};
+use support::{Cluster, retry};
+
+use super::{ack_floor, assert_holds, config, consume, publish, restart_clustered, solo_on, store, stream_dir, tagged, three, wait_deleted, wait_held, wait_readyz};
+
+/// Returns a cluster whose servers are stopped and have no store yet.
+fn unborn(size: usize) -> Cluster {
+    let mut cluster = tagged(size).spawn().unwrap();
+    for index in 0..size {
+        cluster.kill(index).unwrap();
+        fs::remove_dir_all(store(&cluster, index)).unwrap();
+    }
+    cluster
+}
+
+fn scale(cluster: &Cluster, replicas: usize) -> Value {
+    cluster.api("STREAM.UPDATE.S", &config("S", replicas)).unwrap();
+    cluster.wait_current("S").unwrap()
+}
+
+fn remove_server(cluster: &mut Cluster, index: usize) {
+    let attempt = || {
+        if cluster.server(index).log().contains("our server was removed from the cluster") {
+            return Ok(());
+        }
+        let mut admin = cluster.client_as(cluster.other_than(index), "sys")?;
+        admin.set_patience(std::time::Duration::from_secs(5));
+        Err(admin.api("SERVER.REMOVE", &json!({"peer": Cluster::name(index)}))?.to_string().into())
+    };
+    retry("the removal", attempt).unwrap();
+    let is_off = || if cluster.monitor(index, "/jsz")?["disabled"] == true { Ok(()) } else { Err("it is on".into()) };
+    retry("JetStream to be off", is_off).unwrap();
+    cluster.stop(index).unwrap();
+}
+
+#[test]
+fn one_server_with_streams_grows_to_three_and_five_and_shrinks_again() {
+    let mut cluster = unborn(3);
+    restart_clustered(&mut cluster, 0, false);
+    cluster.api("STREAM.CREATE.S", &config("S", 1)).unwrap();
+    publish(&cluster, "S", 1..=10);
+    consume(&cluster, "S", 4);
+    cluster.stop(0).unwrap();
+    (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
+    cluster.wait_ready().unwrap();
+    wait_readyz(&cluster, 0);
+    publish(&cluster, "S", 11..=12);
+    scale(&cluster, 3);
+    publish(&cluster, "S", 13..=14);
+    (0..2).for_each(|_| _ = cluster.grow().unwrap());
+    cluster.wait_ready().unwrap();
+    scale(&cluster, 5);
+    publish(&cluster, "S", 15..=16);
+    (0..5).for_each(|index| wait_held(&cluster, index, "S", 16));
+
+    scale(&cluster, 3);
+    (3..5).for_each(|index| remove_server(&mut cluster, index));
+    publish(&cluster, "S", 17..=18);
+    (0..3).for_each(|index| wait_held(&cluster, index, "S", 18));
+    let last = Cluster::members(&scale(&cluster, 1)).pop_first().unwrap();
+    for index in (0..3).filter(|index| *index != last) {
+        wait_deleted(&cluster, index, "S");
+        remove_server(&mut cluster, index);
+    }
+    publish(&cluster, "S", 19..=19);
+    cluster.stop(last).unwrap();
+    restart_clustered(&mut cluster, last, false);
+    publish(&cluster, "S", 20..=20);
+    assert_holds(&cluster, "S", 20);
+    assert_eq!(ack_floor(&cluster, "S"), 4);
+}
+
+#[test]
+fn of_two_servers_that_bring_a_stream_of_one_name_one_keeps_an_orphan() {
+    let mut cluster = unborn(3);
+    for index in 0..2 {
+        restart_clustered(&mut cluster, index, false);
+        cluster.api("STREAM.CREATE.S", &config("S", 1)).unwrap();
+        publish(&cluster, "S", 1..=3 + index as u64);
+        cluster.stop(index).unwrap();
+    }
+    (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
+    (0..2).for_each(|index| wait_readyz(&cluster, index));
+    let winner = cluster.stream_leader("S").unwrap();
+    assert_holds(&cluster, "S", 3 + winner as u64);
+    cluster.server(1 - winner).wait_for_log("'APP > S' is an orphan").unwrap();
+    assert!(stream_dir(&cluster, 1 - winner, "S").exists());
+}
+
+#[test]
+fn an_empty_server_takes_the_place_of_a_dead_one() {
+    let mut cluster = three();
+    let first = cluster.create_stream(&config("S", 3)).unwrap();
+    publish(&cluster, "S", 1..=10);
+    consume(&cluster, "S", 4);
+    // In the end, no disk is left that had the messages at first.
+    for index in (0..3).map(|step| (first + step) % 3) {
+        cluster.replace(index).unwrap();
+        wait_held(&cluster, index, "S", 10);
+        (0..3).for_each(|index| wait_readyz(&cluster, index));
+    }
+    publish(&cluster, "S", 11..=11);
+    assert_holds(&cluster, "S", 11);
+    assert_eq!(ack_floor(&cluster, "S"), 4);
+}
+
+#[test]
+fn a_stream_with_one_replica_leaves_a_server_that_is_removed() {
+    let mut cluster = tagged(3).start().unwrap();
+    cluster.create_stream(&solo_on("S", 2)).unwrap();
+    cluster.api("STREAM.UPDATE.S", &config("S", 1)).unwrap();
+    publish(&cluster, "S", 1..=5);
+    let home = cluster.stream_leader("S").unwrap();
+    remove_server(&mut cluster, home);
+    publish(&cluster, "S", 6..=6);
+    assert_holds(&cluster, "S", 6);
+}

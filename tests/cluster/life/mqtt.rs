@@ -1,0 +1,115 @@
+//! MQTT sessions and retained messages on replicated streams.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use support::{Cluster, Implementation, Peer, ReservedPort, retry};
+
+const CONNACK: u8 = 0x20;
+const PUBACK: u8 = 0x40;
+const SUBACK: u8 = 0x90;
+/// PUBLISH with QoS 1, and its flags.
+const PUBLISH: u8 = 0x32;
+const RETAIN: u8 = 0x01;
+const DUPLICATE: u8 = 0x08;
+
+type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
+
+/// A client of MQTT 3.1.1 whose packets are shorter than 128 bytes.
+struct Device {
+    peer: Peer,
+    has_session: bool,
+}
+
+fn text(text: &str) -> Vec<u8> {
+    [&[0, text.len() as u8], text.as_bytes()].concat()
+}
+
+impl Device {
+    /// Connects with a persistent session.
+    fn connect(port: &ReservedPort, id: &str) -> Outcome<Self> {
+        let mut device = Self { peer: Peer::open(port.address())?, has_session: false };
+        device.peer.set_patience(Duration::from_secs(15));
+        device.send(0x10, &[&text("MQTT"), &[4, 0, 0, 0], &text(id)])?;
+        let accepted = device.expect(CONNACK)?;
+        device.has_session = accepted[0] == 1;
+        if accepted[1] == 0 { Ok(device) } else { Err(format!("return code {}", accepted[1]).into()) }
+    }
+
+    fn send(&mut self, first: u8, parts: &[&[u8]]) -> Outcome<()> {
+        let body = parts.concat();
+        Ok(self.peer.send([&[first, body.len() as u8][..], &body].concat())?)
+    }
+
+    fn expect(&mut self, first: u8) -> Outcome<Vec<u8>> {
+        let head = self.peer.read_exactly(2)?;
+        let body = self.peer.read_exactly(head[1].into())?;
+        if head[0] & !DUPLICATE == first { Ok(body) } else { Err(format!("{head:?} {body:?}").into()) }
+    }
+
+    fn subscribe(&mut self, topic: &str) -> Outcome<()> {
+        self.send(0x82, &[&[0, 1], &text(topic), &[1]])?;
+        if self.expect(SUBACK)? == [0, 1, 1] { Ok(()) } else { Err("refused".into()) }
+    }
+
+    fn publish(&mut self, flags: u8, topic: &str, payload: &str) -> Outcome<()> {
+        self.send(PUBLISH | flags, &[&text(topic), &[0, 7], payload.as_bytes()])?;
+        self.expect(PUBACK).map(drop)
+    }
+
+    /// Returns the payload of the next message, which it leaves unacknowledged.
+    fn receive(&mut self, flags: u8) -> Outcome<String> {
+        let body = self.expect(PUBLISH | flags)?;
+        Ok(String::from_utf8(body[4 + usize::from(body[1])..].to_vec())?)
+    }
+}
+
+fn start(settings: &str) -> (Cluster, [ReservedPort; 3]) {
+    let ports = [(); 3].map(|()| ReservedPort::new().unwrap());
+    let block = |index: usize| format!("mqtt {{\nlisten: \"{}\"\n{settings}\n}}", ports[index].address());
+    let launch = (0..3).fold(Cluster::launch(Implementation::NatsRs, 3), |launch, index| launch.config_of(index, block(index)));
+    (launch.start().unwrap(), ports)
+}
+
+fn replicas(cluster: &Cluster) -> Vec<Value> {
+    let list = cluster.api("STREAM.LIST", &Value::Null).unwrap();
+    list["streams"].as_array().unwrap().iter().map(|info| info["config"]["num_replicas"].clone()).collect()
+}
+
+#[test]
+fn a_session_and_retained_messages_survive_their_server() {
+    let (mut cluster, ports) = start("");
+    let sensor = |port| Device::connect(port, "sensor");
+    retry("the streams", || sensor(&ports[0])).unwrap();
+    assert_eq!(replicas(&cluster), [3; 5]);
+    let home = cluster.stream_leader("$MQTT_msgs").unwrap();
+    let (second, third) = (&ports[(home + 1) % 3], &ports[(home + 2) % 3]);
+    retry("a subscription", || Device::connect(&ports[home], "display")?.subscribe("room/+")).unwrap();
+    retry("a message", || sensor(second)?.publish(0, "room/heat", "21")).unwrap();
+    retry("a retained one", || sensor(second)?.publish(RETAIN, "door", "open")).unwrap();
+    cluster.kill(home).unwrap();
+    let resumed = retry("the session", || {
+        let mut display = Device::connect(third, "display")?;
+        Ok((display.has_session, display.receive(0)?))
+    });
+    assert_eq!(resumed.unwrap(), (true, "21".to_owned()));
+    let mut number = 0;
+    let retained = retry("the retained message", || {
+        number += 1;
+        let mut visitor = Device::connect(third, &format!("visitor{number}"))?;
+        visitor.subscribe("door")?;
+        visitor.receive(RETAIN)
+    });
+    assert_eq!(retained.unwrap(), "open");
+}
+
+#[test]
+fn a_client_id_is_taken_over_from_another_server_and_stream_replicas_counts() {
+    let (cluster, ports) = start("stream_replicas: 2");
+    let mut first = retry("a connection", || Device::connect(&ports[0], "same")).unwrap();
+    assert_eq!(replicas(&cluster), [2; 5]);
+    let second = retry("another one", || Device::connect(&ports[1], "same")).unwrap();
+    assert!(second.has_session);
+    first.peer.set_patience(Duration::from_secs(60));
+    first.peer.read_to_close().unwrap();
+}

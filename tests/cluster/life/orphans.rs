@@ -1,0 +1,128 @@
+//! Metadata that is lost deletes nothing, and a replica is never taken for a stream of its own.
+
+use std::fs;
+
+use serde_json::Value;
+use support::Cluster;
+
+use super::{ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, solo_on, store, store_command, stream_dir, tagged, wait_held, wait_readyz};
+
+/// Three servers that were stopped, with `R3` and its consumer on all and `SOLO` on the first.
+fn stopped() -> Cluster {
+    let mut cluster = tagged(3).start().unwrap();
+    for stream in [config("R3", 3), solo_on("SOLO", 0)] {
+        cluster.create_stream(&stream).unwrap();
+        publish(&cluster, stream["name"].as_str().unwrap(), 1..=9);
+    }
+    consume(&cluster, "R3", 4);
+    publish(&cluster, "R3", 10..=10);
+    (0..3).for_each(|index| wait_held(&cluster, index, "R3", 10));
+    (0..3).for_each(|index| cluster.stop(index).unwrap());
+    cluster
+}
+
+fn wipe(cluster: &Cluster, index: usize, parts: &[&str]) {
+    parts.iter().for_each(|part| fs::remove_dir_all(store(cluster, index).join("nats-rs").join(part)).unwrap());
+}
+
+/// Checks with the offline command that a server's files still hold the messages.
+fn assert_on_disk(cluster: &Cluster, index: usize, stream: &str, messages: u64) {
+    let (_, text) = store_command(&["ls"], &stream_dir(cluster, index, stream), &["-o", "json"]);
+    let rows: Value = serde_json::Deserializer::from_str(&text).into_iter().next().and_then(Result::ok).expect(&text);
+    assert_eq!(rows[0]["state"]["messages"], messages, "{text}");
+}
+
+#[test]
+fn one_server_that_lost_its_metadata_gets_it_back_and_keeps_its_streams() {
+    for parts in [&["raft", "meta"][..], &["meta"]] {
+        let mut cluster = stopped();
+        wipe(&cluster, 0, parts);
+        (0..3).for_each(|index| cluster.restart(index).unwrap());
+        publish(&cluster, "SOLO", 10..=10);
+        publish(&cluster, "R3", 11..=11);
+        wait_held(&cluster, 0, "R3", 11);
+        wait_readyz(&cluster, 0);
+        assert_holds(&cluster, "SOLO", 10);
+        assert_holds(&cluster, "R3", 11);
+        assert!(!store(&cluster, 0).join("nats-rs/set-aside").exists());
+    }
+}
+
+#[test]
+fn two_servers_that_lost_their_metadata_delete_nothing_and_continue_after_a_rescue() {
+    let mut cluster = stopped();
+    (0..2).for_each(|index| wipe(&cluster, index, &["raft", "meta"]));
+    (0..3).for_each(|index| cluster.restart(index).unwrap());
+    assert_eq!(cluster.monitor(2, "/readyz").unwrap()["status"], "unavailable");
+    support::retry("the rescue", || {
+        if cluster.monitor(2, "/jsz")?["meta_cluster"]["leader"].as_str().is_some_and(|name| !name.is_empty()) {
+            return Ok(());
+        }
+        let mut admin = cluster.client_as(2, "sys")?;
+        admin.set_patience(std::time::Duration::from_secs(5));
+        Err(admin.api("META.RESCUE", &serde_json::json!({"quorum_needed": 3}))?.to_string().into())
+    })
+    .unwrap();
+    publish(&cluster, "SOLO", 10..=10);
+    publish(&cluster, "R3", 11..=11);
+    assert_holds(&cluster, "SOLO", 10);
+    assert_holds(&cluster, "R3", 11);
+    assert_eq!(ack_floor(&cluster, "R3"), 4);
+    (0..3).for_each(|index| wait_held(&cluster, index, "R3", 11));
+}
+
+#[test]
+fn without_any_metadata_replicas_are_orphans_until_they_are_adopted() {
+    let mut cluster = stopped();
+    (0..3).for_each(|index| wipe(&cluster, index, &["raft", "meta"]));
+    (0..3).for_each(|index| cluster.restart(index).unwrap());
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
+    // A stream with one replica is complete, so it is entered again.
+    assert_holds(&cluster, "SOLO", 9);
+    assert!(cluster.api("STREAM.INFO.R3", &Value::Null).unwrap_err().to_string().contains("10059"));
+    for index in 0..3 {
+        assert!(cluster.server(index).log().contains("'APP > R3' is an orphan"));
+        assert_on_disk(&cluster, index, "R3", 10);
+    }
+    cluster.stop(1).unwrap();
+    let (status, listed) = store_command(&["orphans", "ls"], &store(&cluster, 1), &[]);
+    assert!(status == 4 && listed.contains("R3"), "{listed}");
+    assert!(adopt(&store(&cluster, 1), &["--cluster"]).contains("the last sequence 10"));
+    cluster.restart(1).unwrap();
+    publish(&cluster, "R3", 11..=11);
+    assert_holds(&cluster, "R3", 11);
+    assert_eq!(ack_floor(&cluster, "R3"), 4);
+    cluster.api("STREAM.UPDATE.R3", &config("R3", 3)).unwrap();
+    (0..3).for_each(|index| wait_held(&cluster, index, "R3", 11));
+}
+
+#[test]
+fn an_orphan_is_moved_aside_when_its_name_is_used_again() {
+    let mut cluster = stopped();
+    (0..3).for_each(|index| wipe(&cluster, index, &["raft", "meta"]));
+    (0..3).for_each(|index| cluster.restart(index).unwrap());
+    cluster.wait_ready().unwrap();
+    cluster.create_stream(&config("R3", 3)).unwrap();
+    publish(&cluster, "R3", 1..=2);
+    for index in 0..3 {
+        wait_held(&cluster, index, "R3", 2);
+        let (_, text) = store_command(&["ls"], &store(&cluster, index).join("nats-rs/set-aside/1"), &["-o", "json"]);
+        assert!(text.replace(' ', "").contains(r#""messages":10"#), "{text}");
+    }
+}
+
+#[test]
+fn a_replica_stays_offline_without_the_cluster_block_until_its_store_is_converted() {
+    let mut cluster = stopped();
+    restart_clustered(&mut cluster, 0, false);
+    let refusal = cluster.api("STREAM.INFO.R3", &Value::Null).unwrap_err().to_string();
+    assert!(refusal.contains("it is a replica of a cluster"), "{refusal}");
+    assert_eq!(cluster.client(0).unwrap().request("R3", &[], b"lost").unwrap().status(), Some(503));
+    assert_holds(&cluster, "SOLO", 9);
+    cluster.stop(0).unwrap();
+    adopt(&store(&cluster, 0), &[]);
+    cluster.restart(0).unwrap();
+    publish(&cluster, "R3", 11..=11);
+    assert_holds(&cluster, "R3", 11);
+    assert_eq!(ack_floor(&cluster, "R3"), 4);
+}
