@@ -50,6 +50,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("cli-offline", 5),
     ("cli-audit", 5),
     ("cli-auth", 5),
+    ("cli-cluster", 5),
     ("cli-jetstream", 6),
     ("nats-rs", 7),
     ("tests", 8),

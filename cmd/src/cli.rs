@@ -48,9 +48,10 @@ pub(crate) struct Cli {
 }
 
 /// Commands that connect to nothing.
-const OFFLINE: [&str; 8] = ["errors", "config", "store", "raft", "auth", "cheat", "completions", "man"];
-/// The commands on backups that do.
-const BACKUPS_ONLINE: [&str; 2] = ["create", "restore"];
+const OFFLINE: [&str; 7] = ["errors", "config", "store", "auth", "cheat", "completions", "man"];
+/// The commands of `backup` and `raft` that do.
+const ONLINE: [(&str, &str); 5] =
+    [("backup", "create"), ("backup", "restore"), ("raft", "ls"), ("raft", "info"), ("raft", "peers")];
 
 /// Where the options are described that all commands share.
 const SHARED_OPTIONS: &str = "Options of all commands, such as --server and --output: nats-rs --help";
@@ -62,10 +63,13 @@ pub(crate) fn command() -> Command {
     let refer = |command: Command, text| refer_to(text, command.args(hidden_options()));
     Cli::command().mut_subcommands(|command| match command.get_name() {
         name if OFFLINE.contains(&name) => refer(command, SHARED_OPTIONS_OFFLINE),
-        "backup" => refer(command, SHARED_OPTIONS).mut_subcommands(|verb| {
-            let is_online = BACKUPS_ONLINE.contains(&verb.get_name());
-            refer_to(if is_online { SHARED_OPTIONS } else { SHARED_OPTIONS_OFFLINE }, verb)
-        }),
+        "backup" | "raft" => {
+            let noun = command.get_name().to_owned();
+            refer(command, SHARED_OPTIONS).mut_subcommands(|verb| {
+                let is_online = ONLINE.contains(&(noun.as_str(), verb.get_name()));
+                refer_to(if is_online { SHARED_OPTIONS } else { SHARED_OPTIONS_OFFLINE }, verb)
+            })
+        }
         _ => refer(command, SHARED_OPTIONS),
     })
 }

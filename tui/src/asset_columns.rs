@@ -1,13 +1,15 @@
-//! The columns of the lists of streams, consumers and servers, for the screens and for snapshots.
+//! The columns of the lists of streams, consumers, servers and Raft groups, for the screens and for snapshots.
 
 use std::time::Duration;
 
+use client::survey::RaftGroup;
 use clock::Timestamp;
 
 use crate::format::{bytes, count, span, whole};
 use crate::state::app::App;
 use crate::state::asset_sort::{ConsumerKey, StreamKey};
 use crate::state::assets::{ConsumerRow, StreamRow};
+use crate::state::groups::GroupKey;
 use crate::state::servers::{ServerKey, ServerRow};
 use crate::view::{Column, round_trip};
 
@@ -142,6 +144,26 @@ pub(crate) fn server_columns(app: &App, rows: &[&ServerRow]) -> Vec<Column> {
     let mut kinds: Vec<&Kind<ServerRow, ServerKey>> = SERVERS.iter().collect();
     kinds.extend(app.board().servers.rows.iter().any(|row| row.is_silent).then_some(&SERVER_STATE));
     fill(app, &kinds, rows, |key| key == app.lists().server_sort)
+}
+
+const GROUPS: [Kind<RaftGroup, GroupKey>; 10] = [
+    text("REPLICATES", 0, Some(GroupKey::Name), |_, group| group.asset()),
+    text("ACCOUNT", 3, None, |_, group| group.account.clone()),
+    text("GROUP", 5, None, |_, group| group.group.clone()),
+    text("LEADER", 0, Some(GroupKey::Leader), |_, group| {
+        if group.leader.is_empty() { "none" } else { &group.leader }.to_owned()
+    }),
+    number("TERM", 2, Some(GroupKey::Term), |shown, group| count(group.term, shown.is_raw)),
+    number("COMMITTED", 1, Some(GroupKey::Committed), |shown, group| count(group.committed, shown.is_raw)),
+    number("APPLIED", 6, None, |shown, group| count(group.applied, shown.is_raw)),
+    number("LOG", 4, Some(GroupKey::Log), |shown, group| count(group.log_entries, shown.is_raw)),
+    number("LAG", 0, Some(GroupKey::Lag), |shown, group| count(group.lag(), shown.is_raw)),
+    text("MEMBERS", 1, None, |_, group| group.marked_members()),
+];
+
+/// The columns of `rows`, which belong to the list of Raft groups.
+pub(crate) fn group_columns(app: &App, rows: &[&RaftGroup]) -> Vec<Column> {
+    fill(app, &GROUPS.iter().collect::<Vec<_>>(), rows, |key| key == app.lists().group_sort)
 }
 
 /// The columns of `rows`, which belong to the list of streams; rare ones only where they say something.

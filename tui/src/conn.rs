@@ -71,6 +71,8 @@ pub struct Query {
     pub server: Option<String>,
     /// Whether the list of all servers is wanted instead of one server.
     pub is_for_all_servers: bool,
+    /// Whether their Raft groups are wanted, too.
+    pub has_groups: bool,
     /// The most connections in the answer.
     pub limit: u32,
     /// The order that decides which ones these are.
@@ -90,6 +92,7 @@ impl Query {
         Self {
             server: None,
             is_for_all_servers: false,
+            has_groups: false,
             limit: options.limit,
             sort: options.sort,
             state: options.state,
@@ -164,21 +167,26 @@ impl Source {
     ///
     /// # Errors
     /// When no server responds.
-    pub async fn sample_servers(&self, clock: &Clock) -> Result<ServersSample, Error> {
-        let reports = match self {
+    pub async fn sample_servers(&self, has_groups: bool, clock: &Clock) -> Result<ServersSample, Error> {
+        let (reports, groups) = match self {
             Self::Http(source) => {
                 let start = clock.mono();
                 let varz: Varz = source.get("/varz").await?;
-                vec![ServerReport { server: Server::from(&varz), links: None, rtt: clock.mono().since(start) }]
+                let report = ServerReport { server: Server::from(&varz), links: None, rtt: clock.mono().since(start) };
+                (vec![report], if has_groups { Some(source.groups(&varz.identity.server_name).await?) } else { None })
             }
-            Self::System(source) => source.server_reports().await?,
+            Self::System(source) => {
+                let reports = source.server_reports().await?;
+                let groups = if has_groups { Some(source.groups(reports.len()).await?) } else { None };
+                (reports, groups)
+            }
         };
-        Ok(ServersSample { reports, is_local: matches!(self, Self::Http(_)), at: clock.mono() })
+        Ok(ServersSample { reports, groups, is_local: matches!(self, Self::Http(_)), at: clock.mono() })
     }
 
     async fn update(&self, query: Query, clock: &Clock) -> Result<Update, Error> {
         if query.is_for_all_servers {
-            return self.sample_servers(clock).await.map(Update::Servers);
+            return self.sample_servers(query.has_groups, clock).await.map(Update::Servers);
         }
         let sample = self.sample(query, clock).await?;
         let name = match self {
@@ -230,7 +238,7 @@ pub async fn collect(
         }
         if is_for_warnings
             && matches!(source, Source::System(_))
-            && let Ok(servers) = source.sample_servers(&clock).await
+            && let Ok(servers) = source.sample_servers(false, &clock).await
             && results.send(Ok(Update::Servers(servers))).await.is_err()
         {
             return;

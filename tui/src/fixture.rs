@@ -79,7 +79,7 @@ pub(crate) fn servers(second: u64) -> ServersSample {
         report(2, "east-2", "east", Some("east-1"), "west"),
         report(3, "west-1", "west", None, "east"),
     ];
-    ServersSample { reports, is_local: false, at: moment(second) }
+    ServersSample { reports, groups: None, is_local: false, at: moment(second) }
 }
 
 fn traffic(second: u64, step: u64) -> Traffic {

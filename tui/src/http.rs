@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use client::TlsFiles;
+use client::survey::{RaftGroup, Survey};
+use client::{ServerAnswer, TlsFiles};
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
-use monitor::{Connz, Jsz, JszOptions, Varz};
+use monitor::{Connz, Jsz, JszOptions, ServerInfo, Varz};
 use rustls::pki_types::ServerName;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -94,6 +95,22 @@ impl HttpSource {
             None => None,
         };
         Ok(Readings { varz, connz, jsz })
+    }
+
+    /// Asks for the Raft groups of this server, whose name is `name`.
+    pub(crate) async fn groups(&self, name: &str) -> Result<Vec<RaftGroup>, Error> {
+        let jsz: Jsz = self.get(&format!("{}&raft=1", jsz_path(&Survey::group_options()))).await?;
+        if jsz.meta_cluster.is_none() {
+            return Ok(Vec::new());
+        }
+        let server = ServerInfo { name: name.to_owned(), domain: jsz.config.domain.clone(), ..ServerInfo::default() };
+        let survey = Survey::new(vec![ServerAnswer { server: server.clone(), rtt: Duration::ZERO, report: Ok(jsz) }]);
+        let mut reports = Vec::new();
+        for account in survey.accounts_with_groups() {
+            let escaped: String = account.bytes().map(|byte| format!("%{byte:02X}")).collect();
+            reports.push((server.clone(), self.get(&format!("/raftz?acc={escaped}")).await?));
+        }
+        Ok(survey.groups(&reports, false))
     }
 
     /// Asks for one endpoint, given with its query and without the base path.

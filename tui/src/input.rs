@@ -26,6 +26,8 @@ pub enum Action {
     Consumers,
     /// Show all servers.
     Servers,
+    /// Show the Raft groups.
+    Raft,
     /// Ask for a sort key.
     Sort,
     /// Turn the order round.
@@ -91,7 +93,7 @@ const fn binding(keys: &'static str, short: &'static str, what: &'static str) ->
 pub(crate) const BINDINGS: [Binding; 20] = [
     binding("q, Ctrl-C", "quit", "quit"),
     binding("?, h", "help", "this help; any key closes it"),
-    binding("1-5, Tab", "view", "overview, connections, streams, consumers, servers; next"),
+    binding("1-6, Tab", "view", "overview, conns, streams, consumers, servers, Raft; next"),
     binding("o", "sort", "sort by a field: type its name or the beginning of it, then Enter"),
     binding("S", "", "reverse the order"),
     binding("/", "filter", "filter: words, !word, field=text, field>number; Esc clears it"),
@@ -131,6 +133,7 @@ fn letter_action(letter: char) -> Option<Action> {
         '3' => Action::Streams,
         '4' => Action::Consumers,
         '5' => Action::Servers,
+        '6' => Action::Raft,
         'i' => Action::Detail,
         'o' => Action::Sort,
         'S' => Action::Reverse,

@@ -1,5 +1,5 @@
 //! The terminal dashboard of a running server: an overview, its connections, streams and consumers, and all servers
-//! that it is connected to.
+//! that it is connected to, with their Raft groups.
 //!
 //! Data flows one way. [`conn`] asks a server, over its monitoring port or its system account, and hands
 //! over [`Sample`]s; [`App`] turns samples and keys into state, without clock, socket or terminal; [`view`]
@@ -37,6 +37,7 @@ pub use state::app::App;
 pub use state::asset_sort::{ConsumerKey, StreamKey, UnknownAssetKey};
 pub use state::assets::{Assets, Consumer, ConsumerId, ConsumerRates, Stream, StreamId, StreamRates, Totals};
 pub use state::connection::{Connection, ConnectionState, Connections};
+pub use state::groups::GroupKey;
 pub use state::server::{Identity, Load, Server};
 pub use state::servers::{ServerKey, ServerLinks, ServerReport, ServersSample};
 pub use state::sort::{SortKey, UnknownSortKey};

@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::state::app::Screen;
 use crate::state::asset_sort::{ConsumerKey, StreamKey};
 use crate::state::connection::ConnectionState;
+use crate::state::groups::GroupKey;
 use crate::state::servers::ServerKey;
 use crate::state::sort::SortKey;
 use crate::style::ColorChoice;
@@ -25,6 +26,8 @@ pub struct Options {
     pub consumer_sort: ConsumerKey,
     /// The order in which servers are shown.
     pub server_sort: ServerKey,
+    /// The order in which Raft groups are shown.
+    pub group_sort: GroupKey,
     /// Whether the order of the first screen is turned round.
     pub is_reversed: bool,
     /// Open, closed or all connections.
@@ -55,6 +58,7 @@ impl Default for Options {
             stream_sort: StreamKey::default(),
             consumer_sort: ConsumerKey::default(),
             server_sort: ServerKey::default(),
+            group_sort: GroupKey::default(),
             is_reversed: false,
             state: ConnectionState::Open,
             interval: Duration::from_secs(1),
@@ -83,6 +87,8 @@ pub enum StartView {
     Consumers,
     /// All servers that share the system account.
     Servers,
+    /// The Raft groups of those servers.
+    Raft,
 }
 
 impl StartView {
@@ -93,6 +99,7 @@ impl StartView {
             Self::Streams => Screen::Streams,
             Self::Consumers => Screen::Consumers,
             Self::Servers => Screen::Servers,
+            Self::Raft => Screen::Raft,
         }
     }
 }

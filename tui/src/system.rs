@@ -2,7 +2,8 @@
 
 use std::collections::HashMap;
 
-use client::{ServerAnswer, ServerSelection, ask_servers};
+use client::survey::{RaftGroup, Survey};
+use client::{ServerAnswer, ServerSelection, ServerSource, ask_servers};
 use monitor::server_subject::ServerRequest;
 use monitor::{Connz, ConnzOptions, Jsz, NoOptions, ServerFilter, ServerStats, Varz};
 use serde::Serialize;
@@ -78,6 +79,13 @@ impl SystemSource {
             Some(ServerReport { server, links: links.remove(&answer.server.id), rtt: answer.rtt })
         };
         Ok(varz.into_iter().filter_map(report).collect())
+    }
+
+    /// Queries the Raft groups of the `servers` that have just responded.
+    pub(crate) async fn groups(&self, servers: usize) -> Result<Vec<RaftGroup>, Error> {
+        let (source, all) = (ServerSource::Connection(self.connection.clone()), ServerSelection::All);
+        let survey = Survey::new(source.ask(ServerRequest::Jsz, &Survey::group_options(), &all, Some(servers)).await?);
+        Ok(survey.query_groups(&source, None).await?)
     }
 
     pub(crate) async fn readings(&self, query: &Query) -> Result<Readings, Error> {

@@ -50,7 +50,7 @@ pub async fn run(source: Source, options: &Options, ending: impl Future<Output =
     let first = source.sample(app.query(), &clock).await?;
     app.handle_sample(first);
     if app.query().is_for_all_servers {
-        app.handle_servers(source.sample_servers(&clock).await?);
+        app.handle_servers(source.sample_servers(app.query().has_groups, &clock).await?);
     }
     let mut screen = Screen::open()?;
     tokio::select! {

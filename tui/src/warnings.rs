@@ -133,6 +133,9 @@ fn find_link(link: &Link, interval: Duration, now: Moment, found: &mut Vec<Warni
 }
 
 fn find_servers(servers: &ServerBoard, found: &mut Vec<Warning>) {
+    for group in servers.groups.iter().flatten().filter(|group| group.leader.is_empty()) {
+        found.push(critical(format!("the Raft group of {} has no leader", clean(&group.asset()))));
+    }
     for name in servers.silent_names() {
         found.push(critical(format!("server {} does not respond", clean(name))));
     }

@@ -13,6 +13,7 @@ mod generate;
 mod latency;
 mod man;
 mod publish;
+mod raft;
 mod reply;
 mod request;
 mod rtt;
@@ -31,7 +32,7 @@ use clap::Subcommand;
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_jetstream::{apply, backup, consumer, counter, kv, object, stream};
-use cli_offline::{raft, store};
+use cli_offline::store;
 
 use crate::cli::ServeArgs;
 
@@ -122,7 +123,10 @@ pub(crate) enum Command {
     /// Back up and restore streams; inspect and convert backups
     #[command(subcommand)]
     Backup(backup::Command),
-    /// Inspect Raft groups of clustered servers offline
+    /// Show and steer the meta group of a JetStream cluster (system account)
+    #[command(subcommand)]
+    Meta(cli_cluster::meta::Command),
+    /// Inspect the Raft groups of running servers, or of a store
     #[command(subcommand)]
     Raft(raft::Command),
     /// Manage operators, accounts, users and nkeys
@@ -193,7 +197,8 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Config(command) => config::run(command, invocation).await,
         Command::Store(command) => store::run(*command, invocation).await,
         Command::Backup(command) => backup::run(command, invocation).await,
-        Command::Raft(command) => raft::run(command, invocation),
+        Command::Meta(command) => cli_cluster::meta::run(&command, invocation).await,
+        Command::Raft(command) => raft::run(command, invocation).await,
         Command::Auth(command) => auth::run(&command, invocation).await,
         Command::Audit(command) => cli_audit::run(&command, server::AUDITED_ASSETS, invocation).await,
         Command::Cheat(args) => cheat::run(&args, invocation),

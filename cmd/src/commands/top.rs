@@ -16,8 +16,8 @@ use cli_base::output::{self, OutputFormat};
 use client::TlsFiles;
 use tui::snapshot::{self, Snapshot};
 use tui::{
-    ColorChoice, ConnectionState, ConsumerKey, HttpSource, Options, ServerKey, SortKey, Source, StartView, StreamKey,
-    SystemSource, UnknownAssetKey, UnknownSortKey,
+    ColorChoice, ConnectionState, ConsumerKey, GroupKey, HttpSource, Options, ServerKey, SortKey, Source, StartView,
+    StreamKey, SystemSource, UnknownAssetKey, UnknownSortKey,
 };
 
 use crate::nats_top;
@@ -29,7 +29,7 @@ const LONG_ABOUT: &str = "Monitor a server in the terminal, like nats-top
 
 Reads the monitoring port of the host given with -s, at -m; default: http://127.0.0.1:8222. Uses the system account instead if a server name or --context is given, or if -s or NATS_URL is the URL of a NATS server and no port is given.
 
-In the dashboard, press ? for a list of keys: 3 shows the streams, Enter opens the consumers of one; 5 shows all servers, Enter switches to one. If standard output is not a terminal, the command prints one snapshot.";
+In the dashboard, press ? for a list of keys: 3 shows the streams, Enter opens the consumers of one; 5 shows all servers, Enter switches to one; 6 shows the Raft groups. If standard output is not a terminal, the command prints one snapshot.";
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -143,6 +143,8 @@ enum View {
     Consumers,
     /// All servers that share the system account
     Servers,
+    /// The Raft groups of those servers
+    Raft,
 }
 
 /// The order of each list; `--sort` is that of the first screen.
@@ -152,6 +154,7 @@ struct Orders {
     streams: StreamKey,
     consumers: ConsumerKey,
     servers: ServerKey,
+    groups: GroupKey,
 }
 
 impl Orders {
@@ -165,6 +168,9 @@ impl Orders {
             }
             View::Servers => {
                 orders.servers = text.parse().map_err(|error: UnknownAssetKey| refused(error.to_string()))?;
+            }
+            View::Raft => {
+                orders.groups = text.parse().map_err(|error: UnknownAssetKey| refused(error.to_string()))?;
             }
             View::Streams => {
                 orders.streams = text.parse().map_err(|error: UnknownAssetKey| refused(error.to_string()))?;
@@ -288,6 +294,7 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
         stream_sort: orders.streams,
         consumer_sort: orders.consumers,
         server_sort: orders.servers,
+        group_sort: orders.groups,
         is_reversed: look.reverse,
         state,
         interval: look.delay,
@@ -303,6 +310,7 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
             View::Streams => StartView::Streams,
             View::Consumers => StartView::Consumers,
             View::Servers => StartView::Servers,
+            View::Raft => StartView::Raft,
         },
         color: match invocation.color() {
             output::ColorChoice::Auto => ColorChoice::Auto,

@@ -96,36 +96,11 @@ impl JetStream {
         check_consumer_reset(&config, seq).map_err(refused)
     }
 
-    /// Whether the leader of a stream could step down.
+    /// Checks that there is a cluster, as servers do before they change leaders or replicas.
     ///
     /// # Errors
-    /// As of [`JetStream::dry_run_delete_message`].
-    pub async fn dry_run_step_down_stream(&self, stream: &str) -> Result<(), Error> {
-        self.stream(stream).await?;
-        self.check_is_cluster()
-    }
-
-    /// Whether the leader of a consumer could step down.
-    ///
-    /// # Errors
-    /// As of [`JetStream::dry_run_delete_message`].
-    pub async fn dry_run_step_down_consumer(&self, stream: &str, consumer: &str) -> Result<(), Error> {
-        self.consumer(stream, consumer).await?;
-        self.check_is_cluster()
-    }
-
-    /// Whether a server's replica of a stream could be removed.
-    ///
-    /// # Errors
-    /// As of [`JetStream::dry_run_delete_message`].
-    pub async fn dry_run_remove_stream_peer(&self, stream: &str, peer: &str) -> Result<(), Error> {
-        let cluster = self.stream(stream).await?.cluster.unwrap_or_default();
-        self.check_is_cluster()?;
-        let is_member = cluster.leader == peer || cluster.replicas.iter().any(|replica| replica.name == peer);
-        if is_member { Ok(()) } else { Err(refused(ErrorCode::ClusterPeerNotMember.error())) }
-    }
-
-    fn check_is_cluster(&self) -> Result<(), Error> {
+    /// [`Error::Api`] on a single server.
+    pub fn check_is_cluster(&self) -> Result<(), Error> {
         if self.is_single_server() { Err(refused(ErrorCode::ClusterRequired.error())) } else { Ok(()) }
     }
 

@@ -89,6 +89,12 @@ impl JetStream {
         self.prefix == API_PREFIX && cluster.is_none_or(|name| name.is_empty())
     }
 
+    /// Whether the connected server is nats-rs, which names its compiler where nats-server names the version of Go.
+    #[must_use]
+    pub fn is_nats_rs(&self) -> bool {
+        self.connection.client().server_info().go.starts_with("rust")
+    }
+
     /// Where a message has to be published so that it reaches a bucket of this JetStream, and not the local one of the same
     /// name.
     ///

@@ -36,6 +36,7 @@ mod report;
 pub mod secret;
 mod service;
 mod stream;
+pub mod survey;
 mod system;
 mod tls;
 mod unfinished;

@@ -14,6 +14,7 @@ use serde::Serialize;
 
 use crate::connection::Connection;
 use crate::error::Error;
+use crate::survey::MetaPeer;
 use crate::system::{ServerAnswer, ServerSelection, ServerSource};
 
 /// Connections asked for at once.
@@ -155,7 +156,7 @@ pub struct GatewayRow {
 }
 
 /// What JetStream does on one server.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct JetStreamRow {
     /// The server.
     #[serde(flatten)]
@@ -164,6 +165,9 @@ pub struct JetStreamRow {
     pub domain: String,
     /// Whether the server leads the meta group.
     pub is_leader: bool,
+    /// Its state in the meta group. A server that is offline has no other figures.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub meta: Option<MetaPeer>,
     /// Streams that it holds.
     pub streams: u64,
     /// Consumers that it holds.
@@ -388,6 +392,7 @@ pub fn jetstream_rows(answers: Vec<ServerAnswer<Jsz>>) -> Vec<JetStreamRow> {
             at: RowServer::from(&answer.server),
             domain: jsz.config.domain,
             is_leader: !leader.is_empty() && leader == answer.server.name,
+            meta: None,
             streams: assets.streams,
             consumers: assets.consumers,
             messages: assets.messages,

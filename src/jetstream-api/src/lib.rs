@@ -27,6 +27,7 @@ pub mod object_store;
 mod omit;
 mod pub_ack;
 pub mod pull;
+pub mod recovery;
 mod removal;
 pub mod request;
 pub mod response;

@@ -46,6 +46,40 @@ pub struct Jsz {
     pub account_details: Vec<AccountDetail>,
     /// Accounts with JetStream.
     pub total: u64,
+    /// Streams on this server's disk that the meta group does not know. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub orphans: Vec<Orphan>,
+    /// All streams of the meta group, if they were requested. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assignments: Option<Vec<StreamAssignment>>,
+}
+
+/// A stream on a server's disk that the meta group does not know. It is offline and is never deleted.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Orphan {
+    /// Its account.
+    pub account: String,
+    /// Its name.
+    pub name: String,
+    /// Why it does not run.
+    pub reason: String,
+}
+
+/// Where the meta group has placed a stream.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StreamAssignment {
+    /// Its account.
+    pub account: String,
+    /// Its name.
+    pub name: String,
+    /// The name of its group.
+    pub raft_group: String,
+    /// The configured number of replicas.
+    pub replicas: u64,
+    /// The names of the servers that should have a replica.
+    pub servers: Vec<String>,
 }
 
 /// How many streams and consumers a server has.
@@ -204,6 +238,9 @@ pub struct MetaClusterInfo {
     pub pending_infos: u64,
     /// Snapshots of the group.
     pub snapshot: Option<MetaSnapshotStats>,
+    /// The routes that a server waits for before it begins a cluster. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub waiting_for: Vec<String>,
 }
 
 /// A member of a group.
@@ -298,6 +335,9 @@ pub struct StreamDetail {
     /// The groups of its consumers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub consumer_raft_groups: Vec<RaftGroupDetail>,
+    /// Why this server's replica is not current, if it is not. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub condition: String,
 }
 
 /// The group of a consumer.
@@ -366,6 +406,9 @@ pub struct JszOptions {
     /// Whether only streams that this server leads are told.
     #[serde(skip_serializing_if = "is_empty")]
     pub stream_leader_only: bool,
+    /// Whether the streams of the meta group are listed. nats-server ignores this.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub assignments: bool,
 }
 
 impl JszOptions {
@@ -386,6 +429,7 @@ impl JszOptions {
             leader_only: query.boolean("leader-only")?,
             raft_groups: query.boolean("raft")?,
             stream_leader_only: query.boolean("stream-leader-only")?,
+            assignments: query.boolean("assignments")?,
         })
     }
 

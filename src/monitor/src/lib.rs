@@ -68,7 +68,8 @@ pub use index_page::index_page;
 pub use ipqueuesz::{Ipqueuesz, IpqueueszOptions, QueueStatus, ipqueuesz};
 pub use jsz::{
     AccountDetail, JetStreamApiStats, JetStreamAssets, JetStreamConfig, JetStreamLimits, JetStreamStats, JetStreamVarz,
-    Jsz, JszOptions, MetaClusterInfo, MetaSnapshotStats, PeerInfo, RaftGroupDetail, StreamDetail, jsz_disabled,
+    Jsz, JszOptions, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupDetail, StreamAssignment,
+    StreamDetail, jsz_disabled,
 };
 pub use leafz::{LeafActivity, LeafIdentity, LeafInfo, Leafz, LeafzOptions};
 pub use ordered_json::OrderedJson;
@@ -76,8 +77,8 @@ pub use page::DEFAULT_LIMIT;
 pub use probe::{Probe, ProbeSource};
 pub use query::{Query, SubscriptionDetail};
 pub use raftz::{
-    NO_GROUPS_REGISTERED, NO_GROUPS_RETURNED, RaftGroupInfo, RaftLog, RaftPeerInfo, RaftStatus, RaftTerm, Raftz,
-    RaftzOptions,
+    META_GROUP, NO_GROUPS_REGISTERED, NO_GROUPS_RETURNED, RaftGroupInfo, RaftLog, RaftPeerInfo, RaftStatus, RaftTerm,
+    Raftz, RaftzOptions,
 };
 pub use routez::{RouteActivity, RouteIdentity, RouteInfo, Routez, RoutezOptions};
 pub use server_api::{

@@ -13,6 +13,9 @@ use crate::query::Query;
 /// The answer: groups by name, by account. Over HTTP it is indented by three spaces.
 pub type Raftz = BTreeMap<String, BTreeMap<String, RaftGroupInfo>>;
 
+/// The name of the meta group.
+pub const META_GROUP: &str = "_meta_";
+
 /// The body of the 404 that a server without groups answers over HTTP.
 pub const NO_GROUPS_REGISTERED: &str = "No Raft nodes registered";
 /// The body of the 404 when there is no account to look in.
@@ -64,6 +67,9 @@ pub struct RaftStatus {
     /// Whether this server is behind and being brought up.
     #[serde(skip_serializing_if = "is_empty")]
     pub catching_up: bool,
+    /// Why this member is not current, if it is not. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub condition: String,
 }
 
 /// Leader, term and log position of a group.

@@ -191,6 +191,7 @@ impl JetStream {
             meta_cluster: None,
             account_details,
             total: accounts.len() as u64,
+            ..Jsz::default()
         }
     }
 

@@ -86,7 +86,7 @@ impl AssetSnapshot {
     pub fn of(app: &App) -> Option<Self> {
         let assets = app.board().assets.as_ref()?;
         let (streams, consumers) = match app.screen() {
-            Screen::Overview | Screen::Connections | Screen::Servers => return None,
+            Screen::Overview | Screen::Connections | Screen::Servers | Screen::Raft => return None,
             Screen::Streams => (Some(app.visible_streams().into_iter().map(stream).collect()), None),
             Screen::Consumers => (None, Some(app.visible_consumers().into_iter().map(consumer).collect())),
         };

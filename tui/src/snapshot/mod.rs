@@ -15,7 +15,7 @@ use tokio::time::{sleep, timeout};
 
 pub use assets::AssetSnapshot;
 
-use crate::asset_columns::{consumer_columns, server_columns, stream_columns};
+use crate::asset_columns::{consumer_columns, group_columns, server_columns, stream_columns};
 use crate::conn::Source;
 use crate::dns;
 use crate::error::Error;
@@ -64,7 +64,7 @@ pub async fn take(source: &Source, options: &Options) -> Result<App, Error> {
         }
         app.handle_sample(source.sample(app.query(), &clock).await?);
         if app.query().is_for_all_servers {
-            app.handle_servers(source.sample_servers(&clock).await?);
+            app.handle_servers(source.sample_servers(app.query().has_groups, &clock).await?);
         }
     }
     app.handle_tick(clock.mono());
@@ -136,6 +136,10 @@ fn asset_table(app: &App) -> Option<(&'static str, usize, Vec<Column>)> {
         Screen::Overview | Screen::Connections => None,
         Screen::Servers => {
             Some(("Servers", app.board().servers.rows.len(), server_columns(app, &app.visible_servers())))
+        }
+        Screen::Raft => {
+            let total = app.board().servers.groups.as_ref().map_or(0, Vec::len);
+            Some(("Raft Groups", total, group_columns(app, &app.visible_groups())))
         }
         Screen::Streams => {
             let total = assets.map_or(0, |assets| assets.streams.len());
@@ -325,6 +329,9 @@ pub struct Snapshot {
     /// All servers, when the first screen lists them.
     #[serde(skip_serializing_if = "Option::is_none")]
     servers: Option<Vec<ListedServerSnapshot>>,
+    /// The Raft groups, when the first screen lists them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    raft_groups: Option<Vec<client::survey::RaftGroup>>,
     warnings: Vec<WarningSnapshot>,
 }
 
@@ -437,6 +444,7 @@ impl Snapshot {
             jetstream: AssetSnapshot::of(app),
             servers: (app.screen() == Screen::Servers)
                 .then(|| app.visible_servers().into_iter().map(listed_server_snapshot).collect()),
+            raft_groups: (app.screen() == Screen::Raft).then(|| app.visible_groups().into_iter().cloned().collect()),
             warnings: warnings
                 .map(|warning| WarningSnapshot { severity: warning.severity.name(), text: warning.text })
                 .collect(),

@@ -6,6 +6,7 @@ pub(crate) mod assets;
 pub(crate) mod board;
 pub(crate) mod connection;
 pub(crate) mod filter;
+pub(crate) mod groups;
 pub(crate) mod history;
 pub(crate) mod list;
 pub(crate) mod prompt;

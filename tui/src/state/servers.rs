@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 use std::time::Duration;
 
+use client::survey::RaftGroup;
 use clock::Moment;
 
 use super::asset_sort::UnknownAssetKey;
@@ -21,6 +22,8 @@ const SILENCE_MAX: Duration = Duration::from_secs(300);
 pub struct ServersSample {
     /// One report per server that responded.
     pub reports: Vec<ServerReport>,
+    /// Their Raft groups, if those were requested.
+    pub groups: Option<Vec<RaftGroup>>,
     /// Whether other servers could not be queried, because the source is a monitoring port.
     pub is_local: bool,
     /// When the last response arrived.
@@ -81,6 +84,8 @@ impl Keyed for ServerRow {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ServerBoard {
     pub(crate) rows: Vec<ServerRow>,
+    /// The Raft groups, if the newest sample has them.
+    pub(crate) groups: Option<Vec<RaftGroup>>,
     pub(crate) is_local: bool,
     /// When the newest sample arrived.
     pub(crate) taken: Option<Moment>,
@@ -109,6 +114,7 @@ impl ServerBoard {
         let missed = before.into_values().filter(is_missed);
         self.rows.extend(missed.map(|row| ServerRow { rates: None, is_silent: true, ..row }));
         self.rows.sort_by(|a, b| ServerKey::Cluster.compare(a, b));
+        self.groups = sample.groups;
         self.is_local = sample.is_local;
         self.taken = Some(sample.at);
     }

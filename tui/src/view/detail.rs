@@ -8,7 +8,7 @@ use ratatui::widgets::{Block, Paragraph, Wrap};
 use super::asset_detail::{consumer_lines, stream_lines};
 use super::columns::round_trip;
 use super::header::labelled;
-use super::servers;
+use super::{groups, servers};
 use crate::format::{bytes, clean, count};
 use crate::state::app::{App, Screen};
 use crate::state::board::Row;
@@ -41,6 +41,11 @@ fn content(app: &App, theme: Theme) -> Option<(String, Vec<Line<'static>>)> {
         Screen::Servers => {
             let row = app.selected_server()?;
             Some((format!("server {}", clean(row.name())), servers::detail_lines(app, row, theme)))
+        }
+        Screen::Raft => {
+            let rows = app.visible_groups();
+            let group = app.lists().groups.position(&rows).and_then(|index| rows.get(index))?;
+            Some((format!("group {}", clean(&group.group)), groups::detail_lines(app, group, theme)))
         }
         Screen::Streams => {
             let row = app.selected_stream()?;

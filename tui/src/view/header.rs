@@ -30,8 +30,11 @@ pub(super) fn draw_title(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Th
         tab(Screen::Streams, " 3 Streams "),
         tab(Screen::Consumers, " 4 Consumers "),
         tab(Screen::Servers, " 5 Servers "),
-        Span::raw(" "),
     ];
+    if app.screen() == Screen::Raft || area.width >= FULL_TITLE_COLUMNS {
+        spans.push(tab(Screen::Raft, " 6 Raft "));
+    }
+    spans.push(Span::raw(" "));
     if app.is_paused() {
         spans.push(Span::styled("PAUSED ", theme.title()));
     }

@@ -7,6 +7,7 @@ use ratatui::widgets::{Paragraph, Wrap};
 
 use crate::input::BINDINGS;
 use crate::state::asset_sort::{ConsumerKey, StreamKey};
+use crate::state::groups::GroupKey;
 use crate::state::servers::ServerKey;
 use crate::state::sort::SortKey;
 use crate::style::Theme;
@@ -27,5 +28,6 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, theme: Theme) {
     lines.push(Line::from(format!("  streams: {}", StreamKey::ALL.map(StreamKey::name).join(" "))));
     lines.push(Line::from(format!("  consumers: {}", ConsumerKey::ALL.map(ConsumerKey::name).join(" "))));
     lines.push(Line::from(format!("  servers: {}", ServerKey::ALL.map(ServerKey::name).join(" "))));
+    lines.push(Line::from(format!("  raft: {}", GroupKey::ALL.map(GroupKey::name).join(" "))));
     frame.render_widget(Paragraph::new(lines).wrap(Wrap { trim: false }), area);
 }

@@ -9,6 +9,7 @@ mod columns;
 mod connections;
 mod detail;
 mod footer;
+mod groups;
 mod header;
 mod help;
 mod overview;
@@ -50,6 +51,7 @@ pub fn draw(frame: &mut Frame<'_>, app: &App, theme: Theme) {
         Screen::Connections => connections::draw(frame, body, app, theme),
         Screen::Streams => assets::draw_streams(frame, body, app, theme),
         Screen::Consumers => assets::draw_consumers(frame, body, app, theme),
+        Screen::Raft => groups::draw(frame, body, app, theme),
         Screen::Servers => servers::draw(frame, body, app, theme),
     }
     footer::draw(frame, bottom, app, theme);

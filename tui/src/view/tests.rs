@@ -125,6 +125,36 @@ fn a_server_without_jetstream_says_so() {
 }
 
 #[test]
+fn raft_groups_are_listed_sorted_and_opened() {
+    use client::survey::{PeerState, RaftGroup, RaftMember};
+    let member =
+        |server: &str, state, lag| RaftMember { server: server.to_owned(), state, lag, ..RaftMember::default() };
+    let group = |stream: &str, leader: &str, members| RaftGroup {
+        group: format!("S-R3F-{stream}"),
+        account: "APP".to_owned(),
+        stream: stream.to_owned(),
+        leader: leader.to_owned(),
+        members,
+        ..RaftGroup::default()
+    };
+    let mut app = app(&Options::default());
+    press(&mut app, "6olag\ni");
+    assert!(app.query().has_groups);
+    let mut sample = servers(64);
+    sample.groups = Some(vec![
+        group("EVENTS", "", vec![member("east-1", PeerState::Unknown, 0), member("east-3", PeerState::Offline, 0)]),
+        group(
+            "ORDERS",
+            "east-1",
+            vec![member("east-1", PeerState::Leader, 0), member("east-2", PeerState::Lagging, 70)],
+        ),
+    ]);
+    app.handle_servers(sample);
+    press(&mut app, "i");
+    insta::assert_snapshot!("raft_groups", text(&app, 100, 22));
+}
+
+#[test]
 fn servers_are_listed_sorted_filtered_and_opened() {
     let mut app = app(&Options::default());
     press(&mut app, "5");

@@ -22,6 +22,7 @@ mod watch;
 use clap::Subcommand;
 use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
+use cli_cluster::{SYSTEM_HINT, no_answer, system_error};
 
 pub(in crate::commands) use self::check::AUDITED_ASSETS;
 pub(in crate::commands) use self::report::{ConnectionFlags, show_connections};
@@ -49,6 +50,9 @@ pub(crate) enum Command {
     /// Check servers and connections, for monitoring systems
     #[command(subcommand_value_name = "CHECK")]
     Check(check::Args),
+    /// Elect a meta leader, remove or evacuate a server, spread connections (system account)
+    #[command(subcommand, visible_aliases = ["r", "raft"])]
+    Cluster(cli_cluster::server::Command),
     /// Watch statistics live (system account)
     #[command(subcommand)]
     Watch(watch::Command),
@@ -87,6 +91,7 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Request(args) => request::run(&args, invocation).await,
         Command::Account(command) => account::run(command, invocation).await,
         Command::Check(args) => check::run(args, invocation).await,
+        Command::Cluster(command) => cli_cluster::server::run(&command, invocation).await,
         Command::Watch(command) => watch::run(command, invocation).await,
         Command::Config(command) => config::run(command, invocation).await,
         Command::Graph(args) => graph::run(&args, invocation).await,
@@ -94,13 +99,6 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Passwd(args) => passwd::run(&args, invocation),
         Command::Generate(args) => generate::run(&args, invocation),
     }
-}
-
-/// Says about a failed request to `$SYS` what usually is the reason.
-fn system_error(error: client::Error) -> CommandError {
-    let is_unheard = matches!(error, client::Error::NoResponders { .. } | client::Error::PermissionDenied { .. });
-    let made = CommandError::from(error);
-    if is_unheard { made.hint(SYSTEM_HINT) } else { made }
 }
 
 /// Warns if the latest requests missed servers, so that a partial report is not taken for a complete one.
@@ -111,13 +109,6 @@ fn warn_of_missing_servers(source: &client::ServerSource, invocation: &Invocatio
         invocation.remark(&format!("warning: {}", notice.text));
     }
 }
-
-/// No server answered at all.
-fn no_answer() -> CommandError {
-    CommandError::message(CommandErrorKind::Timeout, "no server responded").hint(SYSTEM_HINT)
-}
-
-const SYSTEM_HINT: &str = "this needs a system account user (--user, --creds or --context)";
 
 /// Fails when fewer servers answered than were expected.
 fn expect_servers(expected: Option<usize>, answered: usize) -> Result<(), CommandError> {

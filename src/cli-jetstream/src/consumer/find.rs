@@ -10,9 +10,19 @@ use jetstream_api::ConsumerInfo;
 
 use super::report::blocks;
 
-/// Arguments of the command. A consumer is found when it meets all of them.
+/// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
+    #[command(flatten)]
+    criteria: Criteria,
+    /// Print only names
+    #[arg(short, long)]
+    names: bool,
+}
+
+/// A consumer is selected when it meets all of these.
+#[derive(Debug, clap::Args)]
+pub(super) struct Criteria {
     /// Name of the stream
     stream: String,
     /// Pull consumers
@@ -56,19 +66,11 @@ pub struct Args {
     /// Invert the match
     #[arg(long)]
     invert: bool,
-    /// Print only names
-    #[arg(short, long)]
-    names: bool,
 }
 
 /// Finds consumers; finding none is told by the exit status.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let mut consumers = invocation.jetstream().await?.consumers(&args.stream).await?.items;
-    let now = clock::Clock::real().wall();
-    condition::retain(&mut consumers, |info| {
-        Ok((args.is_met(info, now) && args.condition.is_met(info)?) != args.invert)
-    })?;
-    consumers.sort_by(|a, b| a.name.cmp(&b.name));
+    let consumers = args.criteria.select(&invocation.jetstream().await?).await?;
     if args.names {
         let names: Vec<&str> = consumers.iter().map(|info| info.name.as_str()).collect();
         invocation.output.show_names(&names)?;
@@ -81,7 +83,18 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     Ok(())
 }
 
-impl Args {
+impl Criteria {
+    /// Returns the matching consumers, by name.
+    pub(super) async fn select(&self, jetstream: &client::JetStream) -> Result<Vec<ConsumerInfo>, CommandError> {
+        let mut consumers = jetstream.consumers(&self.stream).await?.items;
+        let now = clock::Clock::real().wall();
+        condition::retain(&mut consumers, |info| {
+            Ok((self.is_met(info, now) && self.condition.is_met(info)?) != self.invert)
+        })?;
+        consumers.sort_by(|a, b| a.name.cmp(&b.name));
+        Ok(consumers)
+    }
+
     fn is_met(&self, info: &ConsumerInfo, now: clock::Timestamp) -> bool {
         let config = info.config.clone().unwrap_or_default();
         let is_older = |time: Option<clock::Timestamp>, span: Duration| time.is_none_or(|time| now.since(time) >= span);

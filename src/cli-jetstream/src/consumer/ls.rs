@@ -38,11 +38,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     }
     let view = |consumers: &[_]| blocks(consumers, false);
     invocation.output.show_list_as(&listed.items, view, || official::consumer_names(&listed.items))?;
-    for name in &listed.missing {
-        invocation.remark(&format!("The consumer {name} did not respond"));
-    }
-    for (name, reason) in &listed.offline {
-        invocation.remark(&format!("The consumer {name} is offline: {reason}"));
-    }
+    crate::stream::report::remark_unlisted(&listed, "consumer", invocation);
     Ok(())
 }

@@ -10,7 +10,7 @@ use cli_base::quantity;
 use clock::plain_duration;
 use jetstream_api::ConsumerInfo;
 
-use crate::stream::report::{leaders, level, peers};
+use crate::stream::report::{leaders, level, peers, remark_unlisted};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -29,7 +29,9 @@ pub struct Args {
 
 /// Compares consumers; those with the most unprocessed messages come first.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let mut consumers = invocation.jetstream().await?.consumers(&args.stream).await?.items;
+    let listed = invocation.jetstream().await?.consumers(&args.stream).await?;
+    remark_unlisted(&listed, "consumer", invocation);
+    let mut consumers = listed.items;
     consumers.sort_by(|a, b| a.name.cmp(&b.name));
     consumers.sort_by_key(|info| Reverse(info.num_pending));
     args.condition.retain(&mut consumers)?;

@@ -5,6 +5,7 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
+use cli_cluster::replica_hashes::{self, ReplicaHash};
 use jetstream_api::StreamInfo;
 use serde::Serialize;
 use store_inspect::digest::{MessageParts, RangeHasher};
@@ -14,7 +15,7 @@ use store_inspect::digest::{MessageParts, RangeHasher};
 pub struct Args {
     /// Name of the stream
     name: String,
-    /// Also read and hash all messages, like 'store hash'
+    /// Also read and hash all messages, like 'store hash', and compare the messages of all replicas
     #[arg(long)]
     hash: bool,
     /// With --hash: one hash per this many sequences
@@ -30,6 +31,8 @@ struct Checked {
     problems: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     hashes: Vec<HashRow>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    replicas: Vec<ReplicaHash>,
 }
 
 #[derive(Debug, Serialize)]
@@ -45,7 +48,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let info = jetstream.stream(&args.name).await?;
     let mut problems = problems(&info);
-    let mut hashes = Vec::new();
+    let (mut hashes, mut replicas) = (Vec::new(), Vec::new());
     if args.hash {
         hashes = hash(args, &jetstream, &info, invocation).await?;
         let read: u64 = hashes.iter().map(|row| row.messages).sum();
@@ -54,9 +57,17 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         if (now.last_seq, now.messages) == (info.state.last_seq, info.state.messages) && read != now.messages {
             problems.push(format!("only {read} of {} messages could be read", now.messages));
         }
+        if jetstream.is_nats_rs() {
+            replicas = replica_hashes::compare(&jetstream, &info).await?;
+            problems.extend(replicas.iter().filter_map(ReplicaHash::problem));
+        } else if info.config.num_replicas > 1 {
+            invocation.remark(
+                "nats-server hashes only the leader's messages; 'nats-rs server check replicas' compares the counts",
+            );
+        }
     }
     let is_sound = problems.is_empty();
-    invocation.output.show(&Checked { stream: args.name.clone(), is_sound, problems, hashes })?;
+    invocation.output.show(&Checked { stream: args.name.clone(), is_sound, problems, hashes, replicas })?;
     if is_sound { Ok(()) } else { Err(CommandError::status(DIFFERENT)) }
 }
 
@@ -146,6 +157,7 @@ impl View for Checked {
             }
             blocks.push(Block::Table(table));
         }
+        blocks.extend((!self.replicas.is_empty()).then(|| replica_hashes::table(&self.replicas)));
         blocks
     }
 }

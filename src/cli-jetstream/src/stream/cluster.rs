@@ -1,75 +1,43 @@
-//! `nats-rs stream cluster`: the servers that have copies of a stream.
+//! `nats-rs stream cluster`: the servers that have replicas of streams.
 
 use clap::Subcommand;
-use cli_base::change_report::{ChangeReport, Guard};
+use cli_base::change_report::Guard;
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
-use cli_base::question::Question;
+use cli_cluster::leaders::{Asset, balance};
 
-/// Subcommands about the replicas of a stream.
+use super::find::Criteria;
+
+/// Subcommands about the replicas of streams.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Elect a new leader for a stream
-    #[command(visible_aliases = ["stepdown", "sd", "elect", "down", "d"])]
-    StepDown(StepDownArgs),
-    /// Remove a server's replica; the cluster creates a new one elsewhere
-    #[command(visible_alias = "pr")]
-    PeerRemove(PeerRemoveArgs),
-}
-
-/// Arguments of `step-down`.
-#[derive(Debug, clap::Args)]
-pub struct StepDownArgs {
-    /// Name of the stream
-    stream: String,
-    /// Preferred new leader
-    #[arg(long, value_name = "SERVER")]
-    preferred: Option<String>,
+    /// The commands for one stream.
     #[command(flatten)]
-    guard: Guard,
+    One(cli_cluster::stream::Command),
+    /// Spread the leaders of all streams, or of the matching ones, evenly over their servers
+    Balance(Box<BalanceArgs>),
 }
 
-/// Arguments of `peer-remove`.
+/// Arguments of `balance`.
 #[derive(Debug, clap::Args)]
-pub struct PeerRemoveArgs {
-    /// Name of the stream
-    stream: String,
-    /// Name of the server
-    peer: String,
+pub struct BalanceArgs {
+    #[command(flatten)]
+    criteria: Criteria,
     #[command(flatten)]
     guard: Guard,
 }
 
 /// Runs one of them.
 pub(crate) async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let jetstream = invocation.jetstream().await?;
-    let change_report = match command {
-        Command::StepDown(StepDownArgs { stream, preferred, guard }) => {
-            let question = Question::of_ours(format!("Make the leader of the stream {stream} step down?"));
-            if guard.allows(invocation, question).await? {
-                jetstream.step_down_stream(stream, preferred.as_deref()).await?;
-            } else {
-                jetstream.dry_run_step_down_stream(stream).await?;
-            }
-            let sentence = format!("made the leader of the stream {stream} step down");
-            ChangeReport::new("step_down", guard.is_dry(), sentence).with("stream", stream.as_str())
-        }
-        Command::PeerRemove(PeerRemoveArgs { stream, peer, guard }) => {
-            let mut question = Question::from(&format!("Remove the replica of the stream {stream} from {peer}?"));
-            // The official tool asks for --force only where the messages would be lost.
-            if jetstream.stream(stream).await?.config.num_replicas > 1 {
-                question = question.only_ours();
-            }
-            if guard.allows(invocation, question).await? {
-                jetstream.remove_stream_peer(stream, peer).await?;
-            } else {
-                jetstream.dry_run_remove_stream_peer(stream, peer).await?;
-            }
-            let sentence = format!("removed the replica of the stream {stream} from {peer}");
-            ChangeReport::new("remove_peer", guard.is_dry(), sentence)
-                .with("stream", stream.as_str())
-                .with("peer", peer.as_str())
-        }
+    let args = match command {
+        Command::One(command) => return cli_cluster::stream::run(command, invocation).await,
+        Command::Balance(args) => args,
     };
-    Ok(invocation.output.show(&change_report)?)
+    let jetstream = invocation.jetstream().await?;
+    let streams = args.criteria.select(&jetstream).await?;
+    let assets: Vec<_> = streams
+        .iter()
+        .filter_map(|info| Some((Asset { stream: &info.config.name, consumer: None }, info.cluster.clone()?)))
+        .collect();
+    balance(&assets, args.guard, &jetstream, invocation).await
 }

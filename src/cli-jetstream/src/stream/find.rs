@@ -11,9 +11,19 @@ use regex::Regex;
 
 use super::ls::blocks;
 
-/// Arguments of the command. A stream is found when it meets all of them.
+/// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
+    #[command(flatten)]
+    criteria: Criteria,
+    /// Print only names
+    #[arg(short, long)]
+    names: bool,
+}
+
+/// A stream is selected when it meets all of these.
+#[derive(Debug, clap::Args)]
+pub(super) struct Criteria {
     /// With a leader or replica on a matching server
     #[arg(long, value_name = "REGEX")]
     server_name: Option<Regex>,
@@ -55,20 +65,11 @@ pub struct Args {
     /// Invert the match
     #[arg(long)]
     invert: bool,
-    /// Print only names
-    #[arg(short, long)]
-    names: bool,
 }
 
 /// Finds streams; finding none is told by the exit status.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let mut streams = invocation.jetstream().await?.streams(&args.subject).await?.items;
-    let now = clock::Clock::real().wall();
-    condition::retain(
-        &mut streams,
-        |info| Ok((args.is_met(info, now) && args.condition.is_met(info)?) != args.invert),
-    )?;
-    streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
+    let streams = args.criteria.select(&invocation.jetstream().await?).await?;
     let names: Vec<&str> = streams.iter().map(|info| info.config.name.as_str()).collect();
     if args.names {
         invocation.output.show_names(&names)?;
@@ -81,7 +82,18 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     Ok(())
 }
 
-impl Args {
+impl Criteria {
+    /// Returns the matching streams, by name.
+    pub(super) async fn select(&self, jetstream: &client::JetStream) -> Result<Vec<StreamInfo>, CommandError> {
+        let mut streams = jetstream.streams(&self.subject).await?.items;
+        let now = clock::Clock::real().wall();
+        condition::retain(&mut streams, |info| {
+            Ok((self.is_met(info, now) && self.condition.is_met(info)?) != self.invert)
+        })?;
+        streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
+        Ok(streams)
+    }
+
     fn is_met(&self, info: &StreamInfo, now: clock::Timestamp) -> bool {
         let cluster = info.cluster.clone().unwrap_or_default();
         let is_older = |time: Option<clock::Timestamp>, span: Duration| time.is_none_or(|time| now.since(time) >= span);

@@ -7,6 +7,7 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
+use client::survey::PeerState;
 use jetstream_api::{ClusterInfo, StreamConfig, StreamInfo, StreamSource, StreamSourceInfo, StreamState};
 use serde::Serialize;
 
@@ -145,19 +146,31 @@ pub(crate) fn cluster_block(cluster: &ClusterInfo) -> Option<Block> {
     let mut fields = Fields::titled("Cluster")
         .row_if("Name", &cluster.name)
         .row_if("Group", &cluster.raft_group)
-        .row("Leader", &cluster.leader);
+        .row("Leader", leader_text(cluster));
     for peer in &cluster.replicas {
-        let state = if peer.offline {
-            "offline"
-        } else if peer.current {
-            "current"
-        } else {
-            "outdated"
-        };
-        let seen = quantity::span(peer.active.to_duration());
-        fields = fields.row("Replica", format!("{}, {state}, seen {seen} ago, lag {}", peer.name, peer.lag));
+        let seen = peer
+            .active
+            .positive()
+            .map_or_else(|| "never seen".to_owned(), |span| format!("seen {} ago", quantity::span(span)));
+        fields = fields.row("Replica", format!("{}, {}, {seen}, lag {}", peer.name, PeerState::of(peer), peer.lag));
+    }
+    if let Some(desired) = &cluster.desired {
+        let servers: Vec<&str> = desired.replicas.iter().map(|peer| peer.name.as_str()).collect();
+        let status = desired.status.clone().unwrap_or_default();
+        fields = fields
+            .row("Moving To", servers.join(", "))
+            .row_if("Progress", status.description)
+            .row_if("Error", status.err);
     }
     Some(Block::Fields(fields))
+}
+
+fn leader_text(cluster: &ClusterInfo) -> String {
+    match cluster.leader_since {
+        _ if cluster.leader.is_empty() => "none".to_owned(),
+        None => cluster.leader.clone(),
+        since => format!("{}, since {}", cluster.leader, quantity::moment(since)),
+    }
 }
 
 /// What a stream holds.

@@ -47,12 +47,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         return Ok(invocation.output.show_names(&names)?);
     }
     invocation.output.show_list_as(&listed.items, blocks, || official::stream_names(&listed.items))?;
-    for name in &listed.missing {
-        invocation.remark(&format!("The stream {name} did not respond"));
-    }
-    for (name, reason) in &listed.offline {
-        invocation.remark(&format!("The stream {name} is offline: {reason}"));
-    }
+    super::report::remark_unlisted(&listed, "stream", invocation);
     Ok(())
 }
 

@@ -10,6 +10,8 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
+use client::Listed;
+use client::survey::PeerState;
 use jetstream_api::{ClusterInfo, StreamInfo};
 
 use super::info::upstream_row;
@@ -54,7 +56,9 @@ pub struct Args {
 
 /// Compares streams; those with the most bytes come first unless asked otherwise.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let mut streams = invocation.jetstream().await?.streams(&args.subject).await?.items;
+    let listed = invocation.jetstream().await?.streams(&args.subject).await?;
+    remark_unlisted(&listed, "stream", invocation);
+    let mut streams = listed.items;
     streams.retain(|info| args.all || !is_internal(&info.config.name));
     if let Some(wanted) = &args.cluster {
         streams.retain(|info| info.cluster.as_ref().is_some_and(|cluster| cluster.name == *wanted));
@@ -128,6 +132,16 @@ fn blocks(streams: &[StreamInfo], is_raw: bool) -> Vec<Block> {
     blocks
 }
 
+/// Prints the names of the streams or consumers that exist, but are not in a list.
+pub(crate) fn remark_unlisted<T>(listed: &Listed<T>, noun: &str, invocation: &Invocation) {
+    for name in listed.missing.iter().filter(|name| !listed.offline.contains_key(*name)) {
+        invocation.remark(&format!("The {noun} {name} did not respond"));
+    }
+    for (name, reason) in &listed.offline {
+        invocation.remark(&format!("The {noun} {name} is offline: {reason}"));
+    }
+}
+
 /// The API level that an asset needs.
 pub(crate) fn level(metadata: &BTreeMap<String, String>) -> String {
     metadata.get(jetstream_api::REQUIRED_LEVEL_KEY).cloned().unwrap_or_default()
@@ -136,10 +150,8 @@ pub(crate) fn level(metadata: &BTreeMap<String, String>) -> String {
 /// The servers of an asset: the leader with `*`, those that are not current with `!`.
 pub(crate) fn peers(cluster: Option<&ClusterInfo>) -> String {
     let Some(cluster) = cluster else { return String::new() };
-    let leader = (!cluster.leader.is_empty()).then(|| format!("{}*", cluster.leader));
-    let replica = |peer: &jetstream_api::PeerInfo| {
-        format!("{}{}", peer.name, if peer.current && !peer.offline { "" } else { "!" })
-    };
+    let leader = (!cluster.leader.is_empty()).then(|| PeerState::Leader.marked(&cluster.leader));
+    let replica = |peer: &jetstream_api::PeerInfo| PeerState::of(peer).marked(&peer.name);
     leader.into_iter().chain(cluster.replicas.iter().map(replica)).collect::<Vec<_>>().join(", ")
 }
 

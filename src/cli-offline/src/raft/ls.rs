@@ -1,5 +1,7 @@
 //! `nats-rs raft ls`.
 
+use std::path::{Path, PathBuf};
+
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
@@ -7,13 +9,18 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::groups;
-use crate::store::{StoreArgs, inspect_error};
+use crate::store::{KeyArgs, StoreArgs, inspect_error};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
+    /// Server's store_dir, or the jetstream directory in it; without it, running servers are queried
+    pub dir: Option<PathBuf>,
+    /// Only groups of this account
+    #[arg(long, value_name = "NAME")]
+    pub account: Option<String>,
     #[command(flatten)]
-    store: StoreArgs,
+    keys: KeyArgs,
 }
 
 #[derive(Debug, Serialize)]
@@ -26,10 +33,10 @@ struct Row {
     snapshot_index: u64,
 }
 
-/// Lists the groups.
-pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+/// Lists the groups of the store in `dir`.
+pub fn run(dir: &Path, args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut rows = Vec::new();
-    for group in groups(&args.store, &[], invocation)? {
+    for group in groups(&StoreArgs::new(dir.to_owned(), args.account.clone(), args.keys.clone()), &[], invocation)? {
         rows.push(Row {
             group: group.name().to_owned(),
             replicates: group.replicates().map(asset_text).unwrap_or_default(),

@@ -1,7 +1,7 @@
 //! `nats-rs raft`: consensus groups of clustered servers, read from disk.
 
 mod dump;
-mod ls;
+pub mod ls;
 mod snapshot;
 mod state;
 
@@ -16,17 +16,14 @@ use super::store::{FindingsView, StoreArgs, fail_on_findings, inspect_error};
 /// Raft subcommands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// List the Raft groups of a store and what they replicate
-    #[command(visible_alias = "list")]
-    Ls(ls::Args),
-    /// Show term, vote, peers, log and snapshot of a group
+    /// Show term, vote, peers, log and snapshot of a group in a store
     State(state::Args),
-    /// Print the log entries of a group
+    /// Print the log entries of a group in a store
     Dump(dump::Args),
-    /// Inspect snapshots
+    /// Inspect the snapshots in a store
     #[command(subcommand)]
     Snapshot(snapshot::Command),
-    /// Check for damage; exit status 4 if there is any
+    /// Check the groups of a store for damage; exit status 4 if there is any
     Verify(VerifyArgs),
 }
 
@@ -42,7 +39,6 @@ pub struct VerifyArgs {
 /// Runs one of them.
 pub fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
     match command {
-        Command::Ls(args) => ls::run(&args, invocation),
         Command::State(args) => state::run(&args, invocation),
         Command::Dump(args) => dump::run(&args, invocation),
         Command::Snapshot(command) => snapshot::run(command, invocation),
@@ -57,9 +53,8 @@ fn groups(store: &StoreArgs, names: &[String], invocation: &Invocation) -> Resul
     let groups = place.root.groups().map_err(inspect_error)?;
     if let Some(name) = names.iter().find(|name| !groups.iter().any(|(_, group)| group == *name)) {
         let message = format!("the store has no Raft group {name:?}");
-        return Err(
-            CommandError::message(CommandErrorKind::NotFound, message).hint("list its groups with 'nats-rs raft ls'")
-        );
+        return Err(CommandError::message(CommandErrorKind::NotFound, message)
+            .hint("list its groups with 'nats-rs raft ls DIR'"));
     }
     for (account, group) in groups.iter().filter(|(_, group)| names.is_empty() || names.contains(group)) {
         found.push(GroupReader::open(&place.root, account, group, &place.keys).map_err(inspect_error)?);

@@ -90,6 +90,10 @@ pub(crate) fn read_key(path: &Path) -> Result<String, CommandError> {
 }
 
 impl StoreArgs {
+    pub(crate) fn new(dir: PathBuf, account: Option<String>, keys: KeyArgs) -> Self {
+        Self { dir, account, keys }
+    }
+
     /// Finds the store, without a look at who else uses it.
     pub(crate) fn find(&self) -> Result<Place, CommandError> {
         let dir = std::path::absolute(&self.dir)?;

@@ -1,5 +1,7 @@
 //! The lists of the screens: what passes their filters, in which order, and which row is selected.
 
+use client::survey::RaftGroup;
+
 use super::{App, Overlay, Screen};
 use crate::input::Motion;
 use crate::options::{Options, StartView};
@@ -7,6 +9,7 @@ use crate::state::asset_sort::{ConsumerKey, StreamKey};
 use crate::state::assets::{ConsumerId, ConsumerRow, StreamId, StreamRow};
 use crate::state::board::Row;
 use crate::state::filter::{Filter, FilterOf, Place};
+use crate::state::groups::GroupKey;
 use crate::state::list::{Keyed, List, moved};
 use crate::state::servers::{ServerKey, ServerRow};
 use crate::state::sort::SortKey;
@@ -21,7 +24,9 @@ pub(crate) struct Lists {
     pub(crate) streams: List<StreamId, FilterOf<StreamRow>>,
     pub(crate) consumers: List<ConsumerId, FilterOf<ConsumerRow>>,
     pub(crate) servers: List<String, FilterOf<ServerRow>>,
+    pub(crate) groups: List<[String; 3], FilterOf<RaftGroup>>,
     pub(crate) server_sort: ServerKey,
+    pub(crate) group_sort: GroupKey,
     pub(crate) stream_sort: StreamKey,
     pub(crate) consumer_sort: ConsumerKey,
     /// The stream whose consumers alone are shown.
@@ -35,6 +40,7 @@ impl Lists {
             stream_sort: options.stream_sort,
             consumer_sort: options.consumer_sort,
             server_sort: options.server_sort,
+            group_sort: options.group_sort,
             ..Self::default()
         };
         lists.set_filter(options.view.screen(), &options.filter)?;
@@ -42,6 +48,7 @@ impl Lists {
             StartView::Overview | StartView::Connections => lists.connections.is_reversed = options.is_reversed,
             StartView::Streams => lists.streams.is_reversed = options.is_reversed,
             StartView::Servers => lists.servers.is_reversed = options.is_reversed,
+            StartView::Raft => lists.groups.is_reversed = options.is_reversed,
             StartView::Consumers => lists.consumers.is_reversed = options.is_reversed,
         }
         Ok(lists)
@@ -52,6 +59,7 @@ impl Lists {
             Screen::Overview | Screen::Connections => self.connections.filter = Filter::parse::<Place<'_>>(text)?,
             Screen::Streams => self.streams.filter = Filter::parse::<StreamRow>(text)?,
             Screen::Servers => self.servers.filter = Filter::parse::<ServerRow>(text)?,
+            Screen::Raft => self.groups.filter = Filter::parse::<RaftGroup>(text)?,
             Screen::Consumers => self.consumers.filter = Filter::parse::<ConsumerRow>(text)?,
         }
         Ok(())
@@ -69,6 +77,7 @@ impl App {
             Screen::Overview | Screen::Connections => self.lists.connections.filter.text(),
             Screen::Streams => self.lists.streams.filter.text(),
             Screen::Servers => self.lists.servers.filter.text(),
+            Screen::Raft => self.lists.groups.filter.text(),
             Screen::Consumers => self.lists.consumers.filter.text(),
         }
     }
@@ -79,6 +88,7 @@ impl App {
             Screen::Overview | Screen::Connections => self.query.sort.name(),
             Screen::Streams => self.lists.stream_sort.name(),
             Screen::Servers => self.lists.server_sort.name(),
+            Screen::Raft => self.lists.group_sort.name(),
             Screen::Consumers => self.lists.consumer_sort.name(),
         }
     }
@@ -89,6 +99,7 @@ impl App {
             Screen::Overview | Screen::Connections => self.lists.connections.is_reversed,
             Screen::Streams => self.lists.streams.is_reversed,
             Screen::Servers => self.lists.servers.is_reversed,
+            Screen::Raft => self.lists.groups.is_reversed,
             Screen::Consumers => self.lists.consumers.is_reversed,
         }
     }
@@ -124,6 +135,12 @@ impl App {
         list.arrange(rows, |row| list.filter.matches(row), |a, b| self.lists.server_sort.compare(a, b))
     }
 
+    /// The Raft groups that pass the filter, in the chosen order.
+    pub(crate) fn visible_groups(&self) -> Vec<&RaftGroup> {
+        let (list, rows) = (&self.lists.groups, self.board().servers.groups.as_deref().unwrap_or_default());
+        list.arrange(rows, |row| list.filter.matches(row), |a, b| self.lists.group_sort.compare(a, b))
+    }
+
     /// Position of the selected connection among `rows`; the place where it was when it is gone.
     pub(crate) fn selected_index(&self, rows: &[&Row]) -> Option<usize> {
         self.lists.connections.position(rows)
@@ -152,6 +169,7 @@ impl App {
             Screen::Overview | Screen::Connections => &mut self.lists.connections.is_reversed,
             Screen::Streams => &mut self.lists.streams.is_reversed,
             Screen::Servers => &mut self.lists.servers.is_reversed,
+            Screen::Raft => &mut self.lists.groups.is_reversed,
             Screen::Consumers => &mut self.lists.consumers.is_reversed,
         };
         *is_reversed = !*is_reversed;
@@ -166,6 +184,7 @@ impl App {
             Screen::Overview | Screen::Connections => self.lists.connections.filter = Filter::default(),
             Screen::Streams => self.lists.streams.filter = Filter::default(),
             Screen::Servers => self.lists.servers.filter = Filter::default(),
+            Screen::Raft => self.lists.groups.filter = Filter::default(),
             Screen::Consumers => self.lists.consumers.filter = Filter::default(),
         }
     }
@@ -179,6 +198,7 @@ impl App {
             }
             Screen::Streams => self.lists.stream_sort = text.parse::<StreamKey>().map_err(|error| told(&error))?,
             Screen::Servers => self.lists.server_sort = text.parse::<ServerKey>().map_err(|error| told(&error))?,
+            Screen::Raft => self.lists.group_sort = text.parse::<GroupKey>().map_err(|error| told(&error))?,
             Screen::Consumers => {
                 self.lists.consumer_sort = text.parse::<ConsumerKey>().map_err(|error| told(&error))?
             }
@@ -191,6 +211,7 @@ impl App {
             Screen::Overview | Screen::Connections => self.lists.connections.has_selection(),
             Screen::Streams => self.lists.streams.has_selection(),
             Screen::Servers => self.lists.servers.has_selection(),
+            Screen::Raft => self.lists.groups.has_selection(),
             Screen::Consumers => self.lists.consumers.has_selection(),
         }
     }
@@ -222,6 +243,11 @@ impl App {
                 let rows = self.visible_servers();
                 let (key, index) = chosen(&rows, self.lists.servers.position(&rows), target);
                 self.lists.servers.select(key, index);
+            }
+            Screen::Raft => {
+                let rows = self.visible_groups();
+                let (key, index) = chosen(&rows, self.lists.groups.position(&rows), target);
+                self.lists.groups.select(key, index);
             }
             Screen::Consumers => {
                 let rows = self.visible_consumers();

@@ -32,6 +32,7 @@ pub(crate) enum Screen {
     Streams,
     Consumers,
     Servers,
+    Raft,
 }
 
 impl Screen {
@@ -41,15 +42,21 @@ impl Screen {
             Self::Connections => Self::Streams,
             Self::Streams => Self::Consumers,
             Self::Consumers => Self::Servers,
-            Self::Servers => Self::Overview,
+            Self::Servers => Self::Raft,
+            Self::Raft => Self::Overview,
         }
+    }
+
+    /// Whether it shows all servers instead of one.
+    const fn is_for_all_servers(self) -> bool {
+        matches!(self, Self::Servers | Self::Raft)
     }
 
     /// What must be asked of JetStream to fill it.
     const fn depth(self) -> AssetDepth {
         match self {
             Self::Overview => AssetDepth::Warnings,
-            Self::Connections | Self::Servers => AssetDepth::None,
+            Self::Connections | Self::Servers | Self::Raft => AssetDepth::None,
             Self::Streams => AssetDepth::Streams,
             Self::Consumers => AssetDepth::Consumers,
         }
@@ -128,7 +135,8 @@ impl App {
             link: Link { source, ..Link::default() },
             query: Query {
                 assets: screen.depth(),
-                is_for_all_servers: screen == Screen::Servers,
+                is_for_all_servers: screen.is_for_all_servers(),
+                has_groups: screen == Screen::Raft,
                 ..Query::from_options(options)
             },
             settings: Settings {
@@ -165,7 +173,7 @@ impl App {
 
     /// Takes in a new sample of all servers.
     pub fn handle_servers(&mut self, sample: ServersSample) {
-        if self.screen == Screen::Servers {
+        if self.screen.is_for_all_servers() {
             self.count_refresh(sample.at);
         }
         self.live.servers.apply(sample);
@@ -173,7 +181,7 @@ impl App {
 
     /// Takes in a new sample. While the screen is frozen it is remembered but not shown.
     pub fn handle_sample(&mut self, sample: Sample) {
-        if self.screen != Screen::Servers {
+        if !self.screen.is_for_all_servers() {
             self.count_refresh(sample.at);
         }
         // The overview gets them only now and then.
@@ -268,7 +276,7 @@ impl App {
     /// What deserves attention now, worst first.
     #[must_use]
     pub fn warnings(&self) -> Vec<Warning> {
-        let find = if self.screen == Screen::Servers { warnings::find_for_servers } else { warnings::find };
+        let find = if self.screen.is_for_all_servers() { warnings::find_for_servers } else { warnings::find };
         find(self.board(), &self.link, self.settings.interval, self.now)
     }
 
@@ -343,6 +351,7 @@ impl App {
             Action::Streams => self.leave_for(Screen::Streams),
             Action::Consumers => self.leave_for(Screen::Consumers),
             Action::Servers => self.leave_for(Screen::Servers),
+            Action::Raft => self.leave_for(Screen::Raft),
             Action::Sort => self.open_prompt(PromptKind::Sort, String::new()),
             Action::Limit => self.open_prompt(PromptKind::Limit, String::new()),
             Action::Filter => self.open_prompt(PromptKind::Filter, self.filter_text().to_owned()),
@@ -394,7 +403,8 @@ impl App {
     fn show(&mut self, screen: Screen) {
         self.screen = screen;
         self.query.assets = screen.depth();
-        self.query.is_for_all_servers = screen == Screen::Servers;
+        self.query.is_for_all_servers = screen.is_for_all_servers();
+        self.query.has_groups = screen == Screen::Raft;
     }
 
     /// Shows the overview of a server, the consumers of a stream, or the details of any other row.

@@ -6,6 +6,7 @@
 
 mod connections;
 mod consumers;
+mod groups;
 mod servers;
 mod streams;
 

@@ -71,6 +71,12 @@ enum Command {
     /// JetStream usage of the account, and replicas of its streams
     #[command(visible_alias = "js")]
     Jetstream(jetstream::Args),
+    /// Leader and servers of the meta group (system account)
+    Meta(cli_cluster::check::GroupArgs),
+    /// The meta group, and the leaders and members of all other Raft groups (system account)
+    Raft(cli_cluster::check::GroupArgs),
+    /// Number, state and content of the replicas of all streams, and orphans (system account)
+    Replicas(cli_cluster::check::ReplicaArgs),
     /// A key-value bucket, and a key in it
     Kv(kv::Args),
     /// Expiry of a credentials file
@@ -128,6 +134,9 @@ async fn make(check: &Command, invocation: &Invocation) -> Result<Check, Command
         Command::Consumer(args) => consumer::check(args, invocation).await,
         Command::Message(args) => message::check(args, invocation).await,
         Command::Jetstream(args) => jetstream::check(args, invocation).await,
+        Command::Meta(args) => cli_cluster::check::meta(args, invocation).await,
+        Command::Raft(args) => cli_cluster::check::raft(args, invocation).await,
+        Command::Replicas(args) => cli_cluster::check::replicas(args, invocation).await,
         Command::Kv(args) => kv::check(args, invocation).await,
         Command::Credential(args) => credential::check(args),
         Command::Exporter(_) => return Err(CommandError::usage("the exporter is not a check")),

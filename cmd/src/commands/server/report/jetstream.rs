@@ -4,7 +4,9 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
-use client::{JetStreamRow, ServerSource, jetstream_rows};
+use cli_cluster::meta::{peer_table, verdict};
+use client::survey::{MetaGroup, Survey};
+use client::{JetStreamRow, RowServer, ServerSelection, ServerSource, jetstream_rows};
 use monitor::JszOptions;
 use monitor::server_subject::ServerRequest;
 
@@ -42,17 +44,35 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
         Some(account) => {
             JszOptions { account: account.clone(), streams: true, limit: STREAMS_MAX, ..JszOptions::default() }
         }
-        None => JszOptions::default(),
+        None => JszOptions { raft_groups: args.leaders, ..JszOptions::default() },
     };
-    let answers = source.ask(ServerRequest::Jsz, &options, &servers, None).await;
-    let mut rows = jetstream_rows(answers.map_err(system_error)?);
+    let answers = source.ask(ServerRequest::Jsz, &options, &servers, None).await.map_err(system_error)?;
+    // A server that was not queried cannot be told from one that is down.
+    let groups = if servers == ServerSelection::All { Survey::new(answers.clone()).meta_groups() } else { Vec::new() };
+    let mut rows = jetstream_rows(answers);
+    for (group, peer) in groups.iter().flat_map(|group| group.peers.iter().map(move |peer| (group, peer))) {
+        match rows.iter_mut().find(|row| row.at.server == peer.name && row.domain == group.domain) {
+            Some(row) => row.meta = Some(peer.clone()),
+            None => rows.push(JetStreamRow {
+                at: RowServer { server: peer.name.clone(), ..RowServer::default() },
+                domain: group.domain.clone(),
+                meta: Some(peer.clone()),
+                ..JetStreamRow::default()
+            }),
+        }
+    }
     rows.sort_by(|a, b| (&a.at.cluster, &a.at.server).cmp(&(&b.at.cluster, &b.at.server)));
     ReportArgs::sort(&mut rows, &args.sort);
+    rows.sort_by_key(is_down);
     args.common.arrange(&mut rows, usize::MAX);
-    Ok(invocation.output.show_list(&rows, |rows| view(rows, args.leaders))?)
+    Ok(invocation.output.show_list(&rows, |rows| view(rows, &groups, args.leaders))?)
 }
 
-fn view(rows: &[JetStreamRow], has_leaders: bool) -> Vec<Block> {
+fn is_down(row: &JetStreamRow) -> bool {
+    row.at.server_id.is_empty()
+}
+
+fn view(rows: &[JetStreamRow], groups: &[MetaGroup], has_leaders: bool) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("JetStream is disabled on all servers.")];
     }
@@ -94,7 +114,17 @@ fn view(rows: &[JetStreamRow], has_leaders: bool) -> Vec<Block> {
         if has_leaders {
             cells.extend([quantity::count(row.streams_leader), quantity::count(row.consumers_leader)]);
         }
+        if is_down(row) {
+            cells.iter_mut().skip(3).for_each(|cell| "-".clone_into(cell));
+        }
         table.push(cells);
     }
-    vec![Block::Table(table)]
+    let mut blocks = vec![Block::Table(table)];
+    for group in groups {
+        let title =
+            if group.domain.is_empty() { "Meta Group".to_owned() } else { format!("Meta Group of {}", group.domain) };
+        blocks.push(peer_table(Table::titled(title), &group.peers));
+        blocks.extend(verdict(group).map(|text| Block::sentence(format!("Warning: {text}"))));
+    }
+    blocks
 }

@@ -39,6 +39,18 @@ const fn off(name: &'static str, flag: &'static str, form: Form, unset: &'static
     Property { name, flag, form, unset: Some(unset) }
 }
 
+const GROUPS: [Property; 3] = [
+    property("expect_servers", "expect", Form::Plain),
+    off("lag_critical", "lag-critical", Form::Plain, "0"),
+    off("seen_critical", "seen-critical", Form::Seconds, "0"),
+];
+
+const REPLICAS: [Property; 3] = [
+    property("account", "account", Form::Plain),
+    property("stream_name", "stream", Form::Plain),
+    off("lag_critical", "lag-critical", Form::Plain, "0"),
+];
+
 const CONNECTION: [Property; 6] = [
     off("connect_time_warning", "connect-warn", Form::Seconds, "0"),
     off("connect_time_critical", "connect-critical", Form::Seconds, "0"),
@@ -149,6 +161,8 @@ pub(super) fn of_kind(kind: &str) -> Option<&'static [Property]> {
         "consumer" => &CONSUMER,
         "message" => &MESSAGE,
         "jetstream" => &JETSTREAM,
+        "meta" | "raft" => &GROUPS,
+        "replicas" => &REPLICAS,
         "server" => &SERVER,
         "kv" => &KV,
         "credential" => &CREDENTIAL,
@@ -233,6 +247,8 @@ mod tests {
             ("consumer", json!({"stream_name": "S", "consumer_name": "C"})),
             ("message", json!({"stream_name": "S"})),
             ("jetstream", json!({})),
+            ("meta", json!({})),
+            ("replicas", json!({})),
             ("server", json!({"name": "n"})),
             ("kv", json!({"bucket": "B"})),
             ("credential", json!({"file": "f"})),

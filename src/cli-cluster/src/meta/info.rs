@@ -1,0 +1,75 @@
+//! `nats-rs meta info` and `meta peers`.
+
+use std::time::Duration;
+
+use cli_base::error::CommandError;
+use cli_base::invocation::Invocation;
+use cli_base::output::{Block, Fields, Table, View};
+use cli_base::quantity;
+use client::survey::{MetaGroup, MetaPeer, PeerState};
+use monitor::JszOptions;
+use serde::Serialize;
+
+use crate::system_account::{Cluster, leaderless};
+
+#[derive(Serialize)]
+#[serde(transparent)]
+struct MetaView<'a>(&'a MetaGroup);
+
+impl View for MetaView<'_> {
+    fn view(&self) -> Vec<Block> {
+        let meta = self.0;
+        let fields = Fields::titled("Meta Group")
+            .row_if("Domain", &meta.domain)
+            .row("Leader", if meta.leader.is_empty() { "none" } else { &meta.leader })
+            .row("Servers", format!("{}, {} online", meta.peers.len(), meta.names(false).len()))
+            .row_if("Quorum", if meta.quorum_needed == 0 { String::new() } else { meta.quorum_needed.to_string() })
+            .row("Pending Requests", quantity::count(meta.pending_requests))
+            .row_if("Waiting For", meta.waiting_for.join(", "));
+        vec![Block::Fields(fields), peer_table(Table::new(), &meta.peers)]
+    }
+}
+
+pub(super) async fn info(invocation: &mut Invocation) -> Result<(), CommandError> {
+    let meta = Cluster::survey(invocation, JszOptions::default()).await?.meta()?;
+    invocation.output.show(&MetaView(&meta))?;
+    if meta.leader.is_empty() { Err(leaderless(&meta)) } else { Ok(()) }
+}
+
+pub(super) async fn peers(invocation: &mut Invocation) -> Result<(), CommandError> {
+    let meta = Cluster::survey(invocation, JszOptions::default()).await?.meta()?;
+    Ok(invocation.output.show_list(&meta.peers, |peers| vec![peer_table(Table::new(), peers)])?)
+}
+
+/// Fills a table with the members of a meta group.
+#[must_use]
+pub fn peer_table(table: Table, peers: &[MetaPeer]) -> Block {
+    let mut table =
+        table.text("Server").text("Peer ID").text("Cluster").minor().text("State").number("Lag").number("Last Seen");
+    for peer in peers {
+        let is_measured = !matches!(peer.state, PeerState::Leader | PeerState::Unknown) && peer.active_ns.is_some();
+        table.push([
+            peer.name.clone(),
+            peer.peer.clone(),
+            peer.cluster.clone(),
+            peer.state.to_string(),
+            if is_measured { quantity::count(peer.lag) } else { String::new() },
+            last_seen(peer.active_ns),
+        ]);
+    }
+    Block::Table(table)
+}
+
+/// Returns a sentence about a meta group that lacks its leader or a server.
+#[must_use]
+pub fn verdict(meta: &MetaGroup) -> Option<String> {
+    if meta.leader.is_empty() {
+        return Some(leaderless(meta).summary());
+    }
+    let offline = meta.names(true);
+    (!offline.is_empty()).then(|| format!("offline: {}", offline.join(", ")))
+}
+
+pub(crate) fn last_seen(active_ns: Option<u64>) -> String {
+    active_ns.map_or_else(String::new, |nanos| format!("{} ago", quantity::span(Duration::from_nanos(nanos))))
+}

@@ -1,0 +1,198 @@
+//! A JetStream cluster as its servers describe it: meta groups, streams with their replicas, and Raft groups.
+//!
+//! Only a leader knows the state of the other members, so its view is used where there is one. A server that does not
+//! respond is offline, whatever the others report. All commands, checks and the dashboard judge by these rules.
+
+mod meta_group;
+mod placed_stream;
+mod raft_group;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use monitor::server_subject::ServerRequest;
+use monitor::{Jsz, JszOptions, Raftz, RaftzOptions, ServerInfo};
+use serde::Serialize;
+
+pub use self::meta_group::{MetaGroup, MetaPeer};
+pub use self::placed_stream::{PlacedStream, ReplicaContent, StreamReplica};
+pub use self::raft_group::{RaftGroup, RaftMember};
+use crate::error::Error;
+use crate::system::{ServerAnswer, ServerSelection, ServerSource};
+
+/// The maximum number of accounts in a server's report.
+const ACCOUNTS_MAX: i64 = 65_536;
+
+/// The state of a member of a group.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PeerState {
+    /// It leads the group.
+    Leader,
+    /// It has all entries.
+    Current,
+    /// It lacks entries.
+    Lagging,
+    /// It is assigned, and is not a member yet.
+    Joining,
+    /// Its server does not respond.
+    Offline,
+    /// Its server responds, but no leader reports its state.
+    #[default]
+    Unknown,
+}
+
+impl PeerState {
+    /// Returns the state that a leader's report of a follower stands for.
+    #[must_use]
+    pub fn of(peer: &jetstream_api::PeerInfo) -> Self {
+        Self::reported(peer.offline, peer.pending, peer.current)
+    }
+
+    const fn reported(is_offline: bool, is_pending: bool, is_current: bool) -> Self {
+        match (is_offline, is_pending, is_current) {
+            (true, _, _) => Self::Offline,
+            (false, true, _) => Self::Joining,
+            (false, false, true) => Self::Current,
+            (false, false, false) => Self::Lagging,
+        }
+    }
+
+    /// Whether it leads or has all entries.
+    #[must_use]
+    pub const fn is_current(self) -> bool {
+        matches!(self, Self::Leader | Self::Current)
+    }
+
+    /// Returns a server's name for a list: a leader with `*`, a member that is not current with `!`.
+    #[must_use]
+    pub fn marked(self, server: &str) -> String {
+        match self {
+            Self::Leader => format!("{server}*"),
+            Self::Current => server.to_owned(),
+            Self::Lagging | Self::Joining | Self::Offline | Self::Unknown => format!("{server}!"),
+        }
+    }
+}
+
+impl fmt::Display for PeerState {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(match self {
+            Self::Leader => "leader",
+            Self::Current => "current",
+            Self::Lagging => "lagging",
+            Self::Joining => "joining",
+            Self::Offline => "offline",
+            Self::Unknown => "unknown",
+        })
+    }
+}
+
+/// The JetStream reports of all servers that responded.
+#[derive(Clone, Debug, Default)]
+pub struct Survey {
+    /// The servers with JetStream, by name.
+    servers: Vec<(ServerInfo, Jsz)>,
+    /// The number of responses, also from servers without JetStream.
+    responses: usize,
+}
+
+impl Survey {
+    /// Returns the options for a report with all streams and their groups.
+    #[must_use]
+    pub fn stream_options() -> JszOptions {
+        JszOptions {
+            accounts: true,
+            streams: true,
+            config: true,
+            raft_groups: true,
+            assignments: true,
+            limit: ACCOUNTS_MAX,
+            ..JszOptions::default()
+        }
+    }
+
+    /// Returns the options for a report that names the groups of consumers, too.
+    #[must_use]
+    pub fn group_options() -> JszOptions {
+        JszOptions { consumer: true, config: false, ..Self::stream_options() }
+    }
+
+    /// Collects responses to `JSZ`.
+    #[must_use]
+    pub fn new(answers: Vec<ServerAnswer<Jsz>>) -> Self {
+        let responses = answers.len();
+        let report = |answer: ServerAnswer<Jsz>| Some((answer.server, answer.report.ok().filter(|jsz| !jsz.disabled)?));
+        let mut servers: Vec<_> = answers.into_iter().filter_map(report).collect();
+        servers.sort_by(|a, b| a.0.name.cmp(&b.0.name));
+        Self { servers, responses }
+    }
+
+    /// Queries all servers.
+    ///
+    /// # Errors
+    /// As of [`ServerSource::ask`].
+    pub async fn take(source: &ServerSource, options: &JszOptions) -> Result<Self, Error> {
+        Ok(Self::new(source.ask(ServerRequest::Jsz, options, &ServerSelection::All, None).await?))
+    }
+
+    /// Queries the servers again, without waiting for those that were missing.
+    ///
+    /// # Errors
+    /// As of [`ServerSource::ask`].
+    pub async fn repeat(&self, source: &ServerSource, options: &JszOptions) -> Result<Self, Error> {
+        Ok(Self::new(source.ask(ServerRequest::Jsz, options, &ServerSelection::All, Some(self.responses)).await?))
+    }
+
+    /// Whether no server responded.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.responses == 0
+    }
+
+    /// Returns the servers with JetStream that responded, by name.
+    #[must_use]
+    pub fn servers(&self) -> &[(ServerInfo, Jsz)] {
+        &self.servers
+    }
+
+    /// Returns the accounts that have replicated streams; the empty name stands for the system account.
+    #[must_use]
+    pub fn accounts_with_groups(&self) -> BTreeSet<&str> {
+        let accounts = self.servers.iter().flat_map(|(_, jsz)| &jsz.account_details);
+        let has_group =
+            |stream: &monitor::StreamDetail| stream.cluster.as_ref().is_some_and(|it| it.get("raft_group").is_some());
+        let named = accounts.filter(|account| account.streams.iter().any(has_group)).map(|account| account.id.as_str());
+        named.chain([""]).collect()
+    }
+
+    /// Queries the Raft groups of some accounts, or of all. The survey needs [`Survey::group_options`] to name their assets.
+    ///
+    /// # Errors
+    /// As of [`ServerSource::ask`].
+    pub async fn query_groups(&self, source: &ServerSource, account: Option<&str>) -> Result<Vec<RaftGroup>, Error> {
+        let mut reports = Vec::new();
+        for account in account.map_or_else(|| self.accounts_with_groups(), |account| [account].into()) {
+            let options = RaftzOptions { account: account.to_owned(), group: String::new() };
+            let answers: Vec<ServerAnswer<Raftz>> =
+                source.ask(ServerRequest::Raftz, &options, &ServerSelection::All, Some(self.responses)).await?;
+            reports.extend(answers.into_iter().filter_map(|answer| Some((answer.server, answer.report.ok()?))));
+        }
+        Ok(self.groups(&reports, true))
+    }
+
+    fn responds(&self, domain: &str, server: &str) -> bool {
+        self.servers.iter().any(|(info, jsz)| info.name == server && jsz.config.domain == domain)
+    }
+}
+
+/// Returns a member's name; nats-server reports a sentence for members that it has not seen since its start.
+fn member_name<'a>(name: &'a str, id: &'a str) -> &'a str {
+    if name.is_empty() || name.starts_with("Server name unknown") { id } else { name }
+}
+
+fn nanos(span: std::time::Duration) -> u64 {
+    u64::try_from(span.as_nanos()).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,90 @@
+//! Requests that only nats-rs has: beginning a cluster, rescuing a stream, and comparing its replicas.
+
+use serde::{Deserialize, Serialize};
+
+use crate::json::{JsonProblem, decode_fields};
+use crate::omit::is_empty;
+use crate::request::Request;
+use crate::response::ResponseBody;
+
+/// `STREAM.RESCUE.<stream>`: gives up the replicas that a stream without a quorum waits for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StreamRescueRequest {
+    /// Whether only the response is wanted, and nothing changes.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub dry_run: bool,
+}
+
+/// The response to [`StreamRescueRequest`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StreamRescued {
+    /// The servers whose replicas are given up.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub missing: Vec<String>,
+    /// The servers whose replicas remain.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub remaining: Vec<String>,
+}
+
+/// The response to `META.BEGIN`, which begins a cluster without the servers that it waits for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MetaBegun {
+    /// Whether the server agrees.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub success: bool,
+}
+
+/// `STREAM.HASH.<stream>`: the replica on one server hashes the first page of a range of messages.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StreamHashRequest {
+    /// The name of the server.
+    pub server: String,
+    /// The first sequence of the range.
+    pub first_seq: u64,
+    /// The last sequence of the range.
+    pub last_seq: u64,
+}
+
+/// The response to [`StreamHashRequest`]. Replicas with the same messages end their pages at the same sequence.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StreamHashed {
+    /// The last sequence that the page covers.
+    pub last_seq: u64,
+    /// The number of messages in the page.
+    pub messages: u64,
+    /// The SHA-256 of their sequences, times, subjects, headers and payloads, in hexadecimal.
+    pub sha256: String,
+    /// The last entry of the Raft log that the replica has applied; 0 if the stream has no log.
+    pub applied: u64,
+}
+
+impl Request for StreamRescueRequest {
+    const NAME: &'static str = "JSApiStreamRescueRequest";
+}
+
+impl Request for StreamHashRequest {
+    const NAME: &'static str = "JSApiStreamHashRequest";
+}
+
+macro_rules! bodies {
+    ($($shape:ident = $name:literal,)*) => {
+        $(impl ResponseBody for $shape {
+            const TYPE: &'static str = concat!("io.nats.jetstream.api.v1.", $name);
+
+            fn decode(text: &[u8]) -> Result<Self, JsonProblem> {
+                decode_fields(text, stringify!($shape))
+            }
+        })*
+    };
+}
+
+bodies! {
+    StreamRescued = "stream_rescue_response",
+    MetaBegun = "meta_begin_response",
+    StreamHashed = "stream_hash_response",
+}
