@@ -17,4 +17,4 @@ pub mod stream;
 mod system_account;
 mod wait;
 
-pub use system_account::{SYSTEM_HINT, no_answer, system_error};
+pub use system_account::{no_answer, system_error};

@@ -7,7 +7,7 @@ use client::{JetStream, ServerSource};
 use monitor::JszOptions;
 
 /// What to do if the system account's services do not respond.
-pub const SYSTEM_HINT: &str = "this needs a system account user (--user, --creds or --context)";
+const SYSTEM_HINT: &str = "this needs a system account user (--user, --creds or --context)";
 
 /// Adds the usual reason to the error of a request to `$SYS`.
 #[must_use]

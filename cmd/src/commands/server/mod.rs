@@ -22,7 +22,7 @@ mod watch;
 use clap::Subcommand;
 use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
-use cli_cluster::{SYSTEM_HINT, no_answer, system_error};
+use cli_cluster::{no_answer, system_error};
 
 pub(in crate::commands) use self::check::AUDITED_ASSETS;
 pub(in crate::commands) use self::report::{ConnectionFlags, show_connections};
