@@ -8,6 +8,7 @@
 //! | the group; its members | number; bytes |
 //! | index and term of the last entry; the time of the last round | numbers; time |
 //! | the stream's configuration | bytes of JSON |
+//! | its version plus 1, or 0 | number |
 //! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, u8 (1 if the state was set), state |
 //! | message IDs | count, then sequence, time, bytes |
 
@@ -15,6 +16,7 @@ use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream_api::{StreamConfig, json};
+use raft_group::{GroupId, LogPoint, Membership};
 use store::format::FormatError;
 use store::format::consumer::ConsumerState;
 use store::format::cursor::{Cursor, put_counted, put_uvarint};
@@ -40,6 +42,22 @@ pub struct Group {
     pub number: u64,
     /// Its members after the mark's entry, as the group encodes them.
     pub members: Vec<u8>,
+}
+
+impl Group {
+    /// The group and members of a Raft mark.
+    #[must_use]
+    pub fn of(mark: &raft_group::Mark) -> Self {
+        let mut members = Vec::new();
+        mark.membership.encode(&mut members);
+        Self { number: mark.group.0, members }
+    }
+
+    /// Reverses [`Group::of`]; `None` without members.
+    pub(crate) fn raft_mark(&self, EntryId { index, term }: EntryId) -> Option<raft_group::Mark> {
+        let membership = Membership::decode(&self.members).ok().filter(|membership| !membership.members.is_empty())?;
+        Some(raft_group::Mark { group: GroupId(self.number), point: LogPoint { term, index }, membership })
+    }
 }
 
 /// What has happened since the last mark.
@@ -107,10 +125,14 @@ impl Applied {
     /// # Errors
     /// The store fails, or the replica has stopped. The last durable mark is good all the same.
     pub fn stop(mut self, group: &Group) -> Result<(), LocalFault> {
-        if let Some(request) = self.start_mark(group, self.marks.started_at)? {
-            self.handle_marked(request.run())?;
-        }
+        self.mark_now(group)?;
         Ok(self.store.stop()?)
+    }
+
+    /// Makes a mark on this thread, unless another one is under way.
+    pub(crate) fn mark_now(&mut self, group: &Group) -> Result<(), LocalFault> {
+        let Some(request) = self.start_mark(group, self.marks.started_at)? else { return Ok(()) };
+        self.handle_marked(request.run()).map(|_| ())
     }
 
     fn encode(&self, group: &Group) -> Vec<u8> {
@@ -122,6 +144,7 @@ impl Applied {
         put_uvarint(out, self.settled.term);
         put_time(out, self.time);
         put_counted(out, &json::encode(&self.config));
+        put_uvarint(out, self.config_version.map_or(0, |version| version.saturating_add(1)));
         put_uvarint(out, self.consumers.len() as u64);
         for (slot, consumer) in &self.consumers {
             put_uvarint(out, *slot);
@@ -154,6 +177,7 @@ pub struct FoundMark {
 /// What only [`Applied`] needs of a mark.
 #[derive(Debug)]
 struct Rest {
+    config_version: Option<u64>,
     time: Timestamp,
     consumers: Vec<(u64, AppliedConsumer)>,
     ids: MessageIds,
@@ -171,6 +195,12 @@ impl FoundMark {
         Ok(Some(Self { group, entry, config: read_config(stream, config)?, location, mark, rest }))
     }
 
+    /// The mark as its group knows it; `None` if it was made before the replica knew its group.
+    #[must_use]
+    pub fn raft_mark(&self) -> Option<raft_group::Mark> {
+        self.group.raft_mark(self.entry)
+    }
+
     /// Opens the replica in the state of the mark, and cuts off what its blocks hold after that. So the caller must have checked that
     /// the log continues from [`FoundMark::entry`] without a gap. `local` has this server's settings for the store.
     ///
@@ -181,6 +211,7 @@ impl FoundMark {
         let store = FileStore::open_at_mark(location, configured(local, &config), mark)?;
         let mut applied = Applied::new(config, Box::new(store))?;
         (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
+        applied.config_version = rest.config_version;
         rest.consumers.into_iter().for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
         Ok(applied)
     }
@@ -195,6 +226,7 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     let group = Group { number: number(cursor)?, members: cursor.counted("the members")?.to_vec() };
     let (entry, last_time) = (EntryId { index: number(cursor)?, term: number(cursor)? }, time(cursor)?);
     let config = cursor.counted("the configuration")?;
+    let config_version = number(cursor)?.checked_sub(1);
     let mut consumers = Vec::new();
     for _ in 0..number(cursor)? {
         let (slot, name) = (number(cursor)?, name(cursor.counted("a consumer's name")?)?.to_owned());
@@ -203,5 +235,5 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
         let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?);
         consumers.push((slot, AppliedConsumer { name, created, json, store, is_set }));
     }
-    Ok((group, entry, config, Rest { time: last_time, consumers, ids: MessageIds::decode(cursor)? }))
+    Ok((group, entry, config, Rest { config_version, time: last_time, consumers, ids: MessageIds::decode(cursor)? }))
 }
