@@ -15,7 +15,7 @@ use store::{
 use super::JetStreamContext;
 use super::account::{JsAccount, OfflineStream};
 use super::settings::Settings;
-use super::stream_owner::{StreamOwner, UPKEEP_DELAY};
+use super::stream_owner::{Role, StreamOwner, UPKEEP_DELAY};
 
 /// How a stream's store is to be kept.
 pub(super) fn stream_store_config(config: &StreamConfig, settings: &Settings) -> StoreConfig {
@@ -217,6 +217,9 @@ impl StreamOwner {
         batch: &mut Batch,
         then: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
     ) -> Result<T, ApiError> {
+        if self.role() != Role::Solo {
+            return self.create_replicated_consumer(config, batch, then);
+        }
         let refused = |error: store::Error| ErrorCode::ConsumerStoreFailed.because(error);
         let context = self.account().context();
         let created = context.clock.wall();

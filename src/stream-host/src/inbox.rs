@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use jetstream::{Input, InputKind};
+use jetstream_cluster::WorkDone;
+use raft_group::HostInput;
 use server_core::{InternalDelivery, StreamVerdict};
 use store::SyncOutcome;
 
@@ -20,6 +22,15 @@ pub(super) enum Synced {
     Messages,
     /// The state of a consumer.
     Consumer(String),
+}
+
+/// What a replica takes even while messages have to wait.
+#[derive(Debug)]
+pub(super) enum ReplicaInput {
+    /// Something from the links or the log.
+    Host(HostInput),
+    /// The result of slow work.
+    Done(Box<WorkDone>),
 }
 
 /// Where the parts of a message in an inbox stand: one behind the other.
@@ -55,11 +66,45 @@ pub(super) struct Inbox {
     pub(super) listened_to: BTreeSet<String>,
     /// Where those wait whose messages found the inbox full.
     pub(super) refused: Vec<Vec<u8>>,
+    /// Bounded by what other replicas may have in flight, and by the replica's own writes and work.
+    pub(super) inputs: Vec<ReplicaInput>,
+    /// Whether the messages wait for the replica, which takes them by itself when it accepts them again.
+    is_held: bool,
 }
 
 impl Inbox {
+    /// Whether nothing waits for a thread to run the stream.
     pub(super) fn is_empty(&self) -> bool {
-        self.messages.is_empty() && self.synced.is_empty() && self.refused.is_empty() && self.listened_to.is_empty()
+        self.inputs.is_empty() && (self.is_held || !self.has_messages())
+    }
+
+    fn has_messages(&self) -> bool {
+        !(self.messages.is_empty() && self.synced.is_empty() && self.refused.is_empty() && self.listened_to.is_empty())
+    }
+
+    /// Adds an input of a replica. Returns whether the caller has to run the owner, because nothing else waited.
+    pub(super) fn push_input(&mut self, input: ReplicaInput) -> bool {
+        let was_empty = self.is_empty();
+        self.inputs.push(input);
+        was_empty
+    }
+
+    /// Moves the inputs to an inbox that is clear. Returns whether anything else waits.
+    pub(super) fn take_inputs(&mut self, taken: &mut Self) -> bool {
+        std::mem::swap(&mut self.inputs, &mut taken.inputs);
+        self.has_messages()
+    }
+
+    /// Moves everything but the inputs to an inbox that is clear.
+    pub(super) fn take_messages(&mut self, taken: &mut Self) {
+        self.is_held = false;
+        std::mem::swap(self, taken);
+        std::mem::swap(&mut self.inputs, &mut taken.inputs);
+    }
+
+    /// Sets whether the messages wait for the replica. Returns whether they did.
+    pub(super) fn hold(&mut self, is_held: bool) -> bool {
+        std::mem::replace(&mut self.is_held, is_held)
     }
 
     /// How many messages wait.
@@ -100,6 +145,7 @@ impl Inbox {
         self.refused.clear();
         self.synced.clear();
         self.listened_to.clear();
+        self.inputs.clear();
         if self.bytes.capacity() > KEPT_BYTES_MAX || self.messages.capacity() > KEPT_MESSAGES_MAX {
             *self = Self::default();
         }
@@ -107,7 +153,7 @@ impl Inbox {
 
     /// Gives back the room that is kept for the next messages, if none wait.
     pub(super) fn release(&mut self) {
-        if self.is_empty() {
+        if self.is_empty() && !self.is_held {
             *self = Self::default();
         }
     }

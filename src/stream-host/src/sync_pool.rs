@@ -18,6 +18,8 @@ use threads::fault::{self, Fault};
 pub(super) enum Job {
     /// Waits for the device, and hands the outcome to the stream.
     Sync(Arc<StreamOwner>, Synced, SyncRequest),
+    /// Does slow work of a replica, and hands it the result.
+    Work(Arc<StreamOwner>, jetstream_cluster::Work),
     /// Runs a stream.
     Run(Arc<StreamOwner>),
 }
@@ -123,6 +125,11 @@ fn carry_out(job: Job, batch: &mut Batch, clock: &Clock) {
             let outcome = request.run();
             batch.begin(clock.now());
             owner.handle_synced(of, outcome, batch);
+        }
+        Job::Work(owner, work) => {
+            let done = work.run();
+            batch.begin(clock.now());
+            owner.handle_done(done, batch);
         }
         Job::Run(owner) => {
             batch.begin(clock.now());

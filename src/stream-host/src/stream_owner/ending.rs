@@ -4,15 +4,16 @@ use std::time::Duration;
 
 use jetstream::{InputKind, Outputs, Stream};
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse};
+use jetstream_cluster::Replica;
 use server_core::Batch;
 
-use super::{Ended, ROUNDS_MAX, Running, StreamOwner};
+use super::{Ended, ReplicaEvent, ROUNDS_MAX, Running, StreamOwner};
 use crate::inbox::Inbox;
 use threads::fault;
 
 /// How long a stream that is to stop waits for the device, and how often it looks.
 const SYNC_WAIT_MAX: Duration = Duration::from_secs(60);
-const SYNC_LOOK: Duration = Duration::from_millis(10);
+pub(super) const SYNC_LOOK: Duration = Duration::from_millis(10);
 
 impl StreamOwner {
     /// Takes the stream out, with all that it uses: nobody is answered any more. `None` if it has ended already.
@@ -40,6 +41,7 @@ impl StreamOwner {
     pub(crate) fn stop(&self, batch: &mut Batch) {
         self.unsubscribe();
         self.wait_for_syncs(batch);
+        self.end_replica(batch, Replica::stop);
         let stopped = self.with_running(batch, |running, owner, batch| {
             let Running { stream, outputs, .. } = running;
             let result = match stream {
@@ -68,7 +70,8 @@ impl StreamOwner {
         // Nobody takes the outcome for a stream that a fault has ended.
         let is_awaited = || {
             let running = self.running.lock();
-            (running.is_syncing || running.is_upkeep_syncing) && running.stream.is_ok()
+            ((running.is_syncing || running.is_upkeep_syncing) && running.stream.is_ok())
+                || running.replica.as_ref().is_some_and(|hosted| hosted.replica.is_working())
         };
         while self.context.clock.mono() < end && is_awaited() {
             let mut inbox = self.inbox.lock();
@@ -86,7 +89,9 @@ impl StreamOwner {
         fault.report(format_args!("the JetStream stream '{} > {}' has ended", self.account.name(), self.name));
         // Dropping what is in a state that nobody knows may fail once more.
         let stream = std::mem::replace(&mut running.stream, Err(Ended::Failed));
+        running.events.extend(running.replica.is_some().then_some(ReplicaEvent::Failed));
         let let_go = || {
+            self.drop_replica(running);
             if let Ok(mut stream) = stream {
                 stream.abandon_batches(&*self.account);
             }

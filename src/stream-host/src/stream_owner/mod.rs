@@ -8,11 +8,18 @@
 //! looks into the inbox again, since others may have left something there and gone on. What is left to be done besides is
 //! noted before the claim is let go of, and whoever takes it next does it: a worker that is sent for the rest may come while
 //! somebody else looks in for a moment, and goes away again.
+//!
+//! In a cluster, the owner of a replicated stream runs a replica instead, by the same rules: `replica_rounds` and `replicated`.
 
 mod alarm;
+mod conversion;
 mod ending;
 mod entrance;
 mod imported;
+mod replica_rounds;
+mod replicated;
+mod role;
+mod upkeep;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -39,6 +46,11 @@ use threads::fault;
 use alarm::Alarm;
 
 use entrance::refuse;
+use replica_rounds::Hosted;
+use role::SharedRole;
+
+pub(crate) use replica_rounds::ReplicaEvent;
+pub(crate) use role::Role;
 
 /// Room that is kept for what is to be published.
 const KEPT_OUTPUT_BYTES: usize = 1 << 20;
@@ -64,15 +76,6 @@ const CHECKPOINT_BYTES: u64 = 128 << 20;
 /// How long after it has taken something in a stream's upkeep is due.
 pub(super) const UPKEEP_DELAY: Duration = Duration::from_secs(1);
 
-/// After so long without a change, a stream frees its caches. The allocator returns them to the system 10 s later.
-const REST_DELAY_MAX: Duration = Duration::from_secs(35);
-
-/// How long upkeep may hold a stream before others get at it.
-const UPKEEP_SPAN_MAX: Duration = Duration::from_millis(20);
-
-/// The pause between two spells of upkeep of a stream that needs much.
-const UPKEEP_PAUSE: Duration = Duration::from_millis(20);
-
 /// How long a stream that has failed lets wait what is due.
 const FAILED_PAUSE: Duration = Duration::from_secs(60);
 
@@ -93,7 +96,11 @@ enum Ended {
 
 /// The stream and the working space of whoever runs it.
 struct Running {
+    /// The solo stream. While there is a replica, it counts as gone.
     stream: Result<Stream, Ended>,
+    replica: Option<Box<Hosted>>,
+    /// What is passed on when the claim is released.
+    events: Vec<ReplicaEvent>,
     taken: Inbox,
     outputs: Outputs,
     answers: Vec<(Position, Answer)>,
@@ -119,17 +126,16 @@ struct Running {
 }
 
 impl Running {
-    /// Frees memory that only makes reading faster: when nothing has changed for `delay`, and after that at each checkpoint.
-    /// Returns when to call again.
-    fn rest_if_idle(&mut self, now: Timestamp, delay: Duration, is_checkpoint: bool) -> Option<Timestamp> {
-        let is_due = self.rest_at.map_or(is_checkpoint, |at| at <= now);
-        let position = self.stream.as_mut().ok()?.rest_if_idle(self.idle_since.filter(|_| is_due));
-        if self.idle_since.replace(position) != Some(position) {
-            self.rest_at = Some(now + delay);
-        } else if is_due {
-            self.rest_at = None;
-        }
-        self.rest_at
+    /// The position of the last message that is not durable; on a leader, that of any change, since it takes effect only then.
+    fn last_unsettled(&mut self, batch: &mut Batch) -> Option<Position> {
+        let Some(hosted) = &mut self.replica else { return self.stream.as_ref().ok()?.last_unsettled() };
+        let stream = hosted.leader(batch)?.stream();
+        Some(stream.assigned()).filter(|position| !stream.is_durable(*position))
+    }
+
+    /// Lets a leader propose its changes without waiting for others.
+    fn hurry(&mut self) {
+        self.replica.iter_mut().for_each(|hosted| hosted.replica.hurry());
     }
 }
 
@@ -156,6 +162,7 @@ pub(crate) struct StreamOwner {
     running: Mutex<Running>,
     /// Whether there is more to do than what waits in the inbox; only changed by whoever holds the claim.
     has_rest: AtomicBool,
+    role: SharedRole,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     /// Locked after `subscriptions`.
     imported: Mutex<Vec<imported::ImportedSubject>>,
@@ -173,8 +180,19 @@ impl StreamOwner {
     /// The owner of a stream that nobody publishes to yet, see [`StreamOwner::subscribe`].
     pub(crate) fn new(stream: Stream, account: Arc<JsAccount>, context: Arc<JetStreamContext>) -> Arc<Self> {
         let (config, created) = (stream.config().clone(), stream.created());
+        Self::with(Ok(stream), (config, created), account, context)
+    }
+
+    fn with(
+        stream: Result<Stream, Ended>,
+        (config, created): (StreamConfig, Timestamp),
+        account: Arc<JsAccount>,
+        context: Arc<JetStreamContext>,
+    ) -> Arc<Self> {
         let running = Running {
-            stream: Ok(stream),
+            stream,
+            replica: None,
+            events: Vec::new(),
             taken: Inbox::default(),
             outputs: Outputs::default(),
             answers: Vec::new(),
@@ -200,6 +218,7 @@ impl StreamOwner {
             synced: Condvar::new(),
             running: Mutex::new(running),
             has_rest: AtomicBool::new(false),
+            role: SharedRole::default(),
             subscriptions: Mutex::default(),
             imported: Mutex::default(),
             listening: Listening::default(),
@@ -244,7 +263,7 @@ impl StreamOwner {
     }
 
     /// Runs `act` on the stream when nobody else runs it, then lets consumers deliver, publishes what there is to be said, and
-    /// starts syncs. `None` if the stream has ended.
+    /// starts syncs. `None` if the stream has ended, or if its replica does not serve as the leader.
     ///
     /// The stream handles the messages that it received before. Waits for the thread that runs the stream: not to be called
     /// by network threads, nor with a lock held that a receiver takes. What others had sent meanwhile is answered on return,
@@ -256,6 +275,9 @@ impl StreamOwner {
     ) -> Option<T> {
         let acted = self.with_running(batch, |running, owner, batch| {
             owner.catch_up(running, batch);
+            if let Running { replica: Some(hosted), outputs, .. } = running {
+                return owner.act_on_leader((hosted, outputs), batch, |leader, turn| act(leader.stream(), turn));
+            }
             let Running { stream: Ok(stream), outputs, has_changes, .. } = running else { return None };
             *has_changes = true;
             let acted = act(stream, &mut owner.turn(batch, outputs));
@@ -268,12 +290,19 @@ impl StreamOwner {
     }
 
     /// Lets `act` look at the stream when nobody else runs it; nothing follows from that, neither syncs nor deliveries. `None` if
-    /// the stream has ended.
+    /// the stream has ended, or if its replica does not serve as the leader.
     ///
     /// Waits as [`StreamOwner::with_stream`] does.
     pub(crate) fn look<T>(&self, batch: &mut Batch, act: impl FnOnce(&Stream) -> T) -> Option<T> {
+        self.look_at_running(batch, |running, batch| match &mut running.replica {
+            Some(hosted) => hosted.leader(batch).map(|leader| act(leader.stream())),
+            None => running.stream.as_ref().ok().map(act),
+        })
+    }
+
+    fn look_at_running<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Running, &mut Batch) -> Option<T>) -> Option<T> {
         let mut running = self.running.lock();
-        let seen = match fault::catch(|| running.stream.as_ref().ok().map(act)) {
+        let seen = match fault::catch(|| act(&mut running, batch)) {
             Ok(seen) => seen,
             Err(fault) => {
                 self.fail(&mut running, &fault, batch);
@@ -287,21 +316,26 @@ impl StreamOwner {
 
     /// Whether the stream has received messages that are not durable yet. Waits as [`StreamOwner::with_stream`] does.
     pub(crate) fn has_unsettled(&self, batch: &mut Batch) -> bool {
-        !self.inbox.lock().is_empty() || self.look(batch, Stream::last_unsettled).flatten().is_some()
+        !self.inbox.lock().is_empty() || self.look_at_running(batch, Running::last_unsettled).is_some()
     }
 
     /// Drops `waiting` when the messages that the stream has received are durable or refused, or the stream has ended.
     pub(crate) fn when_settled(&self, batch: &mut Batch, waiting: Arc<dyn Send + Sync>) {
         self.with_running(batch, |running, owner, batch| {
             owner.catch_up(running, batch);
-            let position = running.stream.as_ref().ok().and_then(Stream::last_unsettled);
-            running.waiting.extend(position.map(|position| (position, waiting)));
+            if let Some(position) = running.last_unsettled(batch) {
+                running.waiting.push((position, waiting));
+                running.hurry();
+            }
         });
     }
 
     /// Says something once a change that [`StreamOwner::with_stream`] has made is durable, at once if it is.
     pub(crate) fn when_durable(&self, batch: &mut Batch, position: Position, answer: Answer) {
-        self.with_running(batch, |running, _, _| running.answers.push((position, answer)));
+        self.with_running(batch, |running, _, _| {
+            running.answers.push((position, answer));
+            running.hurry();
+        });
     }
 
     /// Holds the claim while `act` runs, then does all that may be due. `None` if a fault has ended the stream meanwhile.
@@ -341,9 +375,10 @@ impl StreamOwner {
         if !self.deadline.ring(at) {
             return;
         }
-        self.ask_upkeep(batch.now.wall + UPKEEP_DELAY);
+        // A replica finds what is due in the round that follows.
         self.with_running(batch, |running, owner, batch| {
             let Running { stream: Ok(stream), outputs, .. } = running else { return };
+            owner.ask_upkeep(batch.now.wall + UPKEEP_DELAY);
             if let Err(error) = stream.handle_timer(&mut owner.turn(batch, outputs)) {
                 tracing::error!("JetStream stream '{} > {}': {error}", owner.account.name(), owner.name);
             }
@@ -355,130 +390,6 @@ impl StreamOwner {
         match duty {
             Duty::Deadlines => self.deadline.is_at(at),
             Duty::Upkeep => self.upkeep.is_at(at) || self.checkpoint.is_at(at),
-        }
-    }
-
-    /// Does upkeep for a while.
-    pub(super) fn maintain(&self, at: Timestamp, batch: &mut Batch) {
-        let (is_upkeep, is_checkpoint) = (self.upkeep.ring(at), self.checkpoint.ring(at));
-        if !is_upkeep && !is_checkpoint {
-            return;
-        }
-        if let Err(error) = self.context.journal.flush() {
-            tracing::warn!("Cannot sync the files of new streams and consumers: {error}");
-        }
-        self.write_consumer_states(batch);
-        let was_slow = self.do_slow_upkeep(batch);
-        let clock = &self.context.clock;
-        let end = clock.mono() + UPKEEP_SPAN_MAX;
-        let maintained = self.with_stream(batch, |stream, turn| {
-            for (consumer, error) in stream.maintain_consumers(turn.now.wall) {
-                tracing::error!("JetStream consumer '{} > {} > {consumer}': {error}", self.account.name(), self.name);
-            }
-            if let Some(at) = stream.next_consumer_upkeep() {
-                self.ask_upkeep(at.max(turn.now.wall + UPKEEP_PAUSE));
-            }
-            // As long as something can be done while others have the stream, the rest waits.
-            if was_slow {
-                return Ok(true);
-            }
-            loop {
-                match stream.maintain(turn.now.wall) {
-                    Ok(true) if clock.mono() < end => {}
-                    // The log has the reason already.
-                    Err(error) if error.is_disk_full() && stream.obstacle().is_some() => return Ok(false),
-                    result => return result,
-                }
-            }
-        });
-        if let Some(mut running) = self.running.try_lock() {
-            self.write_checkpoint_if_due(&mut running);
-            let delay = self.context.settings().checkpoint_interval.min(REST_DELAY_MAX);
-            if let Some(at) = running.rest_if_idle(batch.now.wall, delay, is_checkpoint) {
-                self.ask_upkeep(at);
-            }
-            self.release_buffers(&mut running);
-            self.let_go(running, Round::Done, batch);
-        }
-        match maintained {
-            Some(Ok(true)) => self.ask_upkeep(batch.now.wall + UPKEEP_PAUSE),
-            Some(Ok(false)) => self.ask_checkpoint(batch),
-            Some(Err(error)) => {
-                tracing::error!("JetStream stream '{} > {}': {error}", self.account.name(), self.name);
-                self.ask_checkpoint(batch);
-            }
-            None => {}
-        }
-    }
-
-    /// Gives back the room of messages that came and went. It is needed again as soon as there are others, but many streams
-    /// that are used in turn would each keep their own.
-    fn release_buffers(&self, running: &mut Running) {
-        // What was taken from the inbox has been handled by whoever held the claim.
-        running.taken = Inbox::default();
-        if running.outputs.is_empty() {
-            running.outputs = Outputs::default();
-        }
-        self.inbox.lock().release();
-    }
-
-    /// Has the states of consumers written that are due, together, and lets others have the stream meanwhile.
-    fn write_consumer_states(&self, batch: &mut Batch) {
-        let started = self.with_running(batch, |running, _, batch| {
-            let Running { stream: Ok(stream), is_upkeep_syncing, .. } = running else { return None };
-            let writes = Some(stream.start_state_writes(batch.now.wall)).filter(|writes| !writes.is_empty());
-            *is_upkeep_syncing = writes.is_some();
-            writes
-        });
-        let Some(writes) = started.flatten() else { return };
-        let written = writes.run();
-        self.with_running(batch, |running, _, _| {
-            running.is_upkeep_syncing = false;
-            if let Ok(stream) = &mut running.stream {
-                stream.handle_state_writes(written);
-            }
-        });
-    }
-
-    /// Has the state or a block of a stream written that waits for no device otherwise, and lets others have the stream meanwhile;
-    /// whether there was something of that kind to do.
-    fn do_slow_upkeep(&self, batch: &mut Batch) -> bool {
-        let started = self.with_running(batch, |running, owner, batch| {
-            let Running { stream: Ok(stream), outputs, is_upkeep_syncing, bytes_since_checkpoint, .. } = running else {
-                return None;
-            };
-            let has_much = *bytes_since_checkpoint >= CHECKPOINT_BYTES;
-            let request = stream.start_upkeep_sync(has_much, &mut owner.turn(batch, outputs));
-            *is_upkeep_syncing = request.is_some();
-            if has_much && request.is_some() {
-                *bytes_since_checkpoint = 0;
-            }
-            request
-        });
-        let Some(request) = started.flatten() else { return false };
-        let outcome = request.run();
-        self.with_running(batch, |running, owner, batch| {
-            let Running { stream, outputs, is_upkeep_syncing, .. } = running;
-            *is_upkeep_syncing = false;
-            if let Ok(stream) = stream {
-                stream.handle_synced(outcome, &mut owner.turn(batch, outputs));
-            }
-        });
-        true
-    }
-
-    /// Asks for upkeep at a time.
-    pub(super) fn ask_upkeep(&self, at: Timestamp) {
-        if self.upkeep.set(at) {
-            self.context.upkeep.push(at, Weak::clone(&self.me));
-        }
-    }
-
-    /// Asks for upkeep when the state of the stream is to be written, should nothing happen before.
-    fn ask_checkpoint(&self, batch: &Batch) {
-        let at = batch.now.wall + self.context.settings().checkpoint_interval;
-        if self.checkpoint.set(at) {
-            self.context.upkeep.push(at, Weak::clone(&self.me));
         }
     }
 
@@ -515,12 +426,16 @@ impl StreamOwner {
     }
 
     /// Lets go of the claim, and sees to it that somebody comes for what is left.
-    fn let_go(&self, running: MutexGuard<'_, Running>, round: Round, batch: &mut Batch) {
+    fn let_go(&self, mut running: MutexGuard<'_, Running>, round: Round, batch: &mut Batch) {
         if round == Round::More {
             self.has_rest.store(true, Ordering::Relaxed);
         }
+        let events = std::mem::take(&mut running.events);
         drop(running);
         let Some(me) = self.me.upgrade() else { return };
+        for event in events {
+            crate::cluster::handle_replica_event(&me, event, batch);
+        }
         if self.has_rest.load(Ordering::Relaxed) {
             self.context.workers.push(Job::Run(me));
         } else if !self.inbox.lock().is_empty() {
@@ -530,6 +445,9 @@ impl StreamOwner {
 
     /// Handles the inbox and what follows, round after round; `is_due` if the first one has something to do even so.
     fn run_rounds(&self, running: &mut Running, rounds: usize, mut is_due: bool, batch: &mut Batch) -> Round {
+        if running.replica.is_some() {
+            return self.run_replica(running, rounds, is_due, batch);
+        }
         for _ in 0..rounds {
             if !self.take_inbox(running) && !is_due {
                 return Round::Done;
@@ -542,7 +460,9 @@ impl StreamOwner {
 
     /// Handles what has come into the inbox, before something else.
     fn catch_up(&self, running: &mut Running, batch: &mut Batch) {
-        if self.take_inbox(running) {
+        if running.replica.is_some() {
+            self.feed_replica(running, batch);
+        } else if self.take_inbox(running) {
             self.handle_taken(running, batch);
         }
     }

@@ -1,0 +1,104 @@
+//! A solo stream becomes a replica, and a replica a solo stream, in the same owner. The subjects stay subscribed, and messages wait
+//! in the inbox meanwhile.
+
+use std::time::Duration;
+
+use jetstream::Stream;
+use jetstream_cluster::{LocalFault, StreamSpec};
+use server_core::Batch;
+
+use super::ending::SYNC_LOOK;
+use super::{Ended, ReplicaEvent, Role, Running, StreamOwner, UPKEEP_DELAY, give_answers, replicated};
+
+/// How long the messages of a stream that was solo wait for it to lead its new group.
+const LEAD_WAIT_MAX: Duration = Duration::from_secs(5);
+
+impl StreamOwner {
+    /// Takes a newer record of the meta log. A solo stream that the record gives a group becomes its first replica. A solo stream
+    /// that stays one ignores the record.
+    ///
+    /// Waits as [`StreamOwner::with_stream`] does.
+    ///
+    /// # Errors
+    /// A solo stream cannot be converted. It has ended then, and its files stay.
+    pub(crate) fn follow(&self, spec: StreamSpec, batch: &mut Batch) -> Result<(), LocalFault> {
+        loop {
+            let followed = self.with_running(batch, |running, owner, batch| {
+                if let Some(hosted) = &mut running.replica {
+                    hosted.replica.handle_spec(spec.clone());
+                } else if running.stream.is_ok() && !spec.is_solo {
+                    // Upkeep needs the claim to finish its sync.
+                    return (!running.is_upkeep_syncing).then(|| owner.become_replica(running, spec.clone(), batch));
+                }
+                Some(Ok(()))
+            });
+            if let Some(result) = followed.unwrap_or(Some(Ok(()))) {
+                return result;
+            }
+            self.synced.wait_for(&mut self.inbox.lock(), SYNC_LOOK);
+        }
+    }
+
+    fn become_replica(&self, running: &mut Running, spec: StreamSpec, batch: &mut Batch) -> Result<(), LocalFault> {
+        let (_, settings) = self.context.replication()?;
+        self.finish_syncs(running, batch);
+        let Running { stream, outputs, answers, waiting, .. } = running;
+        let Ok(mut stream) = std::mem::replace(stream, Err(Ended::Failed)) else { return Ok(()) };
+        self.role.set(Role::Follower { is_current: false });
+        give_answers(&stream, answers, outputs);
+        waiting.clear();
+        stream.stop_sourcing();
+        self.apply_subscription_changes(&mut stream);
+        let (storage, usage) = (stream.config().storage, self.account.usage());
+        usage.apply(storage, stream.take_usage_change());
+        usage.remove_all(storage, stream.held_bytes());
+        let applied = settings.home(&spec).adopt(stream, &mut self.turn(batch, outputs));
+        let hosted = applied.and_then(|applied| replicated::host(&self.context, spec, Some(applied)));
+        let mut hosted = hosted.inspect_err(|_| self.role.set(Role::Ended))?;
+        hosted.awaits_lead_until = Some(hosted.now(batch) + LEAD_WAIT_MAX);
+        self.register(&mut hosted, batch);
+        (running.stream, running.replica) = (Err(Ended::Gone), Some(hosted));
+        Ok(())
+    }
+
+    /// Makes everything durable that a solo stream has taken in, while this thread keeps the claim.
+    fn finish_syncs(&self, running: &mut Running, batch: &mut Batch) {
+        while running.is_syncing && running.stream.is_ok() {
+            let mut inbox = self.inbox.lock();
+            if inbox.synced.is_empty() {
+                self.synced.wait_for(&mut inbox, SYNC_LOOK);
+            }
+            drop(inbox);
+            self.catch_up(running, batch);
+        }
+        let Running { stream: Ok(stream), outputs, .. } = running else { return };
+        let turn = &mut self.turn(batch, outputs);
+        while let Some(request) = stream.start_sync(turn) {
+            stream.handle_synced(request.run(), turn);
+        }
+        for (consumer, request) in stream.start_consumer_syncs(turn) {
+            stream.handle_consumer_synced(&consumer, request.run(), turn);
+        }
+    }
+
+    /// Runs the stream that has left its group.
+    pub(super) fn continue_solo(&self, running: &mut Running, mut stream: Stream, batch: &mut Batch) {
+        let Some(mut hosted) = running.replica.take() else { return };
+        stream.take_usage_change();
+        self.count_usage(&mut hosted, stream.held_bytes());
+        drop(hosted);
+        // The group was closed when everything was applied.
+        running.waiting.clear();
+        running.answers.drain(..).for_each(|(_, answer)| answer(Ok(()), &mut running.outputs));
+        if let Err(error) = stream.start_sourcing(&mut self.turn(batch, &mut running.outputs)) {
+            tracing::error!("JetStream stream '{} > {}': {error}", self.account.name(), self.name);
+        }
+        self.subscribe(&stream.config().subjects);
+        running.stream = Ok(stream);
+        running.events.retain(|event| !matches!(event, ReplicaEvent::Resigned { .. }));
+        running.events.push(ReplicaEvent::Solo);
+        self.role.set(Role::Solo);
+        self.inbox.lock().hold(false);
+        self.ask_upkeep(batch.now.wall + UPKEEP_DELAY);
+    }
+}

@@ -1,0 +1,197 @@
+//! What others ask of the owner of a replica, from opening it to its end.
+//!
+//! All of it waits for the claim, as [`StreamOwner::with_stream`] does.
+
+use std::sync::{Arc, Weak};
+
+use clock::Rng;
+use jetstream::{Stream, Turn};
+use jetstream_api::{ApiError, ConsumerConfig, StorageType};
+use jetstream_cluster::{Applied, LocalFault, Replica, ReplicaParts, ReplicaStatus, StreamSpec, Upkeep};
+use raft_group::{Refusal, ServerId};
+use server_core::Batch;
+
+use super::replica_rounds::{Hosted, not_leading};
+use super::upkeep::{UPKEEP_PAUSE, UPKEEP_SPAN_MAX};
+use super::{Ended, Role, Running, StreamOwner};
+use crate::JetStreamContext;
+use crate::account::JsAccount;
+use crate::cluster::{GroupOwner, LogKind};
+
+impl StreamOwner {
+    /// Opens or creates the replica of a stream. The caller enters the owner in the account, then calls [`StreamOwner::start`].
+    ///
+    /// # Errors
+    /// As [`Replica::open`].
+    pub(crate) fn open_replica(
+        spec: StreamSpec,
+        account: Arc<JsAccount>,
+        context: Arc<JetStreamContext>,
+    ) -> Result<Arc<Self>, LocalFault> {
+        let created = spec.created;
+        let mut hosted = host(&context, spec, None)?;
+        let owner = Self::with(Err(Ended::Gone), (hosted.replica.config().clone(), created), account, context);
+        owner.role.set(Role::Follower { is_current: false });
+        owner.running.lock().replica = Some(hosted);
+        Ok(owner)
+    }
+
+    /// Lets a replica take part in its group.
+    pub(crate) fn start(&self, batch: &mut Batch) {
+        self.with_replica(batch, |hosted, batch| self.register(hosted, batch));
+    }
+
+    pub(super) fn register(&self, hosted: &mut Hosted, batch: &mut Batch) {
+        let spec = hosted.replica.spec();
+        let kind = if spec.config.storage == StorageType::Memory { LogKind::Memory } else { LogKind::Disk };
+        let owner: Weak<dyn GroupOwner> = Weak::<Self>::clone(&self.me);
+        hosted.registration = Some(hosted.node.register(spec.assignment.stream, kind, owner, batch));
+        // A pulse may have shown a loss since the replica was opened.
+        hosted.replica.handle_soundness(&hosted.node.soundness());
+    }
+
+    /// What it does for clients; asks nobody.
+    pub(crate) fn role(&self) -> Role {
+        self.role.get()
+    }
+
+    /// Whether it runs the stream.
+    pub(crate) fn is_serving(&self) -> bool {
+        matches!(self.role(), Role::Solo | Role::Leader)
+    }
+
+    /// Whether it has the stream's messages, or lags by less than a second.
+    pub(crate) fn serves_direct_gets(&self) -> bool {
+        matches!(self.role(), Role::Solo | Role::Leader | Role::Follower { is_current: true })
+    }
+
+    /// Describes the replica; `None` for a solo stream.
+    pub(crate) fn replica_status(&self, batch: &mut Batch) -> Option<ReplicaStatus> {
+        self.look_at_replica(batch, |hosted, batch| {
+            let now = hosted.now(batch);
+            Some(hosted.replica.status(&hosted.node.liveness(), now))
+        })
+    }
+
+    /// Lets `act` read the applied state of a leader or follower; `None` for a solo stream, and while the files are closed.
+    pub(crate) fn with_applied<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Applied) -> T) -> Option<T> {
+        self.look_at_replica(batch, |hosted, _| hosted.replica.applied_mut().map(act))
+    }
+
+    /// Drops `waiting` when the stream includes all that was acknowledged before this call, or when it no longer serves.
+    pub(crate) fn when_current(&self, batch: &mut Batch, waiting: Arc<dyn Send + Sync>) {
+        if self.role() != Role::Solo {
+            self.with_replica(batch, |hosted, _| hosted.next_reads.push(waiting));
+        }
+    }
+
+    /// Begins to hand the leadership to the most up-to-date voter that qualifies, and returns its server.
+    ///
+    /// # Errors
+    /// As [`Replica::step_down`]. A solo stream has no successor.
+    pub(crate) fn step_down(&self, batch: &mut Batch, qualifies: impl Fn(ServerId) -> bool) -> Result<ServerId, Refusal> {
+        let begun = self.with_replica(batch, |hosted, batch| {
+            let now = hosted.now(batch);
+            hosted.replica.step_down(&hosted.node.liveness(), now, qualifies)
+        });
+        begun.unwrap_or(Err(Refusal::NoSuccessor))
+    }
+
+    /// Ends the replica of a stream that the meta log has dropped, and removes its logs and files.
+    ///
+    /// # Errors
+    /// The files cannot be removed.
+    pub(crate) fn delete_replica(&self, batch: &mut Batch) -> Result<(), LocalFault> {
+        self.end_replica(batch, Replica::delete).unwrap_or(Ok(()))
+    }
+
+    /// Lets `end` stop or delete the replica, performs its last effects, and drops it.
+    pub(super) fn end_replica<T>(&self, batch: &mut Batch, end: impl FnOnce(&mut Replica, &mut Turn<'_>) -> T) -> Option<T> {
+        let ended = self.with_running(batch, |running, owner, batch| {
+            let Running { replica: Some(hosted), outputs, .. } = running else { return None };
+            hosted.awaits_lead_until = None;
+            let ended = end(&mut hosted.replica, &mut owner.turn(batch, outputs));
+            owner.perform_replica_outputs(running, batch);
+            owner.drop_replica(running);
+            Some(ended)
+        });
+        self.release_buffers(&mut self.running.lock());
+        ended.flatten()
+    }
+
+    /// Drops the replica, if there is one, with all that it uses.
+    pub(super) fn drop_replica(&self, running: &mut Running) {
+        let Some(mut hosted) = running.replica.take() else { return };
+        self.role.set(Role::Ended);
+        self.unsubscribe();
+        self.listening.clear();
+        self.count_usage(&mut hosted, 0);
+        self.inbox.lock().hold(false);
+    }
+
+    /// As [`StreamOwner::create_consumer`], on a leader. The consumer is durable with [`Stream::assigned`].
+    ///
+    /// # Errors
+    /// As [`Stream::add_consumer`]; 10008 if the replica does not serve.
+    pub(crate) fn create_replicated_consumer<T>(
+        &self,
+        config: ConsumerConfig,
+        batch: &mut Batch,
+        then: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
+    ) -> Result<T, ApiError> {
+        let made = self.with_running(batch, |running, owner, batch| {
+            owner.feed_replica(running, batch);
+            let Running { replica: Some(hosted), outputs, .. } = running else { return None };
+            owner.act_on_leader((hosted, outputs), batch, |leader, turn| {
+                leader.add_consumer(config, turn.now.wall, turn)?;
+                Ok(then(leader.stream(), turn))
+            })
+        });
+        made.flatten().unwrap_or_else(|| Err(not_leading()))
+    }
+
+    /// Does upkeep of a replica for a while.
+    pub(super) fn maintain_replica(&self, batch: &mut Batch) {
+        let clock = &self.context.clock;
+        let upkeep = self.with_replica(batch, |hosted, _| {
+            let end = clock.mono() + UPKEEP_SPAN_MAX;
+            loop {
+                let now = clock.now();
+                match hosted.replica.maintain(now) {
+                    Upkeep::More if clock.mono() < end => {}
+                    Upkeep::More => return Some(clock.wall() + UPKEEP_PAUSE),
+                    Upkeep::At(at) => return Some(at),
+                    Upkeep::Done => return None,
+                }
+            }
+        });
+        upkeep.flatten().into_iter().for_each(|at| self.ask_upkeep(at));
+        if let Some(mut running) = self.running.try_lock() {
+            self.release_buffers(&mut running);
+            self.let_go(running, super::Round::Done, batch);
+        }
+    }
+
+    /// Runs `act` on the replica, then all that may be due; `None` if there is no replica.
+    pub(super) fn with_replica<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Hosted, &mut Batch) -> T) -> Option<T> {
+        self.with_running(batch, |running, _, batch| running.replica.as_mut().map(|hosted| act(hosted, batch))).flatten()
+    }
+
+    fn look_at_replica<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Hosted, &mut Batch) -> Option<T>) -> Option<T> {
+        self.look_at_running(batch, |running, batch| act(running.replica.as_mut()?, batch))
+    }
+}
+
+/// Opens a replica with the logs that this server has of its stream.
+pub(super) fn host(
+    context: &JetStreamContext,
+    spec: StreamSpec,
+    contents: Option<Applied>,
+) -> Result<Box<Hosted>, LocalFault> {
+    let (node, settings) = context.replication()?;
+    // A copy, because threads that read links must not wait for this one's disk.
+    let soundness = node.soundness().clone();
+    let logs = node.take_logs(spec.assignment.stream);
+    let parts = ReplicaParts { settings, spec, soundness: &soundness, logs, contents };
+    Ok(Hosted::new(Replica::open(parts, &mut Rng::from_system())?, node))
+}
