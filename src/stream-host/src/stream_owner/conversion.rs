@@ -1,6 +1,7 @@
 //! A solo stream becomes a replica, and a replica a solo stream, in the same owner. The subjects stay subscribed, and messages wait
 //! in the inbox meanwhile.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use jetstream::Stream;
@@ -44,16 +45,18 @@ impl StreamOwner {
         self.finish_syncs(running, batch);
         let Running { stream, outputs, answers, waiting, .. } = running;
         let Ok(mut stream) = std::mem::replace(stream, Err(Ended::Failed)) else { return Ok(()) };
+        self.stream_id.store(spec.assignment.stream.0, Ordering::Relaxed);
         self.role.set(Role::Follower { is_current: false });
         give_answers(&stream, answers, outputs);
         waiting.clear();
+        // So that no subscription is left for `adopt` to end.
         stream.stop_sourcing();
         self.apply_subscription_changes(&mut stream);
         let (storage, usage) = (stream.config().storage, self.account.usage());
         usage.apply(storage, stream.take_usage_change());
         usage.remove_all(storage, stream.held_bytes());
         let applied = settings.home(&spec).adopt(stream, &mut self.turn(batch, outputs));
-        let hosted = applied.and_then(|applied| replicated::host(&self.context, spec, Some(applied)));
+        let hosted = applied.and_then(|(applied, _)| replicated::host(&self.context, spec, Some(applied)));
         let mut hosted = hosted.inspect_err(|_| self.role.set(Role::Ended))?;
         hosted.awaits_lead_until = Some(hosted.now(batch) + LEAD_WAIT_MAX);
         self.register(&mut hosted, batch);

@@ -22,7 +22,7 @@ mod role;
 mod upkeep;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -163,6 +163,7 @@ pub(crate) struct StreamOwner {
     /// Whether there is more to do than what waits in the inbox; only changed by whoever holds the claim.
     has_rest: AtomicBool,
     role: SharedRole,
+    stream_id: AtomicU64,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     /// Locked after `subscriptions`.
     imported: Mutex<Vec<imported::ImportedSubject>>,
@@ -219,6 +220,7 @@ impl StreamOwner {
             running: Mutex::new(running),
             has_rest: AtomicBool::new(false),
             role: SharedRole::default(),
+            stream_id: AtomicU64::new(0),
             subscriptions: Mutex::default(),
             imported: Mutex::default(),
             listening: Listening::default(),

@@ -90,7 +90,7 @@ impl Hosted {
         self.replica.leader(&self.node.liveness(), now)
     }
 
-    fn is_accepting(&self) -> bool {
+    fn is_accepting(&mut self) -> bool {
         self.awaits_lead_until.is_none() && self.replica.is_accepting(&self.node.liveness(), self.now)
     }
 }
@@ -119,8 +119,10 @@ impl StreamOwner {
     /// As [`StreamOwner::run_rounds`], for a replica.
     pub(super) fn run_replica(&self, running: &mut Running, rounds: usize, mut is_due: bool, batch: &mut Batch) -> Round {
         for _ in 0..rounds {
-            if running.replica.is_none() {
-                return Round::More;
+            match &running.replica {
+                None => return Round::More,
+                Some(hosted) if hosted.registration.is_none() => return Round::Done,
+                Some(_) => {}
             }
             if !self.feed_replica(running, batch) && !is_due {
                 return Round::Done;

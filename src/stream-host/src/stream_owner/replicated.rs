@@ -2,13 +2,14 @@
 //!
 //! All of it waits for the claim, as [`StreamOwner::with_stream`] does.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use clock::Rng;
 use jetstream::{Stream, Turn};
 use jetstream_api::{ApiError, ConsumerConfig, StorageType};
 use jetstream_cluster::{Applied, LocalFault, Replica, ReplicaParts, ReplicaStatus, StreamSpec, Upkeep};
-use raft_group::{Refusal, ServerId};
+use raft_group::{Refusal, ServerId, StreamId};
 use server_core::Batch;
 
 use super::replica_rounds::{Hosted, not_leading};
@@ -28,10 +29,13 @@ impl StreamOwner {
         account: Arc<JsAccount>,
         context: Arc<JetStreamContext>,
     ) -> Result<Arc<Self>, LocalFault> {
-        let created = spec.created;
+        let (created, id) = (spec.created, spec.assignment.stream);
         let mut hosted = host(&context, spec, None)?;
         let owner = Self::with(Err(Ended::Gone), (hosted.replica.config().clone(), created), account, context);
         owner.role.set(Role::Follower { is_current: false });
+        owner.stream_id.store(id.0, Ordering::Relaxed);
+        // Until the start.
+        owner.inbox.lock().hold(true);
         owner.running.lock().replica = Some(hosted);
         Ok(owner)
     }
@@ -48,6 +52,11 @@ impl StreamOwner {
         hosted.registration = Some(hosted.node.register(spec.assignment.stream, kind, owner, batch));
         // A pulse may have shown a loss since the replica was opened.
         hosted.replica.handle_soundness(&hosted.node.soundness());
+    }
+
+    /// The stream's ID in the meta log, unless it is solo; asks nobody.
+    pub(crate) fn stream_id(&self) -> Option<StreamId> {
+        Some(StreamId(self.stream_id.load(Ordering::Relaxed))).filter(|_| self.role() != Role::Solo)
     }
 
     /// What it does for clients; asks nobody.
