@@ -123,6 +123,8 @@ pub(crate) struct JetStreamContext {
     /// Atomic batches and fast ones that are open.
     pub(crate) batches: [std::sync::atomic::AtomicU64; 2],
     pub(crate) requests: RequestQueue,
+    /// What the replicas of streams share; set when the first one is opened.
+    pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_cluster::ReplicaSettings>>,
     pub(crate) sync_pool: Arc<Pool>,
     pub(crate) workers: Arc<Pool>,
     pub(crate) timers: Arc<Timers>,
@@ -207,6 +209,7 @@ impl JetStream {
             queues: settings.queues,
             usage: Arc::default(),
             batches: Default::default(),
+            replica_settings: Default::default(),
             requests: RequestQueue::new(settings.queues),
             settings: ArcSwap::from_pointee(settings),
             sync_pool: Arc::default(),

@@ -41,7 +41,7 @@ impl StreamOwner {
     }
 
     fn become_replica(&self, running: &mut Running, spec: StreamSpec, batch: &mut Batch) -> Result<(), LocalFault> {
-        let (_, settings) = self.context.replication()?;
+        let (_, settings) = replicated::replication(&self.context, spec.assignment.stream);
         self.finish_syncs(running, batch);
         let Running { stream, outputs, answers, waiting, .. } = running;
         let Ok(mut stream) = std::mem::replace(stream, Err(Ended::Failed)) else { return Ok(()) };

@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 use clock::Rng;
 use jetstream::{Stream, Turn};
 use jetstream_api::{ApiError, ConsumerConfig, StorageType};
-use jetstream_cluster::{Applied, LocalFault, Replica, ReplicaParts, ReplicaStatus, StreamSpec, Upkeep};
+use jetstream_cluster::{Applied, LocalFault, Replica, ReplicaParts, ReplicaSettings, ReplicaStatus, StreamSpec, Upkeep};
 use raft_group::{Refusal, ServerId, StreamId};
 use server_core::Batch;
 
@@ -17,7 +17,7 @@ use super::upkeep::{UPKEEP_PAUSE, UPKEEP_SPAN_MAX};
 use super::{Ended, Role, Running, StreamOwner};
 use crate::JetStreamContext;
 use crate::account::JsAccount;
-use crate::cluster::{GroupOwner, LogKind};
+use crate::cluster::{GroupOwner, LogKind, Node};
 
 impl StreamOwner {
     /// Opens or creates the replica of a stream. The caller enters the owner in the account, then calls [`StreamOwner::start`].
@@ -191,13 +191,30 @@ impl StreamOwner {
     }
 }
 
+/// Returns the node, and the settings that the replicas of this server share.
+pub(super) fn replication(context: &JetStreamContext, stream: StreamId) -> (Arc<Node>, Arc<ReplicaSettings>) {
+    let node = context.cluster().expect("only a cluster assigns replicas").node();
+    let settings = context.replica_settings.get_or_init(|| {
+        let server = context.settings();
+        Arc::new(ReplicaSettings {
+            raft: node.group_settings(stream),
+            directory: context.directory.clone(),
+            is_encrypted: server.keys.is_some(),
+            domain: server.domain.clone(),
+            block_len: None,
+            mark_bytes: None,
+        })
+    });
+    (Arc::clone(node), Arc::clone(settings))
+}
+
 /// Opens a replica with the logs that this server has of its stream.
 pub(super) fn host(
     context: &JetStreamContext,
     spec: StreamSpec,
     contents: Option<Applied>,
 ) -> Result<Box<Hosted>, LocalFault> {
-    let (node, settings) = context.replication()?;
+    let (node, settings) = replication(context, spec.assignment.stream);
     // A copy, because threads that read links must not wait for this one's disk.
     let soundness = node.soundness().clone();
     let logs = node.take_logs(spec.assignment.stream);
