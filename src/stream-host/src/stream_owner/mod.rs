@@ -163,6 +163,7 @@ pub(crate) struct StreamOwner {
     /// Whether there is more to do than what waits in the inbox; only changed by whoever holds the claim.
     has_rest: AtomicBool,
     role: SharedRole,
+    is_handing_over: AtomicBool,
     stream_id: AtomicU64,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     /// Locked after `subscriptions`.
@@ -220,6 +221,7 @@ impl StreamOwner {
             running: Mutex::new(running),
             has_rest: AtomicBool::new(false),
             role: SharedRole::default(),
+            is_handing_over: AtomicBool::new(false),
             stream_id: AtomicU64::new(0),
             subscriptions: Mutex::default(),
             imported: Mutex::default(),

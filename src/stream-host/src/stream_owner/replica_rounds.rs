@@ -2,6 +2,7 @@
 //!
 //! The inputs are always taken. Messages stay in the inbox while the replica accepts none, and a full inbox rejects further ones.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use clock::Moment;
@@ -265,6 +266,8 @@ impl StreamOwner {
         let role = hosted.replica.role();
         let (leads, now) = (role == ReplicaRole::Leading, hosted.now);
         let has_waited = hosted.awaits_lead_until.take_if(|until| leads || *until <= now).is_some();
+        let group = hosted.replica.participant().and_then(|participant| participant.group());
+        self.is_handing_over.store(group.is_some_and(|group| group.is_handing_over()), Ordering::Relaxed);
         if !leads {
             self.role.set(role.into());
         }

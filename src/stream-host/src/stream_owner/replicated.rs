@@ -64,9 +64,10 @@ impl StreamOwner {
         self.role.get()
     }
 
-    /// Whether it runs the stream.
+    /// Whether it runs the stream, and is not about to hand it to another server.
     pub(crate) fn is_serving(&self) -> bool {
-        matches!(self.role(), Role::Solo | Role::Leader)
+        let role = self.role();
+        role == Role::Solo || (role == Role::Leader && !self.is_handing_over.load(Ordering::Relaxed))
     }
 
     /// Whether it has the stream's messages, or lags by less than a second.
