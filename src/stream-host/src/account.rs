@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
@@ -45,6 +45,7 @@ pub(crate) struct JsAccount {
     limits: ArcSwap<AccountLimits>,
     /// Limits by number of replicas; if there are any, `limits` are those of `R1`.
     pub(super) tiers: Mutex<BTreeMap<String, AccountLimits>>,
+    has_tiers: AtomicBool,
     usage: AccountUsage,
     api: ApiCounters,
     /// The lock is a leaf: nothing is run while it is held.
@@ -81,6 +82,7 @@ impl JsAccount {
             state,
             limits: ArcSwap::from_pointee(limits),
             tiers: Mutex::default(),
+            has_tiers: AtomicBool::new(false),
             usage: AccountUsage::new(Arc::clone(&context.usage)),
             api: ApiCounters::default(),
             context,
@@ -119,8 +121,16 @@ impl JsAccount {
         self.limits.load_full()
     }
 
+    /// The limits of streams with this number of replicas, if the account has tiers. A missing tier allows nothing.
+    pub(super) fn tier_limits(&self, replicas: i64) -> Option<AccountLimits> {
+        let tiers = self.has_tiers.load(Ordering::Relaxed).then(|| self.tiers.lock())?;
+        let found = tiers.iter().find(|(name, _)| name.strip_prefix('R').and_then(|count| count.parse().ok()) == Some(replicas));
+        Some(found.map_or(AccountLimits { max_memory: 0, max_storage: 0, ..AccountLimits::UNLIMITED }, |(_, limits)| *limits))
+    }
+
     /// Takes over other limits.
     pub(super) fn set_limits(&self, limits: AccountLimits, tiers: BTreeMap<String, AccountLimits>) {
+        self.has_tiers.store(!tiers.is_empty(), Ordering::Relaxed);
         *self.tiers.lock() = tiers;
         if **self.limits.load() != limits {
             self.limits.store(Arc::new(limits));
@@ -210,6 +220,7 @@ impl JsAccount {
     pub(crate) fn insert(&self, owner: Arc<StreamOwner>) {
         let config = owner.config();
         self.usage.reserve(&config);
+        self.note_tier(&owner, &config);
         self.stored.insert(&owner, &config.subjects);
         self.streams.write().insert(owner.name().to_owned(), owner);
     }
@@ -229,8 +240,16 @@ impl JsAccount {
     pub(super) fn note_updated(&self, owner: &Arc<StreamOwner>, old: &StreamConfig, new: &StreamConfig) {
         self.usage.release(old);
         self.usage.reserve(new);
+        self.note_tier(owner, new);
         self.stored.remove(owner, &old.subjects);
         self.stored.insert(owner, &new.subjects);
+    }
+
+    /// Every stream of a single server has one replica, whatever its configuration says.
+    fn note_tier(&self, owner: &StreamOwner, config: &StreamConfig) {
+        if self.context.cluster().is_some() {
+            self.usage.set_tier(owner.usage(), config);
+        }
     }
 
     /// Whether a stream other than `name` stores one of these subjects.

@@ -19,7 +19,7 @@ use crate::scrubber::ScrubCounts;
 use threads::fault;
 
 use crate::api::RequestQueue;
-use crate::cluster::{AccountLoader, Cluster, Node};
+use crate::cluster::{AccountLoader, Cluster, Node, NodeError};
 use crate::disabled_responders::DisabledResponders;
 use crate::scrubber::Scrubber;
 use crate::settings::{Queues, Settings};
@@ -111,9 +111,9 @@ pub enum JetStreamError {
         /// The folder.
         dir: String,
     },
-    /// The Raft log can't be opened.
-    #[error("cannot open the Raft log: {0}")]
-    Log(#[source] raft_group::Error),
+    /// The server cannot take part in a cluster.
+    #[error("{0}")]
+    Node(#[from] NodeError),
     /// Recovering the streams was ended by a fault.
     #[error("an internal fault interrupted the recovery of the streams; see the log")]
     Fault,
@@ -239,7 +239,7 @@ impl JetStream {
         let directory = StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone());
         let hold = take_hold(&settings, Node::is_wanted(options))?;
         let node = Node::is_wanted(options).then(|| Node::open(options, &settings.store_dir, published, clock));
-        let node = node.transpose().map_err(JetStreamError::Log)?;
+        let node = node.transpose()?;
         let context = Arc::new_cyclic(|context| JetStreamContext {
             cluster: node.map(|node| Cluster::new(node, context.clone(), load_account)),
             published: Arc::clone(published),
@@ -408,6 +408,9 @@ impl JetStream {
             }
             owner.account().remove(owner.name());
         });
+        if let Some(cluster) = self.cluster() {
+            cluster.node().find_logs_again(&owners.iter().filter_map(|owner| owner.stream_id()).collect());
+        }
     }
 
     /// Lets mirrors and sources of accounts that can be asked now begin.

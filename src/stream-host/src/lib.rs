@@ -7,6 +7,7 @@ mod account;
 mod api;
 mod assets;
 mod banner;
+mod cluster;
 mod disabled_responders;
 mod environment;
 mod host;
@@ -27,6 +28,7 @@ mod timers;
 mod upstream;
 mod usage;
 
+pub use cluster::NodeError;
 pub use host::{JetStream, JetStreamError};
 use host::{JetStreamContext, JsAccounts, RECOVERY_BATCH};
 pub use scrubber::ScrubCounts;

@@ -162,8 +162,8 @@ pub(super) fn open(
         stream.begin_at(first_seq)?;
     }
     let state = stream.state(false);
-    account.usage().add_found(storage, state.bytes);
     let owner = StreamOwner::new(stream, Arc::clone(account), Arc::clone(context));
+    account.usage().count(owner.usage(), storage, state.bytes.cast_signed());
     // Also tells what is lost.
     owner.with_stream(batch, |_, _| ());
     if let Err(error) = recover_consumers(context, account, &owner, batch) {

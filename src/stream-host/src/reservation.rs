@@ -73,13 +73,14 @@ impl JsAccount {
 
     /// The answer to who asks for the account's limits and use.
     pub(super) fn info(&self, consumers: u64) -> AccountInfo {
-        let (usage, counters) = (self.usage(), self.api_counters());
+        let counters = self.api_counters();
+        let all = self.tier_usage(None);
         let mut info = AccountInfo {
-            memory: usage.bytes(StorageType::Memory),
-            storage: usage.bytes(StorageType::File),
-            reserved_memory: usage.reserved(StorageType::Memory),
-            reserved_storage: usage.reserved(StorageType::File),
-            streams: self.stream_count() as u64,
+            memory: all.memory,
+            storage: all.storage,
+            reserved_memory: all.reserved_memory,
+            reserved_storage: all.reserved_storage,
+            streams: all.streams,
             consumers,
             limits: *self.limits(),
             domain: self.context().settings().domain.clone().unwrap_or_default(),
@@ -92,14 +93,9 @@ impl JsAccount {
             ..AccountInfo::default()
         };
         for (name, limits) in self.tiers.lock().iter() {
-            let AccountInfo { memory, storage, reserved_memory, reserved_storage, streams, .. } = info;
-            let all =
-                TierUsage { memory, storage, reserved_memory, reserved_storage, streams, consumers, limits: *limits };
-            // Every stream of a single server has one replica.
-            info.tiers.insert(
-                name.clone(),
-                if name == "R1" { all } else { TierUsage { limits: *limits, ..TierUsage::default() } },
-            );
+            let tier = self.tier_usage(Some(name.strip_prefix('R').and_then(|count| count.parse().ok()).unwrap_or(0)));
+            let consumers = if tier.streams == all.streams { consumers } else { 0 };
+            info.tiers.insert(name.clone(), TierUsage { consumers, limits: *limits, ..tier });
             info.limits = AccountLimits {
                 max_memory: 0,
                 max_storage: 0,
@@ -112,5 +108,26 @@ impl JsAccount {
             };
         }
         info
+    }
+
+    /// What the streams with a number of replicas, or all streams, use and reserve on all servers.
+    ///
+    /// Observed: nats-server 2.15.1 counts the bytes of every replica, but a reservation once.
+    fn tier_usage(&self, tier: Option<i64>) -> TierUsage {
+        let usage = self.usage();
+        let [memory, storage] = [StorageType::Memory, StorageType::File].map(|storage| usage.everywhere(storage, tier));
+        let mut sum = TierUsage { memory, storage, ..TierUsage::default() };
+        if let Some(table) = self.context().cluster().map(|cluster| cluster.table()) {
+            for replicas in (1..=5).filter(|replicas| tier.is_none_or(|tier| tier == *replicas)) {
+                let totals = table.totals(self.name(), Some(replicas));
+                sum.streams += totals.streams;
+                sum.reserved_memory = sum.reserved_memory.saturating_add(totals.memory_bytes);
+                sum.reserved_storage = sum.reserved_storage.saturating_add(totals.file_bytes);
+            }
+        } else if tier.is_none_or(|tier| tier == 1) {
+            sum.streams = self.stream_count() as u64;
+            (sum.reserved_memory, sum.reserved_storage) = (usage.reserved(StorageType::Memory), usage.reserved(StorageType::File));
+        }
+        sum
     }
 }

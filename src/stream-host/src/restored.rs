@@ -104,8 +104,9 @@ impl JsAccount {
         let context = self.context();
         let subjects = config.subjects.clone();
         let stream = context.open_stream(self.name(), (config, now), Box::new(store))?;
-        self.usage().add_found(StorageType::Memory, stream.state(false).bytes);
+        let bytes = stream.state(false).bytes;
         let owner = StreamOwner::new(stream, Arc::clone(self), Arc::clone(context));
+        self.usage().count(owner.usage(), StorageType::Memory, bytes.cast_signed());
         for parts in consumers {
             let name = parts.config.name.clone();
             let added = owner.with_stream(batch, |stream, turn| stream.add_consumer(parts, turn));

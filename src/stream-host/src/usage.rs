@@ -142,6 +142,12 @@ impl AccountUsage {
         self.server.add(storage, bytes);
     }
 
+    /// Counts that a stream is gone with all that it holds.
+    pub(crate) fn uncount(&self, stream: &StreamUsage, storage: StorageType) {
+        let held = stream.0.lock().1;
+        self.count(stream, storage, -held);
+    }
+
     /// Counts a stream of a cluster in the tier of its configuration from now on.
     pub(super) fn set_tier(&self, stream: &StreamUsage, config: &StreamConfig) {
         let (tier, held) = &mut *stream.0.lock();

@@ -92,7 +92,6 @@ fn without_any_metadata_replicas_are_orphans_until_they_are_adopted() {
     publish(&cluster, "R3", 11..=11);
     assert_holds(&cluster, "R3", 11);
     assert_eq!(ack_floor(&cluster, "R3"), 4);
-    cluster.api("STREAM.UPDATE.R3", &config("R3", 3)).unwrap();
     (0..3).for_each(|index| wait_held(&cluster, index, "R3", 11));
 }
 

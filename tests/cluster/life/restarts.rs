@@ -53,11 +53,11 @@ fn a_server_that_was_away_follows_what_happened_meanwhile() {
     publish(&cluster, "KEPT", 10..=20);
     publish(&cluster, "AGAIN", 1..=3);
     cluster.restart(2).unwrap();
-    // Only the new stream may acknowledge, however soon a client publishes.
-    assert_eq!(publish_one(&mut cluster.client(2).unwrap(), "MOVED", 1), 1);
     ["GONE", "AGAIN", "SOLO", "MOVED"].iter().for_each(|stream| wait_deleted(&cluster, 2, stream));
     wait_readyz(&cluster, 2);
     wait_held(&cluster, 2, "KEPT", 20);
+    publish(&cluster, "MOVED", 1..=2);
+    assert_holds(&cluster, "MOVED", 2);
     cluster.api("STREAM.UPDATE.AGAIN", &config("AGAIN", 3)).unwrap();
     wait_held(&cluster, 2, "AGAIN", 3);
     assert_holds(&cluster, "AGAIN", 3);

@@ -14,7 +14,7 @@ use super::plan::{Action, AssetRef, Plan};
 use crate::asset::{AssetMeta, AssetNames, Config, Sum};
 use crate::consumer::ConsumerReader;
 use crate::key_ring::KeyRing;
-use crate::layout::StoreRoot;
+use crate::layout::{StoreRoot, StreamEntry};
 use crate::picture::{IndexStatus, Picture};
 use crate::raft::META_GROUP;
 use crate::stream::StreamReader;
@@ -22,7 +22,7 @@ use crate::{InspectError, Result};
 
 const UNAPPLIED: &str = "what this server has in the log and not yet in the stream";
 const UNSTOPPED: &str =
-    "what its consumers did since the last clean stop; to keep it, start the server with its cluster block and stop it first";
+    "what its consumers did since it was last stopped cleanly, and messages that are only in the Raft log";
 
 /// Plans to copy a stream's directory into an account.
 ///
@@ -98,13 +98,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> R
             if root.disk.exists(&orphan)? {
                 plan.push(Action::RemoveFile { file: root.relative(&orphan) }, format!("adopts the orphan {}", entry.name), "");
             }
-            let mark = directory.mark_path(&entry.account, &entry.name);
-            if root.disk.exists(&mark)? {
-                has_marks = true;
-                let is_clean = matches!(Picture::load(&reader, &mut |_| {})?.status, IndexStatus::Fits);
-                let action = Action::RemoveFile { file: root.relative(&mark) };
-                plan.push(action, format!("detaches {} from its Raft log", entry.name), if is_clean { "" } else { UNSTOPPED });
-            }
+            has_marks |= plan_detach(&mut plan, root, entry, &reader)?;
             if let Some(config) = reader.meta().json().filter(|config| replicas(config) > 1) {
                 let asset = AssetRef::stream(&entry.account, &entry.name);
                 let does = format!("gives {} one replica", entry.name);
@@ -136,6 +130,18 @@ pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> R
         return Err(InspectError::refused("the store has no Raft groups: a single server can use it as it is"));
     }
     Ok(plan)
+}
+
+/// Adds the step that removes the mark of a replica, if it has one. A server then takes all that its blocks hold.
+pub(super) fn plan_detach(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, reader: &StreamReader) -> Result<bool> {
+    let mark = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None).mark_path(&entry.account, &entry.name);
+    let has_mark = root.disk.exists(&mark)?;
+    if has_mark {
+        let is_clean = matches!(Picture::load(reader, &mut |_| {})?.status, IndexStatus::Fits);
+        let action = Action::RemoveFile { file: root.relative(&mark) };
+        plan.push(action, format!("detaches {} from its Raft log", entry.name), if is_clean { "" } else { UNSTOPPED });
+    }
+    Ok(has_mark)
 }
 
 /// Adds the steps that move the Raft groups of a nats-server out of its reach.

@@ -5,7 +5,7 @@
 use clock::Timestamp;
 use store::Label;
 
-use super::adopt::{replicas, set_groups_aside};
+use super::adopt::{plan_detach, replicas, set_groups_aside};
 use super::plan::{Action, AssetRef, Plan};
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry, read_or_none};
@@ -35,8 +35,9 @@ pub fn plan_join_cluster(root: &StoreRoot, selected: &[StreamEntry], keys: &KeyR
     let Some(mut assigned) = assigned_streams(root, keys)? else {
         for entry in selected {
             if orphan_reason(root, entry)?.is_some() {
+                plan_detach(&mut plan, root, entry, &StreamReader::open(root, entry, keys)?)?;
                 let last = Picture::load(&StreamReader::open(root, entry, keys)?, &mut |_| {})?.totals.last_seq;
-                let does = format!("offers {} of {} to the cluster, with one replica and the last sequence {last}", entry.name, entry.account);
+                let does = format!("offers {} of {} to the cluster, with the last sequence {last}", entry.name, entry.account);
                 plan.push(label(root, entry, Label::Adopt, String::new()), does, "");
                 plan.note_stream(root, &entry.account, &entry.name)?;
             }

@@ -37,6 +37,7 @@ use queue::Next;
 use threads::fault;
 
 pub(crate) use queue::RequestQueue;
+pub(crate) use stream::NO_STORE;
 
 /// Threads that answer requests.
 const THREADS: u16 = 2;

@@ -26,7 +26,7 @@ use protocol::EMULATED_VERSION;
 const CREATE_RESPONSE: &[u8] = b"create";
 
 /// What is said of a new stream's store that can't be made; the log says more.
-pub(super) const NO_STORE: &str = "error creating store for stream";
+pub(crate) const NO_STORE: &str = "error creating store for stream";
 
 /// A stream that runs.
 ///

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use clock::{Moment, Rng};
 use jetstream_api::ErrorCode;
-use jetstream_meta::{StreamReport, Table};
+use jetstream_meta::{StreamRecord, StreamReport, Table};
 use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 use raft_group::{ServerId, StreamId};
 use server_core::Batch;
@@ -27,6 +27,10 @@ const TICK: Duration = raft_group::PULSE_INTERVAL;
 
 /// How often streams that could not start are tried again.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How long a server that was away waits for the latest table. Streams that were deleted meanwhile must not serve again.
+const CATCH_UP_WAIT_MAX: Duration = Duration::from_secs(5);
+const CATCH_UP_POLL: Duration = Duration::from_millis(10);
 
 /// Up to this many names are handled without other threads.
 const IN_PLACE_MAX: usize = 4;
@@ -151,6 +155,11 @@ impl Cluster {
     }
 }
 
+/// Whether a server needs the name of a stream, also while the stream is restored.
+pub(super) fn is_holder(record: &StreamRecord, server: ServerId) -> bool {
+    record.assignment.holders.contains(&server) && !record.releases(server)
+}
+
 /// Starts the thread.
 pub(super) fn start(
     cluster: &Arc<Cluster>,
@@ -198,8 +207,7 @@ impl Driver {
     fn take(&self) -> Option<Work> {
         let follower = &self.cluster.follower;
         let mut work = follower.work.lock();
-        let is_first = work.has_table && !follower.has_started();
-        if !work.has_stopped && !is_first && (work.is_empty() || !work.has_table) {
+        if !work.has_stopped && (work.is_empty() || !work.has_table) {
             let until = self.commit_at.map_or(self.tick_at, |at| at.min(self.tick_at));
             follower.arrived.wait_for(&mut work, until.since(self.context.clock.mono()));
         }
@@ -220,11 +228,21 @@ impl Driver {
         if !work.has_table {
             return;
         }
+        let waits_until = self.context.clock.mono() + CATCH_UP_WAIT_MAX;
+        while !follower.has_started() && !follower.work.lock().has_stopped && self.context.clock.mono() < waits_until {
+            cluster.exchange_usage(&self.context, &self.accounts.read());
+            if !cluster.is_behind() {
+                break;
+            }
+            std::thread::sleep(CATCH_UP_POLL);
+        }
         let table = cluster.table();
         let mut names = self.names_of(&work, &table);
         self.table = table;
         if !follower.has_started() {
             names.extend(self.names_on_disk());
+            let all = self.table.streams().filter(|record| is_holder(record, cluster.node.id()));
+            names.extend(all.map(|record| (Arc::clone(&record.account), record.name().to_owned())));
         }
         if now >= self.retry_at || !follower.has_started() {
             self.retry_at = now + RETRY_INTERVAL;
@@ -258,10 +276,15 @@ impl Driver {
         let changed = work.streams.iter().filter_map(|id| table.stream(*id).or_else(|| self.table.stream(*id)));
         let records = changed.chain(work.accounts.iter().flat_map(|account| table.streams_of(account)));
         let mut names = work.names.clone();
+        // The table may be newer than the list of changes, so a stream may be in neither this table nor the last one.
+        let owners = cluster.owners.read();
+        let running = work.streams.iter().filter_map(|id| owners.get(id));
+        names.extend(running.map(|(_, record)| (Arc::clone(&record.account), record.name().to_owned())));
+        drop(owners);
         for record in records {
             let name = (Arc::clone(&record.account), record.name().to_owned());
-            let involved = |table: &Table| table.stream(record.id).is_some_and(|it| it.involves(cluster.node.id()));
-            let is_known = || cluster.owner(record.id).is_some() || cluster.follower.idle.lock().contains_key(&name);
+            let involved = |table: &Table| table.stream(record.id).is_some_and(|it| is_holder(it, cluster.node.id()));
+            let is_known = || cluster.follower.idle.lock().contains_key(&name);
             if involved(table) || involved(&self.table) || is_known() {
                 names.insert(name);
             }
@@ -285,8 +308,7 @@ impl Driver {
         names
     }
 
-    /// Removes the logs of streams that were dropped, or placed elsewhere, while this server was away. It runs before the
-    /// files are judged, so it leaves the logs that are the evidence for deleting them.
+    /// Removes the logs of streams that were dropped while this server was away.
     fn remove_stale_logs(&mut self) {
         let (node, table) = (&self.cluster.node, &self.table);
         self.batch.begin(self.context.clock.now());

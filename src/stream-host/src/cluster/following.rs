@@ -9,13 +9,13 @@ use jetstream_api::{ErrorCode, StorageType};
 use jetstream_cluster::StreamSpec;
 use jetstream_meta::{Phase, Request, StoredStream, StreamRecord, StreamReport, Table, Verdict};
 use parking_lot::{Mutex, RwLock};
-use raft_group::StreamId;
+use raft_group::{StreamId, Trouble};
 use server_core::Batch;
 use store::{FileStore, Label, StreamStore};
 use threads::fault;
 
 use super::Cluster;
-use super::follower::{Idle, Name};
+use super::follower::{Idle, Name, is_holder};
 use crate::account::JsAccount;
 use crate::assets::stream_store_config;
 use crate::stream_owner::{Role, StreamOwner};
@@ -69,7 +69,7 @@ impl Following<'_> {
     fn reconcile(&self, name: &Name, before: Option<&Idle>, batch: &mut Batch) -> Outcome<Option<Idle>> {
         let (own, record) = (self.cluster.node.id(), self.table.find(&name.0, &name.1));
         let account = self.accounts.read().get(&*name.0).cloned();
-        let wanted = record.filter(|record| record.involves(own) && !record.releases(own));
+        let wanted = record.filter(|record| is_holder(record, own));
         if let Some(owner) = account.as_ref().and_then(|account| account.stream(&name.1)) {
             match wanted.filter(|record| self.runs(&owner, record)) {
                 Some(record) => return self.update(&owner, record, batch).map(|()| None),
@@ -104,7 +104,11 @@ impl Following<'_> {
 
     /// Whether an owner is that of a record, and can go on following it.
     fn runs(&self, owner: &StreamOwner, record: &StreamRecord) -> bool {
-        owner.created() == record.created && owner.stream_id().is_none_or(|id| id == record.id)
+        // After a local fault, a replica is opened again. Nothing helps if the log has failed.
+        let may_recover = || !matches!(self.cluster.node.trouble(), Some(Trouble::LogFailed(_)));
+        owner.created() == record.created
+            && owner.stream_id().is_none_or(|id| id == record.id)
+            && !(owner.role() == Role::Ended && may_recover())
     }
 
     /// Ends an owner that has no place here. Its files are deleted on evidence; otherwise they are left to be judged.
@@ -126,10 +130,16 @@ impl Following<'_> {
             return deleted.map(drop).map_err(|error| error.description.into());
         }
         account.remove(name);
+        let has_ended = owner.role() == Role::Ended;
         if is_deleted {
-            return Ok(owner.delete_replica(batch)?);
+            owner.delete_replica(batch)?;
+        } else {
+            owner.stop(batch);
         }
-        owner.stop(batch);
+        if has_ended || !is_deleted {
+            batch.flush();
+            self.cluster.node.find_logs_again(&owner.stream_id().into_iter().collect());
+        }
         Ok(())
     }
 
@@ -205,13 +215,13 @@ impl Following<'_> {
     ) -> Outcome<()> {
         let (context, node) = (self.context, &self.cluster.node);
         // A stream that has just become solo may still have the files of its last group.
-        let was_replica = |stored: &StoredStream| stored.has_mark || (stored.is_replica() && node.has_logs(record.id));
+        let was_replica = |stored: &StoredStream| stored.has_mark || node.has_logs(record.id);
         if !record.is_solo || stored.is_some_and(was_replica) {
             let owner = StreamOwner::open_replica(spec(record), Arc::clone(account), Arc::clone(context))?;
             self.cluster.owners.write().insert(record.id, (Arc::clone(&owner), Arc::clone(record)));
             account.insert(Arc::clone(&owner));
             owner.start(batch);
-            return if record.is_solo { self.update(&owner, record, batch) } else { Ok(()) };
+            return Ok(());
         }
         node.remove_logs(record.id, batch);
         if stored.is_some() {
@@ -236,12 +246,9 @@ impl Following<'_> {
             return Ok(());
         }
         let before = self.cluster.owners.write().insert(record.id, (Arc::clone(owner), Arc::clone(record)));
-        if !record.is_solo {
-            owner.follow(spec(record), batch);
-            return Ok(());
-        }
-        if owner.role() != Role::Solo {
-            owner.continue_solo((*record.config).clone(), batch);
+        if !record.is_solo || owner.role() != Role::Solo {
+            // A replica that becomes solo has its name looked at again.
+            return Ok(owner.follow(spec(record), batch)?);
         }
         if before.is_some_and(|(_, before)| before.phase == Phase::Restoring) {
             owner.subscribe(&owner.config().subjects);
@@ -275,5 +282,6 @@ fn spec(record: &StreamRecord) -> StreamSpec {
         config: Arc::clone(&record.config),
         config_version: record.config_version,
         assignment: Arc::clone(&record.assignment),
+        is_solo: record.is_solo,
     }
 }

@@ -1,5 +1,6 @@
 //! Whether this server does all that the cluster expects of it.
 
+use jetstream_meta::{Phase, Standing};
 use raft_group::StreamId;
 
 use super::follower::Idle;
@@ -42,7 +43,7 @@ impl Cluster {
             return Err("JetStream is handing its leaderships to other servers".to_owned());
         }
         let status = self.meta_status().ok_or("JetStream has not read the metadata of its cluster")?;
-        if !status.standing.is_current() {
+        if status.standing != Standing::Current {
             return Err(status.standing.to_string());
         }
         if !self.follower.has_started() || self.follower.idle.lock().values().any(|idle| *idle == Idle::Offered) {
@@ -50,7 +51,7 @@ impl Cluster {
         }
         let (own, table) = (self.node.id(), self.table());
         let assigned = table.streams().filter(|record| record.assignment.wants(own));
-        for record in assigned.filter(|record| !record.is_new()) {
+        for record in assigned.filter(|record| !matches!(record.phase, Phase::Restoring | Phase::Founding { is_empty: true })) {
             let fault = match self.owner(record.id).map(|owner| owner.role()) {
                 Some(Role::Solo | Role::Leader | Role::Follower { is_current: true }) => continue,
                 Some(Role::Follower { is_current: false }) => "is not current".to_owned(),

@@ -133,7 +133,7 @@ impl Observations for Cluster {
 
     fn figures(&self, server: ServerId) -> ServerFigures {
         let (memory_bytes, file_bytes) = self.server_usage(server);
-        ServerFigures { memory_bytes, file_bytes, is_reluctant: self.node.liveness().is_reluctant(server) }
+        ServerFigures { memory_bytes, file_bytes }
     }
 }
 
@@ -144,7 +144,7 @@ pub(super) fn settings(options: &Options, context: &JetStreamContext) -> MetaSet
         name: view.info.server_name.clone(),
         cluster: view.cluster().unwrap_or_default().to_string(),
         domain: settings.domain.clone().unwrap_or_default(),
-        tags: options.server.tags.clone(),
+        tags: options.server.tags.iter().map(|tag| tag.to_lowercase()).collect(),
         memory_bytes_max: settings.room.memory_bytes,
         file_bytes_max: settings.room.store_bytes,
     };
@@ -153,6 +153,7 @@ pub(super) fn settings(options: &Options, context: &JetStreamContext) -> MetaSet
         unique_tag: options.jetstream.unique_tag.clone().unwrap_or_default(),
         ha_assets_max: options.jetstream.limits.ha_assets_max.unwrap_or(0),
         limits: settings.limits,
+        tuning: jetstream_meta::Tuning::default(),
     }
 }
 
@@ -275,8 +276,9 @@ impl Driver {
             MetaInput::Ready => {}
             MetaInput::Host(input) => meta.handle_host(turn, input),
             MetaInput::ServersChanged => {
-                let servers = node.servers().iter().filter(|server| server.is_linked).count();
-                meta.handle_routes(Routes { missing: node.routes_unanswered(), servers });
+                let missing = node.routes_unanswered();
+                let linked = node.servers().iter().filter(|server| server.is_linked).map(|server| server.id).collect();
+                meta.handle_routes(Routes { missing, linked });
             }
             MetaInput::Settings(settings) => meta.handle_settings(*settings),
             MetaInput::Arbiter(stream, from, report) => meta.handle_arbiter_report(turn, stream, from, *report),
@@ -300,6 +302,7 @@ impl Driver {
         match output {
             MetaOutput::Host(effect) => self.registration.perform(effect, batch),
             MetaOutput::Query(to, stream, message) => cluster.node.send_query(to, stream, message, batch),
+            MetaOutput::Cluster(id) => cluster.node.set_cluster_id(id.map(|id| id.0)),
             MetaOutput::Table { table, changed } => self.publish(&table, changed),
             MetaOutput::Leader(leader) => {
                 cluster.meta.leader.store(leader.map(Arc::new));

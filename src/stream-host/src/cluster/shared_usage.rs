@@ -1,4 +1,4 @@
-//! What accounts and servers use in the whole cluster. Each server puts its own figures into its pulses.
+//! What accounts and servers use in the whole cluster. Each server puts its own figures into its pulses, as JSON.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,6 +17,8 @@ use crate::{JetStreamContext, JsAccounts};
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct Held {
+    /// The revision of its table.
+    revision: u64,
     memory: u64,
     file: u64,
     /// Accounts that hold nothing are left out.
@@ -32,6 +34,7 @@ impl Cluster {
     pub(super) fn exchange_usage(&self, context: &JetStreamContext, accounts: &JsAccounts) {
         let own = accounts.iter().map(|(name, account)| (name, account.usage().tier_bytes()));
         let own = Held {
+            revision: self.table().revision(),
             memory: context.usage.bytes(StorageType::Memory),
             file: context.usage.bytes(StorageType::File),
             accounts: own.filter(|(_, bytes)| *bytes != TierBytes::default()).map(|(name, it)| (name.clone(), it)).collect(),
@@ -49,6 +52,12 @@ impl Cluster {
         }
         servers.insert(self.node.id(), (Bytes::new(), Arc::new(own)));
         self.follower.usage.0.store(Arc::new(servers));
+    }
+
+    /// Whether another server is known to have a newer table.
+    pub(super) fn is_behind(&self) -> bool {
+        let own = self.table().revision();
+        self.follower.usage.0.load().values().any(|(_, held)| held.revision > own)
     }
 
     /// Returns the bytes that a server holds in memory and in files.

@@ -52,9 +52,7 @@ impl StreamOwner {
         // So that no subscription is left for `adopt` to end.
         stream.stop_sourcing();
         self.apply_subscription_changes(&mut stream);
-        let (storage, usage) = (stream.config().storage, self.account.usage());
-        usage.apply(storage, stream.take_usage_change());
-        usage.remove_all(storage, stream.held_bytes());
+        self.account.usage().uncount(&self.usage, stream.config().storage);
         let applied = settings.home(&spec).adopt(stream, &mut self.turn(batch, outputs));
         let hosted = applied.and_then(|(applied, _)| replicated::host(&self.context, spec, Some(applied)));
         let mut hosted = hosted.inspect_err(|_| self.role.set(Role::Ended))?;

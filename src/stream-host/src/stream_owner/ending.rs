@@ -27,13 +27,10 @@ impl StreamOwner {
         running.waiting.clear();
         drop(running);
         stream.stop_sourcing();
-        stream.abandon_batches(&*self.account);
+        stream.abandon_batches(self);
         self.apply_subscription_changes(&mut stream);
         self.listening.clear();
-        let storage = stream.config().storage;
-        let usage = self.account.usage();
-        usage.apply(storage, stream.take_usage_change());
-        usage.remove_all(storage, stream.held_bytes());
+        self.account.usage().uncount(&self.usage, stream.config().storage);
         Some(stream)
     }
 
@@ -54,6 +51,7 @@ impl StreamOwner {
             result
         });
         self.release_buffers(&mut self.running.lock());
+        self.account.usage().uncount(&self.usage, self.config().storage);
         if let Some(Err(error)) = stopped {
             tracing::error!(
                 "JetStream stream '{} > {}' stopped with an error: {error}",
@@ -93,7 +91,7 @@ impl StreamOwner {
         let let_go = || {
             self.drop_replica(running);
             if let Ok(mut stream) = stream {
-                stream.abandon_batches(&*self.account);
+                stream.abandon_batches(self);
             }
         };
         if fault::catch(let_go).is_err() {

@@ -41,6 +41,7 @@ use super::lost::Told;
 use super::sync_pool::Job;
 use super::timers::Duty;
 use super::upstream::Listening;
+use super::usage::StreamUsage;
 use threads::fault;
 
 use alarm::Alarm;
@@ -162,6 +163,7 @@ pub(crate) struct StreamOwner {
     running: Mutex<Running>,
     /// Whether there is more to do than what waits in the inbox; only changed by whoever holds the claim.
     has_rest: AtomicBool,
+    usage: StreamUsage,
     role: SharedRole,
     is_handing_over: AtomicBool,
     stream_id: AtomicU64,
@@ -220,6 +222,7 @@ impl StreamOwner {
             synced: Condvar::new(),
             running: Mutex::new(running),
             has_rest: AtomicBool::new(false),
+            usage: StreamUsage::default(),
             role: SharedRole::default(),
             is_handing_over: AtomicBool::new(false),
             stream_id: AtomicU64::new(0),
@@ -243,6 +246,11 @@ impl StreamOwner {
     /// When the stream was made.
     pub(crate) fn created(&self) -> Timestamp {
         self.created
+    }
+
+    /// What it counts for in the usage of its account.
+    pub(crate) fn usage(&self) -> &StreamUsage {
+        &self.usage
     }
 
     /// The account.
@@ -558,7 +566,7 @@ impl StreamOwner {
         }
         let change = stream.take_usage_change();
         if change.bytes != 0 {
-            self.account.usage().apply(stream.config().storage, change);
+            self.account.usage().count(&self.usage, stream.config().storage, change.bytes);
         }
         let mut deadline = stream.next_deadline(batch.now);
         if let Some((at, _)) = deadline.as_mut().filter(|_| stream.failure().is_some()) {
@@ -623,7 +631,7 @@ impl StreamOwner {
     }
 
     fn turn<'a>(&'a self, batch: &'a mut Batch, outputs: &'a mut Outputs) -> Turn<'a> {
-        Turn { now: batch.now, outputs, rng: &mut batch.rng, environment: &*self.account }
+        Turn { now: batch.now, outputs, rng: &mut batch.rng, environment: self }
     }
 
     fn apply_subscription_changes(&self, stream: &mut Stream) {

@@ -11,7 +11,6 @@ use jetstream_api::{ApiError, ErrorCode};
 use jetstream_cluster::{Leader, Replica, ReplicaOutput, ReplicaRole, WorkDone};
 use raft_group::{HostInput, Placed, ReadId};
 use server_core::Batch;
-use store::UsageChange;
 
 use super::entrance::refuse;
 use super::{OUTPUT_BYTES_MAX, Role, Round, Running, StreamOwner, UPKEEP_DELAY};
@@ -305,7 +304,7 @@ impl StreamOwner {
         let bytes = held_bytes.cast_signed() - std::mem::replace(&mut hosted.counted_bytes, held_bytes).cast_signed();
         if bytes != 0 {
             let storage = hosted.replica.spec().config.storage;
-            self.account.usage().apply(storage, UsageChange { bytes, ..UsageChange::default() });
+            self.account.usage().count(&self.usage, storage, bytes);
         }
     }
 

@@ -40,6 +40,9 @@ struct Queue {
     owners: Vec<Option<Weak<dyn GroupOwner>>>,
     bytes: u64,
     must_sync: bool,
+    /// The changes since the start: all, and those whose write has ended.
+    submitted: u64,
+    ended: u64,
     /// The batch that has last listed the writer.
     batch: Option<u64>,
     is_turn_taken: bool,
@@ -88,6 +91,7 @@ impl LogWriter {
         let mut queue = self.queue.lock();
         queue.bytes += change.len_bytes();
         queue.must_sync |= change.must_sync();
+        queue.submitted += 1;
         queue.changes.push(change);
         queue.owners.push(owner);
         if queue.bytes > SMALL_BYTES_MAX && queue.can_write() {
@@ -134,6 +138,7 @@ impl LogWriter {
         let took = node.clock.mono().since(began);
         let mut queue = self.queue.lock();
         (queue.write_began, queue.longest_write) = (None, queue.longest_write.max(took));
+        queue.ended += count as u64;
         queue.status.writes += 1;
         if is_sync {
             (queue.status.syncs, queue.status.sync_latency) = (queue.status.syncs + 1, took);
@@ -173,6 +178,15 @@ impl LogWriter {
         let outcome = operation(&self.log);
         self.end_turn(self.queue.lock());
         outcome
+    }
+
+    /// Waits for the writes of all changes so far. The caller has flushed its batch.
+    pub(super) fn wait_for_writes(&self) {
+        let submitted = self.queue.lock().submitted;
+        while self.queue.lock().ended < submitted {
+            self.has_work.notify_one();
+            std::thread::sleep(Duration::from_millis(1));
+        }
     }
 
     /// Ends the log threads once nothing waits.

@@ -20,7 +20,7 @@ mod receiver;
 mod servers;
 mod workers;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
@@ -318,6 +318,25 @@ impl Node {
         states.into_iter().map(|state| self.logs.disk.log().load(state)).collect()
     }
 
+    /// Lets streams whose owners have stopped take their logs once more. Waits for the disk.
+    pub(crate) fn find_logs_again(&self, streams: &BTreeSet<StreamId>) {
+        if streams.is_empty() {
+            return;
+        }
+        self.logs.disk.wait_for_writes();
+        let states = self.logs.disk.log().states();
+        let mut found = self.logs.found.lock();
+        found.retain(|stream, _| !streams.contains(stream));
+        for state in states.into_iter().filter(|state| streams.contains(&state.identity.stream)) {
+            found.entry(state.identity.stream).or_default().push(state);
+        }
+    }
+
+    /// Whether a stream has logs that have not been taken.
+    pub(crate) fn has_logs(&self, stream: StreamId) -> bool {
+        self.logs.found.lock().contains_key(&stream)
+    }
+
     /// The streams whose logs have not been taken.
     pub(crate) fn logged_streams(&self) -> Vec<StreamId> {
         self.logs.found.lock().keys().copied().collect()
@@ -332,6 +351,11 @@ impl Node {
     /// Sends bytes to the [`NodeListener`] of this or another server. Returns false if there is no link to it.
     pub(crate) fn send_note(&self, to: ServerId, note: &[u8], batch: &mut Batch) -> bool {
         self.send(to, Lane::Log, Item::Note(None, Bytes::copy_from_slice(note)), batch)
+    }
+
+    /// Sends the arbiter's query to the replica of a stream on this or another server.
+    pub(crate) fn send_query(&self, to: ServerId, stream: StreamId, query: raft_group::Message, batch: &mut Batch) {
+        self.send(to, Lane::Log, Item::Message(stream, query), batch);
     }
 
     /// What keeps this server from leading groups.
