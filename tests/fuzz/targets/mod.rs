@@ -8,6 +8,7 @@ mod client;
 mod config;
 mod connect;
 mod documents;
+mod frames;
 mod headers;
 mod mqtt_packets;
 mod nkeys;
@@ -35,6 +36,8 @@ pub const TARGETS: &[Target] = &[
     Target { name: "client", run: client::run, words: client::WORDS },
     Target { name: "peer", run: peers::run_operations, words: peers::WORDS },
     Target { name: "s2", run: peers::run_chunks, words: &[] },
+    Target { name: "nrf", run: frames::run_frames, words: frames::WORDS },
+    Target { name: "raft_items", run: frames::run_items, words: &[] },
     Target { name: "websocket_frames", run: websocket::run_frames, words: &[] },
     Target { name: "websocket_upgrade", run: websocket::run_upgrade, words: websocket::WORDS },
     Target { name: "headers", run: headers::run, words: headers::WORDS },

@@ -126,12 +126,23 @@ impl EngineLog {
     /// Removes old files if the log is too large. Returns the peers that keep them alive and need a new mark.
     ///
     /// # Errors
-    /// As [`RaftLog::write`].
+    /// As [`RaftLog::write`]. After [`Error::Unreadable`] the log continues, and can be purged once that entry is gone.
     pub fn purge(&self) -> Result<Vec<PeerId>> {
-        let mut regions = self.change(|batch| {
+        let purged = self.change(|batch| {
             // A compaction that is lost must not find its entries gone.
             self.write_and_sync(batch)?;
-            self.engine.purge_expired_files()
+            match self.engine.purge_expired_files() {
+                Err(damage @ raft_engine::Error::Corruption(_)) => Ok(Err(damage)),
+                purged => purged.map(Ok),
+            }
+        })?;
+        let mut regions = purged.map_err(|damage| {
+            // The engine does not name the entry that it could not move.
+            let unreadable = self.states().into_iter().find_map(|state| {
+                let (peer, end) = (state.identity.peer, self.load(state).end().index);
+                (end < state.last).then_some(Error::Unreadable { peer, index: end + 1 })
+            });
+            unreadable.unwrap_or_else(|| self.shared.fail(&damage))
         })?;
         regions.sort_unstable();
         Ok(regions.into_iter().map(PeerId).collect())

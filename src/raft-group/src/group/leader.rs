@@ -170,7 +170,10 @@ impl Leader {
             driver.outputs.push_back(Output::ReadReady(ReadId(read)));
         }
         self.catch_up.review(driver, turn.now);
-        self.continue_hand_over(driver, turn.now);
+        self.continue_hand_over(driver, turn);
+        if !driver.is_leader() {
+            return;
+        }
         if has_own_term
             && self.hand_over.is_none()
             && !driver.node.raft.has_pending_conf()
@@ -183,12 +186,15 @@ impl Leader {
         self.send_commit(driver, turn);
     }
 
-    fn continue_hand_over(&mut self, driver: &mut Driver, now: Moment) {
+    fn continue_hand_over(&mut self, driver: &mut Driver, turn: Turn<'_>) {
         let Some((successor, end)) = self.hand_over else { return };
         let raft = &driver.node.raft;
         // A voter campaigns only once it knows that it is one.
         let is_ready = raft.prs().get(successor.0).is_some_and(|it| it.committed_index >= driver.membership.index);
-        if now >= end {
+        if turn.now >= end && turn.servers.is_reluctant(turn.servers.server()) && !driver.is_log_written() {
+            // Its disk hangs, so it cannot finish what is in flight. The others can.
+            driver.forget_leader();
+        } else if turn.now >= end {
             driver.node.raft.abort_leader_transfer();
             self.hand_over = None;
         } else if is_ready && raft.lead_transferee.is_none() && driver.applied() == driver.last() {

@@ -82,6 +82,18 @@ fn a_reluctant_server_lets_another_one_win() {
 }
 
 #[test]
+fn a_leader_whose_disk_hangs_resigns_if_it_cannot_hand_over() {
+    let mut world = idle_world(7);
+    let leader = world.leader().unwrap();
+    world.process(leader).writing.push(LogChange::Remove(PeerId(5)));
+    world.input(leader, Input::Write);
+    world.process(leader).liveness.set_reluctant(true);
+    world.input(leader, Input::StepDown);
+    let other_serves = |world: &World| (0..3).any(|slot| slot != leader && world.servers[slot].is_serving());
+    world.expect("another server serves", 1500 * MS, other_serves);
+}
+
+#[test]
 fn a_follower_whose_disk_stalls_holds_a_limited_backlog() {
     let mut world = idle_world(7);
     let follower = (world.leader().unwrap() + 1) % 3;
@@ -147,7 +159,12 @@ fn only_an_unclean_restart_of_the_machine_causes_doubt() {
     assert_eq!(first.evidence(), Some(Evidence::NewServer));
     first.record(&[Fact::Closed(STREAM, GroupId(4)), Fact::Closed(STREAM, GroupId(3))]).unwrap();
     assert_eq!(start(1, false).evidence(), None);
-    assert_eq!(start(2, false).evidence(), Some(Evidence::MachineRestarted));
+    let restarted = start(2, false);
+    assert_eq!(restarted.evidence(), Some(Evidence::MachineRestarted));
+    let doubts = |stream| {
+        restarted.doubts(&crate::LogIdentity { stream, group: GroupId(1), peer: crate::PeerId(1), boot: first.boot() })
+    };
+    assert_eq!((doubts(STREAM), doubts(crate::StreamId::META)), (true, false), "the meta log is always synced");
     start(2, false).stop(&log).unwrap();
     assert_eq!(start(3, true).evidence(), None);
     let last = start(4, true);

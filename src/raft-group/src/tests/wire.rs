@@ -4,7 +4,7 @@ use bytes::{Bytes, BytesMut};
 use clock::Rng;
 
 use crate::{
-    Body, Boot, Entry, FRAME_BYTES_MAX, GroupId, Item, Leaders, Leadership, LogPoint, LogSummary, Mark, Member,
+    Body, Boot, Entry, FRAME_BYTES_MAX, GroupId, Hello, Item, Leaders, Leadership, LogPoint, LogSummary, Mark, Member,
     Membership, Message, Payload, PeerId, Pulse, RaftMessage, Report, Role, ServerId, StreamId, WireError,
     decode_frame, encode_frame,
 };
@@ -87,7 +87,12 @@ impl Dice {
     fn item(&mut self) -> Item {
         let (number, stream, group) =
             (self.rng.next_u64(), StreamId(self.rng.below(1000)), GroupId(self.rng.below(1000)));
-        match self.rng.below(10) {
+        match self.rng.below(12) {
+            10 => Item::Note(self.flag().then_some(stream), Bytes::from_static(b"note")),
+            11 => {
+                let (cluster_id, tags) = (self.flag().then_some(!number), vec!["az:1".to_owned(); number as usize % 3]);
+                Item::Hello(Box::new(Hello { server: ServerId(number), boot: Boot(4), level: 1, cluster_id, tags }))
+            }
             0 => {
                 let remembered = self.flag().then_some((Boot(!number), 5));
                 Item::Pulse(Pulse {

@@ -320,3 +320,45 @@ fn both_logs_agree_on_random_changes() {
         }
     }
 }
+
+#[test]
+fn zeros_ahead_of_short_writes_are_neither_entries_nor_damage() {
+    const LARGE: EngineSettings = EngineSettings { file_bytes: 32 << 10, purge_bytes: 1 << 20 };
+    // Each count ends at another place: before the zeros, within them, and in the next file.
+    for count in [4, 12, 34, 45] {
+        let place = Place::new();
+        let open = || EngineLog::open(Arc::new(FailingDisk(place.switches.clone())), place.root.path(), LARGE);
+        let log = open().unwrap();
+        (1..=count).for_each(|index| log.write(&[append(1, index)]).unwrap());
+        let is_filled = fs::read(place.files("raftlog").last().unwrap()).unwrap().ends_with(&[0; 1000]);
+        assert_eq!(is_filled, count == 12 || count == 45, "after {count}");
+        // As after a kill.
+        let image = Place::new();
+        fs::create_dir(image.root.path().join("log")).unwrap();
+        for path in
+            place.files("raftlog").into_iter().chain(place.files("rewrite")).chain([place.root.path().join("synced")])
+        {
+            fs::copy(&path, image.root.path().join(path.strip_prefix(place.root.path()).unwrap())).unwrap();
+        }
+        assert_eq!(image.recover(), (None, count));
+        assert_eq!(image.contents("quarantine"), Vec::<Vec<u8>>::new());
+        if count == 12 {
+            image.edit(0, |bytes| bytes[5000..].fill(0));
+            assert_eq!(image.recover().0, Some(Evidence::LogTruncated), "zeros in place of synced entries");
+        }
+    }
+}
+
+#[test]
+fn a_purge_that_finds_damage_names_the_entry_and_leaves_the_log_usable() {
+    let place = Place::new();
+    let log = place.open();
+    log.write(&[change(2, 7, 0, 1, vec![entry(7, 1)])]).unwrap();
+    (1..=40).for_each(|index| log.write(&[change(1, 1, index - 1, index, vec![entry(1, index)])]).unwrap());
+    place.edit(0, |bytes| bytes[500] ^= 1);
+    assert!(log.needs_purge());
+    assert!(matches!(log.purge(), Err(Error::Unreadable { peer: PeerId(2), index: 1 })));
+    log.write(&[LogChange::Remove(PeerId(2))]).unwrap();
+    log.purge().unwrap();
+    assert!(!log.needs_purge());
+}

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clock::{Moment, Rng};
 use parking_lot::{Condvar, Mutex};
-use raft_group::{EngineLog, HostInput, LogRead, RaftLog, StreamId};
+use raft_group::{EngineLog, Error, HostInput, LogRead, RaftLog, StreamId};
 use server_core::{Batch, Touched};
 
 use super::owners::GroupOwner;
@@ -17,6 +17,9 @@ const UPKEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Erasing rewrites the whole log, so the requests of this period share one.
 const ERASE_INTERVAL: Duration = Duration::from_secs(60);
+
+/// A purge that finds damage reads the whole log, so the next one waits this long.
+const DAMAGE_PAUSE: Duration = Duration::from_secs(30);
 
 pub(super) struct Workers {
     news: Mutex<News>,
@@ -40,6 +43,7 @@ struct Upkeep {
     due: Moment,
     is_erase_wanted: bool,
     erase_due: Moment,
+    purge_due: Moment,
     /// The position in the synced record.
     position: u64,
     /// With `sync_interval`: when the log was last synced, and its writes until then.
@@ -177,6 +181,7 @@ impl Node {
         if erases {
             (upkeep.is_erase_wanted, upkeep.erase_due) = (false, now + ERASE_INTERVAL);
         }
+        let purges = now >= upkeep.purge_due && !is_last && writer.log().needs_purge();
         let position = writer.log().synced_position();
         let has_moved = std::mem::replace(&mut upkeep.position, position) != position;
         drop(upkeep);
@@ -190,10 +195,23 @@ impl Node {
         if erases {
             writer.with_turn(self, batch, EngineLog::erase_compacted)?;
         }
-        if writer.log().needs_purge() && !is_last {
-            let peers = writer.with_turn(self, batch, EngineLog::purge)?;
-            let streams = peers.into_iter().filter_map(|peer| writer.log().state(peer)).map(|it| it.identity.stream);
-            self.tell_some(streams.collect(), || HostInput::MarkWanted);
+        if purges { self.purge_log(now, batch) } else { Ok(()) }
+    }
+
+    fn purge_log(&self, now: Moment, batch: &mut Batch) -> raft_group::Result<()> {
+        let writer = &self.logs.disk;
+        let stream_of = |peer| writer.log().state(peer).map(|state| state.identity.stream);
+        match writer.with_turn(self, batch, EngineLog::purge) {
+            Ok(peers) => self.tell_some(peers.into_iter().filter_map(stream_of).collect(), || HostInput::MarkWanted),
+            // The replica is then in doubt. It removes this log once it has fetched a mark.
+            Err(Error::Unreadable { peer, index }) => {
+                let error = || Error::Unreadable { peer, index };
+                tracing::error!("JetStream: {}; its replica will be restored from other servers", error());
+                let read = LogRead { peer, first: index, last: index, bytes_max: 0 };
+                self.tell_some(stream_of(peer).into_iter().collect(), || HostInput::Read(read, Err(error())));
+                self.workers.upkeep.lock().purge_due = now + DAMAGE_PAUSE;
+            }
+            Err(error) => return Err(error),
         }
         Ok(())
     }

@@ -1,0 +1,290 @@
+//! Disks that fail, are slow, full or damaged, and a clock that is wrong: the cluster continues and loses nothing.
+
+use std::fs;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use support::{Client, Cluster, Implementation, MountedImage, Server, retry};
+use tempfile::TempDir;
+
+/// While a file in the directory `FAULTS` exists: `fail` and `slow` affect the syncs of the Raft log, `clock` the time.
+const FAULTS: &str = r#"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+static int is_on(const char *fault) {
+    char path[4096];
+    int before = errno;
+    snprintf(path, sizeof path, "%s/%s", getenv("FAULTS"), fault);
+    int exists = access(path, F_OK) == 0;
+    errno = before;
+    return exists;
+}
+
+int fdatasync(int file) {
+    char link[64], path[4096] = "";
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    if (readlink(link, path, sizeof path - 1) > 0 && strstr(path, ".raftlog")) {
+        while (is_on("slow")) usleep(20000);
+        if (is_on("fail")) {
+            errno = EIO;
+            return -1;
+        }
+    }
+    return (int)syscall(SYS_fdatasync, file);
+}
+
+int clock_gettime(clockid_t clock, struct timespec *time) {
+    int result = (int)syscall(SYS_clock_gettime, clock, time);
+    if (clock == CLOCK_REALTIME && is_on("clock")) time->tv_sec -= 3600;
+    return result;
+}
+"#;
+
+/// Three servers whose faults a test switches on and off.
+struct Faults(TempDir);
+
+impl Faults {
+    fn start() -> (Self, Cluster) {
+        let folder = TempDir::new().unwrap();
+        let (root, source, library) = (folder.path().to_owned(), folder.path().join("f.c"), folder.path().join("f.so"));
+        fs::write(&source, FAULTS).unwrap();
+        assert!(Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&library, &source]).status().unwrap().success());
+        let launch = Cluster::launch(Implementation::NatsRs, 3).adjust(move |index, launch| {
+            let faults = root.join(index.to_string());
+            fs::create_dir_all(&faults).unwrap();
+            launch.environment("LD_PRELOAD", &library).environment("FAULTS", faults)
+        });
+        (Self(folder), launch.start().unwrap())
+    }
+
+    fn set(&self, index: usize, fault: &str, is_on: bool) {
+        let path = self.0.path().join(index.to_string()).join(fault);
+        if is_on { fs::write(path, "") } else { fs::remove_file(path) }.unwrap();
+    }
+}
+
+/// Creates a stream with three replicas whose subject is its name, and returns its leader.
+pub fn create(cluster: &Cluster, stream: &str) -> usize {
+    cluster.create_stream(&json!({"name": stream, "subjects": [stream], "num_replicas": 3, "duplicate_window": 7_200_000_000_000_u64})).unwrap()
+}
+
+fn publish(server: &Server, stream: &str, seq: u64, size: usize) -> support::Result<Value> {
+    let mut client = Client::connect(server.address(), "")?;
+    client.set_patience(Duration::from_secs(2));
+    Ok(client.request(stream, &[("Nats-Msg-Id", &seq.to_string())], &vec![b'x'; size])?.json())
+}
+
+/// Publishes a message until it is acknowledged, which must be with this sequence.
+pub fn store_one(server: &Server, stream: &str, seq: u64, size: usize) {
+    let ack = retry("an acknowledgement", || {
+        let ack = publish(server, stream, seq, size)?;
+        if ack["error"].is_null() && ack["seq"].is_u64() { Ok(ack) } else { Err(ack.to_string().into()) }
+    });
+    assert_eq!(ack.unwrap_or_else(|error| panic!("{error}\n{}", server.log()))["seq"], seq);
+}
+
+pub fn store(server: &Server, stream: &str, sequences: RangeInclusive<u64>) {
+    sequences.for_each(|seq| store_one(server, stream, seq, 100));
+}
+
+/// Waits until each running server is healthy and has this many messages in its own replica.
+pub fn expect_messages(cluster: &Cluster, stream: &str, count: u64) {
+    for index in cluster.running() {
+        let has_all = || {
+            let jsz = cluster.monitor(index, "/jsz?streams=true")?;
+            let accounts = jsz["account_details"].as_array().into_iter().flatten();
+            let mut streams = accounts.flat_map(|account| account["stream_detail"].as_array().into_iter().flatten());
+            let state = streams.find(|detail| detail["name"] == stream).map(|detail| &detail["state"]);
+            let is_complete = state.is_some_and(|state| state["messages"] == count && state["last_seq"] == count);
+            if is_complete { Ok(()) } else { Err(format!("{} has {state:?}", Cluster::name(index)).into()) }
+        };
+        retry("all messages", has_all).unwrap();
+        wait_for_health(cluster, index, "\"ok\"");
+    }
+    cluster.wait_current(stream).unwrap();
+}
+
+fn wait_for_health(cluster: &Cluster, index: usize, text: &str) {
+    let reported = || {
+        let health = cluster.server(index).monitor("/healthz")?.text();
+        if health.contains(text) { Ok(()) } else { Err(health.into()) }
+    };
+    retry(text, reported).unwrap();
+}
+
+fn wait_for_other_leader(cluster: &Cluster, stream: &str, old: usize) {
+    let has_moved = || if cluster.stream_leader(stream)? == old { Err("it still leads".into()) } else { Ok(()) };
+    retry("another leader", has_moved).unwrap();
+}
+
+#[test]
+fn a_failed_sync_stops_the_replicas_of_its_server_and_not_the_server() {
+    let (faults, mut cluster) = Faults::start();
+    let leader = create(&cluster, "S");
+    store(cluster.server(leader), "S", 1..=3);
+    faults.set(leader, "fail", true);
+    // Its clients still reach the stream.
+    store(cluster.server(leader), "S", 4..=6);
+    wait_for_health(&cluster, leader, "replicated streams are stopped on this server");
+    faults.set(leader, "fail", false);
+    wait_for_other_leader(&cluster, "S", leader);
+    store(cluster.server(leader), "S", 7..=8);
+    wait_for_health(&cluster, leader, "replicated streams are stopped on this server");
+    cluster.stop(leader).unwrap();
+    cluster.restart(leader).unwrap();
+    expect_messages(&cluster, "S", 8);
+}
+
+#[test]
+fn a_leader_whose_disk_hangs_hands_over() {
+    let (faults, cluster) = Faults::start();
+    let leader = create(&cluster, "S");
+    store(cluster.server(leader), "S", 1..=3);
+    faults.set(leader, "slow", true);
+    store(cluster.server(cluster.other_than(leader)), "S", 4..=6);
+    wait_for_health(&cluster, leader, "takes more than 1s for a sync");
+    wait_for_other_leader(&cluster, "S", leader);
+    faults.set(leader, "slow", false);
+    assert_eq!(cluster.wait_current("S").unwrap()["state"]["messages"], 6);
+}
+
+#[test]
+fn a_leader_whose_clock_is_wrong_hands_over() {
+    let (faults, cluster) = Faults::start();
+    let leader = create(&cluster, "S");
+    store(cluster.server(leader), "S", 1..=3);
+    faults.set(leader, "clock", true);
+    wait_for_health(&cluster, leader, "the clock differs by more than 10s");
+    wait_for_other_leader(&cluster, "S", leader);
+    store(cluster.server(leader), "S", 4..=6);
+    assert!(!cluster.server(cluster.other_than(leader)).log().contains("the clock differs"));
+    faults.set(leader, "clock", false);
+    expect_messages(&cluster, "S", 6);
+}
+
+#[test]
+fn full_disks_reject_publishers_until_there_is_space_again() {
+    let folders = [(); 3].map(|()| TempDir::new().unwrap());
+    let disks: Option<Vec<_>> = folders.iter().map(|folder| MountedImage::new(folder.path(), 64 << 20).unwrap()).collect();
+    let Some(disks) = disks else {
+        // The tests of `Condition` cover the limits.
+        println!("mounting is not allowed: no disk can be filled here");
+        return;
+    };
+    let places: Vec<PathBuf> = disks.iter().map(|disk| disk.place().to_owned()).collect();
+    let mut launch = Cluster::launch(Implementation::NatsRs, 3);
+    for (index, place) in places.iter().enumerate() {
+        launch = launch.config_of(index, format!("jetstream {{ store_dir: {:?}, max_file: 1G }}", place.join("store")));
+    }
+    let cluster = launch.start().unwrap();
+    let fill = |index: usize| {
+        let stat = rustix::fs::statvfs(&places[index]).unwrap();
+        let bytes = stat.f_bavail * stat.f_frsize - (3 << 20);
+        fs::write(places[index].join("filler"), vec![1; bytes as usize]).unwrap();
+        wait_for_health(&cluster, index, "has less than 4 MiB free");
+    };
+    let leader = create(&cluster, "S");
+    store(cluster.server(leader), "S", 1..=3);
+    fill(leader);
+    wait_for_other_leader(&cluster, "S", leader);
+    store(cluster.server(leader), "S", 4..=5);
+
+    // Now no quorum has space. Until the leader has learned that, it acknowledges the known message ID.
+    fill(cluster.other_than(leader));
+    let is_rejected = || {
+        let ack = publish(cluster.server(leader), "S", 5, 100)?;
+        if ack["error"]["err_code"] == 10047 { Ok(()) } else { Err(ack.to_string().into()) }
+    };
+    retry("the rejection", is_rejected).unwrap();
+    cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
+
+    [leader, cluster.other_than(leader)].into_iter().for_each(|index| fs::remove_file(places[index].join("filler")).unwrap());
+    store(cluster.server(leader), "S", 6..=7);
+    expect_messages(&cluster, "S", 7);
+}
+
+fn last_log_file(raft: &Path) -> PathBuf {
+    let files = fs::read_dir(raft.join("log")).unwrap().map(|entry| entry.unwrap().path());
+    files.filter(|path| path.extension().is_some_and(|its| its == "raftlog")).max().unwrap()
+}
+
+/// Changes the bytes of the last file of the log, without the zeros that follow them.
+fn edit_log(raft: &Path, edit: fn(&mut Vec<u8>)) {
+    let path = last_log_file(raft);
+    let mut bytes = fs::read(&path).unwrap();
+    bytes.truncate(bytes.iter().rposition(|byte| *byte != 0).unwrap() + 1);
+    edit(&mut bytes);
+    fs::write(path, bytes).unwrap();
+}
+
+fn copy(from: &Path, to: &Path) {
+    assert!(Command::new("cp").arg("-a").args([from, to]).status().unwrap().success());
+}
+
+/// Damages each server in turn. In the end, no replica is one that has received the first messages from a client.
+fn heal(damages: [fn(&Path); 3]) {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    create(&cluster, "S");
+    for (index, damage) in damages.into_iter().enumerate() {
+        let last = 20 * (index as u64 + 1);
+        store(cluster.server(index), "S", last - 19..=last - 5);
+        expect_messages(&cluster, "S", last - 5);
+        cluster.kill(index).unwrap();
+        damage(&cluster.server(index).folder().join("store/nats-rs/raft"));
+        store(cluster.server(cluster.other_than(index)), "S", last - 4..=last);
+        cluster.restart(index).unwrap();
+        cluster.wait_ready().unwrap();
+        expect_messages(&cluster, "S", last);
+    }
+}
+
+#[test]
+fn a_log_that_is_truncated_or_damaged_heals() {
+    heal([
+        |raft| edit_log(raft, |bytes| bytes.truncate(bytes.len() / 2)),
+        |raft| edit_log(raft, |bytes| bytes.iter_mut().rev().skip(500).step_by(700).take(4).for_each(|byte| *byte ^= 0x55)),
+        |raft| edit_log(raft, |bytes| bytes[..8].fill(0xff)),
+    ]);
+}
+
+#[test]
+fn a_log_that_is_missing_heals() {
+    heal([
+        |raft| fs::remove_file(last_log_file(raft)).unwrap(),
+        |raft| fs::remove_dir_all(raft).unwrap(),
+        |raft| fs::write(raft.join("doubt"), "damaged").unwrap(),
+    ]);
+}
+
+#[test]
+fn a_server_that_is_restored_from_an_old_image_is_in_doubt_and_heals() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    create(&cluster, "S");
+    store(cluster.server(0), "S", 1..=3);
+    let [directory, image] = ["store", "image"].map(|name| cluster.server(0).folder().join(name));
+    cluster.stop(0).unwrap();
+    copy(&directory, &image);
+    cluster.restart(0).unwrap();
+    store(cluster.server(0), "S", 4..=9);
+    expect_messages(&cluster, "S", 9);
+    // The first pulse of the next run shows the others how far its log has come.
+    cluster.stop(0).unwrap();
+    cluster.restart(0).unwrap();
+    expect_messages(&cluster, "S", 9);
+    cluster.kill(0).unwrap();
+    fs::remove_dir_all(&directory).unwrap();
+    copy(&image, &directory);
+    cluster.restart(0).unwrap();
+    cluster.server(0).wait_for_log("another server remembers a later state").unwrap();
+    store(cluster.server(0), "S", 10..=12);
+    expect_messages(&cluster, "S", 12);
+}

@@ -1,0 +1,41 @@
+//! What two JetStream servers send to each other: `NRF` frames, and the items in them.
+
+use protocol::{Frame, Front, decode_frame};
+use raft_group::{Figures, FrameContent, Item, decode_content};
+
+pub const WORDS: &[&str] = &["NRF ", "1 ", "255 ", "0", "4096", "999999999", "\r\n", " "];
+
+const CONTENT_MAX: usize = 4096;
+
+/// A frame is only complete at its end, and is read the same after it has been written.
+pub fn run_frames(mut input: &[u8]) {
+    while let Ok(Front::Op(frame, length)) = decode_frame(input, CONTENT_MAX) {
+        for end in [1, length / 2, length - 1] {
+            assert!(
+                matches!(decode_frame(&input[..end], CONTENT_MAX), Ok(Front::Partial { needed }) if needed <= length)
+            );
+        }
+        let mut bytes = Vec::new();
+        Frame::write_line(&frame, &mut bytes);
+        bytes.extend_from_slice(frame.content);
+        assert_eq!(decode_frame(&bytes, CONTENT_MAX), Ok(Front::Op(frame, bytes.len())));
+        drop(decode_content(&frame.content.to_vec().into()));
+        input = &input[length..];
+    }
+}
+
+/// Items with a valid checksum are rejected, or are read the same after they have been written.
+pub fn run_items(input: &[u8]) {
+    let content = [&crc32c::crc32c(input).to_le_bytes(), input].concat();
+    for item in decode_content(&content.into()).unwrap_or_default() {
+        let (mut frame, mut written) = (FrameContent::default(), Vec::new());
+        frame.push(&item);
+        frame.finish(|content| written.extend_from_slice(content));
+        if let Item::Pulse(pulse) = &item
+            && let Ok(figures) = Figures::decode(&pulse.figures)
+        {
+            assert_eq!(Figures::decode(&figures.encode()), Ok(figures));
+        }
+        assert_eq!(decode_content(&written.into()), Ok(vec![item]));
+    }
+}
