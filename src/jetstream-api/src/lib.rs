@@ -25,6 +25,7 @@ mod names;
 mod nanos;
 pub mod object_store;
 mod omit;
+pub mod plan;
 mod pub_ack;
 pub mod pull;
 mod removal;

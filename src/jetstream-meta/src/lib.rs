@@ -1,1 +1,43 @@
 //! The meta group: which servers and streams a cluster has, and where the streams are placed.
+//!
+//! Every server of a cluster has one [`Meta`], a replica of the meta log. The log's entries change a [`Table`], which
+//! the server follows: it creates, changes and deletes streams as their [`StreamRecord`]s say. Only the meta leader
+//! decides. It applies each decision at once to a copy of the table, so that the next request is checked against all
+//! requests in progress.
+//!
+//! | Directory or file | Duty |
+//! |---|---|
+//! | `meta/` | what every server does: first start, joining, marks and their transfer, reports to the leader |
+//! | `leader/` | the leader's state for one term: proposals, responses that wait, arbiters |
+//! | `planner/` | decisions, as changes to a copy of the table: streams, placement, moves, servers, leaders |
+//! | [`admission`] | which streams an account may have; a single server calls it too |
+//! | `change.rs`, `note.rs`, `mark.rs` | the bytes of entries, of messages between servers, and of the mark |
+//!
+//! **Invariants:** the crate has no clock, thread or socket, and reaches its one file through `disk`. A server is never
+//! given a table older than one that it was given before. The table deletes a stream only by naming it.
+
+pub mod admission;
+mod change;
+mod codec;
+mod error;
+mod leader;
+mod mark;
+mod meta;
+mod note;
+mod output;
+mod peers;
+mod planner;
+mod record;
+mod request;
+mod settings;
+mod table;
+
+pub use admission::{AccountPolicy, Totals};
+pub use error::Error;
+pub use mark::{MarkJob, MarkWritten, MetaFiles, reencode};
+pub use meta::Meta;
+pub use output::{MetaOutput, MetaStatus, Standing};
+pub use record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord};
+pub use request::{Done, Offer, Request, RequestId, StreamReport, StreamRequest};
+pub use settings::{MetaSettings, MetaTurn, Observations, Routes, ServerFigures, Tuning};
+pub use table::{Load, Table};

@@ -17,7 +17,8 @@ mod tests;
 
 pub use problem::{JsonProblem, Strictness};
 pub use reader::{decode, decode_fields, decode_whole};
+pub use scan::go_quote;
 pub use writer::encode;
 
 pub(crate) use reader::{decode_all_but, decode_beside};
-pub(crate) use scan::{go_quote, only_value};
+pub(crate) use scan::only_value;

@@ -237,7 +237,8 @@ fn quote_byte(byte: u8) -> String {
 }
 
 /// A text in double quotes with Go's escapes (`%q`).
-pub(crate) fn go_quote(text: &str) -> String {
+#[must_use]
+pub fn go_quote(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     out.push('"');
     for character in text.chars() {

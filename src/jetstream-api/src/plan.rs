@@ -1,0 +1,40 @@
+//! [`Plan`]: what a request to move, remove, balance or rescue changes. nats-server has no such shape.
+
+use serde::{Deserialize, Serialize};
+
+use crate::omit::is_empty;
+
+/// What a request changes in a cluster, or would change.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Plan {
+    /// One step for each stream that is concerned.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub steps: Vec<PlanStep>,
+    /// The servers that are no longer waited for.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub missing: Vec<String>,
+    /// What else happens, in sentences.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub notes: Vec<String>,
+    /// What may be lost, in sentences.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub risks: Vec<String>,
+}
+
+/// What happens to one stream.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PlanStep {
+    /// The stream's account.
+    pub account: String,
+    /// The stream.
+    pub stream: String,
+    /// The names of its servers before; when leaders are balanced, that of its leader.
+    pub from: Vec<String>,
+    /// The same afterwards.
+    pub to: Vec<String>,
+    /// Why the stream stays, or has fewer replicas than configured.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub note: String,
+}

@@ -1,0 +1,221 @@
+//! The fields of which entries, notes and marks consist.
+//!
+//! Numbers are varints. Texts and lists follow their length, an optional value follows a flag, a struct is its fields
+//! in order, and an enum is a kind followed by fields. Shapes of the JetStream API are JSON.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use clock::Timestamp;
+use jetstream_api::{ApiError, Placement, StreamConfig, json};
+use raft_group::{Assignment, Boot, Founder, GroupId, LogPoint, Mark, Membership, Placed, ServerId, StreamId};
+use store::format::FormatError;
+use store::format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
+
+use crate::record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord};
+use crate::request::{Offer, RequestId, StreamReport};
+
+pub(crate) type Decoded<T> = Result<T, FormatError>;
+
+/// A value that has a binary form of at least one byte.
+pub(crate) trait Field: Sized {
+    fn put(&self, out: &mut Vec<u8>);
+    fn read(input: &mut Cursor<'_>) -> Decoded<Self>;
+}
+
+pub(crate) fn encode(value: &impl Field) -> Vec<u8> {
+    let mut out = Vec::new();
+    value.put(&mut out);
+    out
+}
+
+/// Decodes bytes that hold exactly one value.
+pub(crate) fn decode<T: Field>(bytes: &[u8]) -> Decoded<T> {
+    let mut input = Cursor::new(bytes);
+    let value = T::read(&mut input)?;
+    if input.remaining() == 0 { Ok(value) } else { Err(invalid("bytes follow the last field")) }
+}
+
+pub(crate) fn invalid(what: &'static str) -> FormatError {
+    FormatError::Inconsistent { what }
+}
+
+/// Implements [`Field`] for structs.
+macro_rules! structs {
+    ($($name:ident { $($field:tt),* })*) => {$(
+        impl $crate::codec::Field for $name {
+            fn put(&self, out: &mut Vec<u8>) {
+                $($crate::codec::Field::put(&self.$field, out);)*
+            }
+
+            fn read(input: &mut store::format::cursor::Cursor<'_>) -> $crate::codec::Decoded<Self> {
+                Ok(Self { $($field: $crate::codec::Field::read(input)?),* })
+            }
+        }
+    )*};
+}
+pub(crate) use structs;
+
+/// Implements [`Field`] for an enum. A variant with one unnamed field is written as `Variant(name)`.
+macro_rules! variants {
+    ($name:ident: $($kind:literal => $variant:ident $(($one:ident))? $({ $($field:ident),* })?,)*) => {
+        impl $crate::codec::Field for $name {
+            fn put(&self, out: &mut Vec<u8>) {
+                match self {$(
+                    Self::$variant $(($one))? $({ $($field),* })? => {
+                        out.push($kind);
+                        $($crate::codec::Field::put($one, out);)?
+                        $($($crate::codec::Field::put($field, out);)*)?
+                    }
+                )*}
+            }
+
+            fn read(input: &mut store::format::cursor::Cursor<'_>) -> $crate::codec::Decoded<Self> {
+                match input.u8("a kind")? {
+                    $($kind => {
+                        $(let $one = $crate::codec::Field::read(input)?;)?
+                        $($(let $field = $crate::codec::Field::read(input)?;)*)?
+                        Ok(Self::$variant $(($one))? $({ $($field),* })?)
+                    })*
+                    _ => Err($crate::codec::invalid(concat!("an unknown kind of ", stringify!($name)))),
+                }
+            }
+        }
+    };
+}
+pub(crate) use variants;
+
+/// Implements [`Field`] with two expressions.
+macro_rules! scalars {
+    ($($name:ty: |$value:ident, $out:ident| $put:expr, |$input:ident| $read:expr;)*) => {$(
+        impl Field for $name {
+            fn put(&self, $out: &mut Vec<u8>) {
+                let $value = self;
+                $put;
+            }
+
+            fn read($input: &mut Cursor<'_>) -> Decoded<Self> {
+                $read
+            }
+        }
+    )*};
+}
+
+scalars! {
+    u8: |value, out| out.push(*value), |input| input.u8("a byte");
+    u16: |value, out| out.extend(value.to_le_bytes()), |input| input.u16("a number");
+    u64: |value, out| put_uvarint(out, *value), |input| input.uvarint("a number");
+    i64: |value, out| put_varint(out, *value), |input| input.varint("a number");
+    bool: |value, out| out.push(u8::from(*value)), |input| match input.u8("a flag")? {
+        0 => Ok(false),
+        1 => Ok(true),
+        _ => Err(invalid("a flag is neither 0 nor 1")),
+    };
+    Timestamp: |value, out| value.nanos().put(out), |input| i64::read(input).map(Self::from_nanos);
+    Bytes: |value, out| put_counted(out, value), |input| input.counted("bytes").map(Self::copy_from_slice);
+    String: |value, out| put_counted(out, value.as_bytes()), |input| text(input).map(Self::from);
+    Arc<str>: |value, out| put_counted(out, value.as_bytes()), |input| text(input).map(Self::from);
+    StreamConfig: |value, out| put_counted(out, &json::encode(value)), |input| {
+        json::decode_fields(input.counted("a configuration")?, "StreamConfig").map_err(|_| invalid("invalid JSON"))
+    };
+    Membership: |value, out| nested(out, |out| value.encode(out)), |input| {
+        Self::decode(input.counted("a membership")?).map_err(|_| invalid("an invalid membership"))
+    };
+    Mark: |value, out| nested(out, |out| value.encode(out)), |input| {
+        Self::decode(input.counted("a mark")?).map_err(|_| invalid("an invalid mark"))
+    };
+}
+
+fn text<'a>(input: &mut Cursor<'a>) -> Decoded<&'a str> {
+    str::from_utf8(input.counted("a text")?).map_err(|_| invalid("a text is not UTF-8"))
+}
+
+fn nested(out: &mut Vec<u8>, put: impl FnOnce(&mut Vec<u8>)) {
+    let mut inner = Vec::new();
+    put(&mut inner);
+    put_counted(out, &inner);
+}
+
+impl<T: Field> Field for Vec<T> {
+    fn put(&self, out: &mut Vec<u8>) {
+        put_uvarint(out, self.len() as u64);
+        self.iter().for_each(|value| value.put(out));
+    }
+
+    /// The count alone reserves no memory.
+    fn read(input: &mut Cursor<'_>) -> Decoded<Self> {
+        let mut list = (0..input.uvarint("a count")?).map(|_| T::read(input)).collect::<Decoded<Self>>()?;
+        list.shrink_to_fit();
+        Ok(list)
+    }
+}
+
+impl<T: Field> Field for Option<T> {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.is_some().put(out);
+        self.iter().for_each(|value| value.put(out));
+    }
+
+    fn read(input: &mut Cursor<'_>) -> Decoded<Self> {
+        bool::read(input)?.then(|| T::read(input)).transpose()
+    }
+}
+
+impl<T: Field> Field for Arc<T> {
+    fn put(&self, out: &mut Vec<u8>) {
+        T::put(self, out);
+    }
+
+    fn read(input: &mut Cursor<'_>) -> Decoded<Self> {
+        T::read(input).map(Self::new)
+    }
+}
+
+impl<A: Field, B: Field> Field for (A, B) {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.0.put(out);
+        self.1.put(out);
+    }
+
+    fn read(input: &mut Cursor<'_>) -> Decoded<Self> {
+        Ok((A::read(input)?, B::read(input)?))
+    }
+}
+
+/// Implements [`Field`] for IDs.
+macro_rules! ids {
+    ($($name:ident),*) => {
+        scalars! { $($name: |value, out| value.0.put(out), |input| u64::read(input).map(Self);)* }
+    };
+}
+
+ids!(ServerId, StreamId, GroupId, Boot, ClusterId, RequestId);
+
+structs! {
+    LogPoint { term, index }
+    Founder { server, boot }
+    Placed { group, membership }
+    Assignment { stream, group, founder, version, voters, learners, evicted, holders, placed }
+    Placement { cluster, tags, preferred }
+    ApiError { code, err_code, description }
+    Origin { servers, cluster, replicas, placement, is_move }
+    StreamRecord { id, account, group_name, created, config, config_version, cluster, assignment, is_solo, phase, origin }
+    Dropped { id, account, name, created, time }
+    ServerInfo { name, cluster, domain, tags, memory_bytes_max, file_bytes_max }
+    ServerRecord { id, info, level, is_voter, is_leaving }
+    Offer { account, config, created, servers, last_sequence }
+}
+
+variants! { Phase:
+    0 => Restoring,
+    1 => Founding { is_empty },
+    2 => Running,
+    3 => Closing,
+}
+
+variants! { StreamReport:
+    0 => Placed(placed),
+    1 => Serving { config_version },
+    2 => Restored,
+    3 => Failed(error),
+}

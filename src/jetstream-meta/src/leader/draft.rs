@@ -1,0 +1,83 @@
+//! [`Draft`]: the table as it will be when all decisions of this leader are committed.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use bytes::Bytes;
+use clock::Rng;
+use jetstream_api::{ApiError, ErrorCode};
+use raft_group::ServerId;
+use subject::Sublist;
+
+use super::subjects::Subjects;
+use crate::change::{Change, new_entry};
+use crate::codec::encode;
+use crate::planner::{Context, Planner};
+use crate::table::Table;
+
+/// Changes share an entry up to this size. A larger change has one of its own.
+const ENTRY_BYTES: usize = 1 << 20;
+
+/// The largest change, which is nearly all configuration.
+const CHANGE_BYTES_MAX: usize = 32 << 20;
+
+pub(super) struct Draft {
+    pub(super) table: Table,
+    /// About how many groups each server leads.
+    pub(super) leads: BTreeMap<ServerId, u64>,
+    pub(super) rng: Rng,
+    subjects: Subjects,
+    /// Entries that are not proposed yet.
+    entries: VecDeque<Vec<u8>>,
+}
+
+impl Draft {
+    pub(super) fn new(table: Table, rng: Rng) -> Self {
+        Self { table, leads: BTreeMap::new(), rng, subjects: Subjects::default(), entries: VecDeque::new() }
+    }
+
+    /// Runs a decision that needs the subjects of `account`, and returns its result and changes without adopting them.
+    pub(super) fn try_out<T>(
+        &mut self,
+        context: Context<'_>,
+        account: Option<&str>,
+        decide: impl FnOnce(&mut Planner<'_>, &Sublist<u64>) -> T,
+    ) -> (T, Table, Vec<Change>) {
+        let none = Sublist::new();
+        let subjects = account.map_or(&none, |account| self.subjects.of(&self.table, account));
+        let mut planner = Planner::new(self.table.clone(), context, &mut self.leads, &mut self.rng);
+        (decide(&mut planner, subjects), planner.table, planner.changes)
+    }
+
+    /// Runs a decision that cannot fail, and adopts it.
+    pub(super) fn decide<T>(&mut self, context: Context<'_>, decide: impl FnOnce(&mut Planner<'_>) -> T) -> T {
+        let (result, table, changes) = self.try_out(context, None, |planner, _| decide(planner));
+        if let Err(error) = self.adopt(table, &changes) {
+            tracing::warn!("JetStream cluster cannot record a change: {error}");
+        }
+        result
+    }
+
+    /// Makes a decision the basis of the next one, and queues its changes for the log.
+    pub(super) fn adopt(&mut self, table: Table, changes: &[Change]) -> Result<(), ApiError> {
+        let encoded: Vec<_> = changes.iter().map(encode).collect();
+        if encoded.iter().any(|change| change.len() > CHANGE_BYTES_MAX) {
+            return Err(ErrorCode::StreamInvalidConfig.because("stream configuration is too large"));
+        }
+        for change in encoded {
+            match self.entries.back_mut().filter(|entry| entry.len() + change.len() <= ENTRY_BYTES) {
+                Some(entry) => entry.extend(change),
+                None => self.entries.push_back([new_entry(), change].concat()),
+            }
+        }
+        for id in changes.iter().filter_map(Change::stream).collect::<BTreeSet<_>>() {
+            self.subjects.replace(self.table.stream(id).map(|it| &**it), table.stream(id).map(|it| &**it));
+        }
+        self.table = table;
+        Ok(())
+    }
+
+    /// Proposes the queued entries in order, as far as `propose` accepts them.
+    pub(super) fn propose(&mut self, mut propose: impl FnMut(Bytes) -> bool) {
+        while self.entries.pop_front_if(|entry| propose(Bytes::copy_from_slice(entry))).is_some() {}
+    }
+}

@@ -1,0 +1,137 @@
+//! [`Replies`]: responses that wait for a commit, for the other servers, or for a stream.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Moment;
+use jetstream_api::{ApiError, ErrorCode};
+use raft_group::{ServerId, StreamId};
+
+use super::Effect;
+use crate::record::StreamRecord;
+use crate::request::{Done, RequestId};
+
+/// How long a response waits for servers that have not applied its change.
+const SPREAD_MAX: Duration = Duration::from_millis(500);
+
+/// How long a request waits for its stream to serve. The stream stays in the table after that.
+const SERVING_MAX: Duration = Duration::from_secs(30);
+
+#[derive(Default)]
+pub(super) struct Replies {
+    /// Effects, by the revision that must be committed.
+    committed: BTreeMap<u64, Vec<Effect>>,
+    /// Effects, by the revision that all live servers should have.
+    spread: BTreeMap<u64, Vec<Effect>>,
+    /// Recent revisions, and when waiting for them ends.
+    recent: VecDeque<(u64, Moment)>,
+    /// The latest revision for which waiting has ended.
+    overdue: u64,
+    waiting: BTreeMap<StreamId, Vec<Waiter>>,
+    /// The number of requests without a response.
+    open: usize,
+}
+
+/// A request that ends when its stream serves.
+struct Waiter {
+    request: RequestId,
+    config_version: u64,
+    revision: u64,
+    deadline: Moment,
+    done: Done,
+}
+
+impl Replies {
+    pub(super) fn open(&self) -> usize {
+        self.open
+    }
+
+    pub(super) fn after_commit(&mut self, revision: u64, effect: Effect) {
+        self.committed.entry(revision).or_default().push(effect);
+    }
+
+    pub(super) fn after_spread(&mut self, revision: u64, effect: Effect) {
+        self.open += usize::from(matches!(effect, Effect::Respond(..)));
+        self.spread.entry(revision).or_default().push(effect);
+    }
+
+    pub(super) fn when_serving(&mut self, request: RequestId, record: &StreamRecord, done: Done, revision: u64, now: Moment) {
+        let waiter = Waiter { request, config_version: record.config_version, revision, deadline: now + SERVING_MAX, done };
+        self.open += 1;
+        self.waiting.entry(record.id).or_default().push(waiter);
+    }
+
+    pub(super) fn is_awaited(&self, stream: StreamId) -> bool {
+        self.waiting.contains_key(&stream)
+    }
+
+    /// Whether the request that has created `stream` still waits.
+    pub(super) fn is_new(&self, stream: StreamId) -> bool {
+        self.waiting.get(&stream).into_iter().flatten().any(|it| it.config_version == 1 && it.done.is_changed)
+    }
+
+    pub(super) fn handle_serving(&mut self, record: &Arc<StreamRecord>, server: ServerId, config_version: u64) {
+        for Waiter { request, revision, done, .. } in self.take(record.id, |it| it.config_version <= config_version) {
+            let done = Done { streams: vec![record.clone()], responder: Some(server), ..done };
+            self.after_spread(revision, Effect::Respond(request, Ok(done)));
+        }
+    }
+
+    /// Ends the requests that wait for a stream which `revision` drops.
+    pub(super) fn fail(&mut self, stream: StreamId, revision: u64, error: &ApiError) {
+        for waiter in self.take(stream, |_| true) {
+            self.after_spread(revision, Effect::Respond(waiter.request, Err(error.clone())));
+        }
+    }
+
+    pub(super) fn expire(&mut self, now: Moment) {
+        for stream in self.waiting.keys().copied().collect::<Vec<_>>() {
+            for waiter in self.take(stream, |waiter| now >= waiter.deadline) {
+                self.after_spread(0, Effect::Respond(waiter.request, Err(ErrorCode::ClusterNotLeader.error())));
+            }
+        }
+    }
+
+    /// Returns the effects that are due when this server has applied `own`, and all other live ones `others`.
+    pub(super) fn release(&mut self, own: u64, others: u64, now: Moment, effects: &mut VecDeque<Effect>) {
+        if own > self.recent.back().map_or(self.overdue, |(revision, _)| *revision) {
+            self.recent.push_back((own, now + SPREAD_MAX));
+        }
+        while let Some((revision, _)) = self.recent.pop_front_if(|(revision, end)| *revision <= others || now >= *end) {
+            self.overdue = revision;
+        }
+        for (all, reached) in [(&mut self.committed, own), (&mut self.spread, self.overdue)] {
+            while let Some(due) = all.first_entry().filter(|first| *first.key() <= reached) {
+                self.open -= due.get().iter().filter(|effect| matches!(effect, Effect::Respond(..))).count();
+                effects.extend(due.remove());
+            }
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Moment> {
+        self.recent.front().map(|(_, end)| *end)
+    }
+
+    /// Ends all requests when the leadership ends. Those whose changes are committed keep their results.
+    pub(super) fn end(self, applied: u64) -> impl Iterator<Item = Effect> {
+        let unknown = |request| Effect::Respond(request, Err(ErrorCode::ClusterNotAvail.error()));
+        let spread = self.spread.into_iter().flat_map(|(revision, all)| all.into_iter().map(move |it| (revision, it)));
+        let spread = spread.filter_map(move |(revision, effect)| match effect {
+            effect if revision <= applied => Some(effect),
+            Effect::Respond(request, _) => Some(unknown(request)),
+            Effect::Note(..) | Effect::Query(..) => None,
+        });
+        spread.chain(self.waiting.into_values().flatten().map(move |waiter| unknown(waiter.request)))
+    }
+
+    fn take(&mut self, stream: StreamId, is_due: impl Fn(&Waiter) -> bool) -> Vec<Waiter> {
+        let Some(waiters) = self.waiting.get_mut(&stream) else { return Vec::new() };
+        let due: Vec<_> = waiters.extract_if(.., |waiter| is_due(waiter)).collect();
+        if waiters.is_empty() {
+            self.waiting.remove(&stream);
+        }
+        self.open -= due.len();
+        due
+    }
+}

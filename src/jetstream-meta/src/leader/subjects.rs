@@ -1,0 +1,39 @@
+//! [`Subjects`]: which stream stores what, so that a new stream is not compared with all others.
+
+use std::collections::BTreeMap;
+
+use subject::Sublist;
+
+use crate::record::StreamRecord;
+use crate::table::Table;
+
+/// The subjects of the accounts that have had a request in this term, with the numbers of their streams.
+#[derive(Default)]
+pub(super) struct Subjects(BTreeMap<String, Sublist<u64>>);
+
+impl Subjects {
+    pub(super) fn of(&mut self, table: &Table, account: &str) -> &Sublist<u64> {
+        self.0.entry(account.to_owned()).or_insert_with(|| {
+            let mut list = Sublist::new();
+            table.streams_of(account).for_each(|record| insert(&mut list, record));
+            list
+        })
+    }
+
+    /// Follows the change of a record.
+    pub(super) fn replace(&mut self, old: Option<&StreamRecord>, new: Option<&StreamRecord>) {
+        let Some(list) = old.or(new).and_then(|record| self.0.get_mut(&*record.account)) else { return };
+        if old.map(|old| old.config_version) == new.map(|new| new.config_version) {
+            return;
+        }
+        if let Some(old) = old {
+            old.config.subjects.iter().for_each(|subject| _ = list.remove(subject, None, &old.id.0));
+        }
+        new.into_iter().for_each(|new| insert(list, new));
+    }
+}
+
+fn insert(list: &mut Sublist<u64>, record: &StreamRecord) {
+    // Configurations with invalid subjects are refused.
+    record.config.subjects.iter().for_each(|subject| _ = list.insert(subject, None, record.id.0));
+}

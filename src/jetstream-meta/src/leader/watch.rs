@@ -1,0 +1,165 @@
+//! [`Watch`]: what the meta leader does without a request.
+//!
+//! It looks at all servers and streams again and again, so no event can be missed and a new leader needs nothing from
+//! the one before. The pause between two looks grows with the number of streams.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Moment;
+use raft_group::{ServerId, StreamId};
+
+use super::Effect;
+use super::draft::Draft;
+use crate::change::Change;
+use crate::note::Note;
+use crate::planner::{Context, Planner, Transfer, label};
+use crate::record::{Phase, StreamRecord};
+
+const PAUSE_MIN: Duration = Duration::from_millis(500);
+const PAUSE_MAX: Duration = Duration::from_secs(10);
+const PAUSE_PER_STREAM: Duration = Duration::from_micros(400);
+
+/// The time from news about a server to the next look, in which most groups elect a leader.
+const AFTER_NEWS: Duration = Duration::from_millis(250);
+
+/// A restore whose server is gone for this long is abandoned.
+const RESTORE_SILENCE_MAX: Duration = Duration::from_secs(10);
+
+const BALANCE_PAUSE: Duration = Duration::from_secs(10);
+const BALANCE_TRANSFERS_MAX: usize = 256;
+/// How long a leader stays where balancing has put it.
+const BALANCE_REST: Duration = Duration::from_secs(300);
+
+/// Evidence of deletions is kept for this long, and for at most this many streams. Without it, files become orphans.
+const DROPPED_AGE_MAX: Duration = Duration::from_secs(30 * 24 * 3600);
+const DROPPED_MAX: usize = 200_000;
+
+pub(super) struct Watch {
+    pub(super) due: Moment,
+    balance_due: Moment,
+    /// Servers that are gone, since this leader noticed.
+    gone: BTreeMap<ServerId, Moment>,
+    balanced: BTreeMap<StreamId, Moment>,
+    /// Why live servers are not admitted.
+    pub(super) refused: BTreeMap<ServerId, String>,
+}
+
+impl Watch {
+    pub(super) fn new(now: Moment) -> Self {
+        let (gone, balanced, refused) = Default::default();
+        Self { due: now, balance_due: now + BALANCE_PAUSE, gone, balanced, refused }
+    }
+
+    pub(super) fn handle_news(&mut self, now: Moment) {
+        self.due = self.due.min(now + AFTER_NEWS);
+    }
+
+    /// Admits the servers that want to join, and chooses the voters.
+    pub(super) fn review_servers(&mut self, draft: &mut Draft, context: Context<'_>, effects: &mut VecDeque<Effect>) {
+        let (cluster, now) = (draft.table.head.cluster, context.turn.now.mono);
+        let is_gone = |server: &ServerId| !context.turn.is_live(*server);
+        let gone = draft.table.servers().map(|server| server.id).filter(is_gone);
+        self.gone = gone.map(|server| (server, self.gone.get(&server).copied().unwrap_or(now))).collect();
+        let before = std::mem::take(&mut self.refused);
+        let lost = self.gone_for(context.settings.tuning.lost_after, now);
+        draft.decide(context, |planner| {
+            for (server, hello) in context.peers.iter().filter(|(server, _)| !is_gone(server)) {
+                if hello.cluster.as_ref().is_none_or(|its| its.id != cluster) || planner.table.has_removed(server) {
+                    continue;
+                }
+                if let Err(reason) = planner.admit_server(server, hello) {
+                    if before.get(&server) != Some(&reason) {
+                        tracing::error!("JetStream cluster refuses a server: {reason}");
+                    }
+                    effects.push_back(Effect::Note(server, Note::Refused(reason.clone())));
+                    self.refused.insert(server, reason);
+                }
+            }
+            planner.review_servers(&lost);
+        });
+    }
+
+    /// Repairs what needs no arbiter, and returns the streams that need one.
+    ///
+    /// `members`: the servers that the meta group may still depend on.
+    pub(super) fn review_streams(
+        &mut self,
+        draft: &mut Draft,
+        context: Context<'_>,
+        members: Option<&[ServerId]>,
+    ) -> Vec<Arc<StreamRecord>> {
+        let (table, now) = (draft.table.clone(), context.turn.now.mono);
+        let streams = u32::try_from(table.stream_count()).unwrap_or(u32::MAX);
+        self.due = now + PAUSE_PER_STREAM.saturating_mul(streams).clamp(PAUSE_MIN, PAUSE_MAX);
+        let lost = self.gone_for(context.settings.tuning.lost_after, now);
+        let silent = self.gone_for(RESTORE_SILENCE_MAX, now);
+        let mut unneeded: BTreeSet<_> = table.servers().filter(|it| it.is_leaving).map(|server| server.id).collect();
+        unneeded.retain(|server| members.is_some_and(|members| !members.contains(server)));
+        let (mut leads, mut leaderless) = (BTreeMap::new(), Vec::new());
+        draft.decide(context, |planner| {
+            for record in table.streams() {
+                unneeded.retain(|server| !record.assignment.holders.contains(server));
+                let leader = if record.is_solo { None } else { context.turn.observations.leader(record.id) };
+                leader.into_iter().for_each(|leader| *leads.entry(leader).or_default() += 1);
+                let founder = record.assignment.founder;
+                match record.phase {
+                    Phase::Restoring => {
+                        let has_restarted = context.peers.hello(founder.server).is_some_and(|it| it.boot != founder.boot);
+                        if has_restarted || silent.contains(&founder.server) || table.server(founder.server).is_none() {
+                            tracing::warn!("JetStream cluster abandons the restore of stream {}", label(record));
+                            planner.drop_stream(record);
+                        }
+                    }
+                    Phase::Founding { is_empty } if leader.is_none() && planner.replace_founder(record, is_empty) => {}
+                    Phase::Closing => leaderless.push(record.clone()),
+                    _ if leader.is_none() && !record.is_solo => leaderless.push(record.clone()),
+                    Phase::Founding { .. } => {}
+                    Phase::Running if record.assignment.voters.len() < record.replicas() => planner.refill(record),
+                    Phase::Running if lost.is_empty() || record.is_solo || record.assignment.is_complete() => {}
+                    Phase::Running => planner.evict_lost(record, &lost),
+                }
+            }
+            for server in unneeded {
+                tracing::info!("JetStream cluster has removed server {}", table.name_of(server));
+                planner.change(Change::DropServer { server, is_removed: true });
+            }
+        });
+        draft.leads = leads;
+        leaderless
+    }
+
+    /// Balances leaders and forgets old deletions, if that is due.
+    pub(super) fn review_slowly(&mut self, draft: &mut Draft, context: Context<'_>, effects: &mut VecDeque<Effect>) {
+        let now = context.turn.now;
+        if now.mono < self.balance_due {
+            return;
+        }
+        self.balance_due = now.mono + BALANCE_PAUSE;
+        self.balanced.retain(|_, since| now.mono < *since + BALANCE_REST);
+        let mut transfers = draft.decide(context, |planner: &mut Planner<'_>| {
+            let table = planner.table.clone();
+            let surplus = table.all_dropped().len().saturating_sub(DROPPED_MAX);
+            // They are ordered by creation, so an expired one may wait for a stream that was deleted after it.
+            let is_old = |at: usize, time| at < surplus || now.wall.since(time) > DROPPED_AGE_MAX;
+            for (_, dropped) in table.all_dropped().enumerate().take_while(|(at, dropped)| is_old(*at, dropped.time)) {
+                planner.change(Change::Forget(dropped.id));
+            }
+            planner.balance(None, false, |stream| !self.balanced.contains_key(&stream))
+        });
+        transfers.truncate(BALANCE_TRANSFERS_MAX);
+        self.start_transfers(&transfers, now.mono, effects);
+    }
+
+    pub(super) fn start_transfers(&mut self, transfers: &[Transfer], now: Moment, effects: &mut VecDeque<Effect>) {
+        for &Transfer { stream, from, to } in transfers {
+            self.balanced.insert(stream, now);
+            effects.push_back(Effect::Note(from, Note::TransferLeader { stream, to }));
+        }
+    }
+
+    fn gone_for(&self, span: Duration, now: Moment) -> Vec<ServerId> {
+        self.gone.iter().filter(|(_, since)| now >= **since + span).map(|(server, _)| *server).collect()
+    }
+}

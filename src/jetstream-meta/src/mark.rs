@@ -1,0 +1,186 @@
+//! The file `mark`: the table at one index of the meta log.
+//!
+//! | Bytes | Content |
+//! |---|---|
+//! | 1 | 1 if the content is plain, 2 if it is encrypted |
+//! | counted, if encrypted | a key for this file alone, wrapped with the server's key |
+//! | rest | the content: the Raft mark, then one entry that builds the table |
+//! | 4 | crc32c of all bytes before, little-endian |
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use disk::Disk;
+use raft_group::Mark;
+use store::DirectoryKeys;
+use store::format::FormatError;
+use store::format::cipher::{AssetKey, Cipher};
+use store::format::cursor::{Cursor, put_counted};
+
+use crate::change::{decode_entry, new_entry};
+use crate::codec::{Decoded, Field, decode, encode};
+use crate::error::Error;
+use crate::note::Note;
+use crate::table::{Position, Table};
+
+const MARK: &str = "mark";
+/// A mark that another thread writes. It is renamed only if no newer one was installed meanwhile.
+const STAGED: &str = "mark.next";
+const FILE_BYTES_MAX: u64 = 16 << 30;
+const PLAIN: u8 = 1;
+const ENCRYPTED: u8 = 2;
+/// Take the places of account and stream in the derivation of the wrapping key.
+const KEY_CONTEXT: (&str, &str) = ("$SYS", "_meta_");
+
+/// Where a server keeps its mark.
+#[derive(Clone, Debug)]
+pub struct MetaFiles {
+    /// The disk.
+    pub disk: Arc<dyn Disk>,
+    /// A directory for the meta group alone. It is created if it is missing.
+    pub directory: PathBuf,
+    /// JetStream's keys, if it encrypts.
+    pub keys: Option<DirectoryKeys>,
+}
+
+/// A mark that is to be written.
+#[derive(Debug)]
+pub struct MarkJob {
+    pub(crate) files: MetaFiles,
+    pub(crate) mark: Mark,
+    pub(crate) table: Table,
+}
+
+/// The result of a [`MarkJob`].
+#[derive(Debug)]
+pub struct MarkWritten {
+    pub(crate) mark: Mark,
+    /// The size of the file.
+    pub(crate) result: Result<u64, Error>,
+}
+
+impl MarkJob {
+    /// Encodes, writes and syncs the mark.
+    #[must_use]
+    pub fn run(self) -> MarkWritten {
+        let Self { files, mark, table } = self;
+        let result = files.encode(&mark, &table).and_then(|bytes| {
+            files.disk.put(&files.directory.join(STAGED), &bytes, true)?;
+            Ok(bytes.len() as u64)
+        });
+        MarkWritten { mark, result }
+    }
+}
+
+/// The mark that a server has found at its start.
+pub(crate) struct Found {
+    pub(crate) mark: Mark,
+    pub(crate) table: Table,
+    pub(crate) bytes: u64,
+    /// Whether it is not encrypted with the current key and cipher.
+    pub(crate) is_outdated: bool,
+}
+
+impl MetaFiles {
+    /// Reads the mark. A damaged one counts as missing, and is kept under another name.
+    pub(crate) fn read(&self) -> Result<Option<Found>, Error> {
+        let path = self.directory.join(MARK);
+        let file = match self.disk.read(&path, FILE_BYTES_MAX) {
+            Ok(file) => file,
+            Err(error) if error.is_not_found() => return Ok(None),
+            Err(error) => return Err(error.into()),
+        };
+        let checked = file.split_last_chunk().filter(|(body, sum)| crc32c::crc32c(body) == u32::from_le_bytes(**sum));
+        let Some((body, _)) = checked.filter(|(body, _)| !body.is_empty()) else {
+            tracing::warn!("JetStream cluster metadata in {} is damaged; it is fetched from a peer", path.display());
+            self.disk.rename(&path, &path.with_extension("damaged"))?;
+            return Ok(None);
+        };
+        let mut input = Cursor::new(body);
+        let ((mark, table), is_outdated) = match input.u8("the format")? {
+            PLAIN => (decode_content(input.rest())?, self.keys.is_some()),
+            ENCRYPTED => {
+                let (key, is_outdated) = self.unwrap_key(input.counted("the key")?).ok_or(Error::WrongKey { path })?;
+                (decode_content(&key.unseal(input.rest())?)?, is_outdated)
+            }
+            got => return Err(FormatError::Version { got, known_max: ENCRYPTED }.into()),
+        };
+        Ok(Some(Found { mark, table, bytes: file.len() as u64, is_outdated }))
+    }
+
+    /// Replaces the mark durably, and returns its size.
+    pub(crate) fn write(&self, mark: &Mark, table: &Table) -> Result<u64, Error> {
+        let bytes = self.encode(mark, table)?;
+        self.disk.create_dir_all(&self.directory)?;
+        self.disk.replace(&self.directory.join(MARK), &bytes)?;
+        self.directory.parent().map_or(Ok(()), |parent| self.disk.sync_dir(parent))?;
+        Ok(bytes.len() as u64)
+    }
+
+    /// Makes the file of a [`MarkJob`] the mark.
+    pub(crate) fn accept_staged(&self) -> Result<(), Error> {
+        self.disk.rename(&self.directory.join(STAGED), &self.directory.join(MARK))?;
+        Ok(self.disk.sync_dir(&self.directory)?)
+    }
+
+    fn encode(&self, mark: &Mark, table: &Table) -> Result<Vec<u8>, Error> {
+        let content = encode_content(mark, table);
+        let mut out = Vec::new();
+        if let Some(keys) = &self.keys {
+            let key = AssetKey::generate(keys.cipher);
+            out.push(ENCRYPTED);
+            put_counted(&mut out, &key.to_file(&keys.current, KEY_CONTEXT.0, KEY_CONTEXT.1)?);
+            out.extend(key.seal(&content)?);
+        } else {
+            out.push(PLAIN);
+            out.extend(content);
+        }
+        out.extend(crc32c::crc32c(&out).to_le_bytes());
+        Ok(out)
+    }
+
+    /// Returns the key of a file, and whether it was wrapped with the previous key or another cipher.
+    fn unwrap_key(&self, wrapped: &[u8]) -> Option<(AssetKey, bool)> {
+        let keys = self.keys.as_ref()?;
+        let open = |key| {
+            Cipher::ALL.into_iter().find_map(|it| AssetKey::open(it, key, KEY_CONTEXT.0, KEY_CONTEXT.1, wrapped).ok())
+        };
+        match open(&keys.current) {
+            Some(key) => Some((key.clone(), key.cipher() != keys.cipher)),
+            None => Some((open(keys.previous.as_ref()?)?, true)),
+        }
+    }
+}
+
+pub(crate) fn encode_content(mark: &Mark, table: &Table) -> Vec<u8> {
+    let mut out = encode(mark);
+    out.extend(new_entry());
+    let changes = table.changes_after(Position::Start).map(|(_, change)| change);
+    changes.chain(table.last_changes()).for_each(|change| change.put(&mut out));
+    out
+}
+
+pub(crate) fn decode_content(bytes: &[u8]) -> Decoded<(Mark, Table)> {
+    let mut input = Cursor::new(bytes);
+    let mark = Mark::read(&mut input)?;
+    let mut table = Table::default();
+    decode_entry(input.rest())?.into_iter().for_each(|change| table.apply(change));
+    Ok((mark, table))
+}
+
+/// Decodes `bytes` as a note, as an entry and as the content of a mark, and encodes each again if it is valid.
+///
+/// It exists for fuzzing: no input may cause a panic, and each result must be its own result.
+#[must_use]
+pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
+    let entry = decode_entry(bytes).map(|changes| {
+        let (mut out, mut table) = (new_entry(), Table::default());
+        for change in changes {
+            change.put(&mut out);
+            table.apply(change);
+        }
+        out
+    });
+    let content = decode_content(bytes).map(|(mark, table)| encode_content(&mark, &table));
+    [decode::<Note>(bytes).map(|note| encode(&note)).ok(), entry.ok(), content.ok()]
+}

@@ -1,0 +1,90 @@
+//! What the [`Meta`](crate::Meta)s of two servers say to each other besides Raft. Any note may be lost.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use jetstream_api::ApiError;
+use raft_group::{Boot, GroupId, LogPoint, Mark, ServerId, StreamId};
+
+use crate::codec::{structs, variants};
+use crate::record::{ClusterId, ServerInfo};
+use crate::request::{Offer, RequestId, StreamReport};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Note {
+    /// Sent when a connection begins and when the content changes. `is_request`: the sender lacks the receiver's.
+    Hello { hello: Arc<Hello>, is_request: bool },
+    /// The sender is about to begin the cluster, and asks all others once more.
+    MayBegin { round: u64 },
+    /// The sender has no cluster, and lets no other server begin one for a while.
+    Agreed { round: u64 },
+    /// The receiver has the most up-to-date table of this cluster, and an operator wants it to begin again.
+    Rescue(ClusterId),
+    /// The meta leader does not admit the receiver.
+    Refused(String),
+    /// The receiver was removed from this cluster.
+    Removed(ClusterId),
+    /// The sender has given its server the table of this revision.
+    Applied(u64),
+    Reports { batch: u64, reports: Vec<(StreamId, StreamReport)> },
+    /// The consequences of these reports are committed.
+    Reported { batch: u64 },
+    Offer { request: RequestId, offer: Arc<Offer> },
+    /// The offered stream is in the table, unless there is an error.
+    Entered { request: RequestId, error: Option<ApiError> },
+    TransferLeader { stream: StreamId, to: ServerId },
+    /// A part of the table, as an entry. The last one has the mark.
+    Piece { transfer: u64, number: u64, entry: Bytes, mark: Option<Mark> },
+    /// The sender has this piece.
+    Received { transfer: u64, number: u64 },
+}
+
+/// What a server says about itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Hello {
+    pub(crate) info: ServerInfo,
+    pub(crate) level: u8,
+    pub(crate) boot: Boot,
+    /// The cluster that it belongs to or joins.
+    pub(crate) cluster: Option<Affiliation>,
+    /// Whether its server follows the table.
+    pub(crate) is_current: bool,
+    /// Whether an operator has told it not to wait for missing routes.
+    pub(crate) is_forced: bool,
+    /// While it knows no leader: where its meta log ends.
+    pub(crate) end: Option<LogPoint>,
+}
+
+/// The cluster of a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Affiliation {
+    pub(crate) id: ClusterId,
+    pub(crate) group: GroupId,
+    pub(crate) former: Vec<ClusterId>,
+    /// False while the server joins.
+    pub(crate) has_table: bool,
+    /// Whether the server is alone and has no streams, so that it would join another cluster.
+    pub(crate) is_provisional: bool,
+}
+
+structs! {
+    Hello { info, level, boot, cluster, is_current, is_forced, end }
+    Affiliation { id, group, former, has_table, is_provisional }
+}
+
+variants! { Note:
+    1 => Hello { hello, is_request },
+    2 => MayBegin { round },
+    3 => Agreed { round },
+    4 => Rescue(cluster),
+    5 => Refused(reason),
+    6 => Removed(cluster),
+    7 => Applied(revision),
+    8 => Reports { batch, reports },
+    9 => Reported { batch },
+    10 => Offer { request, offer },
+    11 => Entered { request, error },
+    12 => TransferLeader { stream, to },
+    13 => Piece { transfer, number, entry, mark },
+    14 => Received { transfer, number },
+}

@@ -1,0 +1,97 @@
+//! What a server does for its [`Meta`](crate::Meta), and what monitoring shows of it.
+
+use std::fmt;
+use std::sync::Arc;
+
+use jetstream_api::ApiError;
+use raft_group::{GroupStatus, HostEffect, Message, ServerId, StreamId};
+
+use crate::mark::MarkJob;
+use crate::record::ClusterId;
+use crate::request::{Done, RequestId};
+use crate::table::Table;
+
+/// An effect. The caller performs effects in order.
+#[derive(Debug)]
+pub enum MetaOutput {
+    /// An effect of the meta group's participant.
+    Host(HostEffect),
+    /// Send the arbiter's query to the replica of a stream on a server, which may be this one.
+    Query(ServerId, StreamId, Message),
+    /// This server now belongs to that cluster, or joins it.
+    Cluster(Option<ClusterId>),
+    /// Follow this table. It is never older than one that this server was given before, even in an earlier run.
+    Table {
+        /// The table.
+        table: Arc<Table>,
+        /// The streams whose records are new, changed or gone; the first time, all.
+        changed: Vec<StreamId>,
+    },
+    /// The meta leader has changed. This server is named only while it accepts requests.
+    Leader(Option<ServerId>),
+    /// The one response to a request.
+    Response(RequestId, Result<Done, ApiError>),
+    /// Hand over the leadership of a stream, so that leaders are spread evenly.
+    TransferLeader {
+        /// The stream.
+        stream: StreamId,
+        /// The successor.
+        to: ServerId,
+    },
+    /// Run this on any thread, and pass the result to [`Meta::handle_mark_written`](crate::Meta::handle_mark_written).
+    WriteMark(MarkJob),
+    /// This server was removed from the cluster. Switch JetStream off and keep the files.
+    Removed,
+}
+
+/// The meta group as one server sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MetaStatus {
+    /// How far this server is.
+    pub standing: Standing,
+    /// The meta leader.
+    pub leader: Option<ServerId>,
+    /// This server's replica.
+    pub group: Option<GroupStatus>,
+    /// One sentence for each connected server that cannot join.
+    pub refused: Vec<String>,
+    /// On the leader: the streams that cannot begin again, each with the servers that it waits for.
+    pub stalled: Vec<(StreamId, Vec<ServerId>)>,
+}
+
+/// How far a server is in the meta group. It prints as a sentence for health checks.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Standing {
+    /// No connected server has a cluster, and the first start waits for these routes or servers.
+    Waiting(Vec<String>),
+    /// It is not a member yet, or no longer trusts its log.
+    #[default]
+    Joining,
+    /// It is a member, but its table may be older than in its last run.
+    CatchingUp,
+    /// It knows no leader.
+    Leaderless,
+    /// It has a leader and a table.
+    Current,
+    /// The meta leader does not admit it, for this reason.
+    Refused(String),
+    /// It was removed from the cluster.
+    Removed,
+    /// It takes no part until it restarts, for this reason.
+    Failed(String),
+}
+
+impl fmt::Display for Standing {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Waiting(missing) if missing.is_empty() => out.write_str("JetStream is beginning a new cluster"),
+            Self::Waiting(missing) => write!(out, "JetStream waits for {} to begin a new cluster", missing.join(", ")),
+            Self::Joining | Self::Leaderless => out.write_str("JetStream has not established contact with a meta leader"),
+            Self::CatchingUp => out.write_str("JetStream is not current with the meta leader"),
+            Self::Current => out.write_str("JetStream is current with the meta leader"),
+            Self::Refused(reason) => write!(out, "JetStream cannot join the cluster: {reason}"),
+            Self::Removed => out.write_str("this server was removed from the JetStream cluster"),
+            Self::Failed(reason) => write!(out, "JetStream has left the meta group: {reason}"),
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! [`Peers`]: what the connected servers, and this one, have said about themselves.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use raft_group::{Founder, ServerId};
+
+use crate::note::Hello;
+use crate::settings::MetaTurn;
+
+/// The last hello of each server's current run.
+#[derive(Debug, Default)]
+pub(crate) struct Peers(BTreeMap<ServerId, Peer>);
+
+#[derive(Debug)]
+struct Peer {
+    hello: Arc<Hello>,
+    /// The revision of the table that its server follows.
+    applied: u64,
+}
+
+impl Peers {
+    /// Returns whether the hello is news.
+    pub(crate) fn insert(&mut self, server: ServerId, hello: Arc<Hello>) -> bool {
+        let old = self.0.remove(&server);
+        let is_news = old.as_ref().is_none_or(|old| old.hello != hello);
+        let applied = old.filter(|old| old.hello.cluster == hello.cluster).map_or(0, |old| old.applied);
+        self.0.insert(server, Peer { hello, applied });
+        is_news
+    }
+
+    pub(crate) fn retain(&mut self, keeps: impl Fn(ServerId) -> bool) {
+        self.0.retain(|server, _| keeps(*server));
+    }
+
+    pub(crate) fn hello(&self, server: ServerId) -> Option<&Arc<Hello>> {
+        self.0.get(&server).map(|peer| &peer.hello)
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (ServerId, &Hello)> {
+        self.0.iter().map(|(server, peer)| (*server, &*peer.hello))
+    }
+
+    /// Returns the current run of a live server.
+    pub(crate) fn founder(&self, server: ServerId, turn: MetaTurn<'_>) -> Option<Founder> {
+        self.hello(server).filter(|_| turn.is_live(server)).map(|hello| Founder { server, boot: hello.boot })
+    }
+
+    pub(crate) fn set_applied(&mut self, server: ServerId, revision: u64) {
+        self.0.get_mut(&server).into_iter().for_each(|peer| peer.applied = revision);
+    }
+
+    /// Returns the lowest revision that a live server follows, apart from this one.
+    pub(crate) fn applied_everywhere(&self, turn: MetaTurn<'_>) -> u64 {
+        let counts = |(server, peer): &(&ServerId, &Peer)| {
+            **server != turn.own() && peer.hello.is_current && turn.is_live(**server)
+        };
+        self.0.iter().filter(counts).map(|(_, peer)| peer.applied).min().unwrap_or(u64::MAX)
+    }
+}

@@ -1,0 +1,133 @@
+//! The meta leader's decisions. Each one changes a copy of the table, which the leader adopts or, for a dry run or
+//! after an error, discards.
+
+mod balance;
+mod moves;
+mod placement;
+mod servers;
+mod streams;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use clock::Rng;
+use jetstream_api::plan::{Plan, PlanStep};
+use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
+use raft_group::{Founder, GroupId, ServerId, StreamId};
+
+pub(crate) use self::balance::Transfer;
+pub(crate) use self::servers::VOTERS_MAX;
+use crate::change::{Change, Place};
+use crate::peers::Peers;
+use crate::record::{Dropped, StreamRecord, replicas_of};
+use crate::request::Done;
+use crate::settings::{MetaSettings, MetaTurn};
+use crate::table::Table;
+
+/// What the leader knows besides the table.
+#[derive(Clone, Copy)]
+pub(crate) struct Context<'a> {
+    pub(crate) settings: &'a MetaSettings,
+    pub(crate) peers: &'a Peers,
+    pub(crate) turn: MetaTurn<'a>,
+}
+
+/// One decision in the making.
+pub(crate) struct Planner<'a> {
+    /// The table with all earlier decisions and with `changes`.
+    pub(crate) table: Table,
+    pub(crate) changes: Vec<Change>,
+    pub(crate) plan: Plan,
+    /// About how many groups each server leads.
+    leads: &'a mut BTreeMap<ServerId, u64>,
+    context: Context<'a>,
+    rng: &'a mut Rng,
+}
+
+impl<'a> Planner<'a> {
+    pub(crate) fn new(
+        table: Table,
+        context: Context<'a>,
+        leads: &'a mut BTreeMap<ServerId, u64>,
+        rng: &'a mut Rng,
+    ) -> Self {
+        Self { table, changes: Vec::new(), plan: Plan::default(), leads, context, rng }
+    }
+
+    pub(crate) fn change(&mut self, change: Change) {
+        self.table.apply(change.clone());
+        self.changes.push(change);
+    }
+
+    /// Enters a record, without its configuration if that is unchanged.
+    pub(crate) fn put(&mut self, record: StreamRecord) -> Arc<StreamRecord> {
+        let shared = Arc::new(record.clone());
+        match self.table.stream(record.id) {
+            Some(old) if **old == record => {}
+            Some(old) if old.config_version == record.config_version => self.change(Change::Place(Place::of(record))),
+            Some(_) | None => self.change(Change::PutStream(shared.clone())),
+        }
+        shared
+    }
+
+    pub(crate) fn drop_stream(&mut self, record: &StreamRecord) {
+        let (id, account, name) = (record.id, record.account.clone(), record.name().to_owned());
+        let time = self.context.turn.now.wall;
+        self.change(Change::DropStream(Arc::new(Dropped { id, account, name, created: record.created, time })));
+    }
+
+    /// Returns the result of a request that concerned these streams.
+    pub(crate) fn done(&mut self, streams: Vec<Arc<StreamRecord>>) -> Done {
+        let responder = if let [record] = streams.as_slice() { self.leader_of(record) } else { None };
+        Done { streams, responder, is_changed: !self.changes.is_empty(), plan: std::mem::take(&mut self.plan) }
+    }
+
+    fn find(&self, account: &str, name: &str) -> Result<Arc<StreamRecord>, ApiError> {
+        self.table.find(account, name).cloned().ok_or_else(|| ErrorCode::StreamNotFound.error())
+    }
+
+    fn is_live(&self, server: ServerId) -> bool {
+        self.context.turn.is_live(server)
+    }
+
+    /// Returns the current run of a live server.
+    fn run_of(&self, server: ServerId) -> Option<Founder> {
+        self.context.peers.founder(server, self.context.turn)
+    }
+
+    fn leader_of(&self, record: &StreamRecord) -> Option<ServerId> {
+        match record.solo_server() {
+            Some(server) => self.is_live(server).then_some(server),
+            None => self.context.turn.observations.leader(record.id),
+        }
+    }
+
+    /// Returns a number that no stream or group has. The caller enters it before it asks again.
+    fn next_group(&self) -> GroupId {
+        GroupId(self.table.last_number().saturating_add(1))
+    }
+
+    fn next_stream(&self) -> StreamId {
+        StreamId(self.next_group().0)
+    }
+
+    fn group_name(&mut self, config: &StreamConfig) -> Arc<str> {
+        let storage = if config.storage == StorageType::File { 'F' } else { 'M' };
+        format!("S-R{}{storage}-{}", replicas_of(config), self.rng.alphanumeric(8)).into()
+    }
+
+    fn names(&self, servers: &[ServerId]) -> Vec<String> {
+        servers.iter().map(|server| self.table.name_of(*server)).collect()
+    }
+
+    fn add_step(&mut self, record: &StreamRecord, from: &[ServerId], to: &[ServerId], note: &str) {
+        let (account, stream) = (record.account.to_string(), record.name().to_owned());
+        let (from, to) = (self.names(from), self.names(to));
+        self.plan.steps.push(PlanStep { account, stream, from, to, note: note.to_owned() });
+    }
+}
+
+/// Names a stream as the log does.
+pub(crate) fn label(record: &StreamRecord) -> String {
+    format!("'{} > {}'", record.account, record.name())
+}

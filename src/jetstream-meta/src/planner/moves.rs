@@ -1,0 +1,255 @@
+//! Changes the desired replicas of a stream. Its leader then changes the members and reports them.
+
+use std::sync::Arc;
+
+use jetstream_api::request::StreamMoveRequest;
+use jetstream_api::{ApiError, ErrorCode};
+use raft_group::{Assignment, Membership, Placed, ServerId};
+
+use super::placement::{Reasons, Wanted};
+use super::{Planner, label};
+use crate::record::{Origin, Phase, StreamRecord};
+use crate::request::Done;
+
+impl Planner<'_> {
+    /// Moves `record` to where its new placement says. Servers that qualify keep their replicas.
+    pub(super) fn follow_placement(&mut self, old: &StreamRecord, record: &mut StreamRecord) -> Result<(), ApiError> {
+        check_settled(old)?;
+        let wanted = Wanted { current: &old.assignment.voters, ..Wanted::new(&record.config) };
+        let (cluster, voters) = self.select_anywhere(wanted, &old.cluster)?;
+        record.cluster = cluster;
+        self.reassign(old, record, voters, Some(true))
+    }
+
+    /// Gives `record` its new number of replicas. The leader and live servers keep theirs first.
+    pub(super) fn scale(&mut self, old: &StreamRecord, record: &mut StreamRecord) -> Result<(), ApiError> {
+        if old.origin.as_ref().is_some_and(|origin| origin.is_move) {
+            return Err(ErrorCode::StreamMoveInProgress.error());
+        }
+        let mut voters = old.assignment.voters.clone();
+        if record.replicas() > voters.len() {
+            let wanted = Wanted { kept: &voters, current: &old.assignment.holders, ..Wanted::new(&record.config) };
+            voters = self.select(wanted, &old.cluster)?;
+        } else {
+            let leader = self.leader_of(old);
+            voters.sort_by_key(|it| (Some(*it) != leader, !self.is_live(*it), !has_placed_voter(old, *it)));
+            voters.truncate(record.replicas());
+        }
+        self.reassign(old, record, voters, Some(false))
+    }
+
+    /// `STREAM.PEER.REMOVE` and, unless `evicts`, `STREAM.PEER.EVACUATE`.
+    pub(crate) fn remove_peer(&mut self, account: &str, name: &str, peer: &str, evicts: bool) -> Result<Done, ApiError> {
+        if peer.is_empty() {
+            return Err(ErrorCode::BadRequest.error());
+        }
+        let old = self.find(account, name)?;
+        let server = self.table.server_named(peer).map(|server| server.id).filter(|server| old.involves(*server));
+        let server = server.ok_or_else(|| ErrorCode::ClusterPeerNotMember.error())?;
+        self.check_reachable(&old)?;
+        let voters = self.substitute(&old, &[server]).map_err(|_| ErrorCode::PeerRemap.error())?;
+        let mut record = (*old).clone();
+        self.reassign(&old, &mut record, voters, None)?;
+        if evicts {
+            evict(&mut record, server);
+        }
+        let record = self.put(record);
+        Ok(self.done(vec![record]))
+    }
+
+    /// `ACCOUNT.STREAM.MOVE`: replaces one server or, if its cluster has no other, moves to another cluster.
+    pub(crate) fn move_stream(&mut self, account: &str, name: &str, request: &StreamMoveRequest) -> Result<Done, ApiError> {
+        let old = self.find(account, name)?;
+        let mut kept = old.assignment.voters.clone();
+        let at = if request.server.is_empty() {
+            0
+        } else {
+            let fits = |wanted: &str, its: &str| wanted.is_empty() || wanted == its;
+            let server = self.table.server_named(&request.server);
+            let server = server.filter(|it| fits(&request.cluster, &it.info.cluster) && fits(&request.domain, &it.info.domain));
+            let server = server.ok_or_else(|| ErrorCode::ClusterServerNotMember.error())?.id;
+            kept.iter().position(|it| *it == server).ok_or_else(|| ErrorCode::ClusterPeerNotMember.error())?
+        };
+        let excluded: Vec<_> = kept.get(at).copied().into_iter().collect();
+        kept.retain(|server| !excluded.contains(server));
+        let wanted = Wanted { tags: &request.tags, excluded: &excluded, ..Wanted::new(&old.config) };
+        let mut reasons = Reasons::default();
+        let found = match self.try_select(Wanted { kept: &kept, ..wanted }, &old.cluster, &mut reasons) {
+            Some(voters) => Some((old.cluster.clone(), voters)),
+            None => self
+                .clusters_beside(&old.cluster)
+                .iter()
+                .find_map(|cluster| Some((cluster.as_str().into(), self.try_select(wanted, cluster, &mut reasons)?))),
+        };
+        let (cluster, voters) = found.ok_or(reasons)?;
+        self.check_reachable(&old)?;
+        check_settled(&old)?;
+        let mut record = StreamRecord { cluster, ..(*old).clone() };
+        self.reassign(&old, &mut record, voters, Some(true))?;
+        let record = self.put(record);
+        Ok(self.done(vec![record]))
+    }
+
+    /// `CANCEL_MOVE`: the servers, the number of replicas and the placement become what they were.
+    pub(crate) fn cancel_move(&mut self, account: &str, name: &str) -> Result<Done, ApiError> {
+        let old = self.find(account, name)?;
+        let origin = old.origin.clone().ok_or_else(|| ErrorCode::StreamReconfigureNotInProgress.error())?;
+        let is_member = |server: &ServerId| self.table.server(*server).is_some_and(|it| !it.is_leaving);
+        let voters: Vec<_> = origin.servers.iter().copied().filter(is_member).collect();
+        if voters.is_empty() {
+            return Err(ErrorCode::ClusterNoPeers.because("the servers that the stream came from were removed"));
+        }
+        let mut record = StreamRecord { cluster: origin.cluster.clone(), ..(*old).clone() };
+        let config = Arc::make_mut(&mut record.config);
+        (config.num_replicas, config.placement) = (origin.replicas, origin.placement.clone());
+        record.config_version = record.config_version.saturating_add(1);
+        self.reassign(&old, &mut record, voters, None)?;
+        let record = self.put(record);
+        Ok(self.done(vec![record]))
+    }
+
+    /// Gives up the servers that a stream without a leader waits for.
+    pub(crate) fn rescue_stream(&mut self, account: &str, name: &str) -> Result<Done, ApiError> {
+        let old = self.find(account, name)?;
+        let missing: Vec<_> = old.assignment.holders.iter().copied().filter(|it| !self.is_live(*it)).collect();
+        if self.leader_of(&old).is_some() || old.phase == Phase::Restoring {
+            return Err(ErrorCode::ClusterRescue.because("the stream has a leader"));
+        }
+        if missing.is_empty() {
+            return Err(ErrorCode::ClusterRescue.because("all servers of the stream are connected; it recovers by itself"));
+        }
+        self.plan.missing = self.names(&missing);
+        let record = self.give_up(&old, &missing)?;
+        Ok(self.done(vec![record]))
+    }
+
+    /// Takes servers whose disks count as lost out of a stream, and finds others as far as there are any.
+    pub(super) fn give_up(&mut self, old: &StreamRecord, lost: &[ServerId]) -> Result<Arc<StreamRecord>, ApiError> {
+        let assignment = &old.assignment;
+        let left: Vec<_> = assignment.holders.iter().copied().filter(|it| !lost.contains(it)).collect();
+        let mut kept: Vec<_> = assignment.voters.iter().copied().filter(|it| !lost.contains(it)).collect();
+        if kept.is_empty() {
+            kept.extend(left.iter().take(old.replicas()));
+        }
+        let wanted = Wanted { kept: &kept, current: &left, excluded: lost, ..Wanted::new(&old.config) };
+        let voters = match self.select_most(wanted, &old.cluster) {
+            Some(voters) => voters,
+            None if kept.is_empty() => self.select(Wanted { count: 1, ..wanted }, &old.cluster)?,
+            None => kept,
+        };
+        self.add_step(old, &assignment.holders, &voters, shortage(old, &voters));
+        let (mut record, names) = (old.clone(), self.names(lost).join(", "));
+        if left.is_empty() {
+            self.plan.risks.push(format!("stream {} has no replica but on {names}, and begins again empty", label(old)));
+            let founder = self.choose_founder(&voters).expect("placement has found a majority online");
+            record.is_solo = voters.len() == 1;
+            record.phase = if record.is_solo { Phase::Running } else { Phase::Founding { is_empty: true } };
+            record.origin = None;
+            record.assignment = Arc::new(Assignment::new(old.id, self.next_group(), founder, voters));
+            return Ok(self.put(record));
+        }
+        let placed = assignment.placed.as_ref().map(|placed| &placed.membership);
+        if placed.is_some_and(|placed| !placed.has_quorum(|member| !lost.contains(&member.server))) {
+            self.plan.risks.push(format!("stream {} loses the latest messages if only {names} stored them", label(old)));
+        }
+        let assignment = Arc::make_mut(&mut record.assignment);
+        assignment.reassign(voters, Vec::new());
+        assignment.holders.retain(|server| !lost.contains(server));
+        lost.iter().for_each(|server| evict(&mut record, *server));
+        Ok(self.put(record))
+    }
+
+    /// Adds replicas to a stream that has fewer than configured, if servers qualify now.
+    pub(crate) fn refill(&mut self, old: &StreamRecord) {
+        let kept = &old.assignment.voters;
+        let away: Vec<_> = self.table.servers().map(|server| server.id).filter(|it| !self.is_live(*it)).collect();
+        let wanted = Wanted { kept, excluded: &away, ..Wanted::new(&old.config) };
+        let mut record = old.clone();
+        if let Some(voters) = self.select_most(wanted, &old.cluster)
+            && self.reassign(old, &mut record, voters, None).is_ok()
+        {
+            self.put(record);
+        }
+    }
+
+    /// Lets members that should leave do so without a successor, because their servers are lost.
+    pub(crate) fn evict_lost(&mut self, old: &StreamRecord, lost: &[ServerId]) {
+        let mut record = old.clone();
+        lost.iter().filter(|server| old.involves(**server)).for_each(|server| evict(&mut record, *server));
+        self.put(record);
+    }
+
+    /// Returns the desired servers with others in the places of those that leave.
+    pub(super) fn substitute(&mut self, record: &StreamRecord, leaving: &[ServerId]) -> Result<Vec<ServerId>, Reasons> {
+        let voters = &record.assignment.voters;
+        let kept: Vec<_> = voters.iter().copied().filter(|server| !leaving.contains(server)).collect();
+        let wanted = Wanted { count: voters.len(), kept: &kept, excluded: leaving, ..Wanted::new(&record.config) };
+        self.select(wanted, &record.cluster)
+    }
+
+    /// Makes `voters` the desired servers of `record`, which follows `old`. A solo stream gets a group.
+    ///
+    /// With `is_move`, the change can be cancelled, and it is a move or a scaling.
+    pub(super) fn reassign(
+        &mut self,
+        old: &StreamRecord,
+        record: &mut StreamRecord,
+        voters: Vec<ServerId>,
+        is_move: Option<bool>,
+    ) -> Result<(), ApiError> {
+        let before = &old.assignment.voters;
+        self.add_step(old, before, &voters, shortage(record, &voters));
+        // A group that is down to one voter still needs a report of its members before it ends.
+        let is_same = voters.len() == before.len() && voters.iter().all(|server| before.contains(server));
+        if is_same && (old.is_solo || record.replicas() == old.replicas()) {
+            return Ok(());
+        }
+        if let Some(server) = old.solo_server() {
+            let founder = self.run_of(server).ok_or_else(|| ErrorCode::StreamOffline.error())?;
+            let (group, assignment) = (self.next_group(), Arc::make_mut(&mut record.assignment));
+            assignment.begin_again(&old.assignment, group, founder);
+            // It has acknowledged messages alone, and continues to do so while the others join.
+            assignment.apply_placed(Placed { group, membership: Membership::founding(group, server) });
+            (record.is_solo, record.group_name) = (false, self.group_name(&record.config));
+        }
+        Arc::make_mut(&mut record.assignment).reassign(voters, Vec::new());
+        if let (None, Some(is_move)) = (&old.origin, is_move) {
+            let (replicas, placement) = (old.config.num_replicas, old.config.placement.clone());
+            let (servers, cluster) = (before.clone(), old.cluster.clone());
+            record.origin = Some(Arc::new(Origin { servers, cluster, replicas, placement, is_move }));
+        }
+        Ok(())
+    }
+
+    /// Chooses as many of the wanted servers as there are; `None` if none can be added to the kept ones.
+    fn select_most(&mut self, wanted: Wanted<'_>, cluster: &str) -> Option<Vec<ServerId>> {
+        (wanted.kept.len() + 1..=wanted.count).rev().find_map(|count| self.select(Wanted { count, ..wanted }, cluster).ok())
+    }
+}
+
+/// Lets the voter on a server that is no longer desired leave without waiting for a successor.
+fn evict(record: &mut StreamRecord, server: ServerId) {
+    if !record.is_solo && !record.assignment.wants(server) && !record.assignment.evicted.contains(&server) {
+        let assignment = Arc::make_mut(&mut record.assignment);
+        assignment.evicted.push(server);
+        assignment.version = assignment.version.saturating_add(1);
+    }
+}
+
+fn has_placed_voter(record: &StreamRecord, server: ServerId) -> bool {
+    let mut members = record.assignment.placed_membership().into_iter().flat_map(|placed| &placed.members);
+    members.any(|member| member.server == server && member.role == raft_group::Role::Voter)
+}
+
+fn shortage(record: &StreamRecord, voters: &[ServerId]) -> &'static str {
+    if voters.len() < record.replicas() { "it has fewer replicas than configured until a server qualifies" } else { "" }
+}
+
+/// Checks that no move or scaling is under way.
+fn check_settled(record: &StreamRecord) -> Result<(), ApiError> {
+    match &record.origin {
+        None => Ok(()),
+        Some(origin) if origin.is_move => Err(ErrorCode::StreamMoveInProgress.error()),
+        Some(_) => Err(ErrorCode::StreamReconfigureInProgress.error()),
+    }
+}

@@ -1,0 +1,211 @@
+//! Chooses the servers of a stream.
+//!
+//! Observed: the reasons in the error, and their order, are those of nats-server 2.15.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+
+use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
+use raft_group::{Founder, ServerId};
+
+use super::Planner;
+use crate::record::{ServerRecord, replicas_of};
+
+/// A server with this tag gets no streams.
+const EXCLUDING_TAG: &str = "!jetstream";
+
+/// The servers that a stream needs.
+#[derive(Clone, Copy)]
+pub(super) struct Wanted<'a> {
+    pub(super) config: &'a StreamConfig,
+    pub(super) count: usize,
+    /// Tags besides those of the configuration.
+    pub(super) tags: &'a [String],
+    /// Servers that stay, whether they qualify or not.
+    pub(super) kept: &'a [ServerId],
+    /// Servers that have a replica. They are chosen first if they qualify.
+    pub(super) current: &'a [ServerId],
+    pub(super) excluded: &'a [ServerId],
+}
+
+impl<'a> Wanted<'a> {
+    pub(super) fn new(config: &'a StreamConfig) -> Self {
+        Self { config, count: replicas_of(config), tags: &[], kept: &[], current: &[], excluded: &[] }
+    }
+
+    fn all_tags(&self) -> impl Iterator<Item = &'a String> {
+        self.config.placement.iter().flat_map(|placement| &placement.tags).chain(self.tags)
+    }
+}
+
+/// Why servers did not qualify.
+#[derive(Debug, Default)]
+pub(super) struct Reasons {
+    plain: BTreeSet<Reason>,
+    missing_tags: BTreeSet<String>,
+    excluded_tags: BTreeSet<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Reason {
+    Offline,
+    ExcludingTag,
+    NoRoom,
+    TagNotUnique,
+    TooManyGroups,
+}
+
+impl fmt::Display for Reasons {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str("no suitable peers for placement")?;
+        for reason in &self.plain {
+            out.write_str(match reason {
+                Reason::Offline => ", peer offline",
+                Reason::ExcludingTag => ", exclude tag set",
+                Reason::NoRoom => ", insufficient storage",
+                Reason::TagNotUnique => ", server tag not unique",
+                Reason::TooManyGroups => ", miscellaneous issue",
+            })?;
+        }
+        for (what, tags) in [("not matched", &self.missing_tags), ("excluded", &self.excluded_tags)] {
+            let quoted: Vec<_> = tags.iter().map(|tag| format!("'{tag}'")).collect();
+            if !quoted.is_empty() {
+                write!(out, ", tags {what} [{}]", quoted.join(", "))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl From<Reasons> for ApiError {
+    fn from(reasons: Reasons) -> Self {
+        ErrorCode::ClusterNoPeers.because(reasons)
+    }
+}
+
+impl Planner<'_> {
+    /// Chooses servers in the configured cluster; without one, in `first` or else in any other.
+    pub(super) fn select_anywhere(
+        &mut self,
+        wanted: Wanted<'_>,
+        first: &str,
+    ) -> Result<(Arc<str>, Vec<ServerId>), Reasons> {
+        let clusters = match wanted.config.placement.as_ref().filter(|placement| !placement.cluster.is_empty()) {
+            Some(placement) => vec![placement.cluster.clone()],
+            None => [first.to_owned()].into_iter().chain(self.clusters_beside(first)).collect(),
+        };
+        let mut reasons = Reasons::default();
+        let found = clusters.iter().find_map(|it| Some((it.as_str().into(), self.try_select(wanted, it, &mut reasons)?)));
+        found.ok_or(reasons)
+    }
+
+    /// Chooses servers in one cluster.
+    pub(super) fn select(&mut self, wanted: Wanted<'_>, cluster: &str) -> Result<Vec<ServerId>, Reasons> {
+        let mut reasons = Reasons::default();
+        self.try_select(wanted, cluster, &mut reasons).ok_or(reasons)
+    }
+
+    pub(super) fn clusters_beside(&self, cluster: &str) -> BTreeSet<String> {
+        self.table.servers().map(|server| server.info.cluster.clone()).filter(|other| other != cluster).collect()
+    }
+
+    /// Returns the kept servers, followed by the chosen ones. A minority may be offline, and joins when it returns.
+    pub(super) fn try_select(
+        &mut self,
+        wanted: Wanted<'_>,
+        cluster: &str,
+        reasons: &mut Reasons,
+    ) -> Option<Vec<ServerId>> {
+        let mut candidates = Vec::new();
+        for server in self.table.servers().filter(|it| it.info.cluster == cluster && !it.is_leaving) {
+            if wanted.kept.contains(&server.id) || wanted.excluded.contains(&server.id) {
+                continue;
+            }
+            if let Some(room) = self.check_server(server, wanted, reasons) {
+                let load = self.table.load(server.id);
+                let (is_new, is_away) = (!wanted.current.contains(&server.id), self.run_of(server.id).is_none());
+                // Free space differs a little between any two servers, so it alone would put all R1 streams on one.
+                let count = if wanted.count > 1 { load.groups } else { load.streams };
+                let rank = (is_away, is_new, !self.is_willing(server.id), count, Reverse(room), load.streams);
+                candidates.push((rank, self.rng.next_u64(), server));
+            }
+        }
+        candidates.sort_by_key(|(rank, random, _)| (*rank, *random));
+
+        let prefix = &self.context.settings.unique_tag;
+        let is_unique_asked =
+            !prefix.is_empty() && !wanted.all_tags().any(|tag| tag.trim_start_matches('!').starts_with(prefix));
+        let unique_tag = |server: &ServerRecord| server.info.tags.iter().find(|tag| tag.starts_with(prefix)).cloned();
+        let mut taken: BTreeSet<_> = wanted.kept.iter().filter_map(|it| unique_tag(self.table.server(*it)?)).collect();
+        let mut chosen = wanted.kept.to_vec();
+        for (_, _, server) in candidates {
+            if is_unique_asked && !unique_tag(server).is_some_and(|tag| taken.insert(tag)) {
+                reasons.plain.insert(Reason::TagNotUnique);
+            } else if chosen.len() < wanted.count {
+                chosen.push(server.id);
+            }
+        }
+        if chosen.len() < wanted.count {
+            return None;
+        }
+        let online = chosen.iter().filter(|it| wanted.kept.contains(it) || self.run_of(**it).is_some()).count();
+        if online * 2 <= wanted.count {
+            reasons.plain.insert(Reason::Offline);
+            return None;
+        }
+        Some(chosen)
+    }
+
+    /// Chooses the live server that begins a new group, and so leads it first.
+    pub(super) fn choose_founder(&mut self, servers: &[ServerId]) -> Option<Founder> {
+        let rank = |it: &Founder| (!self.is_willing(it.server), self.leads.get(&it.server).copied().unwrap_or(0));
+        let founder = servers.iter().filter_map(|server| self.run_of(*server)).min_by_key(rank)?;
+        *self.leads.entry(founder.server).or_default() += u64::from(servers.len() > 1);
+        Some(founder)
+    }
+
+    /// Returns the bytes that a server has neither used nor reserved.
+    pub(super) fn room(&self, server: &ServerRecord, storage: StorageType) -> u64 {
+        let (load, used) = (self.table.load(server.id), self.context.turn.observations.figures(server.id));
+        match storage {
+            StorageType::Memory => server.info.memory_bytes_max.saturating_sub(load.memory_bytes.max(used.memory_bytes)),
+            StorageType::File => server.info.file_bytes_max.saturating_sub(load.file_bytes.max(used.file_bytes)),
+        }
+    }
+
+    /// Whether a server follows the table, does not drain, and has a good disk and clock.
+    pub(super) fn is_willing(&self, server: ServerId) -> bool {
+        self.context.peers.hello(server).is_some_and(|hello| hello.is_current)
+            && !self.context.turn.servers.is_reluctant(server)
+    }
+
+    /// Returns the room on a server that qualifies.
+    fn check_server(&self, server: &ServerRecord, wanted: Wanted<'_>, reasons: &mut Reasons) -> Option<u64> {
+        if server.info.has_tag(EXCLUDING_TAG) {
+            reasons.plain.insert(Reason::ExcludingTag);
+            return None;
+        }
+        for tag in wanted.all_tags() {
+            match tag.strip_prefix('!') {
+                Some(tag) if server.info.has_tag(tag) => reasons.excluded_tags.insert(tag.to_owned()),
+                None if !server.info.has_tag(tag) => reasons.missing_tags.insert(tag.clone()),
+                Some(_) | None => continue,
+            };
+            return None;
+        }
+        let (room, groups_max) = (self.room(server, wanted.config.storage), self.context.settings.ha_assets_max);
+        let reason = if wanted.current.contains(&server.id) {
+            return Some(room);
+        } else if wanted.config.bytes_max().is_some_and(|bytes| bytes > room) {
+            Reason::NoRoom
+        } else if groups_max > 0 && self.table.load(server.id).groups >= groups_max {
+            Reason::TooManyGroups
+        } else {
+            return Some(room);
+        };
+        reasons.plain.insert(reason);
+        None
+    }
+}

@@ -1,0 +1,151 @@
+//! Admitting, replacing, evacuating and removing servers, and which of them vote in the meta group.
+
+use std::sync::Arc;
+
+use jetstream_api::request::ServerRemoveRequest;
+use jetstream_api::{ApiError, ErrorCode};
+use raft_group::ServerId;
+
+use super::{Planner, label};
+use crate::change::{Change, Head};
+use crate::note::Hello;
+use crate::record::{Phase, ServerRecord, StreamRecord};
+use crate::request::Done;
+
+/// The voters of the meta group. Further servers are learners.
+pub(crate) const VOTERS_MAX: usize = 5;
+
+impl Planner<'_> {
+    /// Enters a server, or what has changed about it. It takes the place of a server with its name that is gone.
+    ///
+    /// # Errors
+    /// Why it cannot join.
+    pub(crate) fn admit_server(&mut self, id: ServerId, hello: &Hello) -> Result<(), String> {
+        let name = &hello.info.name;
+        if hello.level < self.table.head.level {
+            return Err(format!("server {name} is older than the format of the cluster's metadata"));
+        }
+        let namesake = self.table.servers().find(|other| other.id != id && other.info.name == *name).cloned();
+        if namesake.as_ref().is_some_and(|other| self.is_live(other.id)) {
+            return Err(format!("another server has the name {name}"));
+        }
+        let known = self.table.server(id);
+        let (is_voter, is_leaving) = known.or(namesake.as_ref()).map_or((false, false), |it| (it.is_voter, it.is_leaving));
+        let record = ServerRecord { id, info: hello.info.clone(), level: hello.level, is_voter, is_leaving };
+        if known != Some(&record) {
+            self.change(Change::PutServer(record));
+        }
+        if let Some(lost) = namesake {
+            tracing::warn!("JetStream cluster server {name} has a new disk; its replicas are rebuilt");
+            for record in self.streams_on(lost.id) {
+                self.replace_server(&record, lost.id, id);
+            }
+            self.change(Change::DropServer { server: lost.id, is_removed: false });
+        }
+        Ok(())
+    }
+
+    /// Fills the places of voters, replaces those that are `lost`, and raises the level if all servers allow it.
+    pub(crate) fn review_servers(&mut self, lost: &[ServerId]) {
+        loop {
+            let voters: Vec<_> = self.table.servers().filter(|server| server.is_voter).collect();
+            let learners = self.table.servers().filter(|it| !it.is_voter && !it.is_leaving && self.is_live(it.id));
+            // The voters of a supercluster are spread over its clusters.
+            let neighbours = |it: &&ServerRecord| voters.iter().filter(|voter| voter.info.cluster == it.info.cluster).count();
+            let Some(learner) = learners.min_by_key(neighbours).cloned() else { break };
+            if voters.len() >= VOTERS_MAX {
+                let Some(&voter) = voters.iter().find(|voter| lost.contains(&voter.id)) else { break };
+                self.change(Change::PutServer(ServerRecord { is_voter: false, ..voter.clone() }));
+            }
+            self.change(Change::PutServer(ServerRecord { is_voter: true, ..learner }));
+        }
+        let level = self.table.servers().map(|server| server.level).min().unwrap_or(0);
+        if level > self.table.head.level {
+            self.change(Change::Head(Arc::new(Head { level, ..(*self.table.head).clone() })));
+        }
+    }
+
+    /// `SERVER.EVACUATE`. A stream for which no other server qualifies stays.
+    pub(crate) fn evacuate_server(&mut self, request: &ServerRemoveRequest) -> Result<Done, ApiError> {
+        let server = self.find_server(request)?.id;
+        let mut moved = Vec::new();
+        for old in self.streams_on(server).iter().filter(|it| it.assignment.wants(server) && it.involves(server)) {
+            let mut record = (**old).clone();
+            let outcome = self.check_reachable(old).and_then(|()| {
+                let voters = self.substitute(old, &[server])?;
+                self.reassign(old, &mut record, voters, None)
+            });
+            match outcome {
+                Ok(()) => moved.push(self.put(record)),
+                Err(error) => {
+                    let voters = &old.assignment.voters;
+                    self.add_step(old, voters, voters, &format!("it stays: {}", error.description));
+                }
+            }
+        }
+        Ok(self.done(moved))
+    }
+
+    /// `SERVER.REMOVE`. A live server hands over its replicas first; those of a server that is gone count as lost.
+    pub(crate) fn remove_server(&mut self, request: &ServerRemoveRequest) -> Result<Done, ApiError> {
+        let server = self.find_server(request)?.clone();
+        let (id, name) = (server.id, server.info.name.clone());
+        let voters: Vec<_> = self.table.servers().filter(|it| it.is_voter && it.id != id).map(|it| it.id).collect();
+        if voters.iter().filter(|voter| self.is_live(**voter)).count() * 2 <= voters.len() {
+            return Err(ErrorCode::ClusterNoPeers.because(format_args!("the meta group has no quorum without {name}")));
+        }
+        self.change(Change::PutServer(ServerRecord { is_voter: false, is_leaving: true, ..server }));
+        self.plan.notes.push(format!("server {name} leaves the cluster and switches JetStream off; it keeps its files"));
+        let mut moved = Vec::new();
+        for old in self.streams_on(id) {
+            let stuck = |error: ApiError| {
+                ErrorCode::ClusterNoPeers.because(format_args!("stream {}: {}", label(&old), error.description))
+            };
+            if old.phase == Phase::Restoring {
+                self.drop_stream(&old);
+            } else if !self.is_live(id) {
+                moved.push(self.give_up(&old, &[id]).map_err(stuck)?);
+            } else if old.assignment.wants(id) {
+                let others: Vec<_> = old.assignment.voters.iter().copied().filter(|other| *other != id).collect();
+                let voters = match self.substitute(&old, &[id]) {
+                    Ok(voters) => voters,
+                    Err(reasons) if others.is_empty() => return Err(stuck(reasons.into())),
+                    Err(_) => others,
+                };
+                let mut record = (*old).clone();
+                self.reassign(&old, &mut record, voters, None).map_err(stuck)?;
+                moved.push(self.put(record));
+            }
+        }
+        Ok(self.done(moved))
+    }
+
+    fn find_server(&self, request: &ServerRemoveRequest) -> Result<&ServerRecord, ApiError> {
+        let is_named = |server: &&ServerRecord| {
+            if request.peer_id.is_empty() { server.info.name == request.peer } else { server.peer_id() == request.peer_id }
+        };
+        self.table.servers().find(is_named).ok_or_else(|| ErrorCode::ClusterServerNotMember.error())
+    }
+
+    fn streams_on(&self, server: ServerId) -> Vec<Arc<StreamRecord>> {
+        self.table.streams().filter(|record| record.assignment.holders.contains(&server)).cloned().collect()
+    }
+
+    fn replace_server(&mut self, old: &StreamRecord, lost: ServerId, new: ServerId) {
+        let mut record = old.clone();
+        let assignment = Arc::make_mut(&mut record.assignment);
+        if old.is_solo {
+            (assignment.voters, assignment.holders) = (vec![new], vec![new]);
+        } else {
+            assignment.replace_server(lost, new);
+            // If only the server's ID was lost, it still has the store, which the arbiter must know of.
+            if !assignment.holders.contains(&new) {
+                assignment.holders.push(new);
+            }
+        }
+        if let Some(origin) = &mut record.origin {
+            Arc::make_mut(origin).servers.iter_mut().filter(|server| **server == lost).for_each(|server| *server = new);
+        }
+        self.put(record);
+    }
+}

@@ -1,0 +1,257 @@
+//! Creating, changing, restoring, adopting and deleting streams, and what their reports change.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
+use raft_group::{Assignment, Founder, Placed, ServerId};
+use subject::{MatchResult, Sublist};
+
+use super::placement::Wanted;
+use super::{Planner, label};
+use crate::admission::{AccountStreams, Admission, Admitted, Totals};
+use crate::record::{Phase, StreamRecord};
+use crate::request::{Done, Offer, StreamRequest};
+use crate::table::Table;
+
+/// The streams of one account in the table.
+struct Listed<'a> {
+    table: &'a Table,
+    account: &'a str,
+    /// Their subjects, with the numbers of the streams.
+    subjects: &'a Sublist<u64>,
+}
+
+impl AccountStreams for Listed<'_> {
+    fn find(&self, name: &str) -> Option<&StreamConfig> {
+        self.table.find(self.account, name).map(|record| &*record.config)
+    }
+
+    fn totals_beside(&self, name: &str, tier: Option<i64>) -> Totals {
+        self.table.totals_beside(self.account, name, tier)
+    }
+
+    fn overlaps(&self, name: &str, subjects: &[String]) -> bool {
+        let own = self.table.find(self.account, name).map(|record| record.id.0);
+        let mut found = MatchResult::new();
+        subjects.iter().any(|subject| {
+            self.subjects.reverse_match(subject, &mut found);
+            found.plain.iter().any(|stream| Some(*stream) != own)
+        })
+    }
+
+    fn check_online(&self, _: &str) -> Result<(), ApiError> {
+        Ok(())
+    }
+
+    fn server_room(&self, _: StorageType) -> Option<u64> {
+        None
+    }
+}
+
+impl Planner<'_> {
+    pub(crate) fn create(&mut self, request: &StreamRequest, subjects: &Sublist<u64>) -> Result<Done, ApiError> {
+        let record = match self.admit(request, subjects, |it| it.create(&request.body, &request.name))? {
+            Admitted::New(config) => self.place_new(request, config)?,
+            Admitted::Exists => {
+                let record = self.find(&request.account, &request.name)?;
+                if record.phase == Phase::Restoring {
+                    return Err(ErrorCode::StreamNameExist.error());
+                }
+                self.check_reachable(&record)?;
+                return Ok(self.done(vec![record]));
+            }
+        };
+        let record = self.put(started(record, true));
+        Ok(self.done(vec![record]))
+    }
+
+    pub(crate) fn restore(&mut self, request: &StreamRequest, subjects: &Sublist<u64>) -> Result<Done, ApiError> {
+        let config = self.admit(request, subjects, |it| it.restore(&request.body.config, &request.name))?;
+        let record = self.place_new(request, config)?;
+        let record = self.put(record);
+        Ok(Done { responder: Some(record.assignment.founder.server), ..self.done(vec![record]) })
+    }
+
+    pub(crate) fn update(&mut self, request: &StreamRequest, subjects: &Sublist<u64>) -> Result<Done, ApiError> {
+        let config = self.admit(request, subjects, |it| it.update(&request.body, &request.name))?;
+        let old = self.find(&request.account, &request.name)?;
+        self.check_reachable(&old)?;
+        let is_move = config.placement.is_some() && config.placement != old.config.placement;
+        let is_scaling = config.num_replicas != old.config.num_replicas;
+        if is_move && is_scaling {
+            return Err(ErrorCode::StreamMoveAndScale.error());
+        }
+        let (config, config_version) = (Arc::new(config), old.config_version.saturating_add(1));
+        let mut record = StreamRecord { config, config_version, ..(*old).clone() };
+        if is_move {
+            self.follow_placement(&old, &mut record)?;
+        } else if is_scaling {
+            self.scale(&old, &mut record)?;
+        }
+        self.check_growth(&old, &record)?;
+        let record = self.put(record);
+        Ok(self.done(vec![record]))
+    }
+
+    pub(crate) fn delete(&mut self, account: &str, name: &str) -> Result<Done, ApiError> {
+        let record = self.find(account, name)?;
+        self.drop_stream(&record);
+        self.add_step(&record, &record.assignment.voters, &[], "");
+        Ok(self.done(vec![record]))
+    }
+
+    pub(crate) fn purge_account(&mut self, account: &str) -> Done {
+        let records: Vec<_> = self.table.streams_of(account).cloned().collect();
+        for record in &records {
+            self.drop_stream(record);
+            self.add_step(record, &record.assignment.voters, &[], "");
+        }
+        self.done(records)
+    }
+
+    /// Decides whether a stream that `server` brings along can be entered. Returns true if it has been already.
+    pub(crate) fn check_offer(&self, server: ServerId, offer: &Offer, subjects: &Sublist<u64>) -> Result<bool, ApiError> {
+        let (account, config) = (offer.account.as_str(), &offer.config);
+        match self.table.find(account, &config.name) {
+            Some(record) if record.created == offer.created && record.involves(server) => Ok(true),
+            Some(_) => Err(ErrorCode::StreamNameExist.error()),
+            None if self.table.find_dropped(account, &config.name, offer.created).is_some() => {
+                Err(ErrorCode::StreamNotFound.error())
+            }
+            None if (Listed { table: &self.table, account, subjects }).overlaps(&config.name, &config.subjects) => {
+                Err(ErrorCode::StreamSubjectOverlap.error())
+            }
+            None => Ok(false),
+        }
+    }
+
+    /// Enters a stream whose best store is on `founder`. Missing replicas are added later, as for any stream.
+    pub(crate) fn adopt(&mut self, founder: Founder, offer: &Offer) {
+        let mut voters = vec![founder.server];
+        for server in offer.servers.iter().filter_map(|name| self.table.server_named(name)) {
+            if !voters.contains(&server.id) && voters.len() < crate::record::replicas_of(&offer.config) {
+                voters.push(server.id);
+            }
+        }
+        let cluster = self.table.server(founder.server).map_or("", |server| &server.info.cluster).into();
+        let record = self.new_record(&offer.account, offer.config.clone(), cluster, founder, voters);
+        tracing::info!("JetStream cluster adopts stream {} from {}", label(&record), self.table.name_of(founder.server));
+        self.put(started(StreamRecord { created: offer.created, ..record }, false));
+    }
+
+    /// Starts a stream whose backup is in place on its founder.
+    pub(crate) fn finish_restore(&mut self, record: &StreamRecord) {
+        self.put(started(record.clone(), false));
+    }
+
+    /// Enters the members of a group. A stream that is down to its one desired replica continues without the group.
+    pub(crate) fn note_placed(&mut self, record: &StreamRecord, placed: Placed) {
+        let mut record = record.clone();
+        if record.is_solo || record.phase == Phase::Restoring || !Arc::make_mut(&mut record.assignment).apply_placed(placed)
+        {
+            return;
+        }
+        if matches!(record.phase, Phase::Founding { .. }) {
+            record.phase = Phase::Running;
+        }
+        if record.assignment.is_complete() {
+            record.origin = None;
+            if record.replicas() == 1 && record.assignment.voters.len() == 1 {
+                (record.is_solo, record.phase) = (true, Phase::Running);
+            }
+        }
+        self.put(record);
+    }
+
+    /// Replaces the group of a stream.
+    pub(crate) fn begin_again(&mut self, record: &StreamRecord, founder: Founder) {
+        let mut next = record.clone();
+        Arc::make_mut(&mut next.assignment).begin_again(&record.assignment, self.next_group(), founder);
+        if next.phase == Phase::Closing {
+            next.phase = Phase::Running;
+        }
+        self.put(next);
+    }
+
+    /// Gives a group that was never placed another founder if its own has restarted, or is gone and had no content.
+    ///
+    /// Nothing was acknowledged, so no arbiter is needed. Returns whether it did.
+    pub(crate) fn replace_founder(&mut self, record: &StreamRecord, is_empty: bool) -> bool {
+        let old = record.assignment.founder;
+        let founder = match self.run_of(old.server) {
+            Some(run) => Some(run).filter(|run| *run != old),
+            None if is_empty && !self.is_live(old.server) => self.choose_founder(&record.assignment.voters),
+            None => None,
+        };
+        founder.inspect(|founder| self.begin_again(record, *founder)).is_some()
+    }
+
+    /// Checks that a server of the stream is live.
+    pub(super) fn check_reachable(&self, record: &StreamRecord) -> Result<(), ApiError> {
+        if record.phase == Phase::Restoring {
+            return Err(ErrorCode::StreamNotFound.error());
+        }
+        let is_reachable = record.assignment.holders.iter().any(|server| self.is_live(*server));
+        if is_reachable { Ok(()) } else { Err(ErrorCode::StreamOffline.error()) }
+    }
+
+    /// Checks that the servers which keep the stream have room for a higher `max_bytes`.
+    fn check_growth(&self, old: &StreamRecord, new: &StreamRecord) -> Result<(), ApiError> {
+        let more = new.config.bytes_max().unwrap_or(0).saturating_sub(old.config.bytes_max().unwrap_or(0));
+        let staying = new.assignment.voters.iter().filter(|server| old.assignment.voters.contains(server));
+        if staying.filter_map(|it| self.table.server(*it)).all(|server| more <= self.room(server, new.config.storage)) {
+            return Ok(());
+        }
+        Err(match new.config.storage {
+            StorageType::Memory => ErrorCode::MemoryResourcesExceeded.error(),
+            StorageType::File => ErrorCode::StorageResourcesExceeded.error(),
+        })
+    }
+
+    fn admit<T>(&self, request: &StreamRequest, subjects: &Sublist<u64>, decide: impl FnOnce(Admission<'_>) -> T) -> T {
+        let streams = Listed { table: &self.table, account: &request.account, subjects };
+        decide(Admission { streams: &streams, policy: &request.policy, server: self.context.settings.limits })
+    }
+
+    fn place_new(&mut self, request: &StreamRequest, config: StreamConfig) -> Result<StreamRecord, ApiError> {
+        let (cluster, voters) = self.select_anywhere(Wanted::new(&config), &request.client_cluster)?;
+        let founder = self.choose_founder(&voters).expect("placement has found a majority online");
+        let mut record = self.new_record(&request.account, config, cluster, founder, voters);
+        // Servers recognise the files of a deleted stream by this time.
+        while self.table.find_dropped(&request.account, &request.name, record.created).is_some() {
+            record.created = record.created + Duration::from_nanos(1);
+        }
+        self.add_step(&record, &[], &record.assignment.voters, "");
+        Ok(record)
+    }
+
+    fn new_record(
+        &mut self,
+        account: &str,
+        config: StreamConfig,
+        cluster: Arc<str>,
+        founder: Founder,
+        voters: Vec<ServerId>,
+    ) -> StreamRecord {
+        let id = self.next_stream();
+        StreamRecord {
+            id,
+            account: account.into(),
+            group_name: self.group_name(&config),
+            created: self.context.turn.now.wall,
+            config: Arc::new(config),
+            config_version: 1,
+            cluster,
+            is_solo: voters.len() == 1,
+            assignment: Arc::new(Assignment::new(id, self.next_group(), founder, voters)),
+            phase: Phase::Restoring,
+            origin: None,
+        }
+    }
+}
+
+/// Returns the record in the phase in which its servers start it.
+fn started(record: StreamRecord, is_empty: bool) -> StreamRecord {
+    StreamRecord { phase: if record.is_solo { Phase::Running } else { Phase::Founding { is_empty } }, ..record }
+}

@@ -1,0 +1,172 @@
+//! What the table says of one stream or server.
+
+use std::fmt;
+use std::sync::Arc;
+
+use clock::Timestamp;
+use jetstream_api::{Placement, StreamConfig, short_hash};
+use raft_group::{Assignment, ServerId, StreamId};
+
+/// One JetStream cluster. It is chosen at random at the first start, and again by a rescue of the meta group.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ClusterId(pub u64);
+
+impl fmt::Display for ClusterId {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{:016x}", self.0)
+    }
+}
+
+/// A stream of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamRecord {
+    /// Its number, which is never used again.
+    pub id: StreamId,
+    /// Its account.
+    pub account: Arc<str>,
+    /// The name of its group, in nats-server's form.
+    pub group_name: Arc<str>,
+    /// When it was created. No other stream of this account and name has the same time.
+    pub created: Timestamp,
+    /// Its configuration.
+    pub config: Arc<StreamConfig>,
+    /// Counts its configurations, from 1.
+    pub config_version: u64,
+    /// The cluster, of a supercluster, in which it should be.
+    pub cluster: Arc<str>,
+    /// Its servers. A solo stream has one voter.
+    pub assignment: Arc<Assignment>,
+    /// Whether it runs on one server without a group.
+    pub is_solo: bool,
+    /// How far it is.
+    pub phase: Phase,
+    /// Where it was before the move or the scaling that is under way.
+    pub origin: Option<Arc<Origin>>,
+}
+
+/// How far a stream is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Phase {
+    /// Its founder receives a backup. The name is reserved, and nothing runs.
+    Restoring,
+    /// Its group has never been placed, so it has acknowledged nothing.
+    Founding {
+        /// False if the founder has content from a backup or from nats-server.
+        is_empty: bool,
+    },
+    /// It serves while it has a leader.
+    Running,
+    /// As `Running`, but an arbiter may have asked servers to close its group.
+    Closing,
+}
+
+/// A stream before it was moved or scaled. Cancelling returns to it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Origin {
+    /// Its servers.
+    pub servers: Vec<ServerId>,
+    /// Their cluster.
+    pub cluster: Arc<str>,
+    /// Its configured number of replicas.
+    pub replicas: i64,
+    /// Its configured placement.
+    pub placement: Option<Placement>,
+    /// Whether it is being moved, which excludes scaling and other moves.
+    pub is_move: bool,
+}
+
+impl StreamRecord {
+    /// Returns the stream's name.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.config.name
+    }
+
+    /// Returns the server of a solo stream.
+    #[must_use]
+    pub fn solo_server(&self) -> Option<ServerId> {
+        self.assignment.voters.first().copied().filter(|_| self.is_solo)
+    }
+
+    /// Whether `server` must run the stream. It does so even with an empty store, because the arbiter may ask it.
+    #[must_use]
+    pub fn involves(&self, server: ServerId) -> bool {
+        self.phase != Phase::Restoring && self.assignment.holders.contains(&server)
+    }
+
+    /// Whether this is the evidence on which `server` deletes its files of the stream.
+    #[must_use]
+    pub fn releases(&self, server: ServerId) -> bool {
+        self.assignment.releases(server)
+    }
+
+    /// Returns the configured number of replicas.
+    pub(crate) fn replicas(&self) -> usize {
+        replicas_of(&self.config)
+    }
+}
+
+pub(crate) fn replicas_of(config: &StreamConfig) -> usize {
+    usize::try_from(config.num_replicas).unwrap_or(1).max(1)
+}
+
+/// The evidence that a stream was deleted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Dropped {
+    /// The stream.
+    pub id: StreamId,
+    /// Its account.
+    pub account: Arc<str>,
+    /// Its name.
+    pub name: String,
+    /// When it was created.
+    pub created: Timestamp,
+    /// When it was deleted.
+    pub time: Timestamp,
+}
+
+/// What a server's configuration says about it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ServerInfo {
+    /// `server_name`.
+    pub name: String,
+    /// The name of its cluster.
+    pub cluster: String,
+    /// Its JetStream domain.
+    pub domain: String,
+    /// `server_tags`, in lower case.
+    pub tags: Vec<String>,
+    /// `max_memory_store`.
+    pub memory_bytes_max: u64,
+    /// `max_file_store`.
+    pub file_bytes_max: u64,
+}
+
+impl ServerInfo {
+    pub(crate) fn has_tag(&self, tag: &str) -> bool {
+        self.tags.contains(&tag.trim().to_lowercase())
+    }
+}
+
+/// A server of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServerRecord {
+    /// Its ID.
+    pub id: ServerId,
+    /// Its configuration, as it last reported it.
+    pub info: ServerInfo,
+    /// The highest level of entries that it reads.
+    pub level: u8,
+    /// Whether it should vote in the meta group.
+    pub is_voter: bool,
+    /// Whether it was removed, and stays only until its replicas are elsewhere.
+    pub is_leaving: bool,
+}
+
+impl ServerRecord {
+    /// Returns the ID by which the JetStream API names the server.
+    #[must_use]
+    pub fn peer_id(&self) -> String {
+        short_hash(&self.info.name)
+    }
+}

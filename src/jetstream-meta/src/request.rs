@@ -1,0 +1,156 @@
+//! What clients and streams ask of the meta group, and what they get.
+
+use std::sync::Arc;
+
+use clock::Timestamp;
+use jetstream_api::plan::Plan;
+use jetstream_api::request::{ServerRemoveRequest, StreamConfigRequest, StreamMoveRequest};
+use jetstream_api::{ApiError, Placement, StreamConfig};
+use raft_group::{Placed, ServerId};
+
+use crate::admission::AccountPolicy;
+use crate::record::StreamRecord;
+
+/// The caller's number for a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RequestId(pub u64);
+
+/// A request. Only the meta leader accepts it, unless its description says otherwise.
+#[derive(Clone, Debug)]
+pub enum Request {
+    /// `STREAM.CREATE`. It ends when the stream serves.
+    Create(Box<StreamRequest>),
+    /// `STREAM.UPDATE`. It ends when the stream serves with the new configuration; replicas may still be moving.
+    Update(Box<StreamRequest>),
+    /// `STREAM.RESTORE`. It ends when the name is reserved; [`Done::responder`] then receives the backup.
+    Restore(Box<StreamRequest>),
+    /// `STREAM.DELETE`.
+    Delete {
+        /// The account.
+        account: String,
+        /// The stream.
+        stream: String,
+    },
+    /// `ACCOUNT.PURGE`.
+    PurgeAccount {
+        /// The account.
+        account: String,
+    },
+    /// `META.LEADER.STEPDOWN`.
+    StepDown(Option<Placement>),
+    /// `STREAM.PEER.REMOVE`: the replica leaves at once, and another server gets one.
+    RemovePeer {
+        /// The account.
+        account: String,
+        /// The stream.
+        stream: String,
+        /// The server's name or peer ID.
+        peer: String,
+    },
+    /// `STREAM.PEER.EVACUATE`: the replica leaves when its successor has caught up.
+    EvacuatePeer {
+        /// The account.
+        account: String,
+        /// The stream.
+        stream: String,
+        /// The server's name or peer ID.
+        peer: String,
+    },
+    /// `ACCOUNT.STREAM.MOVE`.
+    Move {
+        /// The account.
+        account: String,
+        /// The stream.
+        stream: String,
+        /// From where to where.
+        request: StreamMoveRequest,
+    },
+    /// `STREAM.CANCEL_MOVE` and `ACCOUNT.STREAM.CANCEL_MOVE`.
+    CancelMove {
+        /// The account.
+        account: String,
+        /// The stream.
+        stream: String,
+    },
+    /// `SERVER.REMOVE`.
+    RemoveServer(ServerRemoveRequest),
+    /// `SERVER.EVACUATE`.
+    EvacuateServer(ServerRemoveRequest),
+    /// Spreads the leaders of streams evenly.
+    Balance {
+        /// Only the streams of this account.
+        account: Option<String>,
+    },
+    /// Stops waiting for the missing servers of a stream that has no leader.
+    RescueStream {
+        /// The account.
+        account: String,
+        /// The stream.
+        stream: String,
+    },
+    /// `META.RESCUE`: the connected servers replace a meta group that has lost its quorum. Any server accepts it.
+    RescueMeta,
+    /// Begins a cluster without waiting for all routes. Any server accepts it.
+    Begin,
+    /// Enters a stream that is on this server's disk. Any server accepts it, and waits for a meta leader.
+    Adopt(Box<Offer>),
+}
+
+/// A request that carries a configuration.
+#[derive(Clone, Debug, Default)]
+pub struct StreamRequest {
+    /// The account.
+    pub account: String,
+    /// Its limits.
+    pub policy: AccountPolicy,
+    /// The stream that the request's subject names.
+    pub name: String,
+    /// The configuration as the client sent it.
+    pub body: StreamConfigRequest,
+    /// The cluster that the client is connected to, which placement tries first.
+    pub client_cluster: String,
+}
+
+/// A stream that a server brings along.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Offer {
+    /// Its account.
+    pub account: String,
+    /// Its configuration.
+    pub config: StreamConfig,
+    /// When it was created.
+    pub created: Timestamp,
+    /// The names of all servers that had a replica under nats-server; empty if only this server has the stream.
+    pub servers: Vec<String>,
+    /// Its last sequence here. The group begins where it is highest.
+    pub last_sequence: u64,
+}
+
+/// The result of a request that succeeded.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Done {
+    /// The streams that were created, changed or deleted.
+    pub streams: Vec<Arc<StreamRecord>>,
+    /// The server that leads the stream, if one is known.
+    pub responder: Option<ServerId>,
+    /// False if everything was as requested already.
+    pub is_changed: bool,
+    /// The changes, for people.
+    pub plan: Plan,
+}
+
+/// What the meta leader must learn from the server that runs a stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StreamReport {
+    /// The members of the stream's group.
+    Placed(Placed),
+    /// The stream has begun to serve here, or has applied a newer configuration.
+    Serving {
+        /// [`StreamRecord::config_version`].
+        config_version: u64,
+    },
+    /// The backup is in place.
+    Restored,
+    /// The store of a new or restored stream cannot be made.
+    Failed(ApiError),
+}

@@ -1,0 +1,93 @@
+//! What a server tells its [`Meta`](crate::Meta) about itself and about the others.
+
+use std::time::Duration;
+
+use clock::Now;
+use jetstream_api::ServerLimits;
+use raft_group::{Liveness, ServerId, StreamId, Turn};
+
+use crate::record::ServerInfo;
+
+/// The configuration of a server.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MetaSettings {
+    /// What the other servers learn of it.
+    pub server: ServerInfo,
+    /// `unique_tag`; empty if there is none.
+    pub unique_tag: String,
+    /// `max_ha_assets`; 0 is unlimited.
+    pub ha_assets_max: u64,
+    /// The limits for single streams.
+    pub limits: ServerLimits,
+    /// Sizes and times that only tests change.
+    pub tuning: Tuning,
+}
+
+/// Sizes and times of the meta group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Tuning {
+    /// A voter whose server is gone for this long loses its place.
+    pub lost_after: Duration,
+    /// A mark is due after this many bytes of entries, or after four times its own size if that is more.
+    pub mark_bytes: u64,
+    /// The size of the pieces in which the table is sent to a server.
+    pub piece_bytes: usize,
+}
+
+impl Default for Tuning {
+    fn default() -> Self {
+        Self { lost_after: Duration::from_secs(300), mark_bytes: 4 << 20, piece_bytes: 512 << 10 }
+    }
+}
+
+/// The state of a server's connections to other servers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Routes {
+    /// Configured routes and gateways that have not led to a server yet. A first start waits for them.
+    pub missing: Vec<String>,
+    /// The other JetStream servers that notes reach, also those of another cluster.
+    pub linked: Vec<ServerId>,
+}
+
+/// What a server knows from the pulses and announcements of all servers.
+pub trait Observations {
+    /// Returns the live server that leads the group of `stream`.
+    fn leader(&self, stream: StreamId) -> Option<ServerId>;
+
+    /// Returns what the streams of `server` use.
+    fn figures(&self, server: ServerId) -> ServerFigures;
+}
+
+/// What the streams of a server use.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ServerFigures {
+    /// Bytes in memory.
+    pub memory_bytes: u64,
+    /// Bytes in files.
+    pub file_bytes: u64,
+}
+
+/// What a [`Meta`](crate::Meta) may know of the world during one call.
+#[derive(Clone, Copy)]
+pub struct MetaTurn<'a> {
+    /// The time. Its monotonic part must not go back.
+    pub now: Now,
+    /// Which servers are gone.
+    pub servers: &'a Liveness,
+    /// Leaders and usage.
+    pub observations: &'a dyn Observations,
+}
+
+impl<'a> MetaTurn<'a> {
+    pub(crate) fn raft(&self) -> Turn<'a> {
+        Turn { now: self.now.mono, servers: self.servers }
+    }
+
+    pub(crate) fn own(&self) -> ServerId {
+        self.servers.server()
+    }
+
+    pub(crate) fn is_live(&self, server: ServerId) -> bool {
+        self.servers.is_live(server, self.now.mono)
+    }
+}
