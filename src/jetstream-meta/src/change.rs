@@ -27,7 +27,7 @@ pub(crate) enum Change {
     PutStream(Arc<StreamRecord>),
     Place(Place),
     DropStream(Arc<Dropped>),
-    /// The evidence of a deletion has expired.
+    /// Removes all that is known of a stream, so that any files of it become orphans.
     Forget(StreamId),
 }
 
@@ -73,7 +73,8 @@ impl Change {
             Self::PutStream(record) => Some(record.id),
             Self::Place(place) => Some(place.assignment.stream),
             Self::DropStream(dropped) => Some(dropped.id),
-            Self::Head(_) | Self::Counters { .. } | Self::PutServer(_) | Self::DropServer { .. } | Self::Forget(_) => None,
+            Self::Forget(stream) => Some(*stream),
+            Self::Head(_) | Self::Counters { .. } | Self::PutServer(_) | Self::DropServer { .. } => None,
         }
     }
 }

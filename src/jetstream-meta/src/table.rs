@@ -260,7 +260,6 @@ impl Table {
                 }
             }
             Change::DropStream(dropped) => {
-                self.take(dropped.id);
                 self.forget(dropped.id);
                 self.dropped_by_creation.insert_mut((dropped.created, dropped.id));
                 self.dropped.insert_mut(dropped.id, dropped);
@@ -337,6 +336,7 @@ impl Table {
     }
 
     fn forget(&mut self, id: StreamId) {
+        self.take(id);
         if let Some(created) = self.dropped(id).map(|dropped| dropped.created) {
             self.dropped.remove_mut(&id);
             self.dropped_by_creation.remove_mut(&(created, id));

@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use jetstream_api::request::StreamMoveRequest;
 use jetstream_api::{ApiError, ErrorCode};
-use raft_group::{Assignment, Membership, Placed, ServerId};
+use raft_group::{Membership, Placed, ServerId};
 
 use super::placement::{Reasons, Wanted};
+use super::streams::started;
 use super::{Planner, label};
+use crate::change::Change;
 use crate::record::{Origin, Phase, StreamRecord};
 use crate::request::Done;
 
@@ -142,11 +144,10 @@ impl Planner<'_> {
         if left.is_empty() {
             self.plan.risks.push(format!("stream {} has no replica but on {names}, and begins again empty", label(old)));
             let founder = self.choose_founder(&voters).expect("placement has found a majority online");
-            record.is_solo = voters.len() == 1;
-            record.phase = if record.is_solo { Phase::Running } else { Phase::Founding { is_empty: true } };
-            record.origin = None;
-            record.assignment = Arc::new(Assignment::new(old.id, self.next_group(), founder, voters));
-            return Ok(self.put(record));
+            // It is another stream, so that the files on a server that does return are kept as orphans.
+            self.change(Change::Forget(old.id));
+            let record = self.new_record(&old.account, (*old.config).clone(), old.cluster.clone(), founder, voters);
+            return Ok(self.put(started(record, true)));
         }
         let placed = assignment.placed.as_ref().map(|placed| &placed.membership);
         if placed.is_some_and(|placed| !placed.has_quorum(|member| !lost.contains(&member.server))) {

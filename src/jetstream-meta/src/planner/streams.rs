@@ -226,7 +226,7 @@ impl Planner<'_> {
         Ok(record)
     }
 
-    fn new_record(
+    pub(super) fn new_record(
         &mut self,
         account: &str,
         config: StreamConfig,
@@ -252,6 +252,6 @@ impl Planner<'_> {
 }
 
 /// Returns the record in the phase in which its servers start it.
-fn started(record: StreamRecord, is_empty: bool) -> StreamRecord {
+pub(super) fn started(record: StreamRecord, is_empty: bool) -> StreamRecord {
     StreamRecord { phase: if record.is_solo { Phase::Running } else { Phase::Founding { is_empty } }, ..record }
 }

@@ -1,0 +1,59 @@
+//! The table with which a meta group begins: at the first start, and after a rescue.
+
+use std::sync::Arc;
+
+use clock::Timestamp;
+use raft_group::GroupId;
+
+use crate::change::{Change, Head, LEVEL};
+use crate::peers::Peers;
+use crate::planner::VOTERS_MAX;
+use crate::record::{ServerRecord, StreamRecord};
+use crate::settings::MetaTurn;
+use crate::table::Table;
+
+/// A rescue raises all counters by this much, above any that the lost part of the log may have reached.
+const RESCUE_GAP: u64 = 1 << 24;
+
+/// Returns the number of a new meta group, from which streams and their groups are numbered.
+///
+/// It starts at the wall clock in microseconds, so that logs which remain from another cluster match no stream.
+pub(super) fn new_group(old: &Table, time: Timestamp) -> GroupId {
+    GroupId(old.last_number().saturating_add(RESCUE_GAP).max(time.nanos().unsigned_abs() / 1000))
+}
+
+/// Returns `old`, which is empty at the first start, as the table of a new cluster of the live servers.
+pub(super) fn first_table(old: &Table, head: Head, peers: &Peers, turn: MetaTurn<'_>) -> Table {
+    let mut table = old.clone();
+    for server in old.servers() {
+        table.apply(Change::PutServer(ServerRecord { is_voter: false, ..server.clone() }));
+    }
+    let mut present: Vec<_> = peers.iter().filter(|(id, _)| turn.is_live(*id) && !old.has_removed(*id)).collect();
+    present.sort_by_key(|(id, hello)| (*id != turn.own(), hello.info.name.as_str()));
+    // The first server of each cluster comes before the second of any.
+    let place = |at: usize| present[..at].iter().filter(|(_, it)| it.info.cluster == present[at].1.info.cluster).count();
+    let mut order: Vec<_> = (0..present.len()).collect();
+    order.sort_by_key(|at| place(*at));
+    let mut voters = 0;
+    for (id, hello) in order.into_iter().map(|at| present[at]) {
+        let is_name_taken = table.servers().any(|it| it.id != id && it.info.name == hello.info.name && turn.is_live(it.id));
+        if id == turn.own() || !is_name_taken {
+            voters += 1;
+            let (info, level, is_voter) = (hello.info.clone(), hello.level, voters <= VOTERS_MAX);
+            table.apply(Change::PutServer(ServerRecord { id, info, level, is_voter, is_leaving: false }));
+        }
+    }
+    // With another version, no `Placed` in the table is evidence for a deletion until its leader has reported again.
+    for record in old.streams() {
+        let config_version = record.config_version.saturating_add(RESCUE_GAP);
+        let mut record = StreamRecord { config_version, ..(**record).clone() };
+        let assignment = Arc::make_mut(&mut record.assignment);
+        assignment.version = assignment.version.saturating_add(RESCUE_GAP);
+        table.apply(Change::PutStream(Arc::new(record)));
+    }
+    let level = table.servers().map(|server| server.level).min().unwrap_or(LEVEL).max(old.head.level);
+    let (revision, last_number) = (table.revision().saturating_add(RESCUE_GAP), head.group.0);
+    table.apply(Change::Head(Arc::new(Head { level, ..head })));
+    table.apply(Change::Counters { revision, last_number, servers_version: table.servers_version() });
+    table
+}

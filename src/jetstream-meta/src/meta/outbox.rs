@@ -1,0 +1,102 @@
+//! [`Outbox`]: what this server repeats until the meta leader has it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Moment;
+use raft_group::{ServerId, StreamId};
+
+use crate::note::Note;
+use crate::request::{Offer, RequestId, StreamReport};
+
+const REPORTS_PAUSE: Duration = Duration::from_millis(250);
+const OFFERS_PAUSE: Duration = Duration::from_secs(1);
+
+/// Reports in one note.
+const BATCH_MAX: usize = 4096;
+
+/// It holds the latest report of each kind for each stream, and the offers that have no response.
+#[derive(Default)]
+pub(super) struct Outbox {
+    reports: BTreeMap<(StreamId, u8), StreamReport>,
+    /// The one batch that waits for the leader's response. The next one collects meanwhile.
+    in_flight: Vec<(StreamId, StreamReport)>,
+    batch: u64,
+    reports_due: Moment,
+    offers: BTreeMap<RequestId, Arc<Offer>>,
+    new_offers: Vec<RequestId>,
+    offers_due: Moment,
+    leader: Option<ServerId>,
+}
+
+impl Outbox {
+    pub(super) fn new(batch: u64) -> Self {
+        Self { batch, ..Self::default() }
+    }
+
+    pub(super) fn add_report(&mut self, stream: StreamId, report: StreamReport) {
+        let kind = match report {
+            StreamReport::Restored => 0,
+            StreamReport::Placed(_) => 1,
+            StreamReport::Serving { .. } => 2,
+            StreamReport::Failed(_) => 3,
+        };
+        self.reports.insert((stream, kind), report);
+    }
+
+    pub(super) fn handle_reported(&mut self, batch: u64) {
+        if batch == self.batch {
+            self.in_flight.clear();
+        }
+    }
+
+    pub(super) fn add_offer(&mut self, request: RequestId, offer: Offer) {
+        self.offers.insert(request, Arc::new(offer));
+        self.new_offers.push(request);
+    }
+
+    pub(super) fn has_offers(&self) -> bool {
+        !self.offers.is_empty()
+    }
+
+    /// Removes an offer if it `is_settled`, and returns it.
+    pub(super) fn take_offer(&mut self, request: RequestId, is_settled: impl FnOnce(&Offer) -> bool) -> Option<Arc<Offer>> {
+        is_settled(self.offers.get(&request)?).then(|| self.offers.remove(&request))?
+    }
+
+    pub(super) fn take_offers(&mut self) -> impl Iterator<Item = RequestId> + use<> {
+        std::mem::take(&mut self.offers).into_keys()
+    }
+
+    /// Returns the notes that are due for `leader`.
+    pub(super) fn take_due(&mut self, leader: Option<ServerId>, now: Moment) -> Vec<Note> {
+        if std::mem::replace(&mut self.leader, leader) != leader {
+            (self.reports_due, self.offers_due) = (now, now);
+        }
+        let mut notes = Vec::new();
+        if leader.is_none() {
+            return notes;
+        }
+        if self.in_flight.is_empty() && !self.reports.is_empty() {
+            let reports = std::iter::from_fn(|| self.reports.pop_first()).take(BATCH_MAX);
+            self.in_flight = reports.map(|((stream, _), report)| (stream, report)).collect();
+            (self.batch, self.reports_due) = (self.batch.wrapping_add(1), now);
+        }
+        if !self.in_flight.is_empty() && now >= self.reports_due {
+            self.reports_due = now + REPORTS_PAUSE;
+            notes.push(Note::Reports { batch: self.batch, reports: self.in_flight.clone() });
+        }
+        let mut due = std::mem::take(&mut self.new_offers);
+        if now >= self.offers_due {
+            (self.offers_due, due) = (now + OFFERS_PAUSE, self.offers.keys().copied().collect());
+        }
+        let to_note = |request| Some(Note::Offer { request, offer: self.offers.get(&request)?.clone() });
+        notes.extend(due.into_iter().filter_map(to_note));
+        notes
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Moment> {
+        (self.leader.is_some() && !self.in_flight.is_empty()).then_some(self.reports_due)
+    }
+}

@@ -1,0 +1,142 @@
+//! [`Transfers`]: sends the table to servers that the log cannot bring up to date, and receives it.
+//!
+//! The leader sends a clone of its table in pieces, each after the one before has arrived. So no step takes long, and
+//! one piece is in transit for each server.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::Moment;
+use raft_group::{Mark, Member, PeerId, ServerId};
+
+use crate::change::{decode_entry, new_entry};
+use crate::codec::{Decoded, Field};
+use crate::note::Note;
+use crate::table::{Position, Table};
+
+/// A piece is sent again after this time.
+const PATIENCE: Duration = Duration::from_secs(1);
+const ATTEMPTS_MAX: u32 = 5;
+
+#[derive(Default)]
+pub(super) struct Transfers {
+    outgoing: BTreeMap<ServerId, Outgoing>,
+    incoming: Option<Incoming>,
+    /// The table that has arrived completely, until Raft installs it.
+    fetched: Option<(Mark, Table)>,
+    /// The receivers whose transfers have ended, with the mark if it has arrived.
+    ended: Vec<(PeerId, Option<Mark>)>,
+}
+
+struct Outgoing {
+    peer: PeerId,
+    transfer: u64,
+    mark: Mark,
+    table: Table,
+    /// Where the next piece begins; `None` if the current one is the last.
+    position: Option<Position>,
+    /// The current piece.
+    number: u64,
+    entry: Bytes,
+    attempts: u32,
+    due: Moment,
+}
+
+struct Incoming {
+    transfer: u64,
+    /// The number of pieces that it has.
+    pieces: u64,
+    table: Table,
+}
+
+impl Transfers {
+    pub(super) fn start(&mut self, to: Member, transfer: u64, (mark, table): (Mark, Table), piece_bytes: usize) {
+        self.abandon(|server| server == to.server);
+        let (position, entry, due) = (Some(Position::Start), Bytes::new(), Moment::default());
+        let mut outgoing = Outgoing { peer: to.peer, transfer, mark, table, position, number: 0, entry, attempts: 0, due };
+        outgoing.next_piece(piece_bytes);
+        self.outgoing.insert(to.server, outgoing);
+    }
+
+    pub(super) fn abandon(&mut self, is_meant: impl Fn(ServerId) -> bool) {
+        let abandoned = self.outgoing.extract_if(.., |server, _| is_meant(*server));
+        self.ended.extend(abandoned.map(|(_, outgoing)| (outgoing.peer, None)));
+    }
+
+    /// Sends the current piece again at once, because a connection has changed.
+    pub(super) fn hurry(&mut self, server: ServerId) {
+        self.outgoing.get_mut(&server).into_iter().for_each(|outgoing| outgoing.due = Moment::default());
+    }
+
+    pub(super) fn handle_received(&mut self, from: ServerId, transfer: u64, number: u64, piece_bytes: usize) {
+        let Some(outgoing) = self.outgoing.get_mut(&from) else { return };
+        if (outgoing.transfer, outgoing.number) != (transfer, number) {
+            return;
+        }
+        if outgoing.position.is_some() {
+            outgoing.next_piece(piece_bytes);
+        } else {
+            self.ended.extend(self.outgoing.remove(&from).map(|done| (done.peer, Some(done.mark))));
+        }
+    }
+
+    /// Returns the pieces that are due.
+    pub(super) fn take_due(&mut self, now: Moment) -> Vec<(ServerId, Note)> {
+        let failed = self.outgoing.extract_if(.., |_, it| now >= it.due && it.attempts >= ATTEMPTS_MAX);
+        self.ended.extend(failed.map(|(_, outgoing)| (outgoing.peer, None)));
+        let mut notes = Vec::new();
+        for (server, it) in self.outgoing.iter_mut().filter(|(_, it)| now >= it.due) {
+            (it.attempts, it.due) = (it.attempts + 1, now + PATIENCE);
+            let mark = it.position.is_none().then(|| it.mark.clone());
+            notes.push((*server, Note::Piece { transfer: it.transfer, number: it.number, entry: it.entry.clone(), mark }));
+        }
+        notes
+    }
+
+    pub(super) fn take_ended(&mut self) -> Vec<(PeerId, Option<Mark>)> {
+        std::mem::take(&mut self.ended)
+    }
+
+    /// Takes a piece, and returns whether this server has it.
+    pub(super) fn handle_piece(&mut self, transfer: u64, number: u64, entry: &[u8], mark: Option<Mark>) -> Decoded<bool> {
+        if number == 1 && self.incoming.as_ref().is_none_or(|incoming| incoming.transfer != transfer) {
+            self.incoming = Some(Incoming { transfer, pieces: 0, table: Table::default() });
+        }
+        let Some(incoming) = self.incoming.as_mut().filter(|it| it.transfer == transfer) else { return Ok(false) };
+        if number == incoming.pieces + 1 {
+            decode_entry(entry)?.into_iter().for_each(|change| incoming.table.apply(change));
+            incoming.pieces = number;
+            if let Some(mark) = mark {
+                self.fetched = Some((mark, std::mem::take(&mut incoming.table)));
+            }
+        }
+        Ok(number <= incoming.pieces)
+    }
+
+    pub(super) fn fetched(&self) -> Option<&Mark> {
+        self.fetched.as_ref().map(|(mark, _)| mark)
+    }
+
+    pub(super) fn take_fetched(&mut self, mark: &Mark) -> Option<Table> {
+        self.fetched.take_if(|(fetched, _)| fetched == mark).map(|(_, table)| table)
+    }
+}
+
+impl Outgoing {
+    fn next_piece(&mut self, piece_bytes: usize) {
+        let mut entry = new_entry();
+        let start = self.position.take();
+        for (position, change) in start.into_iter().flat_map(|start| self.table.changes_after(start)) {
+            change.put(&mut entry);
+            if entry.len() >= piece_bytes {
+                self.position = Some(position);
+                break;
+            }
+        }
+        if self.position.is_none() {
+            self.table.last_changes().for_each(|change| change.put(&mut entry));
+        }
+        (self.number, self.entry, self.attempts, self.due) = (self.number + 1, entry.into(), 0, Moment::default());
+    }
+}
