@@ -28,6 +28,7 @@ mod omit;
 pub mod plan;
 mod pub_ack;
 pub mod pull;
+pub mod recovery;
 mod removal;
 pub mod request;
 pub mod response;
