@@ -134,13 +134,15 @@ impl Admission<'_> {
     /// What the client receives.
     pub fn update(&self, request: &StreamConfigRequest, name: &str) -> Result<StreamConfig, ApiError> {
         let is_pedantic = request.pedantic;
-        let mut config =
-            self.with_context(&request.config, is_pedantic, |context| check_stream_update_request(request, name, context))?;
+        let mut config = self.with_context(&request.config, is_pedantic, |context| {
+            check_stream_update_request(request, name, context)
+        })?;
         self.streams.check_online(name)?;
         let old = self.streams.find(name).ok_or_else(|| ErrorCode::StreamNotFound.error())?;
         set_stream_level(&mut config);
-        let config =
-            self.with_context(&config, is_pedantic, |context| check_stream_update(old, &config, self.is_single(), context))?;
+        let config = self.with_context(&config, is_pedantic, |context| {
+            check_stream_update(old, &config, self.is_single(), context)
+        })?;
         self.check_reservation(&config, old.max_bytes)?;
         self.check_overlap(&config)?;
         if config.num_replicas != old.num_replicas && !self.policy.tiers.is_empty() {
@@ -228,7 +230,12 @@ impl Admission<'_> {
         self.streams.server_room(StorageType::File).is_some()
     }
 
-    fn with_context<T>(&self, config: &StreamConfig, is_pedantic: bool, check: impl FnOnce(StreamContext<'_>) -> T) -> T {
+    fn with_context<T>(
+        &self,
+        config: &StreamConfig,
+        is_pedantic: bool,
+        check: impl FnOnce(StreamContext<'_>) -> T,
+    ) -> T {
         // A missing tier is reported by the checks of the limits.
         let account = self.policy.select(config.num_replicas).map_or(AccountLimits::UNLIMITED, |(limits, _)| limits);
         check(StreamContext { server: self.server, account, find: &|name| self.streams.find(name), is_pedantic })

@@ -20,10 +20,17 @@ pub(crate) const LEVEL: u8 = 1;
 pub(crate) enum Change {
     Head(Arc<Head>),
     /// Only in marks, after all other changes.
-    Counters { revision: u64, last_number: u64, servers_version: u64 },
+    Counters {
+        revision: u64,
+        last_number: u64,
+        servers_version: u64,
+    },
     PutServer(ServerRecord),
     /// `is_removed`: an operator removed it. Otherwise a server with the same name has replaced it.
-    DropServer { server: ServerId, is_removed: bool },
+    DropServer {
+        server: ServerId,
+        is_removed: bool,
+    },
     PutStream(Arc<StreamRecord>),
     Place(Place),
     DropStream(Arc<Dropped>),

@@ -13,11 +13,18 @@ use crate::request::{Offer, RequestId, StreamReport};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Note {
     /// Sent when a connection begins and when the content changes. `is_request`: the sender lacks the receiver's.
-    Hello { hello: Arc<Hello>, is_request: bool },
+    Hello {
+        hello: Arc<Hello>,
+        is_request: bool,
+    },
     /// The sender is about to begin the cluster, and asks all others once more.
-    MayBegin { round: u64 },
+    MayBegin {
+        round: u64,
+    },
     /// The sender has no cluster, and lets no other server begin one for a while.
-    Agreed { round: u64 },
+    Agreed {
+        round: u64,
+    },
     /// The receiver has the most up-to-date table of this cluster, and an operator wants it to begin again.
     Rescue(ClusterId),
     /// The meta leader does not admit the receiver.
@@ -26,17 +33,39 @@ pub(crate) enum Note {
     Removed(ClusterId),
     /// The sender has given its server the table of this revision.
     Applied(u64),
-    Reports { batch: u64, reports: Vec<(StreamId, StreamReport)> },
+    Reports {
+        batch: u64,
+        reports: Vec<(StreamId, StreamReport)>,
+    },
     /// The consequences of these reports are committed.
-    Reported { batch: u64 },
-    Offer { request: RequestId, offer: Arc<Offer> },
+    Reported {
+        batch: u64,
+    },
+    Offer {
+        request: RequestId,
+        offer: Arc<Offer>,
+    },
     /// The offered stream is in the table, unless there is an error.
-    Entered { request: RequestId, error: Option<ApiError> },
-    TransferLeader { stream: StreamId, to: ServerId },
+    Entered {
+        request: RequestId,
+        error: Option<ApiError>,
+    },
+    TransferLeader {
+        stream: StreamId,
+        to: ServerId,
+    },
     /// A part of the table, as an entry. The last one has the mark.
-    Piece { transfer: u64, number: u64, entry: Bytes, mark: Option<Mark> },
+    Piece {
+        transfer: u64,
+        number: u64,
+        entry: Bytes,
+        mark: Option<Mark>,
+    },
     /// The sender has this piece.
-    Received { transfer: u64, number: u64 },
+    Received {
+        transfer: u64,
+        number: u64,
+    },
 }
 
 /// What a server says about itself.

@@ -86,7 +86,9 @@ impl fmt::Display for Standing {
         match self {
             Self::Waiting(missing) if missing.is_empty() => out.write_str("JetStream is beginning a new cluster"),
             Self::Waiting(missing) => write!(out, "JetStream waits for {} to begin a new cluster", missing.join(", ")),
-            Self::Joining | Self::Leaderless => out.write_str("JetStream has not established contact with a meta leader"),
+            Self::Joining | Self::Leaderless => {
+                out.write_str("JetStream has not established contact with a meta leader")
+            }
             Self::CatchingUp => out.write_str("JetStream is not current with the meta leader"),
             Self::Current => out.write_str("JetStream is current with the meta leader"),
             Self::Refused(reason) => write!(out, "JetStream cannot join the cluster: {reason}"),

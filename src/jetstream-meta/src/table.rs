@@ -209,7 +209,11 @@ impl Table {
                 Some(server) => others.find(|other| other == server).into_iter().collect(),
             }
         };
-        if found.is_empty() { Err(ErrorCode::ClusterNoPeers.because("no replacement peer connected")) } else { Ok(found) }
+        if found.is_empty() {
+            Err(ErrorCode::ClusterNoPeers.because("no replacement peer connected"))
+        } else {
+            Ok(found)
+        }
     }
 
     pub(crate) fn last_number(&self) -> u64 {
@@ -364,8 +368,9 @@ impl Sums {
     }
 
     fn to_load(self) -> Load {
-        let [streams, groups, memory_bytes, file_bytes] = [self.streams, self.groups, self.memory_bytes, self.file_bytes]
-            .map(|sum| u64::try_from(sum.max(0)).unwrap_or(u64::MAX));
+        let [streams, groups, memory_bytes, file_bytes] =
+            [self.streams, self.groups, self.memory_bytes, self.file_bytes]
+                .map(|sum| u64::try_from(sum.max(0)).unwrap_or(u64::MAX));
         Load { streams, groups, memory_bytes, file_bytes }
     }
 }

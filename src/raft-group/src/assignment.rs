@@ -125,7 +125,8 @@ impl Assignment {
     }
 
     /// Whether this is the evidence on which `server` deletes its replica.
-    pub(crate) fn releases(&self, server: ServerId) -> bool {
+    #[must_use]
+    pub fn releases(&self, server: ServerId) -> bool {
         !self.wants(server)
             && self.placed_membership().is_some_and(|placed| {
                 placed.version == self.version && placed.members.iter().all(|member| member.server != server)

@@ -27,7 +27,8 @@ impl Judges {
         let mut old = std::mem::take(&mut self.0);
         for record in records {
             let judge = old.remove(&record.id).filter(|judge| *judge.arbiter.assignment() == record.assignment);
-            let new = || Judge { arbiter: Arbiter::new(record.assignment.clone(), now, &mut draft.rng), missing: vec![] };
+            let new =
+                || Judge { arbiter: Arbiter::new(record.assignment.clone(), now, &mut draft.rng), missing: vec![] };
             self.0.insert(record.id, judge.unwrap_or_else(new));
         }
     }

@@ -84,7 +84,8 @@ impl Leader {
         if self.replies.open() >= REQUESTS_MAX {
             return self.effects.push_back(Effect::Respond(id, Err(ErrorCode::ClusterNotAvail.error())));
         }
-        let (decided, table, changes) = self.draft.try_out(context, account_of(request), |it, all| plan(it, all, request));
+        let (decided, table, changes) =
+            self.draft.try_out(context, account_of(request), |it, all| plan(it, all, request));
         let decided = decided.and_then(|decided| self.draft.adopt(table, &changes).map(|()| decided));
         // An error also waits, because it may rest on a change that is not committed.
         let (revision, now) = (self.draft.table.revision(), context.turn.now.mono);
@@ -222,10 +223,18 @@ impl Leader {
 
 /// Returns the account whose subjects a request is checked against.
 fn account_of(request: &Request) -> Option<&str> {
-    if let Request::Create(it) | Request::Update(it) | Request::Restore(it) = request { Some(&it.account) } else { None }
+    if let Request::Create(it) | Request::Update(it) | Request::Restore(it) = request {
+        Some(&it.account)
+    } else {
+        None
+    }
 }
 
-fn plan(planner: &mut Planner<'_>, subjects: &Sublist<u64>, request: &Request) -> Result<(Done, Vec<Transfer>), ApiError> {
+fn plan(
+    planner: &mut Planner<'_>,
+    subjects: &Sublist<u64>,
+    request: &Request,
+) -> Result<(Done, Vec<Transfer>), ApiError> {
     let done = match request {
         Request::Create(request) => planner.create(request, subjects)?,
         Request::Update(request) => planner.update(request, subjects)?,

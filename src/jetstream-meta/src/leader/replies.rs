@@ -56,8 +56,16 @@ impl Replies {
         self.spread.entry(revision).or_default().push(effect);
     }
 
-    pub(super) fn when_serving(&mut self, request: RequestId, record: &StreamRecord, done: Done, revision: u64, now: Moment) {
-        let waiter = Waiter { request, config_version: record.config_version, revision, deadline: now + SERVING_MAX, done };
+    pub(super) fn when_serving(
+        &mut self,
+        request: RequestId,
+        record: &StreamRecord,
+        done: Done,
+        revision: u64,
+        now: Moment,
+    ) {
+        let waiter =
+            Waiter { request, config_version: record.config_version, revision, deadline: now + SERVING_MAX, done };
         self.open += 1;
         self.waiting.entry(record.id).or_default().push(waiter);
     }

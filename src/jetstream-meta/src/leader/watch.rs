@@ -106,7 +106,8 @@ impl Watch {
                 let founder = record.assignment.founder;
                 match record.phase {
                     Phase::Restoring => {
-                        let has_restarted = context.peers.hello(founder.server).is_some_and(|it| it.boot != founder.boot);
+                        let has_restarted =
+                            context.peers.hello(founder.server).is_some_and(|it| it.boot != founder.boot);
                         if has_restarted || silent.contains(&founder.server) || table.server(founder.server).is_none() {
                             tracing::warn!("JetStream cluster abandons the restore of stream {}", label(record));
                             planner.drop_stream(record);

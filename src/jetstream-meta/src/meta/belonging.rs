@@ -111,10 +111,9 @@ impl Belonging {
         let rescued = self.head.as_ref().and_then(|own| current().find(|it| it.former.contains(&own.cluster)));
         let chosen = rescued.or_else(|| match &self.head {
             None => best(),
-            Some(own) if self.has_table => {
-                best().filter(|it| is_provisional && it.id != own.cluster && (!it.is_provisional || it.id < own.cluster))
-                    .filter(|it| !own.former.contains(&it.id))
-            }
+            Some(own) if self.has_table => best()
+                .filter(|it| is_provisional && it.id != own.cluster && (!it.is_provisional || it.id < own.cluster))
+                .filter(|it| !own.former.contains(&it.id)),
             Some(own) if has_streams || offered().any(|it| it.id == own.cluster) => None,
             Some(_) => best(),
         });
@@ -128,7 +127,9 @@ impl Belonging {
 
     /// Returns the connected servers that have a table, with its cluster.
     pub(super) fn tables(&self) -> impl Iterator<Item = (ServerId, &Affiliation)> {
-        self.peers.iter().filter_map(|(server, hello)| Some((server, hello.cluster.as_ref().filter(|it| it.has_table)?)))
+        self.peers
+            .iter()
+            .filter_map(|(server, hello)| Some((server, hello.cluster.as_ref().filter(|it| it.has_table)?)))
     }
 
     /// Returns whether this server begins the cluster now. Until then, it adds its questions to `notes`.
@@ -147,7 +148,8 @@ impl Belonging {
         let is_new = self.round.take_if(|round| now >= round.end).is_some() || self.round.is_none();
         let new = || Round { number: rng.next_u64(), end: now + ROUND, agreed: BTreeSet::from([own]) };
         let round = self.round.get_or_insert_with(new);
-        let others: Vec<_> = self.peers.iter().map(|(server, _)| server).filter(|it| !round.agreed.contains(it)).collect();
+        let others: Vec<_> =
+            self.peers.iter().map(|(server, _)| server).filter(|it| !round.agreed.contains(it)).collect();
         if is_new || repeats {
             notes.extend(others.iter().map(|server| (*server, Note::MayBegin { round: round.number })));
         }

@@ -31,12 +31,14 @@ pub(super) fn first_table(old: &Table, head: Head, peers: &Peers, turn: MetaTurn
     let mut present: Vec<_> = peers.iter().filter(|(id, _)| turn.is_live(*id) && !old.has_removed(*id)).collect();
     present.sort_by_key(|(id, hello)| (*id != turn.own(), hello.info.name.as_str()));
     // The first server of each cluster comes before the second of any.
-    let place = |at: usize| present[..at].iter().filter(|(_, it)| it.info.cluster == present[at].1.info.cluster).count();
+    let place =
+        |at: usize| present[..at].iter().filter(|(_, it)| it.info.cluster == present[at].1.info.cluster).count();
     let mut order: Vec<_> = (0..present.len()).collect();
     order.sort_by_key(|at| place(*at));
     let mut voters = 0;
     for (id, hello) in order.into_iter().map(|at| present[at]) {
-        let is_name_taken = table.servers().any(|it| it.id != id && it.info.name == hello.info.name && turn.is_live(it.id));
+        let is_name_taken =
+            table.servers().any(|it| it.id != id && it.info.name == hello.info.name && turn.is_live(it.id));
         if id == turn.own() || !is_name_taken {
             voters += 1;
             let (info, level, is_voter) = (hello.info.clone(), hello.level, voters <= VOTERS_MAX);

@@ -15,8 +15,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Rng};
 use raft_group::{
-    HostEffect, HostInput, Lane, LogPoint, Mark, Member, Message, Output, Participant, Refusal, Report, Retention, Role,
-    ServerChange, ServerId, Settings, Soundness, StoredLog, StreamId,
+    HostEffect, HostInput, Lane, LogPoint, Mark, Member, Message, Output, Participant, Refusal, Report, Retention,
+    Role, ServerChange, ServerId, Settings, Soundness, StoredLog, StreamId,
 };
 
 use self::belonging::Belonging;
@@ -236,7 +236,10 @@ impl Meta {
     pub fn next_deadline(&self) -> Option<Moment> {
         let participant = self.replica.participant.as_ref()?.next_deadline();
         let leader = self.leader.as_ref().map(Leader::next_deadline);
-        [participant, leader, self.outbox.next_deadline(), self.seal_due, Some(self.tick_due)].into_iter().flatten().min()
+        [participant, leader, self.outbox.next_deadline(), self.seal_due, Some(self.tick_due)]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Returns the next effect of the inputs and of the time.
@@ -253,7 +256,9 @@ impl Meta {
                     self.leave(Standing::Failed(error.to_string()));
                 }
             } else if !self.own_notes.is_empty() {
-                std::mem::take(&mut self.own_notes).into_iter().for_each(|note| self.handle_note(turn, turn.own(), note));
+                std::mem::take(&mut self.own_notes)
+                    .into_iter()
+                    .for_each(|note| self.handle_note(turn, turn.own(), note));
             } else if was_reviewed {
                 return None;
             } else {
@@ -292,8 +297,11 @@ impl Meta {
                     self.dismiss_removed();
                 }
             }
-            Note::MayBegin { round } if self.belonging.agree(from, turn) => self.send(from, Note::Agreed { round }),
-            Note::MayBegin { .. } => {}
+            Note::MayBegin { round } => {
+                if self.belonging.agree(from, turn) {
+                    self.send(from, Note::Agreed { round });
+                }
+            }
             Note::Agreed { round } => self.belonging.handle_agreed(from, round),
             _ if is_foreign => {}
             Note::Rescue(cluster) => self.rescue(turn, cluster),
@@ -321,7 +329,8 @@ impl Meta {
                 let is_shown = self.shown.revision == Some(self.replica.table.revision());
                 let is_settled = |offer: &Offer| error.is_some() || (is_shown && record(offer).is_some());
                 if let Some(offer) = self.outbox.take_offer(request, is_settled) {
-                    let done = Done { streams: record(&offer).into_iter().collect(), is_changed: true, ..Done::default() };
+                    let done =
+                        Done { streams: record(&offer).into_iter().collect(), is_changed: true, ..Done::default() };
                     self.outputs.push_back(MetaOutput::Response(request, error.map_or(Ok(done), Err)));
                 }
             }
@@ -383,7 +392,8 @@ impl Meta {
                 None
             }
             Output::InstallMark(mark) => {
-                let table = self.transfers.take_fetched(&mark).expect("the group installs only the mark that it was given");
+                let table =
+                    self.transfers.take_fetched(&mark).expect("the group installs only the mark that it was given");
                 self.replica.install(mark, table)?;
                 self.belonging.has_table = true;
                 None
@@ -424,7 +434,8 @@ impl Meta {
         if is_tick {
             self.dismiss_removed();
         }
-        self.outputs.extend(self.replica.start_mark(self.settings.tuning.mark_bytes, is_tick).map(MetaOutput::WriteMark));
+        self.outputs
+            .extend(self.replica.start_mark(self.settings.tuning.mark_bytes, is_tick).map(MetaOutput::WriteMark));
         self.review_belonging(turn, raft_leader.is_some(), is_tick);
     }
 
@@ -455,13 +466,17 @@ impl Meta {
 
     /// Whether this server leads and takes requests. A new cluster takes none before a majority of its servers vote.
     fn is_accepting(&self, turn: MetaTurn<'_>) -> bool {
-        let (Some(group), Some(_), table) = (self.replica.group(), &self.leader, &self.replica.table) else { return false };
+        let (Some(group), Some(_), table) = (self.replica.group(), &self.leader, &self.replica.table) else {
+            return false;
+        };
         let votes = |server| group.membership().members.iter().any(|it| it.server == server && it.role == Role::Voter);
         let voters = || table.servers().filter(|server| server.is_voter);
         let is_established = self.shown.leader == Some(turn.own())
             || table.stream_count() > 0
             || voters().filter(|server| votes(server.id)).count() * 2 > voters().count();
-        is_established && self.shown.is_current && matches!(group.check_accepting(turn.raft()), Ok(()) | Err(Refusal::Busy))
+        is_established
+            && self.shown.is_current
+            && matches!(group.check_accepting(turn.raft()), Ok(()) | Err(Refusal::Busy))
     }
 
     fn review_transfers(&mut self, turn: MetaTurn<'_>) {
@@ -484,7 +499,8 @@ impl Meta {
         leader.review(context, || self.replica.settled_members());
         let effects = leader.take_effects(context, self.replica.table.revision());
         if let Some(group) = self.replica.group_mut() {
-            leader.propose(|entry| group.propose(entry).is_ok());
+            // Every server acts on a change, so none should wait for the next entry to learn of the commit.
+            leader.propose(|entry| group.propose(entry).inspect(|_| group.hasten_commit()).is_ok());
             if self.seal_due.take_if(|due| turn.now.mono >= *due).is_some() && group.entries_in_flight() == 0 {
                 // After a refusal, the next leader does it.
                 let _ = group.propose(Bytes::new());
@@ -525,7 +541,9 @@ impl Meta {
             tracing::info!("JetStream cluster begins on this server");
             self.begin(turn, Vec::new());
         }
-        if std::mem::replace(&mut self.shown.cluster, self.belonging.head.as_ref().map(|it| it.cluster)) != self.cluster_id() {
+        if std::mem::replace(&mut self.shown.cluster, self.belonging.head.as_ref().map(|it| it.cluster))
+            != self.cluster_id()
+        {
             self.shown.revision = None;
             self.outputs.push_back(MetaOutput::Cluster(self.cluster_id()));
         }
@@ -536,7 +554,8 @@ impl Meta {
     /// Tells connected servers that they were removed, since the log no longer reaches them.
     fn dismiss_removed(&mut self) {
         let table = &self.replica.table;
-        let removed: Vec<_> = self.belonging.peers.iter().map(|(it, _)| it).filter(|it| table.has_removed(*it)).collect();
+        let removed: Vec<_> =
+            self.belonging.peers.iter().map(|(it, _)| it).filter(|it| table.has_removed(*it)).collect();
         let cluster = table.head.cluster;
         removed.into_iter().for_each(|server| self.send(server, Note::Removed(cluster)));
     }

@@ -61,7 +61,11 @@ impl Outbox {
     }
 
     /// Removes an offer if it `is_settled`, and returns it.
-    pub(super) fn take_offer(&mut self, request: RequestId, is_settled: impl FnOnce(&Offer) -> bool) -> Option<Arc<Offer>> {
+    pub(super) fn take_offer(
+        &mut self,
+        request: RequestId,
+        is_settled: impl FnOnce(&Offer) -> bool,
+    ) -> Option<Arc<Offer>> {
         is_settled(self.offers.get(&request)?).then(|| self.offers.remove(&request))?
     }
 

@@ -63,7 +63,8 @@ impl Replica {
             None => (None, Table::default(), 0),
         };
         let own = Founder { server: soundness.server(), boot: soundness.boot() };
-        let entries = logs.iter().filter(|log| log.state.identity.group == table.head.group).flat_map(|log| &log.entries);
+        let entries =
+            logs.iter().filter(|log| log.state.identity.group == table.head.group).flat_map(|log| &log.entries);
         let changes = entries.filter(|entry| matches!(&entry.payload, Payload::Data(data) if !data.is_empty()));
         let floor = changes.map(|entry| entry.point).max().unwrap_or_default();
         let assignment = Arc::new(Assignment::new(StreamId::META, table.head.group, NO_FOUNDER, vec![own.server]));
@@ -197,7 +198,9 @@ impl Replica {
         let is_wanted = std::mem::take(&mut self.marks.is_wanted);
         let bytes = result?;
         let is_latest = |durable: &Mark| durable.group == mark.group && durable.point.index <= mark.point.index;
-        if let Some(participant) = self.participant.as_mut().filter(|_| self.marks.durable.as_ref().is_some_and(is_latest)) {
+        if let Some(participant) =
+            self.participant.as_mut().filter(|_| self.marks.durable.as_ref().is_some_and(is_latest))
+        {
             self.marks.files.accept_staged()?;
             participant.handle_mark_durable(&mark, if is_wanted { Retention::Nothing } else { Retention::ForMembers });
             (self.marks.durable, self.marks.bytes) = (Some(mark), bytes);
@@ -207,7 +210,8 @@ impl Replica {
 
     /// Writes a mark now, unless the last one is up to date.
     pub(super) fn write_mark(&mut self) -> Result<(), Error> {
-        if let Some(mark) = self.group().and_then(RaftGroup::mark).filter(|it| self.marks.durable.as_ref() != Some(it)) {
+        if let Some(mark) = self.group().and_then(RaftGroup::mark).filter(|it| self.marks.durable.as_ref() != Some(it))
+        {
             self.marks.files.write(&mark, &self.table)?;
             self.marks.durable = Some(mark);
         }

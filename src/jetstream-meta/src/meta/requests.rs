@@ -26,7 +26,11 @@ impl Meta {
         } else if let Some(result) = self.handle_own(turn, &request, false) {
             result
         } else if let Some(leader) = self.leader.as_mut().filter(|_| self.shown.leader == Some(turn.own())) {
-            return leader.submit(Context { settings: &self.settings, peers: &self.belonging.peers, turn }, id, &request);
+            return leader.submit(
+                Context { settings: &self.settings, peers: &self.belonging.peers, turn },
+                id,
+                &request,
+            );
         } else {
             Err(unavailable())
         };
@@ -121,7 +125,9 @@ impl Meta {
         let refuse = |reason| ErrorCode::ClusterRescue.because(reason);
         let cluster = self.belonging.head.as_ref().map(|head| head.cluster);
         let mut candidates: Vec<(LogPoint, ServerId)> = Vec::new();
-        for (server, _) in self.belonging.tables().filter(|(server, it)| Some(it.id) == cluster && turn.is_live(*server)) {
+        for (server, _) in
+            self.belonging.tables().filter(|(server, it)| Some(it.id) == cluster && turn.is_live(*server))
+        {
             let end = self.belonging.peers.hello(server).and_then(|hello| hello.end);
             candidates.push((end.ok_or_else(|| refuse("the meta group has a leader"))?, server));
         }
@@ -129,10 +135,12 @@ impl Meta {
             return Err(refuse("no connected server has the cluster's metadata"));
         };
         let name = |server| self.belonging.peers.hello(server).map(|hello| hello.info.name.clone());
-        let present: Vec<_> = self.belonging.peers.iter().filter_map(|(it, _)| name(it).filter(|_| turn.is_live(it))).collect();
+        let present: Vec<_> =
+            self.belonging.peers.iter().filter_map(|(it, _)| name(it).filter(|_| turn.is_live(it))).collect();
         let names = self.replica.table.servers().map(|server| server.info.name.clone());
         let missing: Vec<_> = names.filter(|name| !present.contains(name)).collect();
-        let notes = vec![format!("the meta group begins again from the metadata on {}", name(founder).unwrap_or_default())];
+        let notes =
+            vec![format!("the meta group begins again from the metadata on {}", name(founder).unwrap_or_default())];
         let risks = vec![
             "the latest changes to streams are undone if only lost servers stored them; the files of streams that are \
              then unknown are kept as orphans"
@@ -141,7 +149,12 @@ impl Meta {
         if !is_dry {
             self.send(founder, Note::Rescue(cluster));
         }
-        Ok(Done { responder: Some(founder), is_changed: true, plan: Plan { missing, notes, risks, steps: vec![] }, streams: vec![] })
+        Ok(Done {
+            responder: Some(founder),
+            is_changed: true,
+            plan: Plan { missing, notes, risks, steps: vec![] },
+            streams: vec![],
+        })
     }
 }
 

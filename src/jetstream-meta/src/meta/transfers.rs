@@ -54,7 +54,8 @@ impl Transfers {
     pub(super) fn start(&mut self, to: Member, transfer: u64, (mark, table): (Mark, Table), piece_bytes: usize) {
         self.abandon(|server| server == to.server);
         let (position, entry, due) = (Some(Position::Start), Bytes::new(), Moment::default());
-        let mut outgoing = Outgoing { peer: to.peer, transfer, mark, table, position, number: 0, entry, attempts: 0, due };
+        let mut outgoing =
+            Outgoing { peer: to.peer, transfer, mark, table, position, number: 0, entry, attempts: 0, due };
         outgoing.next_piece(piece_bytes);
         self.outgoing.insert(to.server, outgoing);
     }
@@ -89,7 +90,10 @@ impl Transfers {
         for (server, it) in self.outgoing.iter_mut().filter(|(_, it)| now >= it.due) {
             (it.attempts, it.due) = (it.attempts + 1, now + PATIENCE);
             let mark = it.position.is_none().then(|| it.mark.clone());
-            notes.push((*server, Note::Piece { transfer: it.transfer, number: it.number, entry: it.entry.clone(), mark }));
+            notes.push((
+                *server,
+                Note::Piece { transfer: it.transfer, number: it.number, entry: it.entry.clone(), mark },
+            ));
         }
         notes
     }
@@ -99,7 +103,13 @@ impl Transfers {
     }
 
     /// Takes a piece, and returns whether this server has it.
-    pub(super) fn handle_piece(&mut self, transfer: u64, number: u64, entry: &[u8], mark: Option<Mark>) -> Decoded<bool> {
+    pub(super) fn handle_piece(
+        &mut self,
+        transfer: u64,
+        number: u64,
+        entry: &[u8],
+        mark: Option<Mark>,
+    ) -> Decoded<bool> {
         if number == 1 && self.incoming.as_ref().is_none_or(|incoming| incoming.transfer != transfer) {
             self.incoming = Some(Incoming { transfer, pieces: 0, table: Table::default() });
         }

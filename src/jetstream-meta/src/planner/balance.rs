@@ -46,7 +46,8 @@ impl Planner<'_> {
         let candidates = |record: &StreamRecord| -> Vec<ServerId> {
             record.assignment.voters.iter().copied().filter(|server| able.contains(server)).collect()
         };
-        for record in table.streams().filter(|it| !it.is_solo && account.is_none_or(|account| *it.account == *account)) {
+        for record in table.streams().filter(|it| !it.is_solo && account.is_none_or(|account| *it.account == *account))
+        {
             let Some(leader) = self.leader_of(record).filter(|_| record.assignment.is_complete()) else { continue };
             let candidates = candidates(record);
             for server in &candidates {
@@ -57,7 +58,8 @@ impl Planner<'_> {
             groups.push((record, leader));
         }
         let is_overloaded = |count: &Count| is_requested || count.surplus > SURPLUS_MIN.max(count.share / 5);
-        let givers: Vec<_> = counts.iter().filter(|(_, count)| is_overloaded(count)).map(|(server, _)| *server).collect();
+        let givers: Vec<_> =
+            counts.iter().filter(|(_, count)| is_overloaded(count)).map(|(server, _)| *server).collect();
         let mut transfers = Vec::new();
         for (record, from) in groups.into_iter().filter(|(record, from)| givers.contains(from) && may_move(record.id)) {
             let surplus = |server: &ServerId| counts.get(server).map_or(0, |count| count.surplus);

@@ -41,7 +41,13 @@ impl Planner<'_> {
     }
 
     /// `STREAM.PEER.REMOVE` and, unless `evicts`, `STREAM.PEER.EVACUATE`.
-    pub(crate) fn remove_peer(&mut self, account: &str, name: &str, peer: &str, evicts: bool) -> Result<Done, ApiError> {
+    pub(crate) fn remove_peer(
+        &mut self,
+        account: &str,
+        name: &str,
+        peer: &str,
+        evicts: bool,
+    ) -> Result<Done, ApiError> {
         if peer.is_empty() {
             return Err(ErrorCode::BadRequest.error());
         }
@@ -60,7 +66,12 @@ impl Planner<'_> {
     }
 
     /// `ACCOUNT.STREAM.MOVE`: replaces one server or, if its cluster has no other, moves to another cluster.
-    pub(crate) fn move_stream(&mut self, account: &str, name: &str, request: &StreamMoveRequest) -> Result<Done, ApiError> {
+    pub(crate) fn move_stream(
+        &mut self,
+        account: &str,
+        name: &str,
+        request: &StreamMoveRequest,
+    ) -> Result<Done, ApiError> {
         let old = self.find(account, name)?;
         let mut kept = old.assignment.voters.clone();
         let at = if request.server.is_empty() {
@@ -68,7 +79,8 @@ impl Planner<'_> {
         } else {
             let fits = |wanted: &str, its: &str| wanted.is_empty() || wanted == its;
             let server = self.table.server_named(&request.server);
-            let server = server.filter(|it| fits(&request.cluster, &it.info.cluster) && fits(&request.domain, &it.info.domain));
+            let server =
+                server.filter(|it| fits(&request.cluster, &it.info.cluster) && fits(&request.domain, &it.info.domain));
             let server = server.ok_or_else(|| ErrorCode::ClusterServerNotMember.error())?.id;
             kept.iter().position(|it| *it == server).ok_or_else(|| ErrorCode::ClusterPeerNotMember.error())?
         };
@@ -118,7 +130,9 @@ impl Planner<'_> {
             return Err(ErrorCode::ClusterRescue.because("the stream has a leader"));
         }
         if missing.is_empty() {
-            return Err(ErrorCode::ClusterRescue.because("all servers of the stream are connected; it recovers by itself"));
+            return Err(
+                ErrorCode::ClusterRescue.because("all servers of the stream are connected; it recovers by itself")
+            );
         }
         self.plan.missing = self.names(&missing);
         let record = self.give_up(&old, &missing)?;
@@ -142,7 +156,9 @@ impl Planner<'_> {
         self.add_step(old, &assignment.holders, &voters, shortage(old, &voters));
         let (mut record, names) = (old.clone(), self.names(lost).join(", "));
         if left.is_empty() {
-            self.plan.risks.push(format!("stream {} has no replica but on {names}, and begins again empty", label(old)));
+            self.plan
+                .risks
+                .push(format!("stream {} has no replica but on {names}, and begins again empty", label(old)));
             let founder = self.choose_founder(&voters).expect("placement has found a majority online");
             // It is another stream, so that the files on a server that does return are kept as orphans.
             self.change(Change::Forget(old.id));
@@ -151,7 +167,9 @@ impl Planner<'_> {
         }
         let placed = assignment.placed.as_ref().map(|placed| &placed.membership);
         if placed.is_some_and(|placed| !placed.has_quorum(|member| !lost.contains(&member.server))) {
-            self.plan.risks.push(format!("stream {} loses the latest messages if only {names} stored them", label(old)));
+            self.plan
+                .risks
+                .push(format!("stream {} loses the latest messages if only {names} stored them", label(old)));
         }
         let assignment = Arc::make_mut(&mut record.assignment);
         assignment.reassign(voters, Vec::new());
@@ -224,7 +242,9 @@ impl Planner<'_> {
 
     /// Chooses as many of the wanted servers as there are; `None` if none can be added to the kept ones.
     fn select_most(&mut self, wanted: Wanted<'_>, cluster: &str) -> Option<Vec<ServerId>> {
-        (wanted.kept.len() + 1..=wanted.count).rev().find_map(|count| self.select(Wanted { count, ..wanted }, cluster).ok())
+        (wanted.kept.len() + 1..=wanted.count)
+            .rev()
+            .find_map(|count| self.select(Wanted { count, ..wanted }, cluster).ok())
     }
 }
 

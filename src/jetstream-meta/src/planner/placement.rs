@@ -97,7 +97,8 @@ impl Planner<'_> {
             None => [first.to_owned()].into_iter().chain(self.clusters_beside(first)).collect(),
         };
         let mut reasons = Reasons::default();
-        let found = clusters.iter().find_map(|it| Some((it.as_str().into(), self.try_select(wanted, it, &mut reasons)?)));
+        let found =
+            clusters.iter().find_map(|it| Some((it.as_str().into(), self.try_select(wanted, it, &mut reasons)?)));
         found.ok_or(reasons)
     }
 
@@ -170,7 +171,9 @@ impl Planner<'_> {
     pub(super) fn room(&self, server: &ServerRecord, storage: StorageType) -> u64 {
         let (load, used) = (self.table.load(server.id), self.context.turn.observations.figures(server.id));
         match storage {
-            StorageType::Memory => server.info.memory_bytes_max.saturating_sub(load.memory_bytes.max(used.memory_bytes)),
+            StorageType::Memory => {
+                server.info.memory_bytes_max.saturating_sub(load.memory_bytes.max(used.memory_bytes))
+            }
             StorageType::File => server.info.file_bytes_max.saturating_sub(load.file_bytes.max(used.file_bytes)),
         }
     }

@@ -30,7 +30,8 @@ impl Planner<'_> {
             return Err(format!("another server has the name {name}"));
         }
         let known = self.table.server(id);
-        let (is_voter, is_leaving) = known.or(namesake.as_ref()).map_or((false, false), |it| (it.is_voter, it.is_leaving));
+        let (is_voter, is_leaving) =
+            known.or(namesake.as_ref()).map_or((false, false), |it| (it.is_voter, it.is_leaving));
         let record = ServerRecord { id, info: hello.info.clone(), level: hello.level, is_voter, is_leaving };
         if known != Some(&record) {
             self.change(Change::PutServer(record));
@@ -51,7 +52,8 @@ impl Planner<'_> {
             let voters: Vec<_> = self.table.servers().filter(|server| server.is_voter).collect();
             let learners = self.table.servers().filter(|it| !it.is_voter && !it.is_leaving && self.is_live(it.id));
             // The voters of a supercluster are spread over its clusters.
-            let neighbours = |it: &&ServerRecord| voters.iter().filter(|voter| voter.info.cluster == it.info.cluster).count();
+            let neighbours =
+                |it: &&ServerRecord| voters.iter().filter(|voter| voter.info.cluster == it.info.cluster).count();
             let Some(learner) = learners.min_by_key(neighbours).cloned() else { break };
             if voters.len() >= VOTERS_MAX {
                 let Some(&voter) = voters.iter().find(|voter| lost.contains(&voter.id)) else { break };
@@ -95,7 +97,9 @@ impl Planner<'_> {
             return Err(ErrorCode::ClusterNoPeers.because(format_args!("the meta group has no quorum without {name}")));
         }
         self.change(Change::PutServer(ServerRecord { is_voter: false, is_leaving: true, ..server }));
-        self.plan.notes.push(format!("server {name} leaves the cluster and switches JetStream off; it keeps its files"));
+        self.plan
+            .notes
+            .push(format!("server {name} leaves the cluster and switches JetStream off; it keeps its files"));
         let mut moved = Vec::new();
         for old in self.streams_on(id) {
             let stuck = |error: ApiError| {
@@ -122,7 +126,11 @@ impl Planner<'_> {
 
     fn find_server(&self, request: &ServerRemoveRequest) -> Result<&ServerRecord, ApiError> {
         let is_named = |server: &&ServerRecord| {
-            if request.peer_id.is_empty() { server.info.name == request.peer } else { server.peer_id() == request.peer_id }
+            if request.peer_id.is_empty() {
+                server.info.name == request.peer
+            } else {
+                server.peer_id() == request.peer_id
+            }
         };
         self.table.servers().find(is_named).ok_or_else(|| ErrorCode::ClusterServerNotMember.error())
     }

@@ -111,7 +111,12 @@ impl Planner<'_> {
     }
 
     /// Decides whether a stream that `server` brings along can be entered. Returns true if it has been already.
-    pub(crate) fn check_offer(&self, server: ServerId, offer: &Offer, subjects: &Sublist<u64>) -> Result<bool, ApiError> {
+    pub(crate) fn check_offer(
+        &self,
+        server: ServerId,
+        offer: &Offer,
+        subjects: &Sublist<u64>,
+    ) -> Result<bool, ApiError> {
         let (account, config) = (offer.account.as_str(), &offer.config);
         match self.table.find(account, &config.name) {
             Some(record) if record.created == offer.created && record.involves(server) => Ok(true),
@@ -136,7 +141,11 @@ impl Planner<'_> {
         }
         let cluster = self.table.server(founder.server).map_or("", |server| &server.info.cluster).into();
         let record = self.new_record(&offer.account, offer.config.clone(), cluster, founder, voters);
-        tracing::info!("JetStream cluster adopts stream {} from {}", label(&record), self.table.name_of(founder.server));
+        tracing::info!(
+            "JetStream cluster adopts stream {} from {}",
+            label(&record),
+            self.table.name_of(founder.server)
+        );
         self.put(started(StreamRecord { created: offer.created, ..record }, false));
     }
 
@@ -148,7 +157,9 @@ impl Planner<'_> {
     /// Enters the members of a group. A stream that is down to its one desired replica continues without the group.
     pub(crate) fn note_placed(&mut self, record: &StreamRecord, placed: Placed) {
         let mut record = record.clone();
-        if record.is_solo || record.phase == Phase::Restoring || !Arc::make_mut(&mut record.assignment).apply_placed(placed)
+        if record.is_solo
+            || record.phase == Phase::Restoring
+            || !Arc::make_mut(&mut record.assignment).apply_placed(placed)
         {
             return;
         }
