@@ -11,6 +11,7 @@
 //! | `leader/` | the leader's state for one term: proposals, responses that wait, arbiters |
 //! | `planner/` | decisions, as changes to a copy of the table: streams, placement, moves, servers, leaders |
 //! | [`admission`] | which streams an account may have; a single server calls it too |
+//! | `stored_stream.rs` | what a server does with the files that it finds: follow, delete, offer, or keep as an orphan |
 //! | `change.rs`, `note.rs`, `mark.rs` | the bytes of entries, of messages between servers, and of the mark |
 //!
 //! **Invariants:** the crate has no clock, thread or socket, and reaches its one file through `disk`. A server is never
@@ -30,6 +31,7 @@ mod planner;
 mod record;
 mod request;
 mod settings;
+mod stored_stream;
 mod table;
 
 pub use admission::{AccountPolicy, Totals};
@@ -40,4 +42,5 @@ pub use output::{MetaOutput, MetaStatus, Standing};
 pub use record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord};
 pub use request::{Done, Offer, Request, RequestId, StreamReport, StreamRequest};
 pub use settings::{MetaSettings, MetaTurn, Observations, Routes, ServerFigures, Tuning};
+pub use stored_stream::{StoredStream, Verdict};
 pub use table::{Load, Table};

@@ -77,7 +77,8 @@ impl StoredStream {
     #[must_use]
     pub fn judge(&self, table: &Table, server: ServerId, has_taken_part: bool) -> Verdict {
         let record = table.find(&self.account, &self.name);
-        let is_needed = record.is_some_and(|record| record.assignment.holders.contains(&server) && !record.releases(server));
+        let is_needed =
+            record.is_some_and(|record| record.assignment.holders.contains(&server) && !record.releases(server));
         let created = match &self.meta {
             Ok((_, created)) => *created,
             // The other replicas have what these files had. A stream with one replica has nothing else.

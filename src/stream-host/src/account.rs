@@ -124,8 +124,14 @@ impl JsAccount {
     /// The limits of streams with this number of replicas, if the account has tiers. A missing tier allows nothing.
     pub(super) fn tier_limits(&self, replicas: i64) -> Option<AccountLimits> {
         let tiers = self.has_tiers.load(Ordering::Relaxed).then(|| self.tiers.lock())?;
-        let found = tiers.iter().find(|(name, _)| name.strip_prefix('R').and_then(|count| count.parse().ok()) == Some(replicas));
-        Some(found.map_or(AccountLimits { max_memory: 0, max_storage: 0, ..AccountLimits::UNLIMITED }, |(_, limits)| *limits))
+        let found = tiers
+            .iter()
+            .find(|(name, _)| name.strip_prefix('R').and_then(|count| count.parse().ok()) == Some(replicas));
+        Some(
+            found.map_or(AccountLimits { max_memory: 0, max_storage: 0, ..AccountLimits::UNLIMITED }, |(_, limits)| {
+                *limits
+            }),
+        )
     }
 
     /// Takes over other limits.

@@ -38,18 +38,7 @@ impl Environment for StreamOwner {
     }
 
     fn check_room(&self, storage: StorageType, bytes: u64) -> Result<(), ApiError> {
-        let (account, replicas) = (self.account(), self.usage().replicas());
-        let (room, tier) = (account.context().settings().room, account.tier_limits(replicas));
-        let limits = tier.unwrap_or_else(|| *account.limits());
-        let checked = account.usage().check_room((storage, bytes, replicas), room, &limits, tier.is_some());
-        if let Err(error) = &checked
-            && account.may_tell_full()
-        {
-            let whose = if error.is(ErrorCode::InsufficientResources) { "server" } else { "account" };
-            let kind = if storage == StorageType::Memory { "memory" } else { "storage" };
-            tracing::warn!("JetStream {kind} limits of the {whose} are reached: '{}' can't store more", account.name());
-        }
-        checked
+        self.account().check_room(storage, bytes, self.usage().replicas())
     }
 
     fn publish_limits(&self) -> PublishLimits {
@@ -58,13 +47,33 @@ impl Environment for StreamOwner {
 
     fn open_batch(&self, kind: BatchKind) -> bool {
         let max = self.account().context().queues.batches_max;
-        let taken =
-            count(self.account(), kind).fetch_update(Ordering::AcqRel, Ordering::Relaxed, |now| (now < max).then_some(now + 1));
+        let taken = count(self.account(), kind)
+            .fetch_update(Ordering::AcqRel, Ordering::Relaxed, |now| (now < max).then_some(now + 1));
         taken.is_ok()
     }
 
     fn close_batch(&self, kind: BatchKind) {
         let _ = count(self.account(), kind).fetch_update(Ordering::AcqRel, Ordering::Relaxed, |now| now.checked_sub(1));
+    }
+}
+
+impl JsAccount {
+    /// Whether server and account have room for `bytes` more in a stream with this number of replicas.
+    ///
+    /// # Errors
+    /// 10023 if the server is full, 10002 if the account is.
+    pub(crate) fn check_room(&self, storage: StorageType, bytes: u64, replicas: i64) -> Result<(), ApiError> {
+        let (room, tier) = (self.context().settings().room, self.tier_limits(replicas));
+        let limits = tier.unwrap_or_else(|| *self.limits());
+        let checked = self.usage().check_room((storage, bytes, replicas), room, &limits, tier.is_some());
+        if let Err(error) = &checked
+            && self.may_tell_full()
+        {
+            let whose = if error.is(ErrorCode::InsufficientResources) { "server" } else { "account" };
+            let kind = if storage == StorageType::Memory { "memory" } else { "storage" };
+            tracing::warn!("JetStream {kind} limits of the {whose} are reached: '{}' can't store more", self.name());
+        }
+        checked
     }
 }
 

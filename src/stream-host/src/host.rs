@@ -230,7 +230,12 @@ impl JetStream {
     ///
     /// # Errors
     /// The settings contradict each other, another server has the stores, or no threads are to be had.
-    pub(crate) fn open(options: &Options, published: &Arc<Published>, clock: &Clock, load_account: AccountLoader) -> Result<Self, JetStreamError> {
+    pub(crate) fn open(
+        options: &Options,
+        published: &Arc<Published>,
+        clock: &Clock,
+        load_account: AccountLoader,
+    ) -> Result<Self, JetStreamError> {
         tracing::info!("Starting JetStream");
         let settings = Settings::new(options);
         crate::banner::tell(&settings);
@@ -492,7 +497,11 @@ fn take_hold(settings: &Settings, is_clustered: bool) -> Result<DirLock, JetStre
         // An account that can't be read is named when its streams are opened.
         if RealDisk.exists(&jetstream.join(&account.name).join(META_GROUP)).unwrap_or(false) {
             let dir = dir();
-            return Err(if is_clustered { JetStreamError::UnadoptedStore { dir } } else { JetStreamError::ClusterStore { dir } });
+            return Err(if is_clustered {
+                JetStreamError::UnadoptedStore { dir }
+            } else {
+                JetStreamError::ClusterStore { dir }
+            });
         }
     }
     let own = settings.store_dir.join("nats-rs");

@@ -54,7 +54,12 @@ pub(super) fn recover(context: &Arc<JetStreamContext>, accounts: &[Arc<JsAccount
 }
 
 /// Does something with each of many, on several threads, whose batches are numbered downwards from `first_batch`.
-pub(super) fn side_by_side<T: Sync>(context: &JetStreamContext, first_batch: u16, all: &[T], work: impl Fn(&T, &mut Batch) + Sync) {
+pub(super) fn side_by_side<T: Sync>(
+    context: &JetStreamContext,
+    first_batch: u16,
+    all: &[T],
+    work: impl Fn(&T, &mut Batch) + Sync,
+) {
     let next = AtomicUsize::new(0);
     let threads = std::thread::available_parallelism().map_or(2, usize::from) * THREADS_PER_CORE;
     std::thread::scope(|scope| {

@@ -27,7 +27,8 @@ fn fill(client: &mut Client, stream: &str) -> u64 {
 
 #[test]
 fn the_limit_of_an_account_counts_all_replicas_on_all_servers() {
-    let accounts = "accounts { APP { jetstream { max_file: 100000 }, users: [{user: app, password: app}] } }\nno_auth_user: app";
+    let accounts =
+        "accounts { APP { jetstream { max_file: 100000 }, users: [{user: app, password: app}] } }\nno_auth_user: app";
     let cluster = tagged(3).accounts(accounts).start().unwrap();
     let used = |bytes: u64| {
         retry("the account's usage", || {
@@ -35,7 +36,9 @@ fn the_limit_of_an_account_counts_all_replicas_on_all_servers() {
             if info["storage"] == bytes { Ok(info) } else { Err(info.to_string().into()) }
         })
     };
-    let bytes = |stream: &str| cluster.api(&format!("STREAM.INFO.{stream}"), &Value::Null).unwrap()["state"]["bytes"].as_u64().unwrap();
+    let bytes = |stream: &str| {
+        cluster.api(&format!("STREAM.INFO.{stream}"), &Value::Null).unwrap()["state"]["bytes"].as_u64().unwrap()
+    };
     cluster.create_stream(&solo_on("A", 0)).unwrap();
     cluster.create_stream(&config("R3", 3)).unwrap();
     let mut client = cluster.client(1).unwrap();
@@ -80,7 +83,8 @@ fn the_streams_of_an_account_that_is_removed_and_added_by_reloads_continue() {
 #[test]
 fn servers_load_the_accounts_of_their_replicas_and_apply_tiers() {
     let (operator, system, account) = (KeyPair::new_operator(), KeyPair::new_account(), KeyPair::new_account());
-    let limits = |tiers: Value| json!({"limits": {"subs": -1, "conn": -1, "payload": -1, "data": -1, "tiered_limits": tiers}});
+    let limits =
+        |tiers: Value| json!({"limits": {"subs": -1, "conn": -1, "payload": -1, "data": -1, "tiered_limits": tiers}});
     let tier = |bytes: u64| json!({"disk_storage": bytes, "streams": -1, "consumer": -1});
     let token = |key: &KeyPair, claims| sign_jwt(&operator, "account", &key.public_key(), claims);
     let user = json!({"bearer_token": true, "subs": -1, "payload": -1, "data": -1});
@@ -92,7 +96,9 @@ fn servers_load_the_accounts_of_their_replicas_and_apply_tiers() {
     );
     let files = [(&system, json!({})), (&account, json!({"R1": tier(10_000), "R3": tier(20_000)}))]
         .map(|(key, tiers)| (format!("jwt/{}.jwt", key.public_key()), token(key, limits(tiers))));
-    let with_files = move |_, launch: support::Launch| files.iter().fold(launch, |launch, (name, text)| launch.file(name, text.as_str()));
+    let with_files = move |_, launch: support::Launch| {
+        files.iter().fold(launch, |launch, (name, text)| launch.file(name, text.as_str()))
+    };
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).accounts(accounts).adjust(with_files).start().unwrap();
     // No client connects to the other servers.
     let entry = cluster.other_than(cluster.meta_leader().unwrap());
@@ -112,8 +118,13 @@ fn servers_load_the_accounts_of_their_replicas_and_apply_tiers() {
     assert!((19..=58).contains(&stored), "{stored}");
     retry("the usage of the tiers", || {
         let info = client.api("INFO", &Value::Null)?;
-        let found = ["R1", "R3"].map(|tier| (info["tiers"][tier]["storage"].as_u64(), info["tiers"][tier]["streams"].as_u64()));
-        if found == [9 * 1032, 3 * stored * 1032].map(|bytes| (Some(bytes), Some(1))) { Ok(()) } else { Err(info.to_string().into()) }
+        let found =
+            ["R1", "R3"].map(|tier| (info["tiers"][tier]["storage"].as_u64(), info["tiers"][tier]["streams"].as_u64()));
+        if found == [9 * 1032, 3 * stored * 1032].map(|bytes| (Some(bytes), Some(1))) {
+            Ok(())
+        } else {
+            Err(info.to_string().into())
+        }
     })
     .unwrap();
     let other = cluster.other_than(entry);

@@ -16,7 +16,11 @@ fn unpack(fixture: &str, jetstream: &str) -> (Cluster, Value) {
     let launch = Cluster::launch(Implementation::NatsRs, 3).jetstream(jetstream);
     let launch = (0..3).fold(launch, |launch, index| launch.config_of(index, format!("server_name: s{}", index + 1)));
     let mut cluster = launch.spawn().unwrap();
-    let open = |name| GzDecoder::new(File::open(Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(fixture).join(name)).unwrap());
+    let open = |name| {
+        GzDecoder::new(
+            File::open(Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(fixture).join(name)).unwrap(),
+        )
+    };
     let unpacked = cluster.server(0).folder().join("fixture");
     tar::Archive::new(open("store.tar.gz")).unpack(&unpacked).unwrap();
     for index in 0..3 {
@@ -38,16 +42,29 @@ fn takes_over(fixture: &str, jetstream: &str, key: &[&str]) {
     (0..3).for_each(|index| wait_readyz(&cluster, index));
     for (name, expected) in truth["streams"].as_object().unwrap().iter().filter(|(name, _)| *name != "R3MEM") {
         let info = cluster.api(&format!("STREAM.INFO.{name}"), &Value::Null).unwrap();
-        for field in ["/created", "/config/num_replicas", "/state/messages", "/state/bytes", "/state/first_seq", "/state/last_seq"] {
+        for field in [
+            "/created",
+            "/config/num_replicas",
+            "/state/messages",
+            "/state/bytes",
+            "/state/first_seq",
+            "/state/last_seq",
+        ] {
             assert_eq!(info.pointer(field), expected.pointer(field), "{name} {field}");
         }
         for message in expected["messages"].as_array().unwrap() {
-            let found = &cluster.api(&format!("STREAM.MSG.GET.{name}"), &json!({"seq": message["seq"]})).unwrap()["message"];
+            let found =
+                &cluster.api(&format!("STREAM.MSG.GET.{name}"), &json!({"seq": message["seq"]})).unwrap()["message"];
             let payload = BASE64.decode(found["data"].as_str().unwrap_or_default().as_bytes()).unwrap();
-            assert_eq!((&json!(HEXLOWER.encode(&Sha256::digest(payload))), &found["time"]), (&message["sha256"], &message["time"]));
+            assert_eq!(
+                (&json!(HEXLOWER.encode(&Sha256::digest(payload))), &found["time"]),
+                (&message["sha256"], &message["time"])
+            );
         }
         for consumer in expected["consumers"].as_array().unwrap() {
-            let info = cluster.api(&format!("CONSUMER.INFO.{name}.{}", consumer["name"].as_str().unwrap()), &Value::Null).unwrap();
+            let info = cluster
+                .api(&format!("CONSUMER.INFO.{name}.{}", consumer["name"].as_str().unwrap()), &Value::Null)
+                .unwrap();
             for field in ["/delivered/stream_seq", "/delivered/consumer_seq", "/num_ack_pending", "/num_pending"] {
                 assert_eq!(info.pointer(field), consumer.pointer(field), "{name} {field}");
             }

@@ -5,7 +5,10 @@ use std::fs;
 use serde_json::{Value, json};
 use support::{Cluster, retry};
 
-use super::{ack_floor, assert_holds, config, consume, publish, restart_clustered, solo_on, store, stream_dir, tagged, three, wait_deleted, wait_held, wait_readyz};
+use super::{
+    ack_floor, assert_holds, config, consume, publish, restart_clustered, solo_on, store, stream_dir, tagged, three,
+    wait_deleted, wait_held, wait_readyz,
+};
 
 /// Returns a cluster whose servers are stopped and have no store yet.
 fn unborn(size: usize) -> Cluster {

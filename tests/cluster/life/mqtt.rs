@@ -67,7 +67,8 @@ impl Device {
 fn start(settings: &str) -> (Cluster, [ReservedPort; 3]) {
     let ports = [(); 3].map(|()| ReservedPort::new().unwrap());
     let block = |index: usize| format!("mqtt {{\nlisten: \"{}\"\n{settings}\n}}", ports[index].address());
-    let launch = (0..3).fold(Cluster::launch(Implementation::NatsRs, 3), |launch, index| launch.config_of(index, block(index)));
+    let launch =
+        (0..3).fold(Cluster::launch(Implementation::NatsRs, 3), |launch, index| launch.config_of(index, block(index)));
     (launch.start().unwrap(), ports)
 }
 

@@ -5,7 +5,10 @@ use std::fs;
 use serde_json::Value;
 use support::Cluster;
 
-use super::{ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, solo_on, store, store_command, stream_dir, tagged, wait_held, wait_readyz};
+use super::{
+    ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, solo_on, store, store_command,
+    stream_dir, tagged, wait_held, wait_readyz,
+};
 
 /// Three servers that were stopped, with `R3` and its consumer on all and `SOLO` on the first.
 fn stopped() -> Cluster {

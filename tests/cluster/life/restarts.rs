@@ -7,7 +7,10 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use support::{Client, Cluster, retry};
 
-use super::{ack_floor, assert_holds, config, consume, publish, publish_one, solo_on, stream_dir, tagged, three, wait_deleted, wait_held, wait_readyz};
+use super::{
+    ack_floor, assert_holds, config, consume, publish, publish_one, solo_on, stream_dir, tagged, three, wait_deleted,
+    wait_held, wait_readyz,
+};
 
 #[test]
 fn streams_and_consumers_survive_the_death_and_the_stop_of_all_servers() {
@@ -49,7 +52,9 @@ fn a_server_that_was_away_follows_what_happened_meanwhile() {
     }
     cluster.create_stream(&config("AGAIN", 2)).unwrap();
     cluster.create_stream(&solo_on("MOVED", 0)).unwrap();
-    cluster.api("STREAM.UPDATE.KEPT", &json!({"name": "KEPT", "subjects": ["KEPT", "more"], "num_replicas": 3})).unwrap();
+    cluster
+        .api("STREAM.UPDATE.KEPT", &json!({"name": "KEPT", "subjects": ["KEPT", "more"], "num_replicas": 3}))
+        .unwrap();
     publish(&cluster, "KEPT", 10..=20);
     publish(&cluster, "AGAIN", 1..=3);
     cluster.restart(2).unwrap();
@@ -101,7 +106,11 @@ fn a_rolling_restart_by_readyz_loses_nothing_and_hands_leaderships_over() {
             longest = longest.max(writer.join().unwrap());
             assert!(restarted.is_ok() && ready.is_ok(), "{restarted:?}");
         });
-        assert!(cluster.server(index).log().contains("leaderships to other servers"), "{}", cluster.server(index).log());
+        assert!(
+            cluster.server(index).log().contains("leaderships to other servers"),
+            "{}",
+            cluster.server(index).log()
+        );
     }
     assert_holds(&cluster, "S", last);
     (0..3).for_each(|index| wait_held(&cluster, index, "S", last));
@@ -128,13 +137,20 @@ fn write_until(client: &mut Client, last: &mut u64, is_done: &AtomicBool) -> Dur
 fn a_server_in_lame_duck_mode_leads_nothing_and_still_serves_its_clients() {
     let cluster = tagged(3).config("lame_duck_grace_period: 2m\nlame_duck_duration: 3m").start().unwrap();
     let leader = cluster.create_stream(&config("S", 3)).unwrap();
-    let (mut staying, mut other) = (cluster.client(leader).unwrap(), cluster.client(cluster.other_than(leader)).unwrap());
+    let (mut staying, mut other) =
+        (cluster.client(leader).unwrap(), cluster.client(cluster.other_than(leader)).unwrap());
     other.set_patience(Duration::from_secs(3));
     cluster.server(leader).signal(Signal::USR2).unwrap();
     let name = Cluster::name(leader);
     retry("other leaders", || {
-        let leaders = [&other.api("STREAM.INFO.S", &Value::Null)?["cluster"], &cluster.monitor(leader, "/jsz")?["meta_cluster"]].map(|group| group["leader"].clone());
-        if leaders.iter().all(|leader| leader.is_string() && *leader != name) { Ok(()) } else { Err(format!("{leaders:?}").into()) }
+        let leaders =
+            [&other.api("STREAM.INFO.S", &Value::Null)?["cluster"], &cluster.monitor(leader, "/jsz")?["meta_cluster"]]
+                .map(|group| group["leader"].clone());
+        if leaders.iter().all(|leader| leader.is_string() && *leader != name) {
+            Ok(())
+        } else {
+            Err(format!("{leaders:?}").into())
+        }
     })
     .unwrap();
     assert_eq!(cluster.monitor(leader, "/readyz").unwrap()["status"], "unavailable");

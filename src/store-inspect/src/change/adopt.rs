@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use serde_json::{Value, json};
-use store::{Label, StoreDirectory};
 use store::reader::rules::check_name;
+use store::{Label, StoreDirectory};
 use subject::overlap::filters_overlap;
 
 use super::journal::STAMP_LEN;
@@ -96,7 +96,11 @@ pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> R
             let before = plan.actions.len();
             let orphan = Label::Orphan.path(&root.store_dir, &entry.account, &entry.name);
             if root.disk.exists(&orphan)? {
-                plan.push(Action::RemoveFile { file: root.relative(&orphan) }, format!("adopts the orphan {}", entry.name), "");
+                plan.push(
+                    Action::RemoveFile { file: root.relative(&orphan) },
+                    format!("adopts the orphan {}", entry.name),
+                    "",
+                );
             }
             has_marks |= plan_detach(&mut plan, root, entry, &reader)?;
             if let Some(config) = reader.meta().json().filter(|config| replicas(config) > 1) {
@@ -122,7 +126,11 @@ pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> R
         let dir = root.store_dir.join(part);
         if directory.is_clustered() && root.disk.exists(&dir)? {
             let to = root.own_dir().join("set-aside").join(stamp(now)).join(part);
-            plan.push(Action::MoveDir { from: part.to_owned(), to: root.relative(&to) }, format!("sets {part} aside"), "");
+            plan.push(
+                Action::MoveDir { from: part.to_owned(), to: root.relative(&to) },
+                format!("sets {part} aside"),
+                "",
+            );
             plan.note_dir(root, &dir)?;
         }
     }
@@ -133,8 +141,14 @@ pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> R
 }
 
 /// Adds the step that removes the mark of a replica, if it has one. A server then takes all that its blocks hold.
-pub(super) fn plan_detach(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, reader: &StreamReader) -> Result<bool> {
-    let mark = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None).mark_path(&entry.account, &entry.name);
+pub(super) fn plan_detach(
+    plan: &mut Plan,
+    root: &StoreRoot,
+    entry: &StreamEntry,
+    reader: &StreamReader,
+) -> Result<bool> {
+    let mark =
+        StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None).mark_path(&entry.account, &entry.name);
     let has_mark = root.disk.exists(&mark)?;
     if has_mark {
         let is_clean = matches!(Picture::load(reader, &mut |_| {})?.status, IndexStatus::Fits);

@@ -37,7 +37,8 @@ pub fn plan_join_cluster(root: &StoreRoot, selected: &[StreamEntry], keys: &KeyR
             if orphan_reason(root, entry)?.is_some() {
                 plan_detach(&mut plan, root, entry, &StreamReader::open(root, entry, keys)?)?;
                 let last = Picture::load(&StreamReader::open(root, entry, keys)?, &mut |_| {})?.totals.last_seq;
-                let does = format!("offers {} of {} to the cluster, with the last sequence {last}", entry.name, entry.account);
+                let does =
+                    format!("offers {} of {} to the cluster, with the last sequence {last}", entry.name, entry.account);
                 plan.push(label(root, entry, Label::Adopt, String::new()), does, "");
                 plan.note_stream(root, &entry.account, &entry.name)?;
             }
@@ -57,7 +58,8 @@ pub fn plan_join_cluster(root: &StoreRoot, selected: &[StreamEntry], keys: &KeyR
     }
     let in_memory = assigned.iter().filter(|(_, stream)| stream.assignment["stream"]["storage"] == "memory");
     let in_memory: Vec<_> = in_memory.map(|((_, name), _)| name.as_str()).collect();
-    let loses = if in_memory.is_empty() { String::new() } else { format!("the memory streams {}", in_memory.join(", ")) };
+    let loses =
+        if in_memory.is_empty() { String::new() } else { format!("the memory streams {}", in_memory.join(", ")) };
     set_groups_aside(&mut plan, root, now, |group| if group == crate::raft::META_GROUP { &loses } else { "" })?;
     Ok(plan)
 }
@@ -94,7 +96,10 @@ fn plan_assigned(
         true => String::new(),
         false => format!("the consumers {}, unless they are on the server with the most messages", partial.join(", ")),
     };
-    let does = format!("offers {name} of {} to the cluster, with the last sequence {}", entry.account, picture.totals.last_seq);
+    let does = format!(
+        "offers {name} of {} to the cluster, with the last sequence {}",
+        entry.account, picture.totals.last_seq
+    );
     let text = if is_replicated { peers.join("\n") } else { String::new() };
     plan.push(label(root, entry, Label::Adopt, text), does, loses);
     Ok(())

@@ -33,7 +33,10 @@ impl AssignedStream {
 ///
 /// # Errors
 /// Its files are damaged or locked, or the disk fails.
-pub fn assigned_streams(root: &StoreRoot, keys: &KeyRing) -> Result<Option<BTreeMap<(String, String), AssignedStream>>> {
+pub fn assigned_streams(
+    root: &StoreRoot,
+    keys: &KeyRing,
+) -> Result<Option<BTreeMap<(String, String), AssignedStream>>> {
     let Some((account, group)) = root.groups()?.into_iter().find(|(_, group)| group == META_GROUP) else {
         return Ok(None);
     };

@@ -10,7 +10,6 @@ use std::time::{Duration, Instant};
 
 use clock::Timestamp;
 use disk::{File, OpenMode};
-use jetstream::Environment;
 use jetstream_api::advisory::{Client, Event};
 use jetstream_api::request::RestoreRequest;
 use jetstream_api::response::{RestoreStarted, StreamCreated};
@@ -225,7 +224,7 @@ impl Restoring {
                 return Received::All(piece.reply, bytes);
             }
             let end = bytes + piece.bytes.len() as u64;
-            if let Err(error) = self.account.check_room(self.config.storage, end) {
+            if let Err(error) = self.account.check_room(self.config.storage, end, self.config.num_replicas.max(1)) {
                 return Received::Refused(piece.reply, error.description);
             }
             if let Err(error) = file.write_all_at(&piece.bytes, bytes) {

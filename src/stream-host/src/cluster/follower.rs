@@ -344,7 +344,8 @@ impl Driver {
             let committed = self.commit();
             for (stream, config_version) in created {
                 let failed = || StreamReport::Failed(ErrorCode::StreamCreate.because(crate::api::NO_STORE));
-                self.cluster.report(stream, if committed { StreamReport::Serving { config_version } } else { failed() });
+                self.cluster
+                    .report(stream, if committed { StreamReport::Serving { config_version } } else { failed() });
             }
         } else if self.context.journal.has_uncommitted() {
             self.commit_at.get_or_insert(self.context.clock.mono() + COMMIT_DELAY);

@@ -11,7 +11,7 @@ use jetstream_meta::{Phase, Request, StoredStream, StreamRecord, StreamReport, T
 use parking_lot::{Mutex, RwLock};
 use raft_group::{StreamId, Trouble};
 use server_core::Batch;
-use store::{FileStore, Label, StreamStore};
+use store::{FileStore, Label};
 use threads::fault;
 
 use super::Cluster;
@@ -96,7 +96,8 @@ impl Following<'_> {
         let is_new = stored.is_none() && matches!(record.phase, Phase::Founding { .. });
         self.start(&account, record, stored.as_deref(), batch).inspect_err(|_| {
             if is_new && record.assignment.founder.server == own {
-                self.cluster.report(record.id, StreamReport::Failed(ErrorCode::StreamCreate.because(crate::api::NO_STORE)));
+                self.cluster
+                    .report(record.id, StreamReport::Failed(ErrorCode::StreamCreate.because(crate::api::NO_STORE)));
             }
         })?;
         Ok(None)
@@ -120,7 +121,9 @@ impl Following<'_> {
         {
             let mut owners = self.cluster.owners.write();
             match record.map(|record| record.id).or(dropped.map(|dropped| dropped.id)) {
-                Some(id) if owners.get(&id).is_some_and(|(known, _)| Arc::ptr_eq(known, owner)) => _ = owners.remove(&id),
+                Some(id) if owners.get(&id).is_some_and(|(known, _)| Arc::ptr_eq(known, owner)) => {
+                    _ = owners.remove(&id)
+                }
                 Some(_) | None => owners.retain(|_, (known, _)| !Arc::ptr_eq(known, owner)),
             }
         }
@@ -144,7 +147,13 @@ impl Following<'_> {
     }
 
     /// Carries out the verdict on files that no owner has.
-    fn settle_files(&self, name: &Name, stored: StoredStream, before: Option<&Idle>, batch: &mut Batch) -> Outcome<Files> {
+    fn settle_files(
+        &self,
+        name: &Name,
+        stored: StoredStream,
+        before: Option<&Idle>,
+        batch: &mut Batch,
+    ) -> Outcome<Files> {
         let (directory, node, (account, stream)) = (self.context.directory(), &self.cluster.node, name);
         let has_taken_part = self.table.find(account, stream).is_some_and(|record| node.has_logs(record.id));
         let reason = match (stored.judge(self.table, node.id(), has_taken_part), before) {
@@ -231,7 +240,11 @@ impl Following<'_> {
             return self.update(&owner, record, batch);
         }
         if record.phase == Phase::Running && record.config.storage == StorageType::File {
-            tracing::error!("Stream '{} > {}' has lost its only replica and starts empty", account.name(), record.name());
+            tracing::error!(
+                "Stream '{} > {}' has lost its only replica and starts empty",
+                account.name(),
+                record.name()
+            );
         }
         let created = account.create_stream_at((*record.config).clone(), record.created, batch);
         let owner = created.map_err(|error| error.description)?;
@@ -261,7 +274,8 @@ impl Following<'_> {
             return Ok(());
         }
         let _changing = owner.lock_changes();
-        let position = owner.account().update_stream(owner, &record.config, batch).map_err(|error| error.description)?;
+        let position =
+            owner.account().update_stream(owner, &record.config, batch).map_err(|error| error.description)?;
         // Only the removals that lower limits cause are still to be synced; the next start repeats them.
         owner.when_durable(batch, position, Box::new(move |_, _| cluster.report(stream, serving)));
         Ok(())

@@ -51,12 +51,16 @@ impl Cluster {
         }
         let (own, table) = (self.node.id(), self.table());
         let assigned = table.streams().filter(|record| record.assignment.wants(own));
-        for record in assigned.filter(|record| !matches!(record.phase, Phase::Restoring | Phase::Founding { is_empty: true })) {
+        for record in
+            assigned.filter(|record| !matches!(record.phase, Phase::Restoring | Phase::Founding { is_empty: true }))
+        {
             let fault = match self.owner(record.id).map(|owner| owner.role()) {
                 Some(Role::Solo | Role::Leader | Role::Follower { is_current: true }) => continue,
                 Some(Role::Follower { is_current: false }) => "is not current".to_owned(),
                 Some(Role::Ended) => "has stopped".to_owned(),
-                None => self.local_fault(record.id).map_or("is starting".to_owned(), |why| format!("is offline: {why}")),
+                None => {
+                    self.local_fault(record.id).map_or("is starting".to_owned(), |why| format!("is offline: {why}"))
+                }
             };
             return Err(format!("JetStream stream '{} > {}' {fault}", record.account, record.name()));
         }

@@ -35,7 +35,11 @@ pub(super) enum MetaInput {
     /// A response to a query of the arbiter.
     Arbiter(StreamId, ServerId, Box<Report>),
     Stream(StreamId, StreamReport),
-    Request { request: Request, is_preview: bool, done: Completion },
+    Request {
+        request: Request,
+        is_preview: bool,
+        done: Completion,
+    },
 }
 
 /// Requests are limited here. Raft limits its messages, and each stream has few reports under way.
@@ -333,7 +337,9 @@ impl Driver {
 fn log_leader(cluster: &Cluster, leader: Option<ServerId>) {
     match leader.and_then(|leader| cluster.node.server(leader)) {
         None => tracing::info!("JetStream cluster no metadata leader"),
-        Some(server) if server.id == cluster.node.id() => tracing::info!("Self is new JetStream cluster metadata leader"),
+        Some(server) if server.id == cluster.node.id() => {
+            tracing::info!("Self is new JetStream cluster metadata leader")
+        }
         Some(server) => tracing::info!("JetStream cluster new metadata leader: {}/{}", server.name, server.cluster),
     }
 }

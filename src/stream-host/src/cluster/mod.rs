@@ -33,7 +33,7 @@ use meta_owner::{MetaInput, MetaOwner};
 
 pub(crate) use follower::Orphan;
 pub use node::NodeError;
-pub(crate) use node::{GroupOwner, LogKind, Node, NodeListener, Registration};
+pub(crate) use node::{GroupOwner, LogKind, Node, NodeListener, Registration, ServerState};
 pub(crate) use replica_events::handle_replica_event;
 
 /// How long a stop waits for other servers to take over, in all and without any of them doing so.
@@ -92,7 +92,7 @@ impl Cluster {
         threads.push(meta_owner::start(self, context, options)?);
         threads.push(follower::start(self, context, accounts)?);
         // A route with our own port may lead to this server.
-        let (routes, port) = (&options.cluster.routes, options.cluster.listen.port);
+        let (routes, port) = (&options.cluster.routes, options.cluster.listen.port.map(options::Port::to_bind));
         let others = routes.len() - usize::from(routes.iter().any(|route| route.port == port));
         self.node.start(Arc::downgrade(self) as Weak<dyn NodeListener>, others.max(1))
     }
@@ -204,7 +204,8 @@ impl Cluster {
     /// Counts the groups that this server leads and that have another voter which is willing to lead.
     fn transferable(&self) -> usize {
         let (own, table, liveness) = (self.node.id(), self.table(), self.node.liveness());
-        let is_willing = |server: &ServerId| *server != own && self.node.is_live(*server) && !liveness.is_reluctant(*server);
+        let is_willing =
+            |server: &ServerId| *server != own && self.node.is_live(*server) && !liveness.is_reluctant(*server);
         let records: Vec<_> = self.owners.read().values().map(|(_, record)| Arc::clone(record)).collect();
         let streams = records.iter().filter(|record| {
             self.node.leader_of(record.id) == Some(own) && record.assignment.voters.iter().any(is_willing)

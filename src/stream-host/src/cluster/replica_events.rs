@@ -11,7 +11,8 @@ use crate::stream_owner::{ReplicaEvent, StreamOwner};
 /// Passes an event on. It may run on a network or log thread, so it never waits.
 pub(crate) fn handle_replica_event(owner: &Arc<StreamOwner>, event: ReplicaEvent, _: &mut Batch) {
     let Some(cluster) = owner.account().context().cluster() else { return };
-    let report = |report| owner.stream_id().into_iter().zip([report]).for_each(|(id, report)| cluster.report(id, report));
+    let report =
+        |report| owner.stream_id().into_iter().zip([report]).for_each(|(id, report)| cluster.report(id, report));
     let name = || (owner.account().name().into(), owner.name().to_owned());
     match event {
         ReplicaEvent::Leading | ReplicaEvent::Resigned { .. } => {}
@@ -19,7 +20,11 @@ pub(crate) fn handle_replica_event(owner: &Arc<StreamOwner>, event: ReplicaEvent
         ReplicaEvent::Configured(config_version) => report(StreamReport::Serving { config_version }),
         ReplicaEvent::Solo | ReplicaEvent::Released => cluster.follower.revisit(name()),
         ReplicaEvent::Failed => {
-            cluster.follower.idle.lock().insert(name(), Idle::Faulty("its replica has stopped after a fault".to_owned()));
+            cluster
+                .follower
+                .idle
+                .lock()
+                .insert(name(), Idle::Faulty("its replica has stopped after a fault".to_owned()));
         }
     }
 }

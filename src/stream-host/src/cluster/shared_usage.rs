@@ -37,12 +37,16 @@ impl Cluster {
             revision: self.table().revision(),
             memory: context.usage.bytes(StorageType::Memory),
             file: context.usage.bytes(StorageType::File),
-            accounts: own.filter(|(_, bytes)| *bytes != TierBytes::default()).map(|(name, it)| (name.clone(), it)).collect(),
+            accounts: own
+                .filter(|(_, bytes)| *bytes != TierBytes::default())
+                .map(|(name, it)| (name.clone(), it))
+                .collect(),
         };
         self.node.set_usage(jetstream_api::json::encode(&own).into());
         let (before, mut servers) = (self.follower.usage.0.load(), BTreeMap::new());
         for server in self.node.servers().iter().filter(|server| self.node.is_live(server.id)) {
-            let known = before.get(&server.id).filter(|(sent, _)| *sent == server.usage).map(|(_, held)| Arc::clone(held));
+            let known =
+                before.get(&server.id).filter(|(sent, _)| *sent == server.usage).map(|(_, held)| Arc::clone(held));
             let held = known.unwrap_or_else(|| Arc::new(serde_json::from_slice(&server.usage).unwrap_or_default()));
             servers.insert(server.id, (server.usage.clone(), held));
         }
