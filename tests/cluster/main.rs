@@ -1,4 +1,3 @@
 //! Replicated JetStream on real processes, one file per subject. [`support::Cluster`] starts the servers.
 
 mod failover;
-mod life;

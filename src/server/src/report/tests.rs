@@ -75,7 +75,17 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
         events: crate::events::Events::new(Arc::default()).0,
     });
     let readiness = watch::Sender::new(Readiness::Accepting);
-    (Arc::new(Reports::new(shared, identity, loaded.digest, options, readiness.subscribe(), Arc::default())), readiness)
+    (
+        Arc::new(Reports::new(
+            shared,
+            identity,
+            loaded.digest,
+            options,
+            readiness.subscribe(),
+            Arc::new(stream_host::JetStreamSwitch::new(|_| ())),
+        )),
+        readiness,
+    )
 }
 
 /// A client that has said `bytes`.

@@ -47,14 +47,17 @@ pub(crate) type Completion = Box<dyn FnOnce(Result<Done, ApiError>, &mut Batch) 
 /// Asks the server to load an account of operator mode. It must not wait.
 pub(crate) type AccountLoader = Arc<dyn Fn(&str) + Send + Sync>;
 
+/// An owner, and the record that it follows.
+type Followed = (Arc<StreamOwner>, Arc<StreamRecord>);
+
 /// The node, the meta replica and the table of this server.
 pub(crate) struct Cluster {
     node: Arc<Node>,
     table: ArcSwap<Table>,
     meta: Arc<MetaOwner>,
     follower: Follower,
-    /// The streams that run here, each with the record that it follows. The lock is a leaf.
-    owners: RwLock<BTreeMap<StreamId, (Arc<StreamOwner>, Arc<StreamRecord>)>>,
+    /// The streams that run here. The lock is a leaf.
+    owners: RwLock<BTreeMap<StreamId, Followed>>,
     context: Weak<JetStreamContext>,
     is_draining: AtomicBool,
     is_removed: AtomicBool,
