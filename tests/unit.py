@@ -50,14 +50,21 @@ class Program:
         return self.is_integration and self.directory.name in WITH_SERVERS and self.name not in NEVER_REPEATED
 
 
-def build():
-    """Builds all tests and programs. Returns the test programs, and the variables that name the other programs."""
+def artifacts():
+    """Builds all tests and programs, unless tests/run has done so. Returns what cargo has said of them."""
+    if path := os.environ.get("TEST_ARTIFACTS"):
+        return pathlib.Path(path).read_text()
     command = [CARGO, "test", "--workspace", "--no-run", "--quiet", "--message-format", "json-render-diagnostics"]
     built = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True)
     if built.returncode != 0:
         sys.exit(built.returncode)
+    return built.stdout
+
+
+def build():
+    """Returns the test programs, and the variables that name the other programs."""
     programs, variables = [], {}
-    for artifact in map(json.loads, built.stdout.splitlines()):
+    for artifact in map(json.loads, artifacts().splitlines()):
         if not artifact.get("executable"):
             continue
         name, directory = artifact["target"]["name"], pathlib.Path(artifact["manifest_path"]).parent

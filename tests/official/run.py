@@ -208,12 +208,16 @@ def arguments():
     parser.add_argument("--binary", action="append", help="only this test binary")
     parser.add_argument("--threads", type=int, default=8, help="tests at once (they wait more than they work)")
     parser.add_argument("--all", action="store_true", help="also those of not_applicable.txt")
+    parser.add_argument("--build-only", action="store_true", help="build the tests, and run none")
     parser.add_argument("tests", nargs="*", help="only these tests")
     return parser.parse_args()
 
 
 def main():
     asked = arguments()
+    if asked.build_only:
+        applicable(make_copy(), asked)
+        return
     servers = {
         "nats-server": program("NATS_SERVER", "./tests/run installs it"),
         "nats-rs": our_server(program("NATS_RS_BIN", "build it with `cargo build -p nats-rs`")),
