@@ -51,6 +51,7 @@ pub struct EngineLog {
     shared: Arc<Shared>,
     /// Held for every change: when a sync fails, the engine reports success to the writers that waited with it.
     batch: Mutex<LogBatch>,
+    settings: EngineSettings,
 }
 
 impl fmt::Debug for EngineLog {
@@ -110,7 +111,7 @@ impl EngineLog {
         shared.check()?;
         settle_spans(&shared)?;
         shared.disk.sync_dir(directory)?;
-        Ok(Self { engine, shared, batch: Mutex::default() })
+        Ok(Self { engine, shared, batch: Mutex::default(), settings })
     }
 
     /// Syncs the record of the synced position. The caller does this once a second.
@@ -125,12 +126,23 @@ impl EngineLog {
     /// Removes old files if the log is too large. Returns the peers that keep them alive and need a new mark.
     ///
     /// # Errors
-    /// As [`RaftLog::write`].
+    /// As [`RaftLog::write`]. After [`Error::Unreadable`] the log continues, and can be purged once that entry is gone.
     pub fn purge(&self) -> Result<Vec<PeerId>> {
-        let mut regions = self.change(|batch| {
+        let purged = self.change(|batch| {
             // A compaction that is lost must not find its entries gone.
             self.write_and_sync(batch)?;
-            self.engine.purge_expired_files()
+            match self.engine.purge_expired_files() {
+                Err(damage @ raft_engine::Error::Corruption(_)) => Ok(Err(damage)),
+                purged => purged.map(Ok),
+            }
+        })?;
+        let mut regions = purged.map_err(|damage| {
+            // The engine does not name the entry that it could not move.
+            let unreadable = self.states().into_iter().find_map(|state| {
+                let (peer, end) = (state.identity.peer, self.load(state).end().index);
+                (end < state.last).then_some(Error::Unreadable { peer, index: end + 1 })
+            });
+            unreadable.unwrap_or_else(|| self.shared.fail(&damage))
         })?;
         regions.sort_unstable();
         Ok(regions.into_iter().map(PeerId).collect())
@@ -153,6 +165,24 @@ impl EngineLog {
     #[must_use]
     pub fn used_bytes(&self) -> u64 {
         self.engine.get_used_size() as u64
+    }
+
+    /// Returns the state of one log.
+    #[must_use]
+    pub fn state(&self, peer: PeerId) -> Option<LogState> {
+        decode_all(&self.engine.get(peer.0, STATE_KEY)?, LogState::read).ok()
+    }
+
+    /// Whether [`Self::purge`] has something to do.
+    #[must_use]
+    pub fn needs_purge(&self) -> bool {
+        self.used_bytes() > self.settings.purge_bytes
+    }
+
+    /// Whether a write of this size fits into the current file. Beginning the next one takes syncs.
+    #[must_use]
+    pub fn has_room_for(&self, bytes: u64) -> bool {
+        self.shared.active_bytes.load(Ordering::Relaxed).saturating_add(bytes) < self.settings.file_bytes
     }
 
     fn write_and_sync(&self, batch: &mut LogBatch) -> raft_engine::Result<()> {
@@ -269,8 +299,7 @@ impl RaftLog for EngineLog {
     fn states(&self) -> Vec<LogState> {
         let mut regions = self.engine.raft_groups();
         regions.sort_unstable();
-        let state = |region| decode_all(&self.engine.get(region, STATE_KEY)?, LogState::read).ok();
-        regions.into_iter().filter_map(state).collect()
+        regions.into_iter().filter_map(|region| self.state(PeerId(region))).collect()
     }
 
     fn synced_position(&self) -> u64 {

@@ -38,6 +38,8 @@ pub(super) struct Leader {
     /// The successor, and when the attempt ends.
     hand_over: Option<(PeerId, Moment)>,
     commit_due: Option<Moment>,
+    /// The commit of the entries up to this one is sent without delay.
+    pub(super) commit_wanted: LogIndex,
     /// The sum of the commit indexes in the last heartbeat for that purpose.
     commits_sent: u64,
     /// A learner that has this entry has caught up: the commit index at the last tick.
@@ -57,6 +59,7 @@ impl Leader {
             absent: Vec::new(),
             hand_over: None,
             commit_due: None,
+            commit_wanted: 0,
             commits_sent: 0,
             goal: driver.committed(),
             confirmation: None,
@@ -167,7 +170,10 @@ impl Leader {
             driver.outputs.push_back(Output::ReadReady(ReadId(read)));
         }
         self.catch_up.review(driver, turn.now);
-        self.continue_hand_over(driver, turn.now);
+        self.continue_hand_over(driver, turn);
+        if !driver.is_leader() {
+            return;
+        }
         if has_own_term
             && self.hand_over.is_none()
             && !driver.node.raft.has_pending_conf()
@@ -180,12 +186,15 @@ impl Leader {
         self.send_commit(driver, turn);
     }
 
-    fn continue_hand_over(&mut self, driver: &mut Driver, now: Moment) {
+    fn continue_hand_over(&mut self, driver: &mut Driver, turn: Turn<'_>) {
         let Some((successor, end)) = self.hand_over else { return };
         let raft = &driver.node.raft;
         // A voter campaigns only once it knows that it is one.
         let is_ready = raft.prs().get(successor.0).is_some_and(|it| it.committed_index >= driver.membership.index);
-        if now >= end {
+        if turn.now >= end && turn.servers.is_reluctant(turn.servers.server()) && !driver.is_log_written() {
+            // Its disk hangs, so it cannot finish what is in flight. The others can.
+            driver.forget_leader();
+        } else if turn.now >= end {
             driver.node.raft.abort_leader_transfer();
             self.hand_over = None;
         } else if is_ready && raft.lead_transferee.is_none() && driver.applied() == driver.last() {
@@ -246,15 +255,16 @@ impl Leader {
     }
 
     fn send_commit(&mut self, driver: &mut Driver, turn: Turn<'_>) {
-        let (mut commits, mut is_news) = (0_u64, false);
+        let (mut commits, mut is_news, mut is_wanted) = (0_u64, false, false);
         for (_, progress) in self.followers(driver, turn) {
             let commit = progress.matched.min(driver.committed());
             commits = commits.wrapping_add(commit);
             is_news |= progress.committed_index < commit;
+            is_wanted |= progress.committed_index < commit.min(self.commit_wanted);
         }
         if !is_news || commits == self.commits_sent {
             self.commit_due = None;
-        } else if turn.now >= *self.commit_due.get_or_insert(turn.now + COMMIT_DELAY) {
+        } else if is_wanted || turn.now >= *self.commit_due.get_or_insert(turn.now + COMMIT_DELAY) {
             (self.commit_due, self.commits_sent) = (None, commits);
             driver.node.ping();
         }
