@@ -204,7 +204,7 @@ impl ReplicaHome {
     /// # Errors
     /// The disk fails or is full.
     pub fn write_meta(&self, config: &StreamConfig) -> Result<(), LocalFault> {
-        Ok(self.mend_directory(config)?)
+        Ok(self.mend_directory(config, false)?)
     }
 
     /// Stops cleanly, as [`Applied::stop`], and writes the metadata and the consumers for nats-server and the offline commands.
@@ -236,8 +236,11 @@ impl ReplicaHome {
         (self.storage == StorageType::File).then(|| self.directory.stream_location(&self.account, self.name()))
     }
 
-    pub(crate) fn mend_directory(&self, config: &StreamConfig) -> store::Result<()> {
-        let mend = |_| self.directory.mend_stream(&self.account, self.name(), &stream_meta(config, self.created));
+    /// As [`StoreDirectory::mend_stream`].
+    pub(crate) fn mend_directory(&self, config: &StreamConfig, replaces_key: bool) -> store::Result<()> {
+        let mend = |_| {
+            self.directory.mend_stream(&self.account, self.name(), &stream_meta(config, self.created), replaces_key)
+        };
         self.location().map_or(Ok(()), mend)
     }
 

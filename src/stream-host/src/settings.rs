@@ -39,6 +39,8 @@ pub(crate) struct Settings {
     pub(crate) checkpoint_interval: Duration,
     /// How stores are verified.
     pub(crate) scrub: Scrubbing,
+    /// How many bytes may be on their way to replicas that catch up.
+    pub(crate) catchup_bytes_max: u64,
     /// What encrypts the stores.
     pub(crate) keys: Option<DirectoryKeys>,
     /// Bounds of single assets.
@@ -108,6 +110,7 @@ impl Settings {
                 round: jetstream.scrub.interval,
                 permille_of_core: jetstream.scrub.cpu_percent.saturating_mul(10),
             },
+            catchup_bytes_max: jetstream.tuning.catchup_bytes_max,
             keys: keys(jetstream),
             limits: limits(jetstream),
             publish: publish_limits(options),
@@ -130,7 +133,7 @@ impl Settings {
     }
 }
 
-fn keys(jetstream: &JetStreamOptions) -> Option<DirectoryKeys> {
+pub(crate) fn keys(jetstream: &JetStreamOptions) -> Option<DirectoryKeys> {
     let encryption = &jetstream.encryption;
     let key = |text: &Option<String>| text.as_deref().filter(|key| !key.is_empty()).map(ServerKey::new);
     let cipher = match encryption.cipher.unwrap_or_default() {

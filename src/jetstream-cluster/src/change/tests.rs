@@ -120,7 +120,7 @@ fn what_a_newer_version_may_write_is_not_skipped() {
     let with = |level: u8, flags: u8, change: &[u8]| [&[level, flags], [0; 8].as_slice(), change].concat();
     assert!(apply(&with(LEVEL, 0, &[5, 1, 1])));
     for bytes in
-        [with(LEVEL + 1, 0, &[]), with(LEVEL, 2, &[]), with(LEVEL, 0, &[18, 1, 1]), with(LEVEL, 0, &[5, 2, 1, 1])]
+        [with(LEVEL + 1, 0, &[]), with(LEVEL, 2, &[]), with(LEVEL, 0, &[31, 1, 1]), with(LEVEL, 0, &[5, 2, 1, 1])]
     {
         assert!(!apply(&bytes), "{bytes:?}");
     }

@@ -118,10 +118,12 @@ impl Contents {
     }
 }
 
-/// Whether a fault shows that files are damaged. A wrong key, a newer version or a failing disk do not: the files may be good.
+/// Whether a fault shows that files are damaged. A newer version or a failing disk do not: the files may be good.
+///
+/// A key file that cannot be opened is damaged, because a server with a wrong key cannot open its log and does not start.
 pub(super) fn is_damage(fault: &LocalFault) -> bool {
     if let LocalFault::Store(store::Error::Disk(error)) = fault {
         return error.is_not_found();
     }
-    !matches!(fault, LocalFault::Store(store::Error::Key { .. }) | LocalFault::Mark(_))
+    !matches!(fault, LocalFault::Mark(_))
 }

@@ -8,12 +8,12 @@ use crate::mark_request::MARK;
 use crate::meta_pair::create_dir_durably;
 
 impl StoreDirectory {
-    /// Makes a replica's directory exist with this metadata, whatever is missing or damaged. A key that cannot be opened moves to the
-    /// quarantine. Writes nothing if all is as it should be.
+    /// Makes a replica's directory exist with this metadata, whatever is missing or damaged. With `replaces_key`, a key that cannot be
+    /// opened moves to the quarantine. Writes nothing if all is as it should be.
     ///
     /// # Errors
-    /// [`crate::Error::BadName`]; the disk fails or is full.
-    pub fn mend_stream(&self, account: &str, stream: &str, meta: &[u8]) -> Result<()> {
+    /// [`crate::Error::BadName`]; [`crate::Error::Key`]; the disk fails or is full.
+    pub fn mend_stream(&self, account: &str, stream: &str, meta: &[u8], replaces_key: bool) -> Result<()> {
         check_name(account)?;
         check_name(stream)?;
         let (pair, own) = (self.stream_meta(account, stream), self.own_stream_dir(account, stream));
@@ -23,7 +23,7 @@ impl StoreDirectory {
                 return pair.keep_copy();
             }
             Ok(_) => {}
-            Err(_) if pair.has_usable_key()? => {}
+            Err(_) if !replaces_key || pair.has_usable_key()? => {}
             Err(_) => {
                 create_dir_durably(&*self.disk, &own.join(QUARANTINE))?;
                 let key = pair.dir.join("meta.key");

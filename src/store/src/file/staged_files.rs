@@ -116,7 +116,7 @@ impl StagedFiles {
             }
             None => _ = staged.remove_if_there(&staged.key_path(number))?,
         }
-        Ok(self.disk().put(&staged.block_path(number), &bytes, true)?)
+        Ok(self.disk().replace(&staged.block_path(number), &bytes)?)
     }
 
     pub(crate) fn put_mark(&self, mark: &Mark) -> Result<()> {
