@@ -1,7 +1,8 @@
 //! [`LogKey`]: the key with which a server encrypts the entries of its Raft log.
 //!
 //! It is in `log.key` beside the log, wrapped with JetStream's key as a stream's key is. A change of that key rewrites this file
-//! alone. A second copy covers damage: without the key, every replica of the server would be in doubt.
+//! alone. A second copy covers damage, and distinguishes it from a wrong key: if neither copy can be opened and they differ,
+//! they are replaced. The entries cannot be read then, so the server's replicas are in doubt and are rebuilt from the others.
 
 use std::path::{Path, PathBuf};
 
@@ -37,7 +38,7 @@ impl LogKey {
     /// Opens or creates the key of the log in `directory`; `None` if JetStream does not encrypt.
     ///
     /// # Errors
-    /// There is a key file that `keys` do not open, or the disk fails.
+    /// There are two equal key files that `keys` do not open, or the disk fails.
     pub fn open(disk: &dyn Disk, directory: &Path, keys: Option<&DirectoryKeys>) -> Result<Option<Self>, LogKeyError> {
         let paths = FILES.map(|name| directory.join(name));
         let wrong_key = || LogKeyError::WrongKey { path: paths[0].clone() };
@@ -51,10 +52,10 @@ impl LogKey {
             Cipher::ALL.into_iter().find_map(|cipher| AssetKey::open(cipher, key, CONTEXT.0, CONTEXT.1, file).ok())
         };
         let open = |file: &Vec<u8>| unwrap(&keys.current, file).or_else(|| unwrap(keys.previous.as_ref()?, file));
-        let key = if is_new {
-            AssetKey::generate(keys.cipher)
-        } else {
-            files.iter().flatten().find_map(open).ok_or_else(wrong_key)?
+        let key = match files.iter().flatten().find_map(open) {
+            Some(key) => key,
+            None if files[0] == files[1] && files[0].as_ref().is_some_and(|file| !file.is_empty()) => return Err(wrong_key()),
+            None => AssetKey::generate(keys.cipher),
         };
         let wrapped = key.to_file(&keys.current, CONTEXT.0, CONTEXT.1).map_err(|_| wrong_key())?;
         for (path, _) in paths.iter().zip(&files).filter(|(_, file)| file.as_ref() != Some(&wrapped)) {
@@ -104,5 +105,7 @@ mod tests {
             assert_eq!(open("new", None).unwrap().unseal(&sealed).as_deref(), Some(&b"entry"[..]));
         }
         assert!(open("old", None).is_err());
+        assert!(disk.flip(&directory.join(FILES[0]), 20, 1) && disk.flip(&directory.join(FILES[1]), 30, 1));
+        assert_eq!(open("new", None).unwrap().unseal(&sealed), None);
     }
 }

@@ -22,6 +22,7 @@ pub mod finding;
 mod fixtures;
 mod missing;
 pub mod raft;
+mod replica;
 #[cfg(test)]
 mod tests;
 pub mod verify;

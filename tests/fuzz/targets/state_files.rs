@@ -1,7 +1,7 @@
 //! The small files of a store: what is read and written again is read the same.
 
 use clock::Timestamp;
-use jetstream_cluster::Entry;
+use jetstream_cluster::{Entry, SyncNote};
 use store::format::checksum::Hasher;
 use store::format::consumer::ConsumerState;
 use store::format::index::Index;
@@ -34,6 +34,12 @@ pub fn run_mark(body: &[u8]) {
 pub fn run_entry(input: &[u8]) {
     let Ok(entry) = Entry::decode(input) else { return };
     assert_eq!(Entry::decode(&entry.encode()).as_ref(), Ok(&entry), "the entry comes back");
+}
+
+/// A note of a transfer, a comparison or a repair between two replicas.
+pub fn run_sync_note(input: &[u8]) {
+    let Ok(note) = SyncNote::decode(input) else { return };
+    assert_eq!(SyncNote::decode(&note.encode()).as_ref(), Ok(&note), "the note comes back");
 }
 
 pub fn run_meta(input: &[u8]) {

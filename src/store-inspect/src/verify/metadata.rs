@@ -4,6 +4,9 @@ use std::path::Path;
 
 use disk::Disk;
 use serde_json::Value;
+use store::CATCH_UP;
+use store::format::checksum::Hasher;
+use store::format::mark::Mark;
 use store::format::schedule::Schedules;
 use store::format::sources::Sources;
 use store::format::ttl::Expiries;
@@ -15,6 +18,7 @@ use super::{Check, Depth, runs_of};
 use crate::Result;
 use crate::asset::{AssetMeta, Config, Lock, Sum};
 use crate::finding::{Finding, FindingKind, FindingPlace, Severity, messages_text};
+use crate::layout::{StoreRoot, read_or_none};
 use crate::picture::Totals;
 use crate::stream::block_number;
 
@@ -32,6 +36,20 @@ impl Check<'_> {
         let is_locked = is_key_closed && !opens_others;
         self.seen.findings.extend(found);
         Ok(is_locked)
+    }
+
+    /// Reads the mark of a replica.
+    pub(super) fn mark(&mut self, root: &StoreRoot) -> Result<()> {
+        let path = crate::replica::mark_path(root, self.entry);
+        let Some(file) = read_or_none(self.reader.disk(), &path, u64::MAX)? else { return Ok(()) };
+        if let Err(error) = Mark::decode(&file, &Hasher::named(&self.entry.name), self.reader.state_key()?) {
+            let place = FindingPlace { file: root.relative(&path), ..self.place("") };
+            let finding = Finding::new(Severity::Error, FindingKind::RaftDamaged, &place, format!("the mark is damaged: {error}"))
+                .effect("this replica cannot continue from its log")
+                .next("start the server; it fetches the stream from another replica");
+            self.add(finding);
+        }
+        Ok(())
     }
 
     /// Notes files that belong to no state.
@@ -58,6 +76,7 @@ impl Check<'_> {
         for name in left {
             let place = self.place(&name);
             let message = match name.as_str() {
+                CATCH_UP => "a transfer from another replica was interrupted".to_owned(),
                 "batches" => "there is an unfinished batch".to_owned(),
                 "__new_msgs__" | "__msgs__" => "a purge was interrupted".to_owned(),
                 _ => format!("{name} does not belong to anything"),

@@ -90,6 +90,11 @@ impl StreamOwner {
         self.look_at_replica(batch, |hosted, _| hosted.replica.applied_mut().map(act))
     }
 
+    /// Verifies blocks of a replica, which then repairs what is damaged; `None` while its files are closed.
+    pub(crate) fn scrub_replica(&self, bytes_max: u64, batch: &mut Batch) -> Option<store::Result<store::ScrubStep>> {
+        self.with_replica(batch, |hosted, _| Some(hosted.replica.applied_mut()?.store_mut().scrub(bytes_max)))?
+    }
+
     /// Drops `waiting` when the stream includes all that was acknowledged before this call, or when it no longer serves.
     pub(crate) fn when_current(&self, batch: &mut Batch, waiting: Arc<dyn Send + Sync>) {
         if self.role() != Role::Solo {
