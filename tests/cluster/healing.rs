@@ -269,7 +269,7 @@ fn after_a_clean_stop_the_offline_commands_and_nats_server_read_a_replica() {
     fs::write(&meta, single).and_then(|()| fs::write(meta.with_extension("sum"), sum)).unwrap();
     let accounts = "accounts { APP { jetstream: enabled, users: [{user: app, password: app}] } }";
     let config = format!("jetstream {{ store_dir: {:?} }}\n{accounts}", root.store_dir);
-    let go = Launch::new(Implementation::Go).config(config).start().unwrap();
+    let go = Launch::new(Implementation::NatsServer).config(config).start().unwrap();
     let mut client = Client::connect(go.address(), "app").unwrap();
     let info = client.api("STREAM.INFO.S", &Value::Null).unwrap();
     assert_eq!((&info["state"]["messages"], &info["config"]["subjects"]), (&json!(40), &json!(["s", "t"])), "{info}");

@@ -54,7 +54,9 @@ impl LogKey {
         let open = |file: &Vec<u8>| unwrap(&keys.current, file).or_else(|| unwrap(keys.previous.as_ref()?, file));
         let key = match files.iter().flatten().find_map(open) {
             Some(key) => key,
-            None if files[0] == files[1] && files[0].as_ref().is_some_and(|file| !file.is_empty()) => return Err(wrong_key()),
+            None if files[0] == files[1] && files[0].as_ref().is_some_and(|file| !file.is_empty()) => {
+                return Err(wrong_key());
+            }
             None => AssetKey::generate(keys.cipher),
         };
         let wrapped = key.to_file(&keys.current, CONTEXT.0, CONTEXT.1).map_err(|_| wrong_key())?;

@@ -44,9 +44,14 @@ impl Check<'_> {
         let Some(file) = read_or_none(self.reader.disk(), &path, u64::MAX)? else { return Ok(()) };
         if let Err(error) = Mark::decode(&file, &Hasher::named(&self.entry.name), self.reader.state_key()?) {
             let place = FindingPlace { file: root.relative(&path), ..self.place("") };
-            let finding = Finding::new(Severity::Error, FindingKind::RaftDamaged, &place, format!("the mark is damaged: {error}"))
-                .effect("this replica cannot continue from its log")
-                .next("start the server; it fetches the stream from another replica");
+            let finding = Finding::new(
+                Severity::Error,
+                FindingKind::RaftDamaged,
+                &place,
+                format!("the mark is damaged: {error}"),
+            )
+            .effect("this replica cannot continue from its log")
+            .next("start the server; it fetches the stream from another replica");
             self.add(finding);
         }
         Ok(())

@@ -9,7 +9,7 @@ use clock::Rng;
 use jetstream::{Stream, Turn};
 use jetstream_api::{ApiError, ConsumerConfig, StorageType};
 use jetstream_cluster::{
-    Applied, LocalFault, Replica, ReplicaParts, ReplicaSettings, ReplicaStatus, StreamSpec, Upkeep,
+    Applied, LocalFault, Replica, ReplicaParts, ReplicaSettings, ReplicaStatus, StreamSpec, SyncSettings, Upkeep,
 };
 use raft_group::{Refusal, ServerId, StreamId};
 use server_core::Batch;
@@ -228,6 +228,7 @@ pub(super) fn replication(context: &JetStreamContext, stream: StreamId) -> (Arc<
             domain: server.domain.clone(),
             block_len: None,
             mark_bytes: None,
+            sync: SyncSettings { bytes_in_transit_max: server.catchup_bytes_max, ..SyncSettings::default() },
         })
     });
     (Arc::clone(node), Arc::clone(settings))
