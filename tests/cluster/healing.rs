@@ -36,9 +36,12 @@ fn key(server: usize) -> String {
 
 /// Three servers that verify their blocks every second. If they encrypt, each has a key of its own.
 fn start(is_encrypted: bool) -> Cluster {
-    let settings = format!("scrub {{ interval: 1s, cpu_percent: 20 }}\n{}", if is_encrypted { "key: $JS_KEY" } else { "" });
-    let launch = Cluster::launch(Implementation::NatsRs, 3).jetstream(settings);
-    launch.adjust(|server, launch| launch.environment("JS_KEY", format!("\"{}\"", key(server)))).start().unwrap()
+    let launch = Cluster::launch(Implementation::NatsRs, 3).jetstream(if is_encrypted { "key: $JS_KEY" } else { "" });
+    let scrubbing = |launch: Launch| launch.argument("--scrub_interval=1s").argument("--scrub_cpu=20");
+    launch
+        .adjust(move |server, launch| scrubbing(launch).environment("JS_KEY", format!("\"{}\"", key(server))))
+        .start()
+        .unwrap()
 }
 
 fn store_dir(cluster: &Cluster, server: usize) -> PathBuf {
@@ -222,7 +225,8 @@ fn no_file_of_a_server_with_a_key_has_a_message_in_plain_text() {
         assert!(!is_plain("<secret") && !is_plain("max_bytes") && !is_plain("durable_name"), "{}", path.display());
     }
     let config = fs::read_to_string(cluster.server(0).config_path()).unwrap();
-    let set_keys = |cluster: &Cluster, keys| fs::write(cluster.server(0).config_path(), config.replace("key: $JS_KEY", keys));
+    let set_keys =
+        |cluster: &Cluster, keys| fs::write(cluster.server(0).config_path(), config.replace("key: $JS_KEY", keys));
     set_keys(&cluster, "key: another").unwrap();
     assert!(cluster.restart(0).is_err());
     cluster.server(0).wait_for_log("the Raft log is encrypted, and no configured key opens").unwrap();
@@ -245,7 +249,13 @@ fn after_a_clean_stop_the_offline_commands_and_nats_server_read_a_replica() {
     cluster.stop(2).unwrap();
     cluster.restart(2).unwrap();
     let mut app = Application::connect(&cluster, 0);
-    retry("the deletion", || Ok(app.client.api("CONSUMER.DELETE.S.GONE", &Value::Null)?["error"]["err_code"].as_u64().filter(|code| *code == 10014).ok_or("it exists")?)).unwrap();
+    retry("the deletion", || {
+        Ok(app.client.api("CONSUMER.DELETE.S.GONE", &Value::Null)?["error"]["err_code"]
+            .as_u64()
+            .filter(|code| *code == 10014)
+            .ok_or("it exists")?)
+    })
+    .unwrap();
     (1..=3).for_each(|seq| _ = app.consume("S.C", &payload(seq)));
     let config = json!({"name": "S", "subjects": ["s", "t"], "num_replicas": 3, "max_bytes": SMALL_STREAM_BYTES});
     cluster.api("STREAM.UPDATE.S", &config).unwrap();
@@ -260,7 +270,10 @@ fn after_a_clean_stop_the_offline_commands_and_nats_server_read_a_replica() {
     assert!(compaction.unwrap_err().to_string().contains("is a replica"));
     let mark = root.own_dir().join("APP/streams/S/mark");
     fs::write(&mark, &fs::read(&mark).unwrap()[1..]).unwrap();
-    assert_eq!(Vec::from_iter(findings().iter().map(|it| (it.severity, it.kind))), [(Severity::Error, FindingKind::RaftDamaged)]);
+    assert_eq!(
+        Vec::from_iter(findings().iter().map(|it| (it.severity, it.kind))),
+        [(Severity::Error, FindingKind::RaftDamaged)]
+    );
 
     // A single nats-server accepts only one replica.
     let meta = root.stream_dir("APP", "S").join("meta.inf");
@@ -316,13 +329,15 @@ fn catch_up_under_load(storage: &str, mebibytes: u64) {
         let server = cluster.other_than(leader);
         cluster.stop(server).unwrap();
         let mut app = Application::connect(&cluster, leader);
-        (0..mebibytes * 8).for_each(|number| _ = app.publish_with("s", &format!("{round} {number}"), &[], &"x".repeat(128 << 10)));
+        (0..mebibytes * 8)
+            .for_each(|number| _ = app.publish_with("s", &format!("{round} {number}"), &[], &"x".repeat(128 << 10)));
         if storage == "file" && mebibytes < 200 {
             // The leader's log still has so few entries. A replica without its mark cannot use them.
             fs::write(store_dir(&cluster, server).join("nats-rs/APP/streams/S/mark"), "damaged").unwrap();
             fs::remove_dir_all(store_dir(&cluster, server).join("nats-rs/raft/log")).unwrap();
         }
-        let transfers = |cluster: &Cluster| cluster.server(server).log().matches("has caught up with its leader").count();
+        let transfers =
+            |cluster: &Cluster| cluster.server(server).log().matches("has caught up with its leader").count();
         let before = transfers(&cluster);
         let usual = with_writer(cluster.client(leader).unwrap(), || thread::sleep(Duration::from_millis(mebibytes)));
         let began = Instant::now();
@@ -332,7 +347,10 @@ fn catch_up_under_load(storage: &str, mebibytes: u64) {
             support::wait_until("the transfer", Duration::from_secs(60 + mebibytes), is_fetched).unwrap();
             cluster.wait_current("S").unwrap();
         });
-        println!("{storage}, {mebibytes} MiB: caught up in {:?}; p99 of writers {during:?}, before {usual:?}", began.elapsed());
+        println!(
+            "{storage}, {mebibytes} MiB: caught up in {:?}; p99 of writers {during:?}, before {usual:?}",
+            began.elapsed()
+        );
         let app = Application::connect(&cluster, server);
         let last = Application::connect(&cluster, server).store("s", &format!("last {round}"));
         let state = app.state("S");

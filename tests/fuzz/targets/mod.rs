@@ -63,6 +63,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "journal", run: state_files::run_journal, words: &[] },
     Target { name: "mark", run: state_files::run_mark, words: &[] },
     Target { name: "sync_note", run: state_files::run_sync_note, words: &[] },
+    Target { name: "replica_mark", run: state_files::run_replica_mark, words: &[] },
     Target { name: "entry", run: state_files::run_entry, words: &[] },
     Target { name: "sequence_set", run: state_files::run_sequence_set, words: &[] },
 ];

@@ -1,7 +1,7 @@
 //! The small files of a store: what is read and written again is read the same.
 
 use clock::Timestamp;
-use jetstream_cluster::{Entry, SyncNote};
+use jetstream_cluster::{Applied, Entry, SyncNote};
 use store::format::checksum::Hasher;
 use store::format::consumer::ConsumerState;
 use store::format::index::Index;
@@ -10,6 +10,7 @@ use store::format::schedule::Schedules;
 use store::format::sources::Sources;
 use store::format::ttl::Expiries;
 use store::format::{message_ids, meta, sequence_set};
+use store::{MemoryStore, StoreConfig};
 
 /// The input is the file without its checksum, which no mutation would hit.
 pub fn run_index(body: &[u8]) {
@@ -40,6 +41,15 @@ pub fn run_entry(input: &[u8]) {
 pub fn run_sync_note(input: &[u8]) {
     let Ok(note) = SyncNote::decode(input) else { return };
     assert_eq!(SyncNote::decode(&note.encode()).as_ref(), Ok(&note), "the note comes back");
+}
+
+/// What a replica adds to a mark, which it also receives from its leader.
+pub fn run_replica_mark(input: &[u8]) {
+    let store = Box::new(MemoryStore::new(StoreConfig::new("FUZZ")));
+    let Ok(applied) = Applied::at_mark("FUZZ", input, store) else { return };
+    assert_eq!(applied.digest().index, applied.last().index);
+    applied.consumers().for_each(|(_, consumer)| _ = consumer.config());
+    applied.message_ids().for_each(drop);
 }
 
 pub fn run_meta(input: &[u8]) {

@@ -152,7 +152,10 @@ impl Applied {
     }
 
     /// Continues from the bytes that a replica has added to a mark, on a store in the state of that mark.
-    pub(crate) fn at_mark(stream: &str, bytes: &[u8], store: Box<dyn ReplicaStore>) -> Result<Self, LocalFault> {
+    ///
+    /// # Errors
+    /// The bytes are damaged or from a newer version, or the store fails.
+    pub fn at_mark(stream: &str, bytes: &[u8], store: Box<dyn ReplicaStore>) -> Result<Self, LocalFault> {
         let (_, entry, config, rest) = decode(bytes).map_err(LocalFault::Mark)?;
         Self::resume(read_config(stream, config)?, store, entry, rest)
     }

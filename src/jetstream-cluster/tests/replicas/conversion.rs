@@ -10,7 +10,7 @@ use jetstream_api::request::MsgDeleteRequest;
 use jetstream_api::{StorageType, StreamConfig};
 use jetstream_cluster::{Applied, EntryId, Found, Group, Leader, LeaderParts, LocalFault, ReplicaHome};
 use store::format::cipher::{Cipher, ServerKey};
-use store::{DirectoryKeys, Durability, Position, StoreConfig, StoreDirectory};
+use store::{DirectoryKeys, Durability, FileStore, MemoryStore, Position, StoreConfig, StoreDirectory};
 
 use crate::cluster::{Everybody, START, config, consumer, text};
 use crate::picture::Picture;
@@ -38,22 +38,22 @@ fn publish(stream: &mut Stream, subject: &str, headers: &str, turn: &mut Turn<'_
 fn commit(leader: &mut Leader, turn: &mut Turn<'_>) {
     for bytes in leader.take_entries(START) {
         let index = leader.applied().last().index + 1;
-        leader.apply(EntryId { index, term: 0 }, &bytes, turn).unwrap();
+        leader.apply(EntryId { index, term: 0 }, &bytes, turn).expect("the disk works");
     }
 }
 
 /// A replica with a consumer that awaits acknowledgements, a schedule, a source, and the ID of a message that was erased.
 fn filled(home: &ReplicaHome, config: &StreamConfig, turn: &mut Turn<'_>) -> Applied {
-    let (applied, account) = (home.create(config.clone()).unwrap(), "A".to_owned());
+    let (applied, account) = (home.create(config.clone()).expect("the disk works"), "A".to_owned());
     let parts = LeaderParts { applied, created: START, account, domain: None, start: Position::default() };
-    let mut leader = Leader::new(parts, turn).unwrap();
+    let mut leader = Leader::new(parts, turn).expect("the disk works");
     for number in 1..=12 {
         publish(leader.stream(), "s.a", &format!("Nats-Msg-Id: id{number}"), turn);
     }
     publish(leader.stream(), "s.plan", "Nats-Schedule: @at 2040-01-01T00:00:00Z\r\nNats-Schedule-Target: s.b", turn);
-    leader.add_consumer(consumer("C", r#""ack_policy":"explicit""#), START, turn).unwrap();
+    leader.add_consumer(consumer("C", r#""ack_policy":"explicit""#), START, turn).expect("the disk works");
     commit(&mut leader, turn);
-    leader.stream().delete_message(MsgDeleteRequest { seq: 5, no_erase: false }, turn).unwrap();
+    leader.stream().delete_message(MsgDeleteRequest { seq: 5, no_erase: false }, turn).expect("the disk works");
     let subject = b"$JS.API.CONSUMER.MSG.NEXT.S.C";
     leader.stream().handle(&Input { kind: InputKind::Pull, subject, reply: b"r", headers: b"", payload: b"3" }, turn);
     let _ = leader.stream().deliver(50, turn);
@@ -130,4 +130,16 @@ fn a_crash_at_any_point_leaves_a_whole_replica_or_a_whole_stream() {
         }
     }
     assert!(outcomes.iter().all(|count| *count > 10), "{outcomes:?}");
+}
+
+#[test]
+fn no_part_of_what_a_replica_adds_to_a_mark_is_accepted() {
+    let (config, disk) = (stream_config("file"), SimDisk::new(1));
+    let home = home(&disk, &config, false);
+    let mut applied = with_turn(|turn| filled(&home, &config, turn)).0;
+    mark(&mut applied).unwrap();
+    let bytes = FileStore::read_mark(&home.directory.stream_location("A", "S"), "S").unwrap().unwrap().replica;
+    let open = |bytes| Applied::at_mark("S", bytes, Box::new(MemoryStore::new(home.local.clone())));
+    assert_eq!(open(&bytes).unwrap().digest().hash, applied.digest().hash);
+    assert!((0..bytes.len()).all(|len| open(&bytes[..len]).is_err()));
 }
