@@ -1,6 +1,6 @@
 """Runs the scenarios of the official clients on nats-server and on ours: the same outcome is expected from each client on each server.
 
-    NATS_RS_BIN=… NATS_SERVER=… tests/interop/run.py [--client NAME]... [SCENARIO]...
+    NATS_RS_BIN=… NATS_SERVER=… tests/interop/run.py [--client NAME]... [--replicated] [SCENARIO]...
 
 What is expected stands in scenarios.py and websocket.py, what each client does in its own folder. Where `clients.SCENARIO` stands in tests/differences.md,
 nats-server must come to something else. A client is one process (the runner), which is told line by line, as
@@ -10,6 +10,7 @@ fails too.
 
 import argparse
 import concurrent.futures
+import functools
 import json
 import os
 import pathlib
@@ -23,6 +24,7 @@ import threading
 import time
 
 import nkeys
+import replicated
 import trustme
 import websocket
 from scenarios import EXCEPTIONS, LANGUAGES, SCENARIOS
@@ -139,9 +141,9 @@ def runner(client):
     return Runner([node, str(HERE / "transport_node" / "runner.mjs")], environment)
 
 
-def outcome_of(client, scenario, command, folder, over_websocket):
+def outcome_of(client, scenario, side, folder, over_websocket):
     seed, config = make_seed(), (websocket.block(scenario) if over_websocket else "") + ALL_SCENARIOS[scenario][0]
-    server = Server(command, config.replace("$NKEY", nkeys.from_seed(seed.encode()).public_key.decode()), folder)
+    server = side(config.replace("$NKEY", nkeys.from_seed(seed.encode()).public_key.decode()), folder)
     request = {"certificates": str(folder), "seed": seed, "stranger_seed": make_seed()}
     try:
         server.start()
@@ -204,6 +206,7 @@ def report(client, scenario, expected, wrong, seconds):
 def arguments():
     parser = argparse.ArgumentParser(description="Runs the scenarios of the official clients on nats-server and on ours.")
     parser.add_argument("--client", action="append", choices=ALL_CLIENTS, help="only this client")
+    parser.add_argument("--replicated", action="store_true", help="the JetStream scenarios with three replicas, on nats-rs alone")
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO", help="only these scenarios")
     asked = parser.parse_args()
     for scenario in asked.scenarios:
@@ -214,10 +217,14 @@ def arguments():
 
 def main():
     asked = arguments()
+    ours = [program("NATS_RS_BIN", "build it with `cargo build -p nats-rs`"), "serve"]
     servers = {
-        "nats-server": [program("NATS_SERVER", "./tests/run installs it")],
-        "nats-rs": [program("NATS_RS_BIN", "build it with `cargo build -p nats-rs`"), "serve"],
+        "nats-server": functools.partial(Server, [program("NATS_SERVER", "./tests/run installs it")]),
+        "nats-rs": functools.partial(Server, ours),
     }
+    if asked.replicated:
+        servers = {"nats-rs": functools.partial(replicated.ReplicatedServer, ours)}
+        asked.client, asked.scenarios = asked.client or list(LANGUAGES), asked.scenarios or replicated.SCENARIOS
     clients, differences = asked.client or ALL_CLIENTS, meant_differences()
     with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(len(LANGUAGES)) as pool:
         make_certificates(pathlib.Path(folder))
@@ -226,7 +233,7 @@ def main():
             for client in clients
         ]
         failed = sum(done.result() for done in work)
-    print(f"{', '.join(clients)}: {failed} failed" if failed else f"{', '.join(clients)}: all passed on both servers")
+    print(f"{', '.join(clients)}: {failed} failed" if failed else f"{', '.join(clients)}: all passed on {' and '.join(servers)}")
     sys.exit(failed > 0)
 
 

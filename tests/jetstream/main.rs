@@ -5,6 +5,7 @@
 //! `jetstream.<field>` for a field that is left out.
 
 mod backups;
+mod clustered;
 mod failing_files;
 mod monitoring;
 mod normal;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use serde_json::{Map, Value};
+use support::Cluster;
 
 /// Fields that hold a time.
 const TIMES: [&str; 12] = [
@@ -102,6 +103,7 @@ fn normalise(value: &mut Value) {
                 // A trace: `monitoring` compares what servers say of themselves.
                 members.remove("server");
             }
+            normalise_cluster(members);
             for (name, member) in members.iter_mut() {
                 let is_time = TIMES.contains(&name.as_str()) && member.as_str().is_some_and(|text| text != NO_TIME);
                 let is_random =
@@ -128,6 +130,18 @@ fn normalise(value: &mut Value) {
         }
         Value::Array(items) => items.iter_mut().for_each(normalise),
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
+}
+
+/// Which servers of a cluster have a stream is left to chance, and how far each has come is a matter of time.
+fn normalise_cluster(members: &mut Map<String, Value>) {
+    for (name, member) in members.iter_mut() {
+        *member = match (name.as_str(), &*member) {
+            ("leader" | "server", Value::String(server)) if Cluster::index(server).is_some() => "<server>".into(),
+            ("raft_group", _) => "<varies>".into(),
+            ("replicas", Value::Array(replicas)) => replicas.len().into(),
+            _ => continue,
+        };
     }
 }
 

@@ -184,6 +184,8 @@ pub(crate) struct Player<'a> {
     fetched: VecDeque<String>,
     subscriptions: u32,
     said: Vec<String>,
+    /// How long it waits for a response.
+    response_patience: Duration,
 }
 
 impl<'a> Player<'a> {
@@ -196,11 +198,17 @@ impl<'a> Player<'a> {
             fetched: VecDeque::new(),
             subscriptions: 1,
             said: Vec::new(),
+            response_patience: SILENCE,
         };
         for user in USERS {
             player.clear(user)?;
         }
         Ok(player)
+    }
+
+    /// Lets it wait long for each response, for conversations in which every request has one.
+    pub(crate) fn patient(self, is_patient: bool) -> Self {
+        Self { response_patience: if is_patient { 2 * PATIENCE } else { SILENCE }, ..self }
     }
 
     /// Removes every stream of a user's account.
@@ -277,7 +285,7 @@ impl<'a> Player<'a> {
             Step::Ack(body) => {
                 let Some(subject) = self.fetched.pop_front() else { return Ok(()) };
                 let reply = self.client()?.ask(&Sent { subject, body: body.clone(), ..Sent::default() })?;
-                let answer = self.client()?.answer(&reply, SILENCE)?;
+                let answer = self.response(&reply)?;
                 self.note(&format!("ack {body}"), answer.as_ref());
             }
             Step::Pass => drop(self.fetched.pop_front()),
@@ -302,6 +310,11 @@ impl<'a> Player<'a> {
         Ok(())
     }
 
+    fn response(&mut self, reply: &str) -> Result<Option<Incoming>> {
+        let patience = self.response_patience;
+        self.client()?.answer(reply, patience)
+    }
+
     fn filled(&self, message: &Sent) -> Sent {
         let mut filled = message.clone();
         for (name, value) in &self.known {
@@ -315,7 +328,7 @@ impl<'a> Player<'a> {
     fn request(&mut self, message: &Sent) -> Result<()> {
         let filled = self.filled(message);
         let reply = self.client()?.ask(&filled)?;
-        let answer = self.client()?.answer(&reply, SILENCE)?;
+        let answer = self.response(&reply)?;
         if let Some(answer) = &answer
             && let Ok(Value::Object(members)) = serde_json::from_slice::<Value>(&answer.payload)
         {
@@ -335,7 +348,7 @@ impl<'a> Player<'a> {
         let reply = self.client()?.ask(&pull)?;
         let mut count = 0;
         while count < batch {
-            let Some(message) = self.client()?.answer(&reply, SILENCE)? else { break };
+            let Some(message) = self.response(&reply)? else { break };
             let is_status = message.headers.starts_with("NATS/1.0 ");
             self.note("fetched", Some(&message));
             if is_status {

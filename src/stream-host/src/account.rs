@@ -144,7 +144,7 @@ impl JsAccount {
     }
 
     /// The mirrors that answer for other streams.
-    pub(super) fn mirrors(&self) -> &Mirrors {
+    pub(crate) fn mirrors(&self) -> &Mirrors {
         &self.mirrors
     }
 
@@ -338,8 +338,8 @@ impl JsAccount {
     }
 
     /// Lets a part of the server hear what is published on `subject` in the account.
-    pub(super) fn listen(&self, subject: &str, receiver: Arc<dyn InternalReceiver>) {
-        let subscription = Arc::new(Subscription::new(Receiver::Internal(receiver), subject, None, b"jetstream"));
+    pub(super) fn listen(&self, subject: &str, queue: Option<&str>, receiver: Arc<dyn InternalReceiver>) {
+        let subscription = Arc::new(Subscription::new(Receiver::Internal(receiver), subject, queue, b"jetstream"));
         if self.state.interest.insert(&subscription) {
             self.subscriptions.lock().push(subscription);
         }

@@ -10,7 +10,8 @@ use server_core::{
     SubscriptionRef,
 };
 
-use super::JetStreamContext;
+use super::receivers::request_queue;
+use super::{JetStreamContext, api};
 
 /// The subscriptions in accounts without JetStream, by account.
 #[derive(Debug, Default)]
@@ -19,18 +20,31 @@ pub(super) struct DisabledResponders(Mutex<BTreeMap<String, Door>>);
 /// An account and what stands in it.
 type Door = (Arc<AccountState>, Vec<SubscriptionRef>);
 
-struct ClosedDoor(Arc<JetStreamContext>);
+struct ClosedDoor {
+    context: Arc<JetStreamContext>,
+    /// Whether it is that of the system account of a cluster, whose requests other servers relay.
+    is_system: bool,
+    /// Whether it takes the requests to which every server of a cluster responds, and only those.
+    is_for_all: bool,
+}
 
 impl InternalReceiver for ClosedDoor {
-    fn receive(&self, _: &mut Batch, message: &InternalDelivery<'_>) {
+    fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
         // An import of another account's JetStream answers itself.
-        if message.may_command && message.others != OtherReceivers::Services {
-            self.0.requests.push(None, message);
+        let is_imported = message.others == OtherReceivers::Services && !self.is_system;
+        if !message.may_command
+            || is_imported
+            || (self.is_system && self.is_for_all != api::is_for_all(message.subject))
+        {
+            return;
+        }
+        if self.is_for_all || api::route(&self.context, None, batch, message) {
+            self.context.requests.push(None, message);
         }
     }
 
     fn is_announced(&self) -> bool {
-        false
+        self.is_system
     }
 
     fn is_fallback(&self) -> bool {
@@ -99,10 +113,15 @@ impl DisabledResponders {
 }
 
 fn subscribe(context: &Arc<JetStreamContext>, state: &Arc<AccountState>) -> Door {
-    let of_domain = context.settings().domain.as_ref().map(|domain| format!("$JS.{domain}.API.>"));
-    let made = of_domain.into_iter().chain([format!("{API_PREFIX}.>")]).map(|subject| {
-        let receiver = Receiver::Internal(Arc::new(ClosedDoor(Arc::clone(context))));
-        Arc::new(Subscription::new(receiver, &subject, None, b"jetstream"))
+    let is_system = context.cluster().is_some() && context.published.view().is_system_account(state);
+    // In a cluster, the system account's mapping covers the domain.
+    let of_domain =
+        context.settings().domain.as_ref().filter(|_| !is_system).map(|domain| format!("$JS.{domain}.API.>"));
+    let for_one = of_domain.into_iter().chain([format!("{API_PREFIX}.>")]).map(|subject| (subject, false));
+    let for_all = ["META.RESCUE", "META.BEGIN"].map(|request| (format!("{API_PREFIX}.{request}"), true));
+    let made = for_one.chain(for_all.into_iter().filter(|_| is_system)).map(|(subject, is_for_all)| {
+        let receiver = Receiver::Internal(Arc::new(ClosedDoor { context: Arc::clone(context), is_system, is_for_all }));
+        Arc::new(Subscription::new(receiver, &subject, request_queue(context).filter(|_| !is_for_all), b"jetstream"))
     });
     (Arc::clone(state), made.filter(|subscription| state.interest.insert(subscription)).collect())
 }

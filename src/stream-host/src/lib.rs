@@ -4,6 +4,7 @@
 //! (`api`). What a stream is and does is decided in the crate `jetstream`, what lies on disk in `store`.
 
 mod account;
+mod admission;
 mod api;
 mod assets;
 mod banner;

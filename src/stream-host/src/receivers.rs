@@ -8,9 +8,10 @@ use jetstream::InputKind;
 use jetstream_api::api_subjects::{ACK_PREFIX, API_PREFIX, DIRECT_GET_PREFIX, FLOW_CONTROL_PREFIX, strip_domain};
 use jetstream_api::short_hash;
 use monitor::message_trace::{TraceEvent, TraceServiceImport};
-use server_core::{Batch, InternalDelivery, InternalReceiver, Traced};
+use server_core::{Batch, InternalDelivery, InternalReceiver, OtherReceivers, SERVER_QUEUE, Traced};
 
 use super::account::JsAccount;
+use super::{JetStreamContext, api};
 
 /// Requests for messages of a consumer begin so.
 const NEXT_PREFIX: &[u8] = b"$JS.API.CONSUMER.MSG.NEXT.";
@@ -42,7 +43,9 @@ impl JsAccount {
         let domain = self.context().settings().domain.clone();
         let route: Arc<str> = route_of(domain.as_deref(), self.name()).into();
         let listen = |subject: &str, door| {
-            self.listen(subject, Arc::new(JsReceiver { door, account: Arc::clone(self), route: Arc::clone(&route) }));
+            let receiver = Arc::new(JsReceiver { door, account: Arc::clone(self), route: Arc::clone(&route) });
+            let is_for_requests = matches!(door, Door::Api | Door::Domain);
+            self.listen(subject, request_queue(self.context()).filter(|_| is_for_requests), receiver);
         };
         listen(&format!("{API_PREFIX}.>"), Door::Api);
         listen(&format!("{ACK_PREFIX}>"), Door::Acks);
@@ -51,14 +54,17 @@ impl JsAccount {
             listen(&format!("$JS.{domain}.API.>"), Door::Domain);
         }
     }
-}
 
-impl JsReceiver {
+    /// Gives a pull request or a direct get to the stream on this server that responds to it. Returns whether there is one.
+    pub(crate) fn take_traffic(&self, batch: &mut Batch, message: &InternalDelivery<'_>) -> bool {
+        traffic(message.subject).is_some_and(|(stream, kind)| self.to_stream(stream, kind, batch, message))
+    }
+
     fn to_stream(&self, name: &[u8], kind: InputKind, batch: &mut Batch, message: &InternalDelivery<'_>) -> bool {
         let find = |name: &str| match kind {
-            InputKind::DirectGet => self.account.direct_getter(name),
+            InputKind::DirectGet => self.direct_getter(name),
             InputKind::Publish | InputKind::Ack | InputKind::Pull | InputKind::FlowReply | InputKind::Heard(_) => {
-                self.account.stream(name)
+                self.stream(name).filter(|owner| self.context().cluster().is_none() || owner.is_serving())
             }
         };
         let owner = std::str::from_utf8(name).ok().and_then(find);
@@ -67,19 +73,27 @@ impl JsReceiver {
         }
         owner.is_some()
     }
+}
 
+/// The queue group of the subscriptions for requests. In a cluster, it gives each request to one server.
+pub(super) fn request_queue(context: &JetStreamContext) -> Option<&'static str> {
+    context.cluster().map(|_| SERVER_QUEUE)
+}
+
+/// The stream of a pull request or a direct get, and which of them it is.
+fn traffic(subject: &[u8]) -> Option<(&[u8], InputKind)> {
+    let Some(rest) = subject.strip_prefix(NEXT_PREFIX) else {
+        return behind_direct_get(subject).map(|rest| (first_token(rest), InputKind::DirectGet));
+    };
+    // One token for the stream and one for the consumer.
+    (memchr::memchr_iter(b'.', rest).count() == 1).then(|| (first_token(rest), InputKind::Pull))
+}
+
+impl JsReceiver {
     fn take_request(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
-        let is_taken = if let Some(rest) = message.subject.strip_prefix(NEXT_PREFIX) {
-            // One token for the stream and one for the consumer.
-            rest.iter().filter(|byte| **byte == b'.').count() == 1
-                && self.to_stream(first_token(rest), InputKind::Pull, batch, message)
-        } else if let Some(rest) = behind_direct_get(message.subject) {
-            self.to_stream(first_token(rest), InputKind::DirectGet, batch, message)
-        } else {
-            false
-        };
-        if !is_taken {
-            self.account.context().requests.push(Some(&self.account), message);
+        let (account, context) = (&self.account, self.account.context());
+        if api::route(context, Some(account), batch, message) && !account.take_traffic(batch, message) {
+            context.requests.push(Some(account), message);
         }
     }
 
@@ -95,7 +109,7 @@ impl JsReceiver {
 
     /// Lets whoever waits for an answer be told that nobody is there.
     fn tell_nobody_listens(&self, message: &InternalDelivery<'_>) {
-        if !message.reply.is_empty() {
+        if !message.reply.is_empty() && message.others == OtherReceivers::None {
             self.account.context().requests.push(Some(&self.account), message);
         }
     }
@@ -107,8 +121,8 @@ pub(super) fn consumer_subjects(account: &JsAccount, stream: &str) -> [String; 4
     [
         format!("{ACK_PREFIX}{stream}.>"),
         format!("{FLOW_CONTROL_PREFIX}{stream}.>"),
-        format!("{ACK_PREFIX}{route}>"),
-        format!("{FLOW_CONTROL_PREFIX}{route}>"),
+        format!("{ACK_PREFIX}{route}{stream}.>"),
+        format!("{FLOW_CONTROL_PREFIX}{route}{stream}.>"),
     ]
 }
 
@@ -178,7 +192,7 @@ impl InternalReceiver for JsReceiver {
             Door::Acks => (stream_of_ack(message.subject, &self.route), InputKind::Ack),
             Door::FlowControl => (stream_of_flow_control(message.subject, &self.route), InputKind::FlowReply),
         };
-        let is_taken = stream.is_some_and(|stream| self.to_stream(stream, kind, batch, message));
+        let is_taken = stream.is_some_and(|stream| self.account.to_stream(stream, kind, batch, message));
         if !is_taken {
             self.tell_nobody_listens(message);
         }

@@ -131,11 +131,24 @@ fn keep_offline(account: &JsAccount, name: &str, offline: OfflineStream) {
     account.insert_offline(name, offline);
 }
 
+/// Opens a stream as [`open_unlisted`] does, enters it in its account and lets its subjects lead to it.
+fn open(
+    context: &Arc<JetStreamContext>,
+    account: &Arc<JsAccount>,
+    stream: (StreamConfig, Timestamp),
+    batch: &mut Batch,
+) -> Result<Arc<StreamOwner>, store::Error> {
+    let owner = open_unlisted(context, account, stream, batch)?;
+    account.insert(Arc::clone(&owner));
+    owner.subscribe(&owner.config().subjects);
+    Ok(owner)
+}
+
 /// Opens a stream whose files are there, with its consumers.
 ///
 /// # Errors
 /// They can't be read.
-pub(super) fn open(
+pub(super) fn open_unlisted(
     context: &Arc<JetStreamContext>,
     account: &Arc<JsAccount>,
     (config, created): (StreamConfig, Timestamp),
@@ -160,7 +173,7 @@ pub(super) fn open(
         }
         Err(error) => tracing::warn!("  Metadata of stream '{} > {name}' was not restored: {error}", account.name()),
     }
-    let (subjects, storage, first_seq) = (config.subjects.clone(), config.storage, config.first_seq);
+    let (storage, first_seq) = (config.storage, config.first_seq);
     let mut stream = context.open_stream(account.name(), (config, created), Box::new(store))?;
     if stream.last_seq() == 0 {
         // A crash may have come before a new stream was told where it begins.
@@ -176,8 +189,6 @@ pub(super) fn open(
         owner.take_stream();
         return Err(error);
     }
-    account.insert(Arc::clone(&owner));
-    owner.subscribe(&subjects);
     if context.settings().keys.is_some() {
         // What is not encrypted as configured is, also where nobody publishes.
         owner.ask_upkeep(batch.now.wall);

@@ -38,7 +38,7 @@ pub(super) enum RestoreError {
 /// A stream that was made of a backup, but does not belong to its account yet.
 pub(super) struct PreparedStream {
     config: StreamConfig,
-    now: Timestamp,
+    created: Timestamp,
     store: PreparedStore,
 }
 
@@ -53,12 +53,16 @@ impl JsAccount {
     ///
     /// # Errors
     /// The backup is damaged or cut, or the disk fails.
-    pub(super) fn prepare_restore(&self, file: &Path, config: StreamConfig) -> Result<PreparedStream, RestoreError> {
+    pub(super) fn prepare_restore(
+        &self,
+        file: &Path,
+        (config, created): (StreamConfig, Timestamp),
+    ) -> Result<PreparedStream, RestoreError> {
         let context = self.context();
         let directory = &context.directory;
         let backup = Backup::read(Arc::clone(directory.disk()), file)?;
         let now = context.clock.wall();
-        let meta = stream_meta(&config, now);
+        let meta = stream_meta(&config, created);
         let store_config = stream_store_config(&config, &context.settings());
         let restore = Restore { directory, account: self.name(), meta: &meta, config: store_config, now };
         let store = match config.storage {
@@ -70,10 +74,11 @@ impl JsAccount {
                 PreparedStore::Memory(store, consumers.collect::<Result<_, _>>()?)
             }
         };
-        Ok(PreparedStream { config, now, store })
+        Ok(PreparedStream { config, created, store })
     }
 
-    /// Lets a prepared stream begin; the changes of the account are locked. Durable on return.
+    /// Opens a prepared stream, which the caller enters in the account; the changes of the account are locked. Durable on
+    /// return.
     ///
     /// # Errors
     /// The disk fails. Then there is no such stream.
@@ -82,28 +87,27 @@ impl JsAccount {
         prepared: PreparedStream,
         batch: &mut Batch,
     ) -> Result<Arc<StreamOwner>, RestoreError> {
-        let PreparedStream { config, now, store } = prepared;
-        let owner = match store {
+        let PreparedStream { config, created, store } = prepared;
+        match store {
             PreparedStore::File(prepared) => {
                 prepared.place()?;
-                recover::open(self.context(), self, (config, now), batch)?
+                Ok(recover::open_unlisted(self.context(), self, (config, created), batch)?)
             }
-            PreparedStore::Memory(store, consumers) => self.place_in_memory(*store, consumers, (config, now), batch)?,
-        };
-        owner.start_sourcing(batch);
-        Ok(owner)
+            PreparedStore::Memory(store, consumers) => {
+                self.place_in_memory(*store, consumers, (config, created), batch)
+            }
+        }
     }
 
     fn place_in_memory(
         self: &Arc<Self>,
         store: MemoryStore,
         consumers: Vec<ConsumerParts>,
-        (config, now): (StreamConfig, Timestamp),
+        (config, created): (StreamConfig, Timestamp),
         batch: &mut Batch,
     ) -> Result<Arc<StreamOwner>, RestoreError> {
         let context = self.context();
-        let subjects = config.subjects.clone();
-        let stream = context.open_stream(self.name(), (config, now), Box::new(store))?;
+        let stream = context.open_stream(self.name(), (config, created), Box::new(store))?;
         let bytes = stream.state(false).bytes;
         let owner = StreamOwner::new(stream, Arc::clone(self), Arc::clone(context));
         self.usage().count(owner.usage(), StorageType::Memory, bytes.cast_signed());
@@ -112,8 +116,6 @@ impl JsAccount {
             let added = owner.with_stream(batch, |stream, turn| stream.add_consumer(parts, turn));
             added.unwrap_or(Ok(())).map_err(|error| RestoreError::Consumer { name, problem: error.description })?;
         }
-        self.insert(Arc::clone(&owner));
-        owner.subscribe(&subjects);
         Ok(owner)
     }
 

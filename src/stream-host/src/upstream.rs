@@ -85,7 +85,7 @@ fn close(heard: Heard) {
 
 /// The mirrors that answer direct gets for other streams, by the names of those.
 #[derive(Debug, Default)]
-pub(super) struct Mirrors(Mutex<BTreeMap<String, Vec<Weak<StreamOwner>>>>);
+pub(crate) struct Mirrors(Mutex<BTreeMap<String, Vec<Weak<StreamOwner>>>>);
 
 impl Mirrors {
     fn add(&self, origin: String, owner: &Arc<StreamOwner>) {
@@ -103,7 +103,7 @@ impl Mirrors {
     }
 
     /// A mirror that answers for a stream.
-    fn any(&self, origin: &str) -> Option<Arc<StreamOwner>> {
+    pub(crate) fn any(&self, origin: &str) -> Option<Arc<StreamOwner>> {
         self.0.lock().get(origin)?.iter().find_map(Weak::upgrade)
     }
 }
@@ -111,7 +111,7 @@ impl Mirrors {
 impl JsAccount {
     /// Who answers direct gets for a stream: itself if it does, else a mirror that has caught up, if there is one.
     pub(super) fn direct_getter(&self, name: &str) -> Option<Arc<StreamOwner>> {
-        let itself = self.stream(name);
+        let itself = self.stream(name).filter(|owner| self.context().cluster().is_none() || owner.serves_direct_gets());
         let answers = |owner: &Arc<StreamOwner>| owner.config().allow_direct;
         itself.as_ref().filter(|owner| answers(owner)).cloned().or_else(|| self.mirrors().any(name)).or(itself)
     }

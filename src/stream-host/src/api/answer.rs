@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use jetstream_api::ApiError;
-use jetstream_api::json;
 use jetstream_api::response::{Response, ResponseBody, encode_system_refusal};
+use jetstream_api::{ApiError, ErrorCode, json};
 use store::Position;
 
 use crate::stream_owner::StreamOwner;
@@ -24,7 +23,7 @@ pub(super) struct Done<T> {
     pub(super) waits_for: Option<Pending>,
     /// The header block of the answer; empty for none.
     pub(super) headers: Vec<u8>,
-    /// The consumer that is held until the answer is sent. Such an answer waits for no change.
+    /// The consumer that is held until the answer is sent.
     pub(super) holds: Option<Held>,
 }
 
@@ -57,6 +56,8 @@ pub(super) struct Answer {
     pub(super) waits_for: Option<Pending>,
     /// See [`Done::holds`].
     pub(super) holds: Option<Held>,
+    /// Whether it says that no leader is available. In a cluster, the request first waits for one.
+    pub(super) is_unavailable: bool,
     /// Writes a refusal of the same type, should what the answer waits for fail.
     pub(super) refuse: fn(ApiError) -> Vec<u8>,
 }
@@ -73,13 +74,19 @@ impl Answer {
         match outcome {
             Ok(Done { body, waits_for, headers, holds }) => {
                 let payload = json::encode(&Response { r#type, error: None, body });
-                Self { payload, headers, noted: Noted::Granted, waits_for, holds, refuse }
+                Self { payload, headers, noted: Noted::Granted, waits_for, holds, is_unavailable: false, refuse }
             }
             Err(error) => {
+                let is_unavailable = error.is(ErrorCode::ClusterNotAvail);
                 let payload = json::encode(&Response { r#type, error: Some(error), body: T::default() });
-                Self { payload, headers: Vec::new(), noted: Noted::Refused, waits_for: None, holds: None, refuse }
+                Self { payload, noted: Noted::Refused, is_unavailable, refuse, ..Self::bare(Vec::new()) }
             }
         }
+    }
+
+    /// The error of a handler that responds later, with type `T`, if it succeeds.
+    pub(super) fn unless_deferred<T: ResponseBody>(begun: Result<(), ApiError>) -> Option<Self> {
+        begun.err().map(|error| Self::of::<T>(Err(error)))
     }
 
     /// A refusal of a request that has no type of its own.
@@ -96,6 +103,7 @@ impl Answer {
             noted: Noted::Silently,
             waits_for: None,
             holds: None,
+            is_unavailable: false,
             refuse: encode_system_refusal,
         }
     }

@@ -9,12 +9,14 @@ use jetstream::Outputs;
 use jetstream_api::advisory::{Action, Advisory, Client, Domain, Event};
 use monitor::{ClientConnection, ClientCredentials, ClientInfo};
 use serde_json::value::RawValue;
-use server_core::{AccountState, Batch, Connection, InternalMessage};
+use server_core::{AccountState, Batch, Connection, InternalDelivery, InternalMessage};
 
 use super::call::Api;
+use super::cluster::envelope::Envelope;
+use crate::JetStreamContext;
 
 /// Letters and digits of an advisory's id.
-const ID_LENGTH: usize = 22;
+pub(super) const ID_LENGTH: usize = 22;
 const AUDIT_SUBJECT: &str = "$JS.EVENT.ADVISORY.API";
 
 /// What is told of a request once it is answered.
@@ -38,7 +40,7 @@ impl Audit {
 impl Api {
     /// What is to be told of a request, if anybody wants to hear it.
     pub(super) fn audit(&self, batch: &mut Batch, message: &InternalMessage) -> Option<Audit> {
-        if !message.account.interest.has_interest(AUDIT_SUBJECT.as_bytes()) {
+        if !is_audited(&message.account) {
             return None;
         }
         let event = Event::ApiAudit {
@@ -82,10 +84,24 @@ impl Api {
 
     /// Who made a request, as advisories describe it.
     pub(super) fn client_of(&self, message: &InternalMessage) -> Client {
-        let connection = message.from.as_ref()?;
-        let info = client_info(connection, message.account.name.as_str(), &self.server_name());
-        serde_json::to_string(&info).ok().and_then(|text| RawValue::from_string(text).ok())
+        let message = message.as_delivery();
+        Envelope::read(&message).map_or_else(|| describe_client(&self.context(), &message), |envelope| envelope.client)
     }
+}
+
+/// Whether anybody subscribes to the audit of an account.
+pub(super) fn is_audited(account: &AccountState) -> bool {
+    account.interest.has_interest(AUDIT_SUBJECT.as_bytes())
+}
+
+/// The connection of this server on which a request has arrived.
+pub(super) fn describe_client(context: &JetStreamContext, message: &InternalDelivery<'_>) -> Client {
+    let server = &context.published.view().info;
+    let mut info = client_info(message.from?, message.account.name.as_str(), &server.server_name);
+    if context.cluster().is_some() {
+        info.connection.cluster.clone_from(&server.cluster);
+    }
+    serde_json::to_string(&info).ok().and_then(|text| RawValue::from_string(text).ok())
 }
 
 fn client_info(connection: &Connection, served: &str, server: &str) -> ClientInfo {

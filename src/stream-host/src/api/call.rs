@@ -5,6 +5,7 @@ use std::sync::Arc;
 use arc_swap::Guard;
 use clock::Clock;
 use jetstream::Outputs;
+use jetstream_api::api_subjects::ApiRequest;
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::json::Strictness;
 use jetstream_api::request::{Request, decode_request};
@@ -13,11 +14,15 @@ use parking_lot::RwLock;
 use server_core::{AccountState, Batch, InternalMessage, Message, publish_internal};
 use store::header_value;
 
-use super::answer::{Answer, Noted};
+use super::answer::{Answer, Held, Noted, Pending};
 use super::audit::Audit;
+use super::cluster::envelope::{Envelope, Stage};
+use super::cluster::routing::{hold, route_again, unavailable};
+use super::cluster::survey::Surveys;
 use super::queue::RequestQueue;
 use super::transfer::Transfers;
 use crate::account::JsAccount;
+use crate::cluster::Cluster;
 use crate::settings::Settings;
 use crate::{JetStreamContext, JsAccounts};
 
@@ -27,11 +32,12 @@ pub(crate) struct Api {
     context: Arc<JetStreamContext>,
     accounts: Arc<RwLock<JsAccounts>>,
     transfers: Transfers,
+    surveys: Surveys,
 }
 
 impl Api {
     pub(super) fn new(context: Arc<JetStreamContext>, accounts: Arc<RwLock<JsAccounts>>) -> Arc<Self> {
-        Arc::new(Self { context, accounts, transfers: Transfers::default() })
+        Arc::new(Self { context, accounts, transfers: Transfers::default(), surveys: Surveys::default() })
     }
 
     /// Requests that wait.
@@ -65,6 +71,15 @@ impl Api {
 
     pub(super) fn transfers(&self) -> &Transfers {
         &self.transfers
+    }
+
+    pub(super) fn surveys(&self) -> &Surveys {
+        &self.surveys
+    }
+
+    /// The cluster; `None` on a single server.
+    pub(super) fn cluster(&self) -> Option<&Cluster> {
+        self.context.cluster().map(Arc::as_ref)
     }
 
     /// An account with JetStream.
@@ -111,12 +126,26 @@ impl Api {
         message: &Arc<InternalMessage>,
         mut answer: Answer,
     ) {
+        if answer.is_unavailable && self.cluster().is_some() {
+            let request = message.as_delivery();
+            let envelope = Envelope::of(&self.context, &request);
+            if envelope.stage != Stage::Overdue {
+                return hold(&self.context, account, &request, envelope);
+            }
+        }
         let (pending, held) = (answer.waits_for.take(), answer.holds.take());
         let audit = (answer.noted != Noted::Silently).then(|| self.audit(batch, message)).flatten();
         let sending = Sending { message: Arc::clone(message), account: account.cloned(), answer, audit };
         match pending {
             Some((owner, position)) => {
-                owner.when_durable(batch, position, Box::new(move |result, outputs| sending.finish(result, outputs)));
+                let context = self.context();
+                let finish = move |result, outputs: &mut Outputs| {
+                    sending.finish(result, outputs);
+                    if let Some(held) = held {
+                        context.requests.complete(move |_, batch| release(&held, batch));
+                    }
+                };
+                owner.when_durable(batch, position, Box::new(finish));
             }
             None => {
                 let mut outputs = Outputs::default();
@@ -125,13 +154,36 @@ impl Api {
                     let body = (output.headers(), output.payload());
                     self.publish(batch, &message.account, (output.subject, output.reply), body.0, body.1);
                 }
+                held.iter().for_each(|held| release(held, batch));
             }
         }
-        if let Some((owner, name)) = held {
-            owner.with_stream(batch, |stream, turn| {
-                stream.with_consumer(&name, turn, |consumer, _, _| consumer.release());
-            });
-        }
+    }
+}
+
+/// Lets a consumer send messages, now that the response is on its way.
+fn release((owner, name): &Held, batch: &mut Batch) {
+    owner.with_stream(batch, |stream, turn| stream.with_consumer(name, turn, |consumer, _, _| consumer.release()));
+}
+
+/// A request that gets its response after its handler has returned.
+pub(super) struct Deferred {
+    api: Arc<Api>,
+    account: Option<Arc<JsAccount>>,
+    message: Arc<InternalMessage>,
+}
+
+impl Deferred {
+    /// As [`Api::send`]. It waits only if the answer waits for a stream.
+    pub(super) fn send(self, batch: &mut Batch, answer: Answer) {
+        self.api.send(batch, self.account.as_ref(), &self.message, answer);
+    }
+
+    /// Passes the request to the server that handles its next stage. Never waits.
+    pub(super) fn pass_on(self, batch: &mut Batch, stage: Stage) {
+        let (context, request) = (&self.api.context, self.message.as_delivery());
+        let Envelope { client, cluster, .. } = Envelope::of(context, &request);
+        let envelope = Envelope { client, cluster, stage, ..Envelope::default() };
+        route_again(context, self.account.as_ref(), batch, &envelope.around(&request));
     }
 }
 
@@ -171,6 +223,10 @@ pub(super) struct Call<'a> {
     pub(super) api: &'a Arc<Api>,
     pub(super) batch: &'a mut Batch,
     pub(super) message: &'a Arc<InternalMessage>,
+    /// How far it has come in a cluster.
+    pub(super) envelope: Envelope,
+    /// What [`Call::change`] has done to a replicated stream. The response waits for its commit.
+    pub(super) changed: Option<Pending>,
     account: Option<&'a Arc<JsAccount>>,
 }
 
@@ -181,14 +237,31 @@ impl<'a> Call<'a> {
         account: Option<&'a Arc<JsAccount>>,
         message: &'a Arc<InternalMessage>,
     ) -> Self {
-        Self { api, batch, message, account }
+        let envelope = api.cluster().map(|_| Envelope::of(&api.context, &message.as_delivery())).unwrap_or_default();
+        Self { api, batch, message, envelope, changed: None, account }
+    }
+
+    /// The means to respond later. The handler then returns no answer.
+    pub(super) fn defer(&self) -> Deferred {
+        Deferred { api: Arc::clone(self.api), account: self.account.cloned(), message: Arc::clone(self.message) }
+    }
+
+    /// Rejects a request that has waited for a leader in vain.
+    fn check_in_time(&self) -> Result<(), ApiError> {
+        match self.api.cluster().filter(|_| self.envelope.stage == Stage::Overdue) {
+            Some(cluster) => {
+                Err(unavailable(cluster, self.state().name.as_str(), ApiRequest::parse(&self.message.subject)))
+            }
+            None => Ok(()),
+        }
     }
 
     /// The account.
     ///
     /// # Errors
-    /// 10039 if it has no JetStream; 10008 while streams are still being recovered.
+    /// 10039 if it has no JetStream; 10008 while streams are still being recovered; 10008 or 10118 if no leader was found.
     pub(super) fn account(&self) -> Result<&'a Arc<JsAccount>, ApiError> {
+        self.check_in_time()?;
         let is_recovered = self.api.context.is_recovered();
         let missing = if is_recovered { ErrorCode::NotEnabledForAccount } else { ErrorCode::ClusterNotAvail };
         self.account.ok_or_else(|| missing.error())
@@ -206,8 +279,9 @@ impl<'a> Call<'a> {
     /// Whether this server's API level is as high as the request asks for.
     ///
     /// # Errors
-    /// 10185.
+    /// 10185; 10008 or 10118 if no leader was found.
     pub(super) fn check_level(&self) -> Result<(), ApiError> {
+        self.check_in_time()?;
         let level = self.header(headers::REQUIRED_API_LEVEL);
         let level = level.map(|value| String::from_utf8_lossy(value).into_owned());
         if is_api_level_met(level.as_deref(), API_LEVEL) { Ok(()) } else { Err(ErrorCode::RequiredApiLevel.error()) }

@@ -16,7 +16,9 @@ use jetstream_api::{
 
 use super::answer::{Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
+use super::cluster::info::of_consumer;
 use super::stream::find;
+use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
 
 /// Stream and consumer.
@@ -38,6 +40,18 @@ pub(super) fn described_fully(stream: &mut Stream, name: &str, turn: &mut Turn<'
         add_answer_metadata(&mut config.metadata, EMULATED_VERSION);
     }
     Some(info)
+}
+
+/// Adds where they are led to the infos of consumers, in a cluster.
+pub(super) fn locate<'a>(
+    call: &mut Call<'_>,
+    owner: &StreamOwner,
+    infos: impl IntoIterator<Item = &'a mut ConsumerInfo>,
+) {
+    let (Some(cluster), stream) = (call.cluster_info(owner), owner.config()) else { return };
+    for info in infos {
+        info.cluster = info.config.as_ref().map(|config| of_consumer(&cluster, config, &stream));
+    }
 }
 
 /// The names of consumers that are shown: those that feed mirrors and sources are not.
@@ -69,7 +83,7 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
     let request: PagedRequest = call.decode_optional()?;
     let owner = find(account, stream)?;
     let offline = owner.offline_consumers();
-    let list = call.run(&owner, |stream, turn| {
+    let mut list = call.run(&owner, |stream, turn| {
         let names = public_names(stream);
         let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, INFOS_MAX);
         let shown = names.get(range).unwrap_or_default();
@@ -77,6 +91,7 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
         let total = total + offline.len() as u64;
         ConsumerList { total, offset, limit, consumers, missing: offline.keys().cloned().collect(), offline }
     })?;
+    locate(call, &owner, &mut list.consumers);
     Ok(list.into())
 }
 
@@ -88,7 +103,8 @@ pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Co
     if let Some(reason) = owner.offline_consumers().remove(name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
-    let info = call.run(&owner, |stream, turn| described_fully(stream, name, turn))?;
+    let mut info = call.run(&owner, |stream, turn| described_fully(stream, name, turn))?;
+    locate(call, &owner, &mut info);
     Ok(ConsumerInfoGiven { info: Some(info.ok_or_else(not_found)?) }.into())
 }
 
@@ -101,7 +117,7 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
         return Ok(ConsumerDeleted::DONE.into());
     }
     let (deleted, position) =
-        call.run(&owner, |stream, turn| (stream.delete_consumer(name, turn), stream.assigned()))?;
+        call.change(&owner, |stream, turn| (stream.delete_consumer(name, turn), stream.assigned()))?;
     // What only this consumer needed is to stay gone.
     let waits_for = (owner.config().retention == RetentionPolicy::Interest).then_some((owner, position));
     match deleted {
@@ -116,7 +132,7 @@ pub(super) fn pause(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<C
     let request: ConsumerPauseRequest = call.decode_optional()?;
     let account = call.admit()?;
     let owner = find(account, stream)?;
-    let paused = call.run(&owner, |stream, turn| {
+    let paused = call.change(&owner, |stream, turn| {
         stream.with_consumer(name, turn, |consumer, upstream, turn| {
             let mut config = consumer.config().clone();
             config.pause_until = request.pause_until;
@@ -175,14 +191,15 @@ fn start_again(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Consum
         if call.body().is_empty() { ConsumerResetRequest::default() } else { decode_single(call)? };
     let owner = find(account, stream)?;
     let wants_identity = call.header(headers::STREAM_IDENTITY).is_some();
-    let reset = call.run(&owner, |stream, turn| {
+    let reset = call.change(&owner, |stream, turn| {
         let start = stream.reset_consumer(name, request.seq, turn)?;
         Some(start.map(|reset_seq| {
             let info = described_fully(stream, name, turn);
             (reset_seq, info, stream.identity(), hold(stream, name, turn))
         }))
     })?;
-    let (reset_seq, info, identity, is_held) = reset.ok_or_else(not_found)??;
+    let (reset_seq, mut info, identity, is_held) = reset.ok_or_else(not_found)??;
+    locate(call, &owner, &mut info);
     let holds = is_held.then(|| (owner, name.to_owned()));
     let headers = if wants_identity { header_line(headers::STREAM_IDENTITY, identity) } else { Vec::new() };
     Ok(Done { headers, holds, ..ConsumerReset { info, reset_seq }.into() })

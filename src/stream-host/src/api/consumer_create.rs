@@ -17,7 +17,8 @@ use jetstream_api::{
 
 use super::answer::{Done, Outcome, header_line};
 use super::call::Call;
-use super::consumer::{described_fully, hold, is_limitable};
+use super::cluster::info::is_replicated;
+use super::consumer::{described_fully, hold, is_limitable, locate};
 use super::stream::find;
 use crate::assets::consumer_meta;
 use crate::stream_owner::StreamOwner;
@@ -32,29 +33,30 @@ pub(super) const NO_STORE: &str = "error creating store for consumer";
 pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) -> Outcome<ConsumerCreated> {
     let request: CreateConsumerRequest = call.decode()?;
     let account = call.admit()?;
-    let mut request = check_consumer_request(&request, subject, true)?;
+    let mut request = check_consumer_request(&request, subject, call.api.cluster().is_none())?;
     let owner = find(account, &request.stream_name)?;
     if let Some(reason) = owner.offline_consumers().remove(&request.config.name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
     let stream = owner.config();
-    account.check_tier(&stream)?;
+    let (account_limits, _) = account.policy().select(stream.num_replicas)?;
     adapt_to_sourcing(call, &mut request, &stream);
     let headers = check_identity(call, &owner, &request.config)?;
-    let limits = (account.context().settings().limits, *account.limits());
+    let limits = (account.context().settings().limits, account_limits);
     let adding = Adding { stream: &stream, limits };
     let _changing = owner.lock_changes();
     let mut rng = Rng::seeded(call.batch.rng.next_u64());
     let added = match call.look(&owner, |core| adding.plan(&request, core, &mut rng))?? {
         Planned::New(config) => Added::New(config),
         // It is looked at again: it may vanish for lack of use meanwhile.
-        Planned::Change(_) => call.run(&owner, |core, turn| adding.change_or_plan(&request, core, turn))??,
+        Planned::Change(_) => call.change(&owner, |core, turn| adding.change_or_plan(&request, core, turn))??,
     };
     let shown = match added {
         Added::Changed(shown) => *shown,
         Added::New(config) => make(call, &owner, *config)?,
     };
-    let Shown { info, is_held } = shown;
+    let Shown { mut info, is_held } = shown;
+    locate(call, &owner, [&mut info]);
     let holds = is_held.then(|| (Arc::clone(&owner), info.name.clone()));
     Ok(Done { headers, holds, ..ConsumerCreated { info: Some(info) }.into() })
 }
@@ -115,6 +117,7 @@ enum Added {
 /// Makes a consumer that was checked. Mirrors and sources begin where they have acknowledged.
 fn make(call: &mut Call<'_>, owner: &Arc<StreamOwner>, config: ConsumerConfig) -> Result<Shown, ApiError> {
     let (name, is_sourcing) = (config.name.clone(), config.sourcing);
+    let has_election = is_replicated(&config, &owner.config());
     let made = owner.create_consumer(config, call.batch, |core, turn| {
         if is_sourcing {
             // A policy that doesn't allow it starts where it says.
@@ -125,12 +128,20 @@ fn make(call: &mut Call<'_>, owner: &Arc<StreamOwner>, config: ConsumerConfig) -
             consumer.announce(Action::Create, upstream, turn);
             consumer.announce_pause(upstream, turn);
         });
-        info
+        (info, core.assigned())
     });
-    made.map_err(|error| {
+    let (shown, position) = made.map_err(|error| {
+        if error.is(ErrorCode::ClusterNotAvail) {
+            return error;
+        }
         tracing::warn!("Consumer create failed for '{} > {name}': {error}", owner.name());
         if error.is(ErrorCode::ConsumerStoreFailed) { ErrorCode::ConsumerCreate.because(NO_STORE) } else { error }
-    })?
+    })?;
+    call.note_change(owner, position);
+    if has_election {
+        call.api.announce_election(owner, Some(&name), call.batch);
+    }
+    shown
 }
 
 /// What a consumer is added to.

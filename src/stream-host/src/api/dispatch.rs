@@ -2,19 +2,24 @@
 
 use std::sync::Arc;
 
+use jetstream_api::ErrorCode;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, strip_domain};
+use jetstream_api::recovery::{StreamHashed, StreamRescued};
 use jetstream_api::response::{
-    ConsumerPeerEvacuated, ConsumerPeerRemoved, ConsumerSteppedDown, ResponseBody, StreamMoveCancelled,
-    StreamPeerEvacuated, StreamPeerRemoved, StreamSteppedDown,
+    AccountInfoGiven, AccountPurged, ConsumerPeerEvacuated, ConsumerPeerRemoved, ConsumerSteppedDown, ResponseBody,
+    StreamList, StreamMoveCancelled, StreamPeerEvacuated, StreamPeerRemoved, StreamSteppedDown,
 };
-use jetstream_api::{ApiError, ErrorCode};
+use jetstream_meta::Request;
 use server_core::{Batch, InternalMessage};
 
-use super::answer::{Answer, Noted, Outcome};
+use super::answer::{Answer, Noted};
 use super::call::{Api, Call};
+use super::cluster::envelope::Stage;
+use super::cluster::{lists, members, streams};
 use super::creations::{self, Creations, Waiting};
 use super::{account, consumer, consumer_create, message, restore, snapshot, stream, stream_list, unknown};
 use crate::account::JsAccount;
+use crate::cluster::Cluster;
 
 impl Api {
     /// Answers a request. `account` is that of the message, if it has JetStream. What was touched is still to be flushed.
@@ -31,15 +36,18 @@ impl Api {
         }
         let message = Arc::new(message);
         let subject = message.subject.clone();
-        let call = Call::new(self, batch, account, &message);
+        let mut call = Call::new(self, batch, account, &message);
         let request = ApiRequest::parse(&subject);
         let failure = request.as_ref().and_then(creations::failure_of);
-        let answer = match request {
-            Some(request) if self.is_system(&message.account) => answer_system(call, request),
-            Some(request) => answer(call, request),
+        let mut answer = match request {
+            Some(request) if self.is_system(&message.account) => answer_system(&mut call, request),
+            Some(request) => answer(&mut call, request),
             None if self.is_system(&message.account) => Some(not_for_system()),
             None => unknown::answer(&message),
         };
+        if let Some(answer) = &mut answer {
+            answer.waits_for = answer.waits_for.take().or(call.changed);
+        }
         match (answer, failure) {
             // Also if the stream or consumer existed already, since another thread may just have created it.
             (Some(answer), Some(failure)) if !creations.is_empty() || self.context().journal.has_uncommitted() => {
@@ -56,11 +64,17 @@ fn not_for_system() -> Answer {
 }
 
 /// The system account has no streams; it asks about accounts and about the meta group, which a single server has not.
-fn answer_system(mut call: Call<'_>, request: ApiRequest<'_>) -> Option<Answer> {
+fn answer_system(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer> {
+    let cluster = call.api.cluster();
     match request {
-        ApiRequest::AccountInfo => Some(Answer::of(account::info(&mut call)).noted(Noted::Granted)),
-        ApiRequest::AccountPurge(name) => Some(Answer::of(account::purge(&mut call, name))),
-        ApiRequest::System(_) | ApiRequest::AccountStreamMove(..) | ApiRequest::AccountStreamCancelMove(..) => None,
+        ApiRequest::AccountInfo => Some(Answer::of(account::info(call)).noted(Noted::Granted)),
+        ApiRequest::AccountPurge(name) => match cluster {
+            Some(cluster) => Answer::unless_deferred::<AccountPurged>(streams::purge_account(call, cluster, name)),
+            None => Some(Answer::of(account::purge(call, name))),
+        },
+        ApiRequest::System(verb) => members::system(call, cluster?, verb),
+        ApiRequest::AccountStreamMove(of, stream) => members::move_stream(call, cluster?, (of, stream), true),
+        ApiRequest::AccountStreamCancelMove(of, stream) => members::move_stream(call, cluster?, (of, stream), false),
         ApiRequest::StreamNames
         | ApiRequest::StreamList
         | ApiRequest::Stream(..)
@@ -73,25 +87,45 @@ fn answer_system(mut call: Call<'_>, request: ApiRequest<'_>) -> Option<Answer> 
     }
 }
 
-fn answer(mut call: Call<'_>, request: ApiRequest<'_>) -> Option<Answer> {
-    let call = &mut call;
-    match request {
+fn answer(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer> {
+    let (cluster, own) = (call.api.cluster(), call.state().name.as_str());
+    match (request, cluster) {
         // That an account has no JetStream counts as an answer.
-        ApiRequest::AccountInfo => Some(Answer::of(account::info(call))),
-        ApiRequest::StreamNames => Some(Answer::of(stream_list::names(call))),
-        ApiRequest::StreamList => Some(Answer::of(stream_list::list(call))),
-        ApiRequest::Stream(verb, name) => answer_stream(call, verb, name),
-        ApiRequest::ConsumerNames(stream) => Some(Answer::of(consumer::names(call, stream))),
-        ApiRequest::ConsumerList(stream) => Some(Answer::of(consumer::list(call, stream))),
-        ApiRequest::ConsumerCreate(subject) => Some(Answer::of(consumer_create::create(call, subject))),
-        ApiRequest::Consumer(verb, stream, name) => answer_consumer(call, verb, (stream, name)),
-        // Those that a stream answers don't come here.
-        ApiRequest::DirectGet(_) | ApiRequest::DirectGetLast(..) => unknown::no_responders(call.message),
-        ApiRequest::System(_)
-        | ApiRequest::AccountPurge(_)
-        | ApiRequest::AccountStreamMove(..)
-        | ApiRequest::AccountStreamCancelMove(..) => None,
+        (ApiRequest::AccountInfo, None) => Some(Answer::of(account::info(call))),
+        (ApiRequest::AccountInfo, Some(cluster)) => {
+            Answer::unless_deferred::<AccountInfoGiven>(lists::account_info(call, cluster))
+        }
+        (ApiRequest::StreamNames, None) => Some(Answer::of(stream_list::names(call))),
+        (ApiRequest::StreamNames, Some(cluster)) => Some(Answer::of(lists::names(call, cluster))),
+        (ApiRequest::StreamList, None) => Some(Answer::of(stream_list::list(call))),
+        (ApiRequest::StreamList, Some(cluster)) => Answer::unless_deferred::<StreamList>(lists::list(call, cluster)),
+        (ApiRequest::Stream(verb, name), None) => answer_stream(call, verb, name),
+        (ApiRequest::Stream(verb, name), Some(cluster)) => answer_stream_in(cluster, call, verb, name),
+        (ApiRequest::ConsumerNames(stream), _) => Some(Answer::of(consumer::names(call, stream))),
+        (ApiRequest::ConsumerList(stream), _) => Some(Answer::of(consumer::list(call, stream))),
+        (ApiRequest::ConsumerCreate(subject), _) => Some(Answer::of(consumer_create::create(call, subject))),
+        (ApiRequest::Consumer(verb, stream, name), _) => answer_consumer(call, verb, (stream, name)),
+        (ApiRequest::DirectGet(_) | ApiRequest::DirectGetLast(..), _) => pass_to_stream(call),
+        // An account may move its own streams.
+        (ApiRequest::AccountStreamMove(of, stream), Some(cluster)) if of == own => {
+            members::move_stream(call, cluster, (of, stream), true)
+        }
+        (ApiRequest::AccountStreamCancelMove(of, stream), Some(cluster)) if of == own => {
+            members::move_stream(call, cluster, (of, stream), false)
+        }
+        (ApiRequest::System(_) | ApiRequest::AccountPurge(_), _)
+        | (ApiRequest::AccountStreamMove(..) | ApiRequest::AccountStreamCancelMove(..), _) => None,
     }
+}
+
+/// A pull request or direct get that no stream has taken at once. In a cluster, it may have waited for a leader here.
+fn pass_to_stream(call: &mut Call<'_>) -> Option<Answer> {
+    let has_waited = call.api.cluster().is_some() && call.envelope.stage != Stage::Overdue;
+    let account = call.account().ok().filter(|_| has_waited);
+    if account.is_some_and(|account| account.take_traffic(call.batch, &call.message.as_delivery())) {
+        return None;
+    }
+    unknown::no_responders(call.message)
 }
 
 fn answer_stream(call: &mut Call<'_>, verb: StreamVerb, name: &str) -> Option<Answer> {
@@ -100,37 +134,69 @@ fn answer_stream(call: &mut Call<'_>, verb: StreamVerb, name: &str) -> Option<An
         StreamVerb::Update => Some(Answer::of(stream::update(call, name))),
         StreamVerb::Info => Some(stream::info(call, name)),
         StreamVerb::Delete => Some(Answer::of(stream::delete(call, name))),
-        StreamVerb::Purge => Some(Answer::of(stream::purge(call, name))),
+        StreamVerb::Purge => stream::purge(call, name),
         StreamVerb::Snapshot => snapshot::begin(call, name),
-        StreamVerb::Restore => Some(Answer::of(restore::begin(call, name))),
+        StreamVerb::Restore => restore::begin(call, name),
         StreamVerb::MsgGet => Some(message::get(call, name)),
         StreamVerb::MsgDelete => Some(message::delete(call, name)),
-        StreamVerb::LeaderStepDown => Some(needs_cluster::<StreamSteppedDown>(call)),
-        StreamVerb::PeerRemove => Some(needs_cluster::<StreamPeerRemoved>(call)),
-        StreamVerb::PeerEvacuate => Some(needs_cluster::<StreamPeerEvacuated>(call)),
-        StreamVerb::CancelMove | StreamVerb::Rescue | StreamVerb::Hash => {
-            Some(needs_cluster::<StreamMoveCancelled>(call))
+        StreamVerb::LeaderStepDown => refuse::<StreamSteppedDown>(ErrorCode::ClusterRequired),
+        StreamVerb::PeerRemove => refuse::<StreamPeerRemoved>(ErrorCode::ClusterRequired),
+        StreamVerb::PeerEvacuate => refuse::<StreamPeerEvacuated>(ErrorCode::ClusterRequired),
+        StreamVerb::CancelMove => refuse::<StreamMoveCancelled>(ErrorCode::ClusterRequired),
+        StreamVerb::Rescue => refuse::<StreamRescued>(ErrorCode::ClusterRequired),
+        StreamVerb::Hash => refuse::<StreamHashed>(ErrorCode::ClusterRequired),
+    }
+}
+
+fn answer_stream_in(cluster: &Cluster, call: &mut Call<'_>, verb: StreamVerb, name: &str) -> Option<Answer> {
+    match verb {
+        StreamVerb::Create => streams::create(call, cluster, name),
+        StreamVerb::Update => streams::update(call, cluster, name),
+        StreamVerb::Delete => streams::delete(call, cluster, name),
+        StreamVerb::LeaderStepDown => Some(Answer::of(members::step_down_stream(call, cluster, name))),
+        StreamVerb::PeerRemove => {
+            let request = |account, stream, peer| Request::RemovePeer { account, stream, peer };
+            members::move_peer(call, cluster, (name, StreamPeerRemoved::DONE), request)
         }
+        StreamVerb::PeerEvacuate => {
+            let request = |account, stream, peer| Request::EvacuatePeer { account, stream, peer };
+            members::move_peer(call, cluster, (name, StreamPeerEvacuated::DONE), request)
+        }
+        StreamVerb::CancelMove => match call.admit() {
+            Ok(account) => members::move_stream(call, cluster, (account.name(), name), false),
+            Err(error) => Some(Answer::of::<StreamMoveCancelled>(Err(error))),
+        },
+        StreamVerb::Rescue => Answer::unless_deferred::<StreamRescued>(members::rescue_stream(call, cluster, name)),
+        StreamVerb::Info
+        | StreamVerb::Purge
+        | StreamVerb::Snapshot
+        | StreamVerb::Restore
+        | StreamVerb::MsgGet
+        | StreamVerb::MsgDelete
+        | StreamVerb::Hash => answer_stream(call, verb, name),
     }
 }
 
 fn answer_consumer(call: &mut Call<'_>, verb: ConsumerVerb, names: (&str, &str)) -> Option<Answer> {
+    let cluster = call.api.cluster();
+    // A consumer has no replicas apart from those of its stream.
+    let no_peers = if cluster.is_some() { ErrorCode::ClusterUnSupportFeature } else { ErrorCode::ClusterRequired };
     match verb {
         ConsumerVerb::Info => Some(Answer::of(consumer::info(call, names))),
         ConsumerVerb::Delete => Some(Answer::of(consumer::delete(call, names))),
         ConsumerVerb::Pause => Some(Answer::of(consumer::pause(call, names))),
         ConsumerVerb::Unpin => Some(Answer::of(consumer::unpin(call, names))),
         ConsumerVerb::Reset => Some(consumer::reset(call, names)),
-        ConsumerVerb::MsgNext => unknown::no_responders(call.message),
-        ConsumerVerb::LeaderStepDown => Some(needs_cluster::<ConsumerSteppedDown>(call)),
-        ConsumerVerb::PeerRemove => Some(needs_cluster::<ConsumerPeerRemoved>(call)),
-        ConsumerVerb::PeerEvacuate => Some(needs_cluster::<ConsumerPeerEvacuated>(call)),
+        ConsumerVerb::MsgNext => pass_to_stream(call),
+        ConsumerVerb::LeaderStepDown => match cluster {
+            Some(cluster) => Some(Answer::of(members::step_down_consumer(call, cluster, names))),
+            None => refuse::<ConsumerSteppedDown>(ErrorCode::ClusterRequired),
+        },
+        ConsumerVerb::PeerRemove => refuse::<ConsumerPeerRemoved>(no_peers),
+        ConsumerVerb::PeerEvacuate => refuse::<ConsumerPeerEvacuated>(no_peers),
     }
 }
 
-/// A request that only a cluster can carry out.
-fn needs_cluster<T: ResponseBody>(_: &Call<'_>) -> Answer {
-    let refused: ApiError = ErrorCode::ClusterRequired.error();
-    let outcome: Outcome<T> = Err(refused);
-    Answer::of(outcome)
+fn refuse<T: ResponseBody>(code: ErrorCode) -> Option<Answer> {
+    Answer::unless_deferred::<T>(Err(code.error()))
 }

@@ -9,6 +9,7 @@ mod account;
 mod answer;
 mod audit;
 mod call;
+mod cluster;
 mod consumer;
 mod consumer_create;
 mod creations;
@@ -20,6 +21,7 @@ mod settle;
 mod snapshot;
 mod stream;
 mod stream_list;
+mod tasks;
 mod transfer;
 mod unknown;
 
@@ -36,6 +38,10 @@ use creations::Creations;
 use queue::Next;
 use threads::fault;
 
+pub(crate) use cluster::advisories::{announce_leader, announce_lost_quorum, announce_meta_leader, announce_removal};
+pub(crate) use cluster::info::{cluster_info, peer_infos};
+pub(crate) use cluster::routing::{is_for_all, route};
+pub(crate) use cluster::survey::handle_note;
 pub(crate) use queue::RequestQueue;
 pub(crate) use stream::NO_STORE;
 
@@ -82,6 +88,7 @@ fn run(api: &Arc<Api>, mut batch: Batch) {
                         api.handle(&mut batch, queued.account.as_ref(), queued.message, &mut creations);
                     }
                 }
+                Some(Next::Task(task)) => (task.run)(api, &mut batch),
                 Some(Next::Dropped(count)) => api.tell_dropped(&mut batch, count),
                 None => creations.commit(api, &mut batch),
             }

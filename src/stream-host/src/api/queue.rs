@@ -5,11 +5,14 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Duration;
 
 use jetstream_api::api_subjects::{API_PREFIX, ApiRequest, ConsumerVerb, StreamVerb};
 use parking_lot::{Condvar, Mutex};
-use server_core::{InternalDelivery, InternalMessage};
+use server_core::{Batch, InternalDelivery, InternalMessage};
 
+use super::call::Api;
+use super::tasks::{Task, TaskKey, Tasks};
 use crate::account::JsAccount;
 use crate::settings::Queues;
 
@@ -29,6 +32,7 @@ pub(super) struct Queued {
 #[derive(Debug)]
 pub(super) enum Next {
     Request(Box<Queued>),
+    Task(Task),
     /// So many requests were forgotten.
     Dropped(u64),
 }
@@ -64,6 +68,7 @@ impl Line {
 struct Waiting {
     changing: Line,
     asking: Line,
+    tasks: Tasks,
     /// Requests that were forgotten and not told of.
     dropped: u64,
     /// Requests that are being answered.
@@ -145,13 +150,51 @@ impl RequestQueue {
             if waiting.dropped > 0 {
                 return Some(Next::Dropped(std::mem::take(&mut waiting.dropped)));
             }
+            if let Some(task) = waiting.tasks.pop_due() {
+                return Some(Next::Task(task));
+            }
             let request = waiting.changing.pop();
             if let Some(request) = request.or_else(|| waiting.asking.pop()) {
                 waiting.at_work += 1;
                 return Some(Next::Request(Box::new(request)));
             }
-            self.arrived.wait(&mut waiting);
+            match waiting.tasks.next_due() {
+                Some(due) => _ = self.arrived.wait_until(&mut waiting, due),
+                None => self.arrived.wait(&mut waiting),
+            }
         }
+    }
+
+    /// Has an API thread run a task that holds `bytes` after a delay. `None` if too many tasks wait; it is dropped then.
+    pub(super) fn schedule(
+        &self,
+        delay: Duration,
+        bytes: usize,
+        run: impl FnOnce(&Arc<Api>, &mut Batch) + Send + 'static,
+    ) -> Option<TaskKey> {
+        let mut waiting = self.waiting.lock();
+        if waiting.has_stopped || !waiting.tasks.has_room(self.requests_max, self.bytes_max) {
+            return None;
+        }
+        let key = waiting.tasks.insert(delay, Task { run: Box::new(run), bytes });
+        drop(waiting);
+        self.arrived.notify_one();
+        Some(key)
+    }
+
+    /// Has an API thread complete a request that has waited for its stream. The number of those requests bounds these tasks.
+    pub(super) fn complete(&self, run: impl FnOnce(&Arc<Api>, &mut Batch) + Send + 'static) {
+        let mut waiting = self.waiting.lock();
+        if !waiting.has_stopped {
+            waiting.tasks.insert(Duration::ZERO, Task { run: Box::new(run), bytes: 0 });
+            self.arrived.notify_one();
+        }
+    }
+
+    /// Drops a task, unless it has run.
+    pub(super) fn cancel(&self, key: TaskKey) {
+        let task = self.waiting.lock().tasks.remove(key);
+        drop(task);
     }
 
     /// Returns the next request if it creates a stream or consumer, without waiting. [`RequestQueue::done`] is due after it.
@@ -196,7 +239,11 @@ impl RequestQueue {
 
     /// Ends the threads that answer; what still waits is not answered.
     pub(crate) fn stop(&self) {
-        self.waiting.lock().has_stopped = true;
+        let mut waiting = self.waiting.lock();
+        waiting.has_stopped = true;
+        // Tasks hold accounts and streams, which hold this queue.
+        let tasks = std::mem::take(&mut waiting.tasks);
+        drop((waiting, tasks));
         self.arrived.notify_all();
     }
 }
@@ -204,6 +251,7 @@ impl RequestQueue {
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
+    use std::time::Duration;
 
     use account::AccountName;
     use server_core::{AccountState, InternalDelivery, OtherReceivers};
@@ -242,6 +290,7 @@ mod tests {
         match queue.next() {
             Some(Next::Request(queued)) => queued.message.subject,
             Some(Next::Dropped(count)) => format!("{count} dropped"),
+            Some(Next::Task(task)) => format!("a task of {} bytes", task.bytes),
             None => "the end".to_owned(),
         }
     }
@@ -271,6 +320,20 @@ mod tests {
         push_with(&queue, "$JS.API.STREAM.CREATE.S", &[b'x'; 150]);
         push_with(&queue, "$JS.API.STREAM.CREATE.S", &[b'x'; 150]);
         assert_eq!(next(&queue), "2 dropped");
+    }
+
+    #[test]
+    fn tasks_run_when_they_are_due_and_are_limited() {
+        let queue = RequestQueue::new(QUEUES);
+        let schedule = |delay, bytes| queue.schedule(delay, bytes, |_, _| {});
+        let never = schedule(Duration::from_hours(1), 1).expect("there is room");
+        assert!(schedule(Duration::from_millis(1), 2).is_some() && schedule(Duration::from_hours(1), 3).is_some());
+        assert!(schedule(Duration::ZERO, 4).is_none(), "three tasks wait");
+        assert_eq!(next(&queue), "a task of 2 bytes");
+        queue.cancel(never);
+        assert!(schedule(Duration::ZERO, 200).is_some());
+        assert!(schedule(Duration::ZERO, 5).is_none(), "200 bytes wait");
+        assert_eq!(next(&queue), "a task of 200 bytes");
     }
 
     #[test]

@@ -1,7 +1,8 @@
 //! `STREAM.RESTORE`: a backup comes in piece by piece and becomes a stream.
 //!
 //! The pieces are written to a file beside the stores; once all of them are there the stream is made aside, read back, and
-//! takes its place. Whatever fails leaves nothing behind.
+//! takes its place. Whatever fails leaves nothing behind. In a cluster, the meta group first reserves the name and chooses the
+//! server that receives the pieces; the other replicas then copy the stream from it.
 
 use std::collections::VecDeque;
 use std::path::PathBuf;
@@ -11,22 +12,30 @@ use std::time::{Duration, Instant};
 use clock::Timestamp;
 use disk::{File, OpenMode};
 use jetstream_api::advisory::{Client, Event};
-use jetstream_api::request::RestoreRequest;
+use jetstream_api::request::{RestoreRequest, StreamConfigRequest};
 use jetstream_api::response::{RestoreStarted, StreamCreated};
-use jetstream_api::{ApiError, ErrorCode, StreamConfig, add_answer_metadata, check_stream, set_stream_level};
+use jetstream_api::{ApiError, ClusterInfo, ErrorCode, StreamConfig, StreamInfo, add_answer_metadata};
+use jetstream_meta::{Phase, Request, StreamRecord, StreamReport};
 use parking_lot::{Condvar, Mutex};
 use server_core::{Batch, InternalDelivery, InternalReceiver};
 
 use super::answer::{Answer, Outcome};
 use super::call::{Api, Call};
-use super::stream::{Beside, check_overlap};
+use super::cluster::envelope::Stage;
+use super::cluster::info::cluster_info;
 use super::transfer::Listening;
 use crate::account::JsAccount;
+use crate::cluster::Cluster;
 use crate::restored::RestoreError;
+use crate::stream_owner::{Role, StreamOwner};
 use protocol::EMULATED_VERSION;
 
 /// How long the sender may be silent.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
+
+/// How long a restored stream may take to get a quorum of replicas, and how often that is checked.
+const PLACEMENT_MAX: Duration = Duration::from_hours(1);
+const PLACEMENT_POLL: Duration = Duration::from_millis(5);
 
 /// Bytes that may wait to be written; whoever sends more without waiting for acknowledgements fails.
 const WAITING_BYTES_MAX: usize = 64 << 20;
@@ -106,6 +115,8 @@ struct Restoring {
     api: Arc<Api>,
     account: Arc<JsAccount>,
     config: StreamConfig,
+    /// What the meta group has reserved, in a cluster.
+    record: Option<Arc<StreamRecord>>,
     client: Client,
     start: Timestamp,
     upload: Arc<Upload>,
@@ -115,11 +126,45 @@ struct Restoring {
 }
 
 /// Answers with the subject on which the pieces are awaited.
-pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Outcome<RestoreStarted> {
+pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
+    let Some(cluster) = call.api.cluster() else {
+        let config = decode(call)
+            .and_then(|(account, config)| account.admit(name, |admission| admission.restore(&config, name)));
+        return Some(Answer::of(config.and_then(|config| start(call, config, None))));
+    };
+    if !matches!(call.envelope.stage, Stage::Restoring { .. }) {
+        return Answer::unless_deferred::<RestoreStarted>(reserve(call, cluster, name));
+    }
+    let table = cluster.table();
+    let Some(record) = table.find(call.state().name.as_str(), name).filter(|record| record.phase == Phase::Restoring)
+    else {
+        return Answer::unless_deferred::<RestoreStarted>(Err(ErrorCode::ClusterNotAvail.error()));
+    };
+    let started = start(call, (*record.config).clone(), Some(Arc::clone(record)));
+    if let Err(error) = &started {
+        cluster.report(record.id, StreamReport::Failed(error.clone()));
+    }
+    Some(Answer::of(started))
+}
+
+fn decode<'a>(call: &Call<'a>) -> Result<(&'a Arc<JsAccount>, StreamConfig), ApiError> {
     let account = call.admit()?;
     call.check_not_empty()?;
-    let request: RestoreRequest = call.decode()?;
-    let config = check(call, account, request, name)?;
+    Ok((account, call.decode::<RestoreRequest>()?.config))
+}
+
+fn reserve(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
+    let (account, config) = decode(call)?;
+    let request = Request::Restore(call.stream_request(account, name, StreamConfigRequest { config, pedantic: false }));
+    call.submit::<RestoreStarted>(cluster, request, |deferred, done, batch| {
+        let stage = done.responder.map_or(Stage::Overdue, |server| Stage::Restoring { server: server.0 });
+        deferred.pass_on(batch, stage);
+    });
+    Ok(())
+}
+
+fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRecord>>) -> Outcome<RestoreStarted> {
+    let (account, name) = (call.account()?, config.name.clone());
     let id = call.batch.rng.alphanumeric(ID_LENGTH);
     let deliver_subject = format!("$JS.SNAPSHOT.RESTORE.{name}.{id}");
     let upload = Arc::new(Upload::default());
@@ -127,46 +172,25 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Outcome<RestoreStarted> 
     let (client, start) = (call.api.client_of(call.message), call.batch.now.wall);
     let file = account.context().directory.upload_path(&id);
     let (api, account) = (Arc::clone(call.api), Arc::clone(account));
-    let event = Event::RestoreCreate {
-        stream: name.to_owned(),
-        client: call.api.client_of(call.message),
-        domain: api.domain(),
-    };
+    let event =
+        Event::RestoreCreate { stream: name.clone(), client: call.api.client_of(call.message), domain: api.domain() };
     tracing::info!("Starting restore for stream '{} > {name}'", account.name());
     api.advise(call.batch, call.state(), event);
-    let restoring =
-        Restoring { api: Arc::clone(&api), account, config, client, start, upload, _listening: listening, file };
+    let restoring = Restoring {
+        api: Arc::clone(&api),
+        account,
+        config,
+        record,
+        client,
+        start,
+        upload,
+        _listening: listening,
+        file,
+    };
     if !api.transfers().start("restore", api.clock(), move |batch| restoring.run(batch)) {
         return Err(ErrorCode::StreamRestore.because("too many concurrent backups and restores"));
     }
     Ok(RestoreStarted { deliver_subject }.into())
-}
-
-fn check(
-    call: &Call<'_>,
-    account: &Arc<JsAccount>,
-    request: RestoreRequest,
-    name: &str,
-) -> Result<StreamConfig, ApiError> {
-    let mut config = request.config;
-    if config.name.is_empty() {
-        name.clone_into(&mut config.name);
-    }
-    if config.name != name {
-        return Err(ErrorCode::StreamMismatch.error());
-    }
-    if name.contains(['\\', '/']) {
-        return Err(ErrorCode::StreamNameContainsPathSeparators.error());
-    }
-    let beside = Beside::of(account);
-    let mut config = beside.check(false, |context| check_stream(&config, context))?;
-    account.check_new_stream(&config)?;
-    if account.stream(name).is_some() {
-        return Err(ErrorCode::StreamNameExistRestoreFailed.error());
-    }
-    call.account()?;
-    set_stream_level(&mut config);
-    Ok(config)
 }
 
 impl Restoring {
@@ -177,6 +201,7 @@ impl Restoring {
         match received {
             Received::Stalled => {
                 tracing::warn!("restore for stream '{account} > {name}' is stalled");
+                self.release(&restore_failed("the upload has stalled"));
             }
             Received::Refused(reply, reason) => self.finish(batch, (reply, 0), Err(restore_failed(&reason))),
             Received::All(reply, bytes) => {
@@ -189,6 +214,13 @@ impl Restoring {
             && !error.is_not_found()
         {
             tracing::warn!("cannot remove the upload of a restore in {}: {error}", self.file.display());
+        }
+    }
+
+    /// Gives the name back to the meta group.
+    fn release(&self, error: &ApiError) {
+        if let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record) {
+            cluster.report(record.id, StreamReport::Failed(error.clone()));
         }
     }
 
@@ -240,26 +272,61 @@ impl Restoring {
 
     fn make(&self, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
         let account = &self.account;
-        let check = || {
-            if account.stream(&self.config.name).is_some() {
-                return Err(ErrorCode::StreamNameExistRestoreFailed.error());
-            }
-            account.check_new_stream(&self.config)?;
-            check_overlap(account, &self.config)
+        let check = || match &self.record {
+            Some(_) => Ok(()),
+            None => account.admit(&self.config.name, |admission| {
+                admission.restore(&self.config, &self.config.name).and_then(|config| admission.check_overlap(&config))
+            }),
         };
-        let _restoring = account.lock_restores();
+        let restoring = account.lock_restores();
         check()?;
         let failed = |error: RestoreError| self.failed(&error.to_string());
-        let prepared = account.prepare_restore(&self.file, self.config.clone()).map_err(failed)?;
+        let created = self.record.as_ref().map_or(self.api.clock().wall(), |record| record.created);
+        let prepared = account.prepare_restore(&self.file, (self.config.clone(), created)).map_err(failed)?;
         // Others can have created streams meanwhile.
-        let _changing = account.lock_changes();
+        let changing = account.lock_changes();
         check()?;
         let owner = account.place_restored(prepared, batch).map_err(failed)?;
-        let info = owner.with_stream(batch, |stream, turn| stream.info(false, turn.now));
+        let info = if let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record) {
+            let now = batch.now;
+            let info = owner.look(batch, |stream| stream.info(false, now));
+            cluster.accept_restored(record, Arc::clone(&owner));
+            drop((changing, restoring));
+            let members = self.await_placement(cluster, record, &owner, batch);
+            info.zip(members).map(|(info, members)| StreamInfo { cluster: Some(members), ..info })
+        } else {
+            account.insert(Arc::clone(&owner));
+            owner.subscribe(&self.config.subjects);
+            owner.start_sourcing(batch);
+            owner.with_stream(batch, |stream, turn| stream.info(false, turn.now))
+        };
         let mut info = info.ok_or_else(|| restore_failed("the stream has ended"))?;
         add_answer_metadata(&mut info.config.metadata, EMULATED_VERSION);
         info.domain = String::new();
         Ok(StreamCreated { info: Some(info), did_create: false })
+    }
+
+    /// Waits until the stream serves, so until a quorum of its replicas has the messages. `None` if it has ended.
+    fn await_placement(
+        &self,
+        cluster: &Cluster,
+        reserved: &StreamRecord,
+        owner: &StreamOwner,
+        batch: &mut Batch,
+    ) -> Option<ClusterInfo> {
+        let until = Instant::now() + PLACEMENT_MAX;
+        while Instant::now() < until && cluster.owner(reserved.id).is_some() {
+            self.refresh(batch);
+            let table = cluster.table();
+            let record = table.stream(reserved.id)?;
+            if record.phase == Phase::Running
+                && (owner.is_subscribed() || matches!(owner.role(), Role::Follower { .. }))
+            {
+                return Some(cluster_info(cluster, record, owner.replica_status(batch).as_ref()));
+            }
+            std::thread::sleep(PLACEMENT_POLL);
+        }
+        None
     }
 
     /// The error for the client, whom it doesn't concern where the server keeps the upload.
@@ -274,6 +341,7 @@ impl Restoring {
                 tracing::info!("Completed restore of {bytes} bytes for stream '{} > {stream}'", self.account.name())
             }
             Err(error) => {
+                self.release(error);
                 tracing::warn!(
                     "Restore failed for {bytes} bytes for stream '{} > {stream}': {error}",
                     self.account.name()

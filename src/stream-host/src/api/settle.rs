@@ -2,6 +2,7 @@
 //!
 //! Consumers and requests see messages that are durable. A request about a stream that has other messages leaves its
 //! thread, and returns to its place in the queue when they are durable, so that requests about other streams don't wait.
+//! A request for a message of a replicated stream also waits until a quorum has confirmed the leader.
 
 use std::sync::Arc;
 
@@ -13,7 +14,7 @@ use super::queue::Queued;
 use super::stream_list;
 use crate::JetStreamContext;
 use crate::account::JsAccount;
-use crate::stream_owner::StreamOwner;
+use crate::stream_owner::{Role, StreamOwner};
 
 /// A request that waits. It returns to the queue when the last stream drops this, also if that one was deleted.
 struct Parked {
@@ -33,7 +34,9 @@ impl Drop for Parked {
 fn concerned(request: Option<ApiRequest<'_>>, account: &JsAccount, body: &[u8]) -> Vec<Arc<StreamOwner>> {
     use {ConsumerVerb as ToConsumer, StreamVerb as ToStream};
     let name = match &request {
-        Some(ApiRequest::StreamList) => return stream_list::described(account, body),
+        Some(ApiRequest::StreamList) if account.context().cluster().is_none() => {
+            return stream_list::described(account, body);
+        }
         Some(ApiRequest::Stream(ToStream::Info | ToStream::MsgGet | ToStream::MsgDelete, name)) => name,
         Some(ApiRequest::Stream(ToStream::Update | ToStream::Snapshot, name)) => name,
         Some(ApiRequest::Consumer(ToConsumer::Info | ToConsumer::Reset, name, _)) => name,
@@ -52,7 +55,10 @@ impl Api {
             return Some(queued);
         }
         let mut owners = self.concerned(&queued);
-        owners.retain(|owner| owner.has_unsettled(batch));
+        let is_read =
+            matches!(ApiRequest::parse(&queued.message.subject), Some(ApiRequest::Stream(StreamVerb::MsgGet, _)));
+        let needs_quorum = |owner: &StreamOwner| is_read && owner.role() != Role::Solo;
+        owners.retain(|owner| needs_quorum(owner) || owner.has_unsettled(batch));
         if owners.is_empty() {
             return Some(queued);
         }
@@ -60,6 +66,9 @@ impl Api {
         let parked = Arc::new(Parked { queued: Some(queued), context: self.context() });
         for owner in owners {
             owner.when_settled(batch, Arc::<Parked>::clone(&parked));
+            if needs_quorum(&owner) {
+                owner.when_current(batch, Arc::<Parked>::clone(&parked));
+            }
         }
         None
     }

@@ -1,25 +1,26 @@
 //! Requests about one stream: create, update, show, delete, purge.
 
-use std::cell::OnceCell;
 use std::sync::Arc;
 
-use jetstream::{Stream, Turn};
+use jetstream::{Outputs, Stream, Turn};
 use jetstream_api::advisory::Action;
 use jetstream_api::request::{PurgeRequest, StreamConfigRequest, StreamInfoRequest, check_empty};
 use jetstream_api::response::{
     Page, ResponseBody, SUBJECTS_MAX, StreamCreated, StreamDeleted, StreamInfoGiven, StreamPurged, StreamUpdated,
 };
 use jetstream_api::{
-    AccountLimits, ApiError, ClusterInfo, ErrorCode, ServerLimits, StreamConfig, StreamContext, StreamInfo,
-    add_answer_metadata, changes_consumer_limits, check_consumer_limits, check_stream, check_stream_create_request,
-    check_stream_update, check_stream_update_request, check_upstream_filters, copy_level, headers, set_stream_level,
+    ApiError, ClusterInfo, ErrorCode, StreamConfig, StreamInfo, add_answer_metadata, changes_consumer_limits,
+    check_consumer_limits, headers,
 };
-use store::format::record::FIRST_SEQUENCE_MAX;
+use jetstream_meta::admission::Admitted;
+use store::Position;
 
 use super::answer::{Answer, Done, Outcome};
 use super::call::Call;
+use super::cluster::info::{alternates, cluster_info};
+use super::cluster::routing::visible;
 use crate::account::JsAccount;
-use crate::stream_owner::StreamOwner;
+use crate::stream_owner::{Role, StreamOwner};
 use protocol::EMULATED_VERSION;
 
 /// The value of the header with which a client asks for an answer in the form of one to a creation.
@@ -28,11 +29,17 @@ const CREATE_RESPONSE: &[u8] = b"create";
 /// What is said of a new stream's store that can't be made; the log says more.
 pub(crate) const NO_STORE: &str = "error creating store for stream";
 
-/// A stream that runs.
+/// A stream that runs; in a cluster, this server's replica of it.
 ///
 /// # Errors
-/// 10059 if there is none of this name, 10194 if it is kept offline.
+/// 10059 if there is none of this name, 10194 if it is kept offline, 10008 if it is on other servers.
 pub(super) fn find(account: &JsAccount, name: &str) -> Result<Arc<StreamOwner>, ApiError> {
+    if let Some(cluster) = account.context().cluster() {
+        let stream = visible(&cluster.table(), account.name(), name).ok_or_else(not_found)?.id;
+        let offline = |reason| ErrorCode::StreamOfflineReason.because(reason);
+        let missing = || cluster.local_fault(stream).map_or_else(|| ErrorCode::ClusterNotAvail.error(), offline);
+        return cluster.owner(stream).ok_or_else(missing);
+    }
     match (account.stream(name), account.offline_stream(name)) {
         (Some(owner), _) => Ok(owner),
         (None, Some(offline)) => Err(ErrorCode::StreamOfflineReason.because(offline.reason)),
@@ -49,94 +56,63 @@ impl Call<'_> {
     /// Runs `act` on a stream.
     ///
     /// # Errors
-    /// 10059 if it has ended meanwhile.
+    /// 10059 if it has ended meanwhile; 10008 in a cluster, where another server may lead it now.
     pub(super) fn run<T>(
         &mut self,
         owner: &StreamOwner,
         act: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
     ) -> Result<T, ApiError> {
-        owner.with_stream(self.batch, act).ok_or_else(not_found)
+        owner.with_stream(self.batch, act).ok_or_else(|| self.ended())
+    }
+
+    /// The same for a change of consumers. On a replicated stream, the response waits until the change is committed.
+    ///
+    /// # Errors
+    /// As [`Call::run`].
+    pub(super) fn change<T>(
+        &mut self,
+        owner: &Arc<StreamOwner>,
+        act: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
+    ) -> Result<T, ApiError> {
+        let (acted, position) = self.run(owner, |stream, turn| (act(stream, turn), stream.assigned()))?;
+        self.note_change(owner, position);
+        Ok(acted)
+    }
+
+    /// Lets the response wait for a position, if the stream is replicated.
+    pub(super) fn note_change(&mut self, owner: &Arc<StreamOwner>, position: Position) {
+        self.changed = (owner.role() != Role::Solo).then(|| (Arc::clone(owner), position));
     }
 
     /// Lets `act` look at a stream, which changes nothing.
     ///
     /// # Errors
-    /// 10059 if it has ended meanwhile.
+    /// As [`Call::run`].
     pub(super) fn look<T>(&mut self, owner: &StreamOwner, act: impl FnOnce(&Stream) -> T) -> Result<T, ApiError> {
-        owner.look(self.batch, act).ok_or_else(not_found)
-    }
-}
-
-/// Everything that a configuration is checked against.
-pub(super) struct Beside<'a> {
-    account: &'a JsAccount,
-    /// Most configurations name no other stream, and are checked without a look at all of them.
-    configs: OnceCell<Vec<Arc<StreamConfig>>>,
-    limits: AccountLimits,
-    server: ServerLimits,
-}
-
-impl<'a> Beside<'a> {
-    pub(super) fn of(account: &'a JsAccount) -> Self {
-        let (limits, server) = (*account.limits(), account.context().settings().limits);
-        Self { account, configs: OnceCell::new(), limits, server }
+        owner.look(self.batch, act).ok_or_else(|| self.ended())
     }
 
-    fn configs(&self) -> &[Arc<StreamConfig>] {
-        self.configs.get_or_init(|| {
-            // Those that can't be run now may come back with another version of the server.
-            let offline = self.account.offline_streams().into_values().filter_map(|stream| stream.config.map(Arc::new));
-            self.account.streams().iter().map(|owner| owner.config()).chain(offline).collect()
-        })
+    /// The leader and the replicas of a stream; `None` on a single server.
+    pub(super) fn cluster_info(&mut self, owner: &StreamOwner) -> Option<ClusterInfo> {
+        let cluster = self.api.cluster()?;
+        let table = cluster.table();
+        let record = table.find(owner.account().name(), owner.name())?;
+        Some(cluster_info(cluster, record, owner.replica_status(self.batch).as_ref()))
     }
 
-    /// Lets something be checked beside the account's streams.
-    pub(super) fn check<T>(&self, is_pedantic: bool, check: impl FnOnce(StreamContext<'_>) -> T) -> T {
-        let find = |name: &str| self.configs().iter().find(|config| config.name == name).map(Arc::as_ref);
-        check(StreamContext { server: self.server, account: self.limits, find: &find, is_pedantic })
+    fn ended(&self) -> ApiError {
+        if self.api.cluster().is_some() { ErrorCode::ClusterNotAvail.error() } else { not_found() }
     }
-}
-
-/// Whether other streams store subjects of a configuration already.
-///
-/// # Errors
-/// 10065.
-pub(super) fn check_overlap(account: &JsAccount, config: &StreamConfig) -> Result<(), ApiError> {
-    let overlaps = account.stores(&config.name, &config.subjects);
-    if overlaps { Err(ErrorCode::StreamSubjectOverlap.error()) } else { Ok(()) }
 }
 
 /// `STREAM.CREATE`. A stream that exists with the same configuration is fine.
 pub(super) fn create(call: &mut Call<'_>, name: &str) -> Outcome<StreamCreated> {
     let account = call.admit()?;
     let request = StreamConfigRequest::decode(call.body(), call.strictness())?;
-    let config = check_stream_create_request(&request, name)?;
     let _creating = account.lock_changes();
-    let around = Beside::of(account);
-    account.check_counts(&config)?;
-    let mut config = around.check(request.pedantic, |context| check_stream(&config, context))?;
-    if config.num_replicas > 1 {
-        return Err(ErrorCode::StreamReplicasNotSupported.error());
-    }
-    if let Some(offline) = account.offline_stream(name) {
-        return Err(ErrorCode::StreamOfflineReason.because(offline.reason));
-    }
-    if let Some(existing) = account.stream(name) {
-        let there = existing.config();
-        copy_level(&mut config.metadata, &there.metadata);
-        if config != *there {
-            return Err(ErrorCode::StreamNameExist.error());
-        }
-        return Ok(created(call, &existing)?.into());
-    }
-    // What the stream holds itself speaks against nothing, so that one that is there can be asked for again.
-    account.check_reservation(&config, config.max_bytes, 0)?;
-    check_upstream_filters(&config)?;
-    if config.first_seq > FIRST_SEQUENCE_MAX {
-        let reason = format!("first sequence can not be above {FIRST_SEQUENCE_MAX}");
-        return Err(ErrorCode::StreamInvalidConfig.because(reason));
-    }
-    check_overlap(account, &config)?;
+    let Admitted::New(config) = account.admit(name, |admission| admission.create(&request, name))? else {
+        return Ok(created(call, &find(account, name)?)?.into());
+    };
     let owner = account.create_stream(config, call.batch).map_err(|error| {
         tracing::warn!("Stream create failed for '{} > {name}': {error}", account.name());
         ErrorCode::StreamCreate.because(NO_STORE)
@@ -145,7 +121,7 @@ pub(super) fn create(call: &mut Call<'_>, name: &str) -> Outcome<StreamCreated> 
     Ok(created(call, &owner)?.into())
 }
 
-fn created(call: &mut Call<'_>, owner: &Arc<StreamOwner>) -> Result<StreamCreated, ApiError> {
+pub(super) fn created(call: &mut Call<'_>, owner: &Arc<StreamOwner>) -> Result<StreamCreated, ApiError> {
     let mut info = described(call, owner)?;
     info.domain = String::new();
     Ok(StreamCreated { info: Some(info), did_create: true })
@@ -156,6 +132,7 @@ pub(super) fn described(call: &mut Call<'_>, owner: &Arc<StreamOwner>) -> Result
     let now = call.batch.now;
     let mut info = call.look(owner, |stream| stream.info(false, now))?;
     add_answer_metadata(&mut info.config.metadata, EMULATED_VERSION);
+    info.cluster = call.cluster_info(owner);
     Ok(info)
 }
 
@@ -164,26 +141,25 @@ pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> 
     let account = call.admit()?;
     let request = StreamConfigRequest::decode(call.body(), call.strictness())?;
     let _creating = account.lock_changes();
-    let around = Beside::of(account);
-    let is_pedantic = request.pedantic;
-    let mut config = around.check(is_pedantic, |context| check_stream_update_request(&request, name, context))?;
+    let config = account.admit(name, |admission| admission.update(&request, name))?;
     let owner = find(account, name)?;
     let _changing = owner.lock_changes();
-    set_stream_level(&mut config);
-    let old = owner.config();
-    let config = around.check(is_pedantic, |context| check_stream_update(&old, &config, true, context))?;
-    let more = (config.max_bytes.max(0) - old.max_bytes.max(0)).max(0);
-    account.check_reservation(&config, more, config.max_bytes - more)?;
-    if changes_consumer_limits(&old, &config) {
-        call.look(&owner, |stream| {
-            check_consumer_limits(&config, stream.consumers().map(jetstream::Consumer::config))
-        })??;
-    }
-    check_overlap(account, &config)?;
+    check_consumers(call, &owner, &config)?;
     let position = account.update_stream(&owner, &config, call.batch)?;
     call.api.announce_stream(call.batch, call.state(), name, Action::Modify);
     let body = StreamUpdated { info: Some(described(call, &owner)?) };
     Ok(Done { waits_for: Some((Arc::clone(&owner), position)), ..body.into() })
+}
+
+/// Checks the consumers of a stream against the limits of its next configuration.
+///
+/// # Errors
+/// 10069.
+pub(super) fn check_consumers(call: &mut Call<'_>, owner: &StreamOwner, new: &StreamConfig) -> Result<(), ApiError> {
+    if !changes_consumer_limits(&owner.config(), new) {
+        return Ok(());
+    }
+    call.look(owner, |stream| check_consumer_limits(new, stream.consumers().map(jetstream::Consumer::config)))?
 }
 
 /// `STREAM.INFO`.
@@ -198,12 +174,16 @@ fn show(call: &mut Call<'_>, name: &str) -> Outcome<StreamInfoGiven> {
     let account = call.admit()?;
     let request: StreamInfoRequest = call.decode_optional()?;
     let owner = find(account, name)?;
-    let leader = call.api.server_name();
+    let single = ClusterInfo { leader: call.api.server_name(), ..ClusterInfo::default() };
+    let cluster = call.cluster_info(&owner).unwrap_or(single);
+    let alternates = call.api.cluster().map(|cluster| {
+        alternates(&cluster.table(), (account.name(), name), &call.api.domain_name(), &call.envelope.cluster)
+    });
     let now = call.batch.now;
     let body = call.look(&owner, |stream| {
         let mut info = stream.info(request.deleted_details, now);
         add_answer_metadata(&mut info.config.metadata, EMULATED_VERSION);
-        info.cluster = Some(ClusterInfo { leader, ..ClusterInfo::default() });
+        (info.cluster, info.alternates) = (Some(cluster), alternates.unwrap_or_default());
         let page = list_subjects(stream, &request, &mut info);
         StreamInfoGiven { page, info: Some(info) }
     })?;
@@ -246,17 +226,38 @@ pub(super) fn remove(call: &mut Call<'_>, account: &Arc<JsAccount>, name: &str) 
 }
 
 /// `STREAM.PURGE`.
-pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Outcome<StreamPurged> {
+pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
+    let (owner, purged) = match begin_purge(call, name) {
+        Ok(begun) => begun,
+        Err(error) => return Some(Answer::of::<StreamPurged>(Err(error))),
+    };
+    let body = |purged| Done::from(StreamPurged { success: true, purged });
+    if owner.role() == Role::Solo {
+        return Some(Answer::of(Ok(Done { waits_for: Some((owner, purged.position)), ..body(purged.msgs) })));
+    }
+    // A replica knows the count when it has applied the purge.
+    let (deferred, stream) = (call.defer(), Arc::clone(&owner));
+    let finish = move |result: Result<(), ApiError>, _: &mut Outputs| {
+        let context = Arc::clone(stream.account().context());
+        context.requests.complete(move |_, batch| {
+            let count = stream.with_stream(batch, |stream, _| stream.purged_msgs(purged)).unwrap_or(purged.msgs);
+            // If its outcome is unknown, a purge is not repeated: it would remove messages that came after it.
+            deferred.send(batch, Answer { is_unavailable: false, ..Answer::of(result.map(|()| body(count))) });
+        });
+    };
+    owner.when_durable(call.batch, purged.position, Box::new(finish));
+    None
+}
+
+fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jetstream::Purged), ApiError> {
     let account = call.admit()?;
     let request: PurgeRequest = call.decode_optional()?;
     if request.seq > 0 && request.keep > 0 {
         return Err(ErrorCode::BadRequest.error());
     }
     let owner = find(account, name)?;
-    let purge = |stream: &mut Stream, turn: &mut Turn<'_>| stream.purge(&request, turn);
-    let purged = call.run(&owner, purge)??;
+    let purged = call.run(&owner, |stream, turn| stream.purge(&request, turn))??;
     // Blocks that are mostly dead now are written anew at once, since space may be what this is about.
     owner.ask_upkeep(call.batch.now.wall);
-    let body = StreamPurged { success: true, purged: purged.msgs };
-    Ok(Done { waits_for: Some((owner, purged.position)), ..body.into() })
+    Ok((owner, purged))
 }

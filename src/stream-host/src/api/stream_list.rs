@@ -29,11 +29,14 @@ impl Entry {
     }
 }
 
+/// Whether a stream belongs in a list with this filter, which may be empty.
+pub(super) fn stores_part_of(config: &StreamConfig, filter: &str) -> bool {
+    filter.is_empty() || config.subjects.iter().any(|subject| filters_overlap(filter, subject))
+}
+
 /// The streams that store something on subjects of a filter, by name; all of them if it is empty.
 fn matching(account: &JsAccount, filter: &str) -> Vec<Entry> {
-    let stores = |config: &StreamConfig| {
-        filter.is_empty() || config.subjects.iter().any(|subject| filters_overlap(filter, subject))
-    };
+    let stores = |config: &StreamConfig| stores_part_of(config, filter);
     let running = account.streams().into_iter().filter(|owner| stores(&owner.config()));
     let mut found: Vec<Entry> = running.map(Entry::Running).collect();
     let is_wanted = |config: &Option<StreamConfig>| config.as_ref().map_or(filter.is_empty(), stores);

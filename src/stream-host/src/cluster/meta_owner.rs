@@ -311,12 +311,16 @@ impl Driver {
             MetaOutput::Leader(leader) => {
                 cluster.meta.leader.store(leader.map(Arc::new));
                 log_leader(cluster, leader);
+                if cluster.is_meta_leader() {
+                    crate::api::announce_meta_leader(&self.context);
+                }
             }
             MetaOutput::Response(id, response) => self.waiting.remove(&id)?(response, batch),
             MetaOutput::TransferLeader { stream, to } => cluster.follower.transfer(stream, to),
             MetaOutput::WriteMark(job) => return Some(job),
             MetaOutput::Removed => {
                 tracing::error!("JetStream being DISABLED, our server was removed from the cluster");
+                crate::api::announce_removal(&self.context, batch);
                 cluster.is_removed.store(true, std::sync::atomic::Ordering::Relaxed);
             }
         }

@@ -130,6 +130,12 @@ impl Cluster {
         self.table.load_full()
     }
 
+    /// Returns the name of the system account; empty if there is none.
+    pub(crate) fn system_account_name(&self) -> String {
+        let system = self.context.upgrade().and_then(|context| context.published.view().system_account.clone());
+        system.map(|account| account.name.to_string()).unwrap_or_default()
+    }
+
     /// Returns the leader of the meta group.
     pub(crate) fn meta_leader(&self) -> Option<ServerId> {
         self.meta.leader()
@@ -248,7 +254,9 @@ impl NodeListener for Cluster {
     }
 
     fn handle_note(&self, from: ServerId, note: Bytes, _: &mut Batch) {
-        let _ = (self.context.upgrade(), from, note);
+        if let Some(context) = self.context.upgrade() {
+            crate::api::handle_note(&context, from, note);
+        }
     }
 
     fn handle_leader(&self, _: StreamId, _: &mut Batch) {}

@@ -15,7 +15,9 @@ pub(crate) fn handle_replica_event(owner: &Arc<StreamOwner>, event: ReplicaEvent
         |report| owner.stream_id().into_iter().zip([report]).for_each(|(id, report)| cluster.report(id, report));
     let name = || (owner.account().name().into(), owner.name().to_owned());
     match event {
-        ReplicaEvent::Leading | ReplicaEvent::Resigned { .. } => {}
+        ReplicaEvent::Leading => crate::api::announce_leader(owner),
+        ReplicaEvent::Resigned { has_quorum: false } => crate::api::announce_lost_quorum(owner),
+        ReplicaEvent::Resigned { has_quorum: true } => {}
         ReplicaEvent::Placed(placed) => report(StreamReport::Placed(placed)),
         ReplicaEvent::Configured(config_version) => report(StreamReport::Serving { config_version }),
         ReplicaEvent::Solo | ReplicaEvent::Released => cluster.follower.revisit(name()),

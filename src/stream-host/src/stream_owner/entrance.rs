@@ -25,6 +25,11 @@ impl StreamOwner {
         self.set_subjects(subjects);
     }
 
+    /// Whether its subjects lead here.
+    pub(crate) fn is_subscribed(&self) -> bool {
+        self.announced.lock().is_some()
+    }
+
     /// Lets nothing lead here any more.
     pub(super) fn unsubscribe(&self) {
         self.set_subjects(&[]);

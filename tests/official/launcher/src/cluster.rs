@@ -11,14 +11,11 @@ pub struct Cluster {
     pub servers: Vec<Server>,
 }
 
-/// Starts three servers in one cluster, with free ports for clients and for routes.
-///
-/// The configuration is not used. The tests only pass one that enables JetStream, which nats-rs rejects in a cluster;
-/// those that need it are listed in `not_applicable.txt`.
-pub fn run_cluster(_config: &str) -> Cluster {
+/// Starts three servers in one cluster, with one configuration and free ports for clients and for routes.
+pub fn run_cluster(config: &str) -> Cluster {
     let routes = free_ports().map(|port| format!("nats://127.0.0.1:{port}"));
     let start = |(number, listen): (usize, &String)| {
-        let mut arguments = arguments_of("", "-1");
+        let mut arguments = arguments_of(config, "-1");
         // On all interfaces, nats-server advertises no address if the machine only has the loopback interface.
         arguments.extend(["--addr", "127.0.0.1"].map(str::to_owned));
         let name = format!("node{}", number + 1);

@@ -1,0 +1,73 @@
+//! [`Envelope`]: what servers add to a request that they relay or hold.
+
+use std::time::Duration;
+
+use jetstream_api::advisory::Client;
+use jetstream_api::api_subjects::{ApiRequest, StreamVerb};
+use serde::{Deserialize, Serialize};
+use server_core::{Arrival, InternalDelivery, InternalMessage};
+
+use crate::JetStreamContext;
+use crate::api::audit::{describe_client, is_audited};
+
+/// The header that holds the envelope. The first server replaces what a client has written there.
+const HEADER: &str = "Nats-Relay";
+
+/// How far a request has come. Servers and streams are named by their IDs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::api) enum Stage {
+    /// Nothing has been done.
+    #[default]
+    New,
+    /// An update changes the limits of consumers, which only the stream's leader can check.
+    ChecksConsumers,
+    /// The stream's leader has checked them.
+    Checked,
+    /// The meta group has created or changed the stream. Its leader responds, so that the response follows its interest.
+    Done { is_changed: bool },
+    /// The meta group has deleted the stream. Its last leader responds when it has withdrawn its interest.
+    Deleted { stream: u64, leader: Option<u64> },
+    /// The meta group has reserved the name, and this server receives the backup.
+    Restoring { server: u64 },
+    /// No server was responsible in time.
+    Overdue,
+}
+
+/// The state of a request between servers.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(in crate::api) struct Envelope {
+    /// Who has sent it, if an advisory may need that.
+    pub(in crate::api) client: Client,
+    /// The cluster of the first server.
+    pub(in crate::api) cluster: String,
+    pub(in crate::api) stage: Stage,
+    /// How long it has waited for a leader, on all servers together.
+    pub(in crate::api) held: Duration,
+    /// How often it was relayed since it last waited.
+    pub(in crate::api) hops: u8,
+}
+
+impl Envelope {
+    /// The envelope that another server has added.
+    pub(in crate::api) fn read(message: &InternalDelivery<'_>) -> Option<Self> {
+        let text = store::header_value(message.headers, HEADER).filter(|_| message.arrival == Arrival::Relayed)?;
+        serde_json::from_slice(text).ok()
+    }
+
+    /// The envelope of a request, which is a new one on the first server.
+    pub(in crate::api) fn of(context: &JetStreamContext, message: &InternalDelivery<'_>) -> Self {
+        Self::read(message).unwrap_or_else(|| {
+            let request = std::str::from_utf8(message.subject).ok().and_then(ApiRequest::parse);
+            let is_backup = matches!(request, Some(ApiRequest::Stream(StreamVerb::Snapshot | StreamVerb::Restore, _)));
+            let client = (is_backup || is_audited(message.account)).then(|| describe_client(context, message));
+            Self { client: client.flatten(), cluster: context.published.view().info.cluster.clone(), ..Self::default() }
+        })
+    }
+
+    /// A copy of the request with this envelope.
+    pub(in crate::api) fn around(&self, message: &InternalDelivery<'_>) -> InternalMessage {
+        let text = serde_json::to_vec(self).expect("texts and numbers can always be written");
+        let headers = protocol::set_header(message.headers, HEADER, &text);
+        InternalDelivery { headers: &headers, arrival: Arrival::Relayed, ..*message }.to_message()
+    }
+}

@@ -1,0 +1,12 @@
+//! The API in a cluster: which server responds, and the requests that need the meta group or several servers.
+//!
+//! Requests about the content of a stream and about its consumers use the handlers of a single server, on the stream's leader.
+
+pub(super) mod advisories;
+pub(super) mod envelope;
+pub(super) mod info;
+pub(super) mod lists;
+pub(super) mod members;
+pub(super) mod routing;
+pub(super) mod streams;
+pub(super) mod survey;

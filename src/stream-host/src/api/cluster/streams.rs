@@ -1,0 +1,165 @@
+//! The requests that create, update and delete streams through the meta group.
+//!
+//! A handler is called once for each [`Stage`] of its request, each time on the server that the stage needs.
+
+use std::sync::Arc;
+
+use jetstream_api::advisory::Action;
+use jetstream_api::request::{StreamConfigRequest, check_empty};
+use jetstream_api::response::{AccountPurged, ResponseBody, StreamCreated, StreamDeleted, StreamUpdated};
+use jetstream_api::{ApiError, ErrorCode, changes_consumer_limits};
+use jetstream_meta::{Done, Request, StreamRequest};
+use server_core::Batch;
+
+use super::envelope::Stage;
+use super::routing::leader_of;
+use crate::account::JsAccount;
+use crate::api::answer::{Answer, Outcome};
+use crate::api::call::{Call, Deferred};
+use crate::api::stream;
+use crate::cluster::Cluster;
+
+impl Call<'_> {
+    /// Submits a request to the meta group. `finish` runs on the meta group's thread if it succeeds; an error is the response,
+    /// of type `T`.
+    pub(in crate::api) fn submit<T: ResponseBody>(
+        &mut self,
+        cluster: &Cluster,
+        request: Request,
+        finish: impl FnOnce(Deferred, Done, &mut Batch) + Send + 'static,
+    ) {
+        let deferred = self.defer();
+        let done = move |response: Result<Done, ApiError>, batch: &mut Batch| match response {
+            Ok(done) => finish(deferred, done, batch),
+            Err(error) => deferred.send(batch, Answer::of::<T>(Err(error))),
+        };
+        cluster.submit(request, self.batch, Box::new(done));
+    }
+
+    /// The same for a request whose response is always `body`.
+    pub(super) fn submit_plainly<T>(&mut self, cluster: &Cluster, request: Request, body: T)
+    where
+        T: ResponseBody + Send + 'static,
+    {
+        self.submit::<T>(cluster, request, |deferred, _, batch| deferred.send(batch, Answer::of(Ok(body.into()))));
+    }
+
+    /// The same for a request whose response describes the stream, and so comes from the stream's leader.
+    pub(super) fn submit_for_leader<T: ResponseBody>(&mut self, cluster: &Cluster, request: Request) {
+        self.submit::<T>(cluster, request, |deferred, done, batch| {
+            deferred.pass_on(batch, Stage::Done { is_changed: done.is_changed });
+        });
+    }
+
+    /// What the meta group needs to create, update or restore a stream.
+    pub(in crate::api) fn stream_request(
+        &self,
+        account: &JsAccount,
+        name: &str,
+        body: StreamConfigRequest,
+    ) -> Box<StreamRequest> {
+        let (account, policy, name) = (account.name().to_owned(), account.policy(), name.to_owned());
+        Box::new(StreamRequest { account, policy, name, body, client_cluster: self.envelope.cluster.clone() })
+    }
+}
+
+/// `STREAM.CREATE`.
+pub(in crate::api) fn create(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Option<Answer> {
+    if let Stage::Done { is_changed } = call.envelope.stage {
+        let created = call.account().and_then(|account| stream::created(call, &stream::find(account, name)?));
+        if is_changed && created.is_ok() {
+            call.api.announce_stream(call.batch, call.state(), name, Action::Create);
+        }
+        return Some(Answer::of(created.map(Into::into)));
+    }
+    Answer::unless_deferred::<StreamCreated>(call.admit().and_then(|account| {
+        let body = StreamConfigRequest::decode(call.body(), call.strictness())?;
+        let request = Request::Create(call.stream_request(account, name, body));
+        call.submit_for_leader::<StreamCreated>(cluster, request);
+        Ok(())
+    }))
+}
+
+/// `STREAM.UPDATE`.
+pub(in crate::api) fn update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Option<Answer> {
+    if matches!(call.envelope.stage, Stage::Done { .. }) {
+        return Some(Answer::of(call.account().and_then(|account| updated(call, account, name))));
+    }
+    Answer::unless_deferred::<StreamUpdated>(begin_update(call, cluster, name))
+}
+
+fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
+    let account = call.admit()?;
+    let body = StreamConfigRequest::decode(call.body(), call.strictness())?;
+    let table = cluster.table();
+    let old = table.find(account.name(), name);
+    match call.envelope.stage {
+        Stage::New if old.is_some_and(|old| changes_consumer_limits(&old.config, &body.config)) => {
+            call.defer().pass_on(call.batch, Stage::ChecksConsumers);
+        }
+        Stage::ChecksConsumers => {
+            let owner = stream::find(account, name)?;
+            stream::check_consumers(call, &owner, &body.config)?;
+            call.defer().pass_on(call.batch, Stage::Checked);
+        }
+        Stage::New
+        | Stage::Checked
+        | Stage::Done { .. }
+        | Stage::Deleted { .. }
+        | Stage::Restoring { .. }
+        | Stage::Overdue => {
+            let request = Request::Update(call.stream_request(account, name, body));
+            call.submit_for_leader::<StreamUpdated>(cluster, request);
+        }
+    }
+    Ok(())
+}
+
+/// The response of a stream's leader to a change that the meta group has made.
+pub(super) fn updated(call: &mut Call<'_>, account: &JsAccount, name: &str) -> Outcome<StreamUpdated> {
+    let info = stream::described(call, &stream::find(account, name)?)?;
+    call.api.announce_stream(call.batch, account.state(), name, Action::Modify);
+    Ok(StreamUpdated { info: Some(info) }.into())
+}
+
+/// `STREAM.DELETE`.
+pub(in crate::api) fn delete(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Option<Answer> {
+    if matches!(call.envelope.stage, Stage::Deleted { .. }) {
+        call.api.announce_stream(call.batch, call.state(), name, Action::Delete);
+        return Some(Answer::of(Ok(StreamDeleted::DONE.into())));
+    }
+    Answer::unless_deferred::<StreamDeleted>(call.admit().and_then(|account| {
+        check_empty(call.body())?;
+        let table = cluster.table();
+        let leader = table.find(account.name(), name).and_then(|record| leader_of(cluster, record));
+        let request = Request::Delete { account: account.name().to_owned(), stream: name.to_owned() };
+        call.submit::<StreamDeleted>(cluster, request, move |deferred, done, batch| {
+            let stream = done.streams.first().map_or(0, |record| record.id.0);
+            deferred.pass_on(batch, Stage::Deleted { stream, leader: leader.map(|leader| leader.0) });
+        });
+        Ok(())
+    }))
+}
+
+/// `ACCOUNT.PURGE`.
+pub(in crate::api) fn purge_account(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
+    call.check_level()?;
+    if name.contains(['\\', '/']) {
+        return Err(ErrorCode::StreamGeneral.because("account name can not contain path separators"));
+    }
+    let (api, name) = (Arc::clone(call.api), name.to_owned());
+    call.submit::<AccountPurged>(
+        cluster,
+        Request::PurgeAccount { account: name.clone() },
+        move |deferred, done, batch| {
+            tracing::info!("Purge request for account {name} (streams: {})", done.streams.len());
+            if let Some(account) = api.account(&name) {
+                for record in &done.streams {
+                    api.announce_stream(batch, account.state(), record.name(), Action::Delete);
+                }
+            }
+            deferred.send(batch, Answer::of(Ok(AccountPurged { initiated: true }.into())));
+        },
+    );
+    Ok(())
+}

@@ -1,0 +1,124 @@
+//! Reading through any server: direct gets, consumers, mirrors and backups.
+
+use serde_json::{Value, json};
+use support::{Client, Cluster, Implementation, retry};
+
+use crate::requests::{ask, error_code, store, succeed};
+
+/// Waits until a direct get returns this payload.
+fn await_direct(client: &mut Client, stream: &str, subject: &str, payload: &str) {
+    client.set_patience(std::time::Duration::from_secs(5));
+    retry(&format!("{payload} by a direct get"), || {
+        let found = client.request(&format!("$JS.API.DIRECT.GET.{stream}.{subject}"), &[], b"")?;
+        Ok((found.payload == payload.as_bytes()).then_some(()).ok_or_else(|| format!("{found:?}"))?)
+    })
+    .unwrap();
+}
+
+#[test]
+fn every_server_reads_what_was_acknowledged_and_consumers_work_through_it() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 4).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3, "allow_direct": true})).unwrap();
+    let consumer = json!({"stream_name": "S", "config": {"durable_name": "C", "ack_policy": "explicit"}});
+    let created = cluster.api("CONSUMER.CREATE.S.C", &consumer).unwrap();
+    assert_eq!(Cluster::members(&created).len(), 3, "{created}");
+    for index in 0..4 {
+        let (mut client, payload) = (cluster.client(index).unwrap(), format!("via {index}"));
+        let sequence = store(&mut client, "s", &payload);
+        let got = succeed(&mut client, "STREAM.MSG.GET.S", &json!({"last_by_subj": "s"}));
+        assert_eq!(got["message"]["seq"], sequence);
+        await_direct(&mut client, "S", "s", &payload);
+        retry("a confirmed acknowledgement", || {
+            let pulled =
+                client.request("$JS.API.CONSUMER.MSG.NEXT.S.C", &[], br#"{"batch":1,"expires":1000000000}"#)?;
+            assert!(pulled.status().is_some() || pulled.payload == payload.as_bytes(), "{pulled:?}");
+            let confirmed =
+                pulled.status().is_none() && client.request(&pulled.reply, &[], b"+ACK")?.status().is_none();
+            Ok(confirmed.then_some(()).ok_or_else(|| format!("{pulled:?}"))?)
+        })
+        .unwrap();
+        let info = succeed(&mut client, "CONSUMER.INFO.S.C", &Value::Null);
+        assert_eq!(info["ack_floor"]["stream_seq"], sequence, "{info}");
+    }
+    let mut client = cluster.client(0).unwrap();
+    let ephemeral = succeed(&mut client, "CONSUMER.CREATE.S", &json!({"stream_name": "S", "config": {}}));
+    assert_eq!(Cluster::members(&ephemeral).len(), 1, "{ephemeral}");
+    let too_many = json!({"stream_name": "S", "config": {"num_replicas": 5}});
+    assert_eq!(error_code(&ask(&mut client, "CONSUMER.CREATE.S", &too_many)), Some(10126));
+}
+
+#[test]
+fn mirrors_and_sources_follow_an_origin_that_fails_over_and_a_mirror_responds_for_it() {
+    let tags = |index| format!("server_tags: [n{index}]");
+    let launch =
+        (0..3).fold(Cluster::launch(Implementation::NatsRs, 3), |launch, index| launch.config_of(index, tags(index)));
+    let mut cluster = launch.start().unwrap();
+    let origin = cluster.create_stream(&json!({"name": "O", "subjects": ["o"], "num_replicas": 3})).unwrap();
+    let (other, on) = (cluster.other_than(origin), |index: usize| json!({"tags": [format!("n{index}")]}));
+    cluster
+        .create_stream(&json!({"name": "ALONE", "subjects": ["a"], "placement": on(origin), "allow_direct": true}))
+        .unwrap();
+    let mirror = json!({"name": "M", "mirror": {"name": "ALONE"}, "placement": on(other), "mirror_direct": true});
+    cluster.create_stream(&mirror).unwrap();
+    cluster.create_stream(&json!({"name": "SUM", "sources": [{"name": "O"}], "num_replicas": 3})).unwrap();
+    let mut client = cluster.client(3 - origin - other).unwrap();
+    let await_count = |cluster: &Cluster, stream: &str, count: u64| {
+        let is_complete = || {
+            let state = &cluster.api(&format!("STREAM.INFO.{stream}"), &Value::Null)?["state"];
+            Ok((state["messages"] == count && state["last_seq"] == count)
+                .then_some(())
+                .ok_or_else(|| state.to_string())?)
+        };
+        retry(stream, is_complete).unwrap();
+    };
+    store(&mut client, "o", "before");
+    store(&mut client, "a", "mirrored");
+    await_count(&cluster, "SUM", 1);
+    await_count(&cluster, "M", 1);
+    let alternates = &cluster.api("STREAM.INFO.ALONE", &Value::Null).unwrap()["alternates"];
+    assert_eq!(alternates, &json!([{"name": "ALONE", "cluster": "C"}, {"name": "M", "cluster": "C"}]));
+
+    cluster.kill(origin).unwrap();
+    await_direct(&mut client, "ALONE", "a", "mirrored");
+    store(&mut client, "o", "after");
+    await_count(&cluster, "SUM", 2);
+}
+
+#[test]
+fn a_backup_is_restored_with_three_replicas_and_survives_its_first_leader() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    for (storage, replicas) in [("memory", 1), ("memory", 3), ("file", 1), ("file", 3)] {
+        cluster.api("STREAM.DELETE.S", &Value::Null).ok();
+        let config = json!({"name": "S", "subjects": ["s"], "num_replicas": replicas, "storage": storage});
+        let leader = cluster.create_stream(&config).unwrap();
+        let mut client = cluster.client(cluster.other_than(leader)).unwrap();
+        (0..5).for_each(|number| _ = store(&mut client, "s", &format!("{number}")));
+        cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
+        let sid = client.subscribe("backup").unwrap();
+        let begun = succeed(&mut client, "STREAM.SNAPSHOT.S", &json!({"deliver_subject": "backup"}));
+        let pieces = std::iter::repeat_with(|| client.next(&sid).unwrap().payload);
+        let backup: Vec<u8> = pieces.take_while(|piece| !piece.is_empty()).flatten().collect();
+
+        let request = json!({"config": begun["config"], "state": begun["state"]});
+        assert_eq!(error_code(&ask(&mut client, "STREAM.RESTORE.S", &request)), Some(10130));
+        cluster.api("STREAM.DELETE.S", &Value::Null).unwrap();
+        let mut upload = |bytes: &[u8]| {
+            let to = succeed(&mut client, "STREAM.RESTORE.S", &request)["deliver_subject"].as_str().unwrap().to_owned();
+            assert_eq!(client.request(&to, &[], bytes).unwrap().status(), None);
+            client.request(&to, &[], b"").unwrap().json()
+        };
+        if replicas == 3 && storage == "file" {
+            assert_eq!(error_code(&upload(b"no backup")), Some(10062));
+            let is_free = || {
+                Ok(cluster.api("STREAM.NAMES", &Value::Null)?["total"].as_u64().filter(|n| *n == 0).ok_or("taken")?)
+            };
+            retry("the name", is_free).unwrap();
+        }
+        let restored = upload(&backup);
+        assert_eq!(restored["state"]["messages"], 5, "{storage} R{replicas}: {restored}");
+        assert_eq!(store(&mut client, "s", "after"), 6);
+        cluster.wait_current("S").unwrap();
+    }
+    cluster.kill(cluster.stream_leader("S").unwrap()).unwrap();
+    assert_eq!(cluster.api("CONSUMER.INFO.S.C", &Value::Null).unwrap()["num_pending"], 6);
+}

@@ -1,0 +1,265 @@
+//! Who responds to a request: exactly one server, wherever the client is connected.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::thread;
+
+use serde_json::{Value, json};
+use support::{Client, Cluster, Implementation, Launch, ReservedPort, retry};
+
+/// Subscribes, and waits until all running servers know it. Returns the ID of the subscription.
+pub fn subscribe_everywhere(cluster: &Cluster, client: &mut Client, user: &str, subject: &str) -> String {
+    static PROBES: AtomicU64 = AtomicU64::new(0);
+    let sid = client.subscribe(subject).unwrap();
+    // Interest is announced in order, so a server that knows the later subscription knows the earlier one.
+    let probe = format!("probe.{}", PROBES.fetch_add(1, Ordering::Relaxed));
+    let probe_sid = client.subscribe(&probe).unwrap();
+    for index in cluster.running() {
+        let mut other = cluster.client_as(index, user).unwrap();
+        retry("interest on all servers", || {
+            other.send_request(&probe, &[], b"")?;
+            if other.take_unread()?.is_empty() { Ok(()) } else { Err("no responders".into()) }
+        })
+        .unwrap();
+        client.next(&probe_sid).unwrap();
+    }
+    sid
+}
+
+/// The code of the error in a response.
+pub fn error_code(response: &Value) -> Option<u64> {
+    response["error"]["err_code"].as_u64()
+}
+
+/// Sends a request until it gets another response than 10008, which a machine that is overloaded can cause at any time.
+pub fn ask(client: &mut Client, request: &str, body: &Value) -> Value {
+    let response = retry(request, || {
+        let response = client.api(request, body)?;
+        if error_code(&response) == Some(10008) { Err("no leader".into()) } else { Ok(response) }
+    });
+    response.unwrap()
+}
+
+/// The same for a request that must succeed.
+#[track_caller]
+pub fn succeed(client: &mut Client, request: &str, body: &Value) -> Value {
+    let response = ask(client, request, body);
+    assert!(response["error"].is_null(), "{request}: {response}");
+    response
+}
+
+/// Stores a message once, however often that has to be tried, and returns its sequence.
+pub fn store(client: &mut Client, subject: &str, payload: &str) -> u64 {
+    let id = format!("{subject} {payload}");
+    let sequence = retry("an acknowledgement", || {
+        let ack = client.request(subject, &[("Nats-Msg-Id", &id)], payload.as_bytes())?.json();
+        Ok(ack["seq"].as_u64().filter(|_| ack["error"].is_null()).ok_or_else(|| ack.to_string())?)
+    });
+    sequence.unwrap()
+}
+
+/// Uses a stream from its creation to its deletion. `prefix` stands for `$JS.API`.
+fn use_stream(client: &mut Client, prefix: &str, name: &str) {
+    let consumer = json!({"stream_name": name, "config": {"durable_name": "C", "ack_policy": "explicit"}});
+    let config = json!({"name": name, "num_replicas": 3, "allow_direct": true});
+    let mut limited = config.clone();
+    limited["consumer_limits"] = json!({"max_ack_pending": 5000});
+    let requests = [
+        ("INFO".to_owned(), Value::Null, None),
+        (format!("STREAM.INFO.{name}"), Value::Null, Some(10059)),
+        (format!("STREAM.CREATE.{name}"), config, None),
+        (format!("CONSUMER.CREATE.{name}.C"), consumer, None),
+        (format!("STREAM.UPDATE.{name}"), limited, None),
+        (format!("STREAM.INFO.{name}"), Value::Null, None),
+        (format!("STREAM.MSG.GET.{name}"), json!({"seq": 1}), Some(10037)),
+        (format!("CONSUMER.INFO.{name}.D"), Value::Null, Some(10014)),
+        ("STREAM.LIST".to_owned(), Value::Null, None),
+        (format!("STREAM.PURGE.{name}"), Value::Null, None),
+    ];
+    let request = |client: &mut Client, subject: &str, body: &Value| {
+        let body = if body.is_null() { String::new() } else { body.to_string() };
+        let response = retry(subject, || {
+            let response = client.request(&format!("{prefix}.{subject}"), &[], body.as_bytes())?;
+            if error_code(&response.json()) == Some(10008) { Err("no leader".into()) } else { Ok(response) }
+        });
+        response.unwrap()
+    };
+    for (subject, body, expected) in requests {
+        let response = request(client, &subject, &body).json();
+        assert!(response["type"].is_string(), "{subject}: {response}");
+        assert_eq!(error_code(&response), expected, "{subject}: {response}");
+    }
+    let mut status = |subject: String, body: Value| request(client, &subject, &body).status();
+    assert_eq!(status(format!("CONSUMER.MSG.NEXT.{name}.C"), json!({"batch": 1, "no_wait": true})), Some(404));
+    assert_eq!(status(format!("DIRECT.GET.{name}"), json!({"seq": 1})), Some(404));
+    assert_eq!(status(format!("CONSUMER.MSG.NEXT.{name}.D"), Value::Null), Some(503));
+    assert_eq!(status(format!("STREAM.DELETE.{name}"), Value::Null), None);
+    assert_eq!(status(format!("DIRECT.GET.{name}"), json!({"seq": 1})), Some(503));
+    // Account info takes a round trip to every server, behind any second response to the requests above.
+    request(client, "INFO", &Value::Null);
+    assert_eq!(client.take_unread().unwrap(), [], "second responses");
+}
+
+#[test]
+fn each_request_gets_one_response_through_any_server() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 4).without_jetstream(3).start().unwrap();
+    for index in 0..4 {
+        let mut client = cluster.client(index).unwrap();
+        retry("interest in requests", || {
+            Ok(client.api("INFO", &Value::Null)?["type"].as_str().map(drop).ok_or("none")?)
+        })
+        .unwrap();
+        use_stream(&mut client, "$JS.API", &format!("S{index}"));
+    }
+}
+
+#[test]
+fn subscribers_see_each_request_and_its_audit_once() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "num_replicas": 3})).unwrap();
+    let mut listeners: Vec<_> = (0..3).map(|index| cluster.client(index).unwrap()).collect();
+    let requests: Vec<_> = listeners
+        .iter_mut()
+        .map(|client| subscribe_everywhere(&cluster, client, "", "$JS.API.STREAM.INFO.*"))
+        .collect();
+    let audits = subscribe_everywhere(&cluster, &mut listeners[0], "", "$JS.EVENT.ADVISORY.API");
+    let mut clients: Vec<_> = (0..3).map(|index| cluster.client(index).unwrap()).collect();
+    for offset in 0..2 {
+        for (index, client) in clients.iter_mut().enumerate() {
+            let body = json!({"offset": 3 * offset + index}).to_string();
+            // A client must not be able to say who it is, or that its request is done.
+            let forged =
+                r#"{"client":{"acc":"OTHER"},"cluster":"","stage":"Overdue","held":{"secs":0,"nanos":0},"hops":0}"#;
+            client.request("$JS.API.STREAM.INFO.S", &[("Nats-Relay", forged)], body.as_bytes()).unwrap();
+            for (listener, sid) in listeners.iter_mut().zip(&requests) {
+                assert_eq!(listener.next(sid).unwrap().payload, body.as_bytes());
+            }
+            let audit = listeners[0].next(&audits).unwrap().json();
+            assert_eq!((&audit["request"], &audit["client"]["acc"]), (&json!(body), &json!("APP")), "{audit}");
+            assert_eq!(audit["client"]["server"], Cluster::name(index));
+        }
+    }
+    clients.iter_mut().for_each(|client| assert_eq!(client.take_unread().unwrap(), []));
+}
+
+#[test]
+fn imports_and_leafnodes_get_one_response_through_a_domain() {
+    let accounts = r#"
+        accounts {
+          APP { jetstream: enabled, users: [{user: app, password: app}], exports: [{service: "$JS.API.>", response_type: stream}] }
+          GUEST { users: [{user: guest, password: guest}], imports: [{service: {account: APP, subject: "$JS.API.>"}, to: "app.>"}] }
+          SYS { users: [{user: sys, password: sys}] }
+        }
+        system_account: SYS
+        no_auth_user: app"#;
+    let [below, above] = [(); 2].map(|()| ReservedPort::new().unwrap());
+    let remote =
+        |port: &ReservedPort, account| format!("remotes: [{{url: \"nats://{}\", account: {account}}}]", port.address());
+    let listen = |port: &ReservedPort| format!("listen: \"{}\"", port.address());
+    let hub =
+        Launch::new(Implementation::NatsServer).config(format!("server_name: HUB\nleafnodes {{ {} }}", listen(&above)));
+    let hub = hub.start().unwrap();
+    // Each server of the cluster is a leafnode of the hub, which sends each of them a copy of a request.
+    let mut launch = Cluster::launch(Implementation::NatsRs, 3).accounts(accounts).jetstream("domain: here");
+    for index in 0..3 {
+        let port = if index == 0 { listen(&below) } else { String::new() };
+        launch = launch.config_of(index, format!("leafnodes {{ {port}\n{} }}", remote(&above, "APP")));
+    }
+    let cluster = launch.start().unwrap();
+    let leaf = Launch::new(Implementation::NatsRs).config(format!("leafnodes {{ {} }}", remote(&below, "\"$G\"")));
+    let leaf = leaf.start().unwrap();
+    for index in 0..3 {
+        let count = if index == 0 { 2 } else { 1 };
+        let is_connected =
+            || Ok((cluster.monitor(index, "/leafz")?["leafnodes"] == count).then_some(()).ok_or("not yet")?);
+        retry("leafnode connections", is_connected).unwrap();
+    }
+    use_stream(&mut cluster.client_as(1, "guest").unwrap(), "app", "IMPORTED");
+    assert_eq!(error_code(&cluster.client_as(2, "guest").unwrap().api("INFO", &Value::Null).unwrap()), Some(10039));
+    use_stream(&mut cluster.client(2).unwrap(), "$JS.here.API", "DOMAIN");
+    for (server, name) in [(&leaf, "BELOW"), (&hub, "ABOVE")] {
+        let mut client = Client::connect(server.address(), "").unwrap();
+        client.set_patience(std::time::Duration::from_secs(5));
+        retry("the domain", || {
+            Ok(client.request("$JS.here.API.INFO", &[], b"")?.json()["domain"].as_str().map(drop).ok_or("none")?)
+        })
+        .unwrap();
+        use_stream(&mut Client::connect(server.address(), "").unwrap(), "$JS.here.API", name);
+    }
+}
+
+#[test]
+fn concurrent_creates_make_one_stream_and_keep_the_limits() {
+    let accounts = "accounts { APP { jetstream { max_streams: 5, max_consumers: 4 }, users: [{user: app, password: app}] }, SYS {} }
+        system_account: SYS\nno_auth_user: app";
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).accounts(accounts).start().unwrap();
+    let outcomes = |request: &(dyn Fn(usize) -> (String, Value) + Sync)| {
+        let clients: Vec<_> = (0..50).map(|number| cluster.client(number % 3).unwrap()).collect();
+        let responses: Vec<Value> = thread::scope(|scope| {
+            let start = |(number, mut client)| {
+                scope.spawn(move || {
+                    let (subject, body) = request(number);
+                    ask(&mut client, &subject, &body)
+                })
+            };
+            let threads: Vec<_> = clients.into_iter().enumerate().map(start).collect();
+            threads.into_iter().map(|thread| thread.join().unwrap()).collect()
+        });
+        let mut counts = BTreeMap::new();
+        for response in &responses {
+            *counts.entry(error_code(response).unwrap_or(0)).or_insert(0) += 1;
+        }
+        let times: std::collections::BTreeSet<_> = responses.iter().filter_map(|it| it["created"].as_str()).collect();
+        (Vec::from_iter(counts), times.len())
+    };
+    let stream = |name: String, subject: String, max_msgs: usize| {
+        let config = json!({"name": name, "subjects": [subject], "num_replicas": 3, "max_msgs": max_msgs});
+        (format!("STREAM.CREATE.{name}"), config)
+    };
+    assert_eq!(outcomes(&|_| stream("SAME".into(), "same".into(), 1)), (vec![(0, 50)], 1));
+    assert_eq!(outcomes(&|number| stream("ONE".into(), "one".into(), number + 1)), (vec![(0, 1), (10058, 49)], 1));
+    assert_eq!(outcomes(&|number| stream(format!("O{number}"), "shared".into(), 1)).0, [(0, 1), (10065, 49)]);
+    assert_eq!(outcomes(&|number| stream(format!("L{number}"), format!("l{number}"), 1)).0, [(0, 2), (10027, 48)]);
+    let consumer = |name: String, max_deliver: usize| {
+        let config = json!({"durable_name": name, "ack_policy": "explicit", "max_deliver": max_deliver});
+        (format!("CONSUMER.CREATE.SAME.{name}"), json!({"stream_name": "SAME", "config": config, "action": "create"}))
+    };
+    assert_eq!(outcomes(&|_| consumer("SAME".into(), 1)), (vec![(0, 50)], 1));
+    assert_eq!(outcomes(&|number| consumer("ONE".into(), number + 1)), (vec![(0, 1), (10148, 49)], 1));
+    assert_eq!(outcomes(&|number| consumer(format!("L{number}"), 1)).0, [(0, 2), (10026, 48)]);
+    assert_eq!(cluster.api("STREAM.NAMES", &Value::Null).unwrap()["total"], 5);
+}
+
+#[test]
+fn requests_without_a_leader_get_the_errors_of_nats_server() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let home = cluster.create_stream(&json!({"name": "ALONE"})).unwrap();
+    cluster.create_stream(&json!({"name": "THREE", "num_replicas": 3})).unwrap();
+    cluster.kill(home).unwrap();
+    cluster.meta_leader().unwrap();
+    cluster.stream_leader("THREE").unwrap();
+    let survivor = cluster.other_than(home);
+    let mut client = cluster.client(survivor).unwrap();
+    assert_eq!(error_code(&ask(&mut client, "STREAM.INFO.ALONE", &Value::Null)), Some(10118));
+    retry("a list in which only the offline stream is missing", || {
+        let list = client.api("STREAM.LIST", &Value::Null)?;
+        let is_right = list["missing"] == json!(["ALONE"]) && list["streams"][1]["config"]["name"] == "THREE";
+        Ok(is_right.then_some(()).ok_or_else(|| list.to_string())?)
+    })
+    .unwrap();
+
+    let last = cluster.other_than(survivor);
+    cluster.kill(last).unwrap();
+    let requests = ["INFO", "STREAM.NAMES", "STREAM.INFO.THREE", "STREAM.INFO.NONE", "CONSUMER.INFO.THREE.C"];
+    retry("errors without a quorum", || {
+        let replies = requests.map(|request| client.send_request(&format!("$JS.API.{request}"), &[], b""));
+        // A request that was relayed to the killed server is lost.
+        client.set_patience(std::time::Duration::from_secs(5));
+        for (reply, request) in replies.into_iter().zip(requests) {
+            let response = client.response(&reply?)?.json();
+            (error_code(&response) == Some(10008)).then_some(()).ok_or_else(|| format!("{request}: {response}"))?;
+        }
+        Ok(())
+    })
+    .unwrap();
+}

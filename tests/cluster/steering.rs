@@ -1,0 +1,108 @@
+//! The requests that move leaders and replicas, and their advisories.
+
+use serde_json::{Value, json};
+use support::{Client, Cluster, Implementation, retry};
+
+use crate::requests::{ask, error_code, store, subscribe_everywhere, succeed};
+
+/// Waits for an advisory, given by its subject after `$JS.EVENT.ADVISORY.`, that `is_wanted` accepts.
+fn advisory(client: &mut Client, subject: &str, is_wanted: impl Fn(&Value) -> bool) -> Value {
+    let subject = format!("$JS.EVENT.ADVISORY.{subject}");
+    client.wait_for(&subject, |message| message.subject == subject && is_wanted(&message.json())).unwrap().json()
+}
+
+/// Repeats a step-down until the server at `index` leads. A transfer that takes too long is abandoned.
+fn step_down(client: &mut Client, request: &str, placement: &Value, leader: impl Fn() -> usize, index: usize) {
+    retry(request, || {
+        let response = client.api(request, &json!({"placement": placement}))?;
+        Ok((leader() == index).then_some(()).ok_or_else(|| response.to_string())?)
+    })
+    .unwrap();
+}
+
+#[test]
+fn leaders_step_down_to_the_server_that_the_placement_names() {
+    let tags = |index| format!("server_tags: [n{index}]");
+    let launch =
+        (0..3).fold(Cluster::launch(Implementation::NatsRs, 3), |launch, index| launch.config_of(index, tags(index)));
+    let mut cluster = launch.start().unwrap();
+    let (mut client, mut system) = (cluster.client(0).unwrap(), cluster.client_as(0, "sys").unwrap());
+    subscribe_everywhere(&cluster, &mut client, "", "$JS.EVENT.ADVISORY.*.*.>");
+    subscribe_everywhere(&cluster, &mut system, "sys", "$JS.EVENT.ADVISORY.*.>");
+    let first = cluster.create_stream(&json!({"name": "S", "num_replicas": 3})).unwrap();
+    cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
+    advisory(&mut client, "STREAM.CREATED.S", |_| true);
+
+    let stream_leader = || cluster.stream_leader("S").unwrap();
+    let [second, third] = [(first + 1) % 3, (first + 2) % 3];
+    let named = |index| json!({"preferred": Cluster::name(index)});
+    step_down(&mut client, "STREAM.LEADER.STEPDOWN.S", &named(second), stream_leader, second);
+    let elected = advisory(&mut client, "STREAM.LEADER_ELECTED.S", |it| it["leader"] == Cluster::name(second));
+    assert_eq!((elected["replicas"].as_array().map(Vec::len), &elected["account"]), (Some(3), &Value::Null));
+    advisory(&mut system, "STREAM.LEADER_ELECTED.S", |it| {
+        it["leader"] == Cluster::name(second) && it["account"] == "APP"
+    });
+    step_down(
+        &mut client,
+        "CONSUMER.LEADER.STEPDOWN.S.C",
+        &json!({"tags": [format!("n{third}")]}),
+        stream_leader,
+        third,
+    );
+    advisory(&mut client, "CONSUMER.LEADER_ELECTED.S.C", |it| it["leader"] == Cluster::name(third));
+    let refused = ask(&mut client, "STREAM.LEADER.STEPDOWN.S", &json!({"placement": {"tags": ["none"]}}));
+    assert_eq!(refused["error"]["description"], "no replacement peer connected");
+
+    let next = (cluster.meta_leader().unwrap() + 1) % 3;
+    step_down(&mut system, "META.LEADER.STEPDOWN", &named(next), || cluster.meta_leader().unwrap(), next);
+    advisory(&mut system, "DOMAIN.LEADER_ELECTED", |it| it["leader"] == Cluster::name(next) && it["cluster"] == "C");
+
+    step_down(&mut client, "STREAM.LEADER.STEPDOWN.S", &named(0), stream_leader, 0);
+    let created = client.take_unread().unwrap().into_iter().filter(|it| it.subject.contains("STREAM.CREATED"));
+    assert_eq!(created.count(), 0, "a second advisory of the creation");
+    cluster.kill(1).unwrap();
+    cluster.kill(2).unwrap();
+    advisory(&mut client, "STREAM.QUORUM_LOST.S", |_| true);
+    advisory(&mut system, "CONSUMER.QUORUM_LOST.S.C", |it| it["account"] == "APP");
+}
+
+#[test]
+fn replicas_move_by_the_requests_of_nats_server() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 4).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3})).unwrap();
+    let members = |cluster: &Cluster| Cluster::members(&cluster.wait_current("S").unwrap());
+    let await_without = |cluster: &Cluster, index: usize| {
+        let has_left = || {
+            let info = cluster.wait_current("S")?;
+            let is_over = !Cluster::members(&info).contains(&index) && info["cluster"]["desired"].is_null();
+            Ok(is_over.then_some(()).ok_or_else(|| info["cluster"].to_string())?)
+        };
+        retry("the end of the move", has_left).unwrap();
+    };
+    let (mut client, mut system) = (cluster.client(0).unwrap(), cluster.client_as(0, "sys").unwrap());
+    let mut stored = 0;
+    for request in ["STREAM.PEER.REMOVE.S", "STREAM.PEER.EVACUATE.S", "ACCOUNT.STREAM.MOVE.APP.S", "SERVER.EVACUATE"] {
+        stored = store(&mut client, "s", request);
+        let leaving = cluster.stream_leader("S").unwrap();
+        let body = json!({ if request.contains("MOVE.APP") { "server" } else { "peer" }: Cluster::name(leaving) });
+        succeed(if request.starts_with("STREAM.") { &mut client } else { &mut system }, request, &body);
+        await_without(&cluster, leaving);
+    }
+    let spare = (0..4).find(|index| !members(&cluster).contains(index)).unwrap();
+    let refused = ask(&mut client, "STREAM.PEER.REMOVE.S", &json!({"peer": Cluster::name(spare)}));
+    assert_eq!(error_code(&refused), Some(10040));
+    assert_eq!(error_code(&ask(&mut client, "STREAM.CANCEL_MOVE.S", &Value::Null)), Some(10129));
+    assert_eq!(error_code(&ask(&mut client, "CONSUMER.PEER.REMOVE.S.C", &json!({"peer": "N1"}))), Some(10036));
+
+    let mut system = cluster.client_as((spare + 1) % 4, "sys").unwrap();
+    subscribe_everywhere(&cluster, &mut system, "sys", "$JS.EVENT.ADVISORY.SERVER.>");
+    succeed(&mut system, "SERVER.REMOVE", &json!({"peer": Cluster::name(spare)}));
+    advisory(&mut system, "SERVER.REMOVED", |it| it["server"] == Cluster::name(spare));
+    // Its clients now reach JetStream on the other servers.
+    let mut client = cluster.client(spare).unwrap();
+    client.set_patience(std::time::Duration::from_secs(3));
+    let info = retry("stream info", || {
+        Ok(client.api("STREAM.INFO.S", &Value::Null)?["state"]["messages"].as_u64().ok_or("none")?)
+    });
+    assert_eq!(info.unwrap(), stored);
+}
