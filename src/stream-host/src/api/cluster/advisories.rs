@@ -36,11 +36,9 @@ pub(crate) fn announce_lost_quorum(owner: &Arc<StreamOwner>) {
             Event::StreamQuorumLost { of, replicas: replicas.clone(), domain: domain.clone() }
         });
         let consumers = stream.with_applied(batch, |applied| {
-            let replicated = applied
-                .consumers()
-                .map(|(_, consumer)| consumer)
-                .filter(|consumer| is_replicated(consumer.config(), &config));
-            replicated.map(|consumer| consumer.config().name.clone()).collect::<Vec<_>>()
+            let consumers = applied.consumers().filter_map(|(_, consumer)| consumer.config().ok());
+            let replicated = consumers.filter(|consumer| is_replicated(consumer, &config));
+            replicated.map(|consumer| consumer.name).collect::<Vec<_>>()
         });
         for consumer in consumers.unwrap_or_default() {
             api.advise_both(&stream, batch, |account| {
