@@ -66,13 +66,14 @@ impl PeerState {
         matches!(self, Self::Leader | Self::Current)
     }
 
-    /// Returns a server's name for a list: a leader with `*`, a member that is not current with `!`.
+    /// Returns a server's name for a list: a leader with `*`, a member that is not current with `!`, or with `?` if unknown.
     #[must_use]
     pub fn marked(self, server: &str) -> String {
         match self {
             Self::Leader => format!("{server}*"),
             Self::Current => server.to_owned(),
-            Self::Lagging | Self::Joining | Self::Offline | Self::Unknown => format!("{server}!"),
+            Self::Lagging | Self::Joining | Self::Offline => format!("{server}!"),
+            Self::Unknown => format!("{server}?"),
         }
     }
 }
