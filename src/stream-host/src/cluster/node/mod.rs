@@ -20,7 +20,7 @@ mod receiver;
 mod servers;
 mod workers;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
@@ -30,6 +30,7 @@ use arc_swap::ArcSwap;
 use bytes::Bytes;
 use clock::{Clock, Rng};
 use disk::{Disk, RealDisk};
+use jetstream_cluster::{LogKey, LogKeyError};
 use options::Options;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use raft_group::{
@@ -65,6 +66,9 @@ pub enum NodeError {
     /// The files of the log cannot be used.
     #[error("{0}")]
     Log(#[from] raft_group::Error),
+    /// The log cannot be decrypted.
+    #[error("{0}")]
+    Key(#[from] LogKeyError),
 }
 
 /// The part of the server that uses the node. No method may wait; the caller flushes the batch.
@@ -162,7 +166,10 @@ impl Node {
         }
         let (disk, directory): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), store_dir.join("nats-rs").join("raft"));
         let space = disk_space(store_dir);
-        let log = EngineLog::open(Arc::clone(&disk), &directory, space.engine_settings())?;
+        let mut log = EngineLog::open(Arc::clone(&disk), &directory, space.engine_settings())?;
+        if let Some(key) = LogKey::open(&*disk, &directory, crate::settings::keys(&options.jetstream).as_ref())? {
+            log.set_seal(Box::new(key));
+        }
         let sync = &options.jetstream.sync;
         let syncs_entries = sync.precedes_acknowledgements();
         let start = Start { time: clock.wall(), syncs_entries, machine_boot: machine_boot() };
@@ -318,6 +325,25 @@ impl Node {
         states.into_iter().map(|state| self.logs.disk.log().load(state)).collect()
     }
 
+    /// Lets streams whose owners have stopped take their logs once more. Waits for the disk.
+    pub(crate) fn find_logs_again(&self, streams: &BTreeSet<StreamId>) {
+        if streams.is_empty() {
+            return;
+        }
+        self.logs.disk.wait_for_writes();
+        let states = self.logs.disk.log().states();
+        let mut found = self.logs.found.lock();
+        found.retain(|stream, _| !streams.contains(stream));
+        for state in states.into_iter().filter(|state| streams.contains(&state.identity.stream)) {
+            found.entry(state.identity.stream).or_default().push(state);
+        }
+    }
+
+    /// Whether a stream has logs that have not been taken.
+    pub(crate) fn has_logs(&self, stream: StreamId) -> bool {
+        self.logs.found.lock().contains_key(&stream)
+    }
+
     /// The streams whose logs have not been taken.
     pub(crate) fn logged_streams(&self) -> Vec<StreamId> {
         self.logs.found.lock().keys().copied().collect()
@@ -332,6 +358,11 @@ impl Node {
     /// Sends bytes to the [`NodeListener`] of this or another server. Returns false if there is no link to it.
     pub(crate) fn send_note(&self, to: ServerId, note: &[u8], batch: &mut Batch) -> bool {
         self.send(to, Lane::Log, Item::Note(None, Bytes::copy_from_slice(note)), batch)
+    }
+
+    /// Sends the arbiter's query to the replica of a stream on this or another server.
+    pub(crate) fn send_query(&self, to: ServerId, stream: StreamId, query: raft_group::Message, batch: &mut Batch) {
+        self.send(to, Lane::Log, Item::Message(stream, query), batch);
     }
 
     /// What keeps this server from leading groups.
