@@ -16,7 +16,7 @@ mod outputs;
 mod stream;
 
 pub use consumer::{
-    Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, consumer_store_config,
+    Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, consumer_store_config, store_state,
 };
 pub use environment::{BatchKind, Environment, InterestWatch, PublishLimits, Turn};
 pub use input::{Input, InputKind};

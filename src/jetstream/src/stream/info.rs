@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use clock::{Now, Timestamp};
 use jetstream_api::{LostStreamData, StreamInfo, StreamState};
-use store::Filter;
+use store::{Filter, StreamStore};
 
 use super::Stream;
 
@@ -28,25 +28,9 @@ impl Stream {
     /// The state, durable messages only.
     #[must_use]
     pub fn state(&self, wants_deleted: bool) -> StreamState {
-        let state = self.store.state();
-        let lost = self.store.lost();
-        let deleted = if wants_deleted { self.store.deleted().iter().collect() } else { Vec::new() };
-        let has_lost = lost.bytes > 0 || lost.seqs.first().is_some();
-        StreamState {
-            messages: state.msgs,
-            bytes: state.bytes,
-            first_seq: state.first_seq.max(u64::from(self.is_purged)),
-            first_ts: (state.msgs > 0).then_some(state.first_time),
-            last_seq: state.last_seq,
-            // A stream that begins at a later sequence has no last message.
-            last_ts: (state.last_seq > 0).then_some(state.last_time).filter(|time| *time != Timestamp::EPOCH),
-            num_subjects: state.subjects,
-            subjects: BTreeMap::new(),
-            num_deleted: state.deleted,
-            deleted,
-            lost: has_lost.then(|| LostStreamData { msgs: lost.seqs.iter().collect(), bytes: lost.bytes }),
-            consumer_count: self.consumer_counts().listed,
-        }
+        let state = store_state(&*self.store, wants_deleted);
+        let first_seq = state.first_seq.max(u64::from(self.is_purged));
+        StreamState { first_seq, consumer_count: self.consumer_counts().listed, ..state }
     }
 
     /// Messages by subject, for the subjects that a filter stands for: a page of them, and how many there are in all.
@@ -56,5 +40,29 @@ impl Stream {
         let count = totals.len() as u64;
         let page = totals.into_iter().skip(offset).take(limit);
         (page.map(|(subject, msgs)| (String::from_utf8_lossy(&subject).into_owned(), msgs)).collect(), count)
+    }
+}
+
+/// Returns the state of a store, without the consumers of its stream.
+#[must_use]
+pub fn store_state(store: &dyn StreamStore, wants_deleted: bool) -> StreamState {
+    let state = store.state();
+    let lost = store.lost();
+    let deleted = if wants_deleted { store.deleted().iter().collect() } else { Vec::new() };
+    let has_lost = lost.bytes > 0 || lost.seqs.first().is_some();
+    StreamState {
+        messages: state.msgs,
+        bytes: state.bytes,
+        first_seq: state.first_seq,
+        first_ts: (state.msgs > 0).then_some(state.first_time),
+        last_seq: state.last_seq,
+        // A stream that begins at a later sequence has no last message.
+        last_ts: (state.last_seq > 0).then_some(state.last_time).filter(|time| *time != Timestamp::EPOCH),
+        num_subjects: state.subjects,
+        subjects: BTreeMap::new(),
+        num_deleted: state.deleted,
+        deleted,
+        lost: has_lost.then(|| LostStreamData { msgs: lost.seqs.iter().collect(), bytes: lost.bytes }),
+        consumer_count: 0,
     }
 }

@@ -58,6 +58,7 @@ pub use consumer_set::ConsumerCounts;
 pub use direct_get::DirectGets;
 pub use hand_over::HandedOver;
 pub(crate) use in_flight::write_decimal;
+pub use info::store_state;
 pub use remove::Purged;
 pub use sourcing::{Listener, SubscriptionChange};
 pub use state_writes::{StateWrites, WrittenStates};

@@ -61,6 +61,10 @@ pub struct GroupStatus {
     pub committed: LogIndex,
     /// The last entry.
     pub last: LogIndex,
+    /// The term of that entry.
+    pub last_term: Term,
+    /// The server that this peer has voted for in the current term.
+    pub vote: Option<ServerId>,
     /// The members.
     pub members: Vec<MemberStatus>,
 }
@@ -296,6 +300,8 @@ impl RaftGroup {
             applied: driver.applied(),
             committed: driver.committed(),
             last: driver.last(),
+            last_term: driver.node.raft.raft_log.last_term(),
+            vote: driver.server_of(PeerId(driver.node.raft.vote)),
             members: driver.membership.members.iter().map(status).collect(),
         }
     }

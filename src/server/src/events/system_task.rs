@@ -11,7 +11,7 @@ use monitor::server_subject::{self, AccountRequest, ServerRequest};
 use monitor::{
     AccountzOptions, AccstatzOptions, AnswerEncoding, ConnectionRequest, ConnzOptions, Error, FilteredServer,
     GatewayzOptions, HealthzOptions, IpqueueszOptions, JszOptions, LeafzOptions, NoOptions, Profilez, ProfilezOptions,
-    Raftz, RaftzOptions, ReportOptions, RoutezOptions, ServerApiResponse, ServerFilter, ServerId, ServerRequestBody,
+    RaftzOptions, ReportOptions, RoutezOptions, ServerApiResponse, ServerFilter, ServerId, ServerRequestBody,
     SubscriptionCountRequest, SubszOptions, UserInfo, to_compact_json,
 };
 use protocol::{ClosedReason, HeaderBlock};
@@ -177,8 +177,11 @@ impl SystemTask {
             ServerRequest::Ipqueuesz => {
                 self.report(message, |reports, options: IpqueueszOptions| Ok(Some(reports.ipqueuesz(&options))));
             }
-            // A server without replicated groups has none to tell of.
-            ServerRequest::Raftz => self.report(message, |_, _: RaftzOptions| Ok(Some(Raftz::new()))),
+            ServerRequest::Raftz => {
+                self.report(message, |reports, options: RaftzOptions| {
+                    Ok(Some(reports.raftz(&options).unwrap_or_default()))
+                });
+            }
         }
     }
 

@@ -3,7 +3,7 @@
 use monitor::{
     AccountzOptions, AccstatzOptions, BodyKind, ConnzOptions, Endpoint, Error, GatewayzOptions, HealthzOptions,
     IpqueueszOptions, JszOptions, LeafzOptions, NO_GROUPS_REGISTERED, NOT_FOUND, Probe, Query, REFUSAL_CONTENT_TYPE,
-    RoutezOptions, SubszOptions, index_page, to_compact_json, to_pretty_json, to_wide_json,
+    RaftzOptions, RoutezOptions, SubszOptions, index_page, to_compact_json, to_pretty_json, to_wide_json,
 };
 use serde::Serialize;
 
@@ -73,7 +73,10 @@ fn answer_endpoint(reports: &Reports, base_path: &str, endpoint: Endpoint, query
         Endpoint::Livez => probe(&Probe::livez()),
         Endpoint::Readyz => probe(&reports.readyz()),
         Endpoint::Startupz => probe(&reports.startupz()),
-        Endpoint::Raftz => Answer::refused(404, NO_GROUPS_REGISTERED),
+        Endpoint::Raftz => match reports.raftz(&RaftzOptions::from_query(query)) {
+            Some(groups) => Answer::json(to_wide_json(&groups)),
+            None => Answer::refused(404, NO_GROUPS_REGISTERED),
+        },
         Endpoint::Ipqueuesz => Answer::json(to_wide_json(&reports.ipqueuesz(&IpqueueszOptions::from_query(query)?))),
         Endpoint::Stacksz => Answer::ok(BodyKind::Json, crate::process_stats::threads().into_bytes()),
         Endpoint::Expvarz => match reports.expvarz().to_debug_vars() {

@@ -16,7 +16,14 @@ impl Reports {
         let connz = self.connz(&ConnzOptions { limit: i64::MAX, ..ConnzOptions::default() }).ok();
         let subsz = self.subsz(&SubszOptions::default()).ok();
         let jsz = self
-            .jsz(&JszOptions { accounts: true, streams: true, consumer: true, config: true, ..JszOptions::default() })
+            .jsz(&JszOptions {
+                accounts: true,
+                streams: true,
+                consumer: true,
+                config: true,
+                raft_groups: true,
+                ..JszOptions::default()
+            })
             .ok();
         let (routez, gatewayz, leafz) =
             (self.routez(Default::default()), self.gatewayz(&Default::default()), self.leafz(&Default::default()));
@@ -44,6 +51,7 @@ impl Reports {
         self.add_newcomers(&mut metrics, &labels);
         if let Some(jetstream) = self.jetstream.get() {
             add_losses(&mut metrics, &labels, jetstream.scrub_counts(), jsz.as_ref());
+            jetstream.add_cluster_metrics(&mut metrics, &labels);
         }
         metrics.into_text()
     }

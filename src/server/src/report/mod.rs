@@ -23,7 +23,7 @@ use arc_swap::ArcSwap;
 use clock::Timestamp;
 use monitor::{
     AccountDetail, Error, Expvarz, HealthScope, Healthz, HealthzOptions, HealthzSource, Ipqueuesz, IpqueueszOptions,
-    JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Probe, ProbeSource, QueueStatus,
+    JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Probe, ProbeSource, QueueStatus, Raftz, RaftzOptions,
 };
 use options::Options;
 use parking_lot::Mutex;
@@ -139,8 +139,8 @@ impl Reports {
         let (jetstream, warnings) = match self.jetstream.get() {
             None => (JetStreamHealth::NotConfigured, Vec::new()),
             Some(jetstream) => match options.scope() {
-                HealthScope::Assets => jetstream.health(options),
-                HealthScope::Server | HealthScope::JetStreamEnabled | HealthScope::Meta => {
+                HealthScope::Assets | HealthScope::Meta => jetstream.health(options),
+                HealthScope::Server | HealthScope::JetStreamEnabled => {
                     (JetStreamHealth::Checked(Vec::new()), Vec::new())
                 }
             },
@@ -176,7 +176,8 @@ impl Reports {
             Some(JetStreamHealth::NotConfigured | JetStreamHealth::NotRunning | JetStreamHealth::NotFound(_))
             | None => Vec::new(),
         };
-        let asset_faults = faults.into_iter().map(|fault| fault.error).collect();
+        let asset_faults = faults.into_iter().map(|fault| fault.error);
+        let asset_faults = asset_faults.chain(self.jetstream.get().and_then(|it| it.unreadiness())).collect();
         let readiness = self.readiness();
         ProbeSource {
             is_recovered: readiness != Readiness::Starting && !self.is_recovering(),
@@ -188,14 +189,17 @@ impl Reports {
     /// JetStream.
     ///
     /// # Errors
-    /// [`Error::NotLeader`] if it is off and only a leader should answer.
+    /// [`Error::NotLeader`] if only the meta leader should answer, and this server is not.
     pub(crate) fn jsz(&self, options: &JszOptions) -> Result<Jsz, Error> {
         match self.jetstream.get() {
-            Some(jetstream) => {
-                Ok(jetstream.jsz(options, &self.configured.load().options, self.server_id(), self.now()))
-            }
+            Some(jetstream) => jetstream.jsz(options, &self.configured.load().options, self.server_id(), self.now()),
             None => monitor::jsz_disabled(options, self.server_id(), self.now()),
         }
+    }
+
+    /// The Raft groups of an account; `None` unless JetStream runs in a cluster.
+    pub(crate) fn raftz(&self, options: &RaftzOptions) -> Option<Raftz> {
+        self.jetstream.get()?.raftz(options)
     }
 
     /// JetStream of an account.

@@ -29,7 +29,7 @@ impl Reports {
                 routes: self.route_stats(),
                 gateways: self.gateway_stats(),
                 active_servers: self.shared.events.active_servers(),
-                jetstream: self.jetstream_varz().map(without_folder),
+                jetstream: self.jetstream_varz().map(|jetstream| for_other_servers(jetstream, self.server_name())),
                 memory_limit_bytes: process.memory_limit_bytes,
                 thread_count: process.thread_count,
                 implementation: IMPLEMENTATION.to_owned(),
@@ -41,8 +41,11 @@ impl Reports {
     }
 }
 
-/// Other servers need not know where the stores lie.
-fn without_folder(mut jetstream: JetStreamVarz) -> JetStreamVarz {
+/// Other servers need not know the directory of the stores, and only the meta leader knows the state of the others.
+fn for_other_servers(mut jetstream: JetStreamVarz, own: &str) -> JetStreamVarz {
+    if let Some(meta) = jetstream.meta.as_mut().filter(|meta| meta.leader != own) {
+        meta.replicas.clear();
+    }
     if let Some(config) = &mut jetstream.config {
         config.store_dir.clear();
     }

@@ -1,0 +1,123 @@
+//! The commands that show and steer a cluster, on both servers where nats-server has the request.
+
+use std::process::{Command, Stdio};
+
+use serde_json::{Value, json};
+use support::{Cluster, Implementation, retry};
+
+#[derive(Debug)]
+struct Run {
+    status: i32,
+    json: Value,
+    stderr: String,
+}
+
+/// Runs a command through a running server, as the user `app` or `sys`.
+fn run(cluster: &Cluster, user: &str, line: &str) -> Run {
+    let server = cluster.server(cluster.running()[0]);
+    let mut command = Command::new(Implementation::NatsRs.program().unwrap());
+    command.args(line.split(' ')).env_clear().env("HOME", server.folder()).stdin(Stdio::null());
+    command.args(["-s", &server.address().to_string(), "--user", user, "--password", user, "-o", "json"]);
+    let output = command.output().unwrap();
+    let json = serde_json::from_slice(&output.stdout).unwrap_or_default();
+    Run { status: output.status.code().unwrap(), json, stderr: String::from_utf8(output.stderr).unwrap() }
+}
+
+/// Repeats a command until it has this exit status and its JSON meets a condition. An election may come at any time.
+fn until(cluster: &Cluster, user: &str, line: &str, status: i32, is_met: impl Fn(&Value) -> bool) -> Value {
+    retry(line, || match run(cluster, user, line) {
+        run if run.status == status && is_met(&run.json) => Ok(run.json),
+        run => Err(format!("{run:?}").into()),
+    })
+    .unwrap()
+}
+
+fn succeeds(cluster: &Cluster, user: &str, line: &str) -> Value {
+    until(cluster, user, line, 0, |_| true)
+}
+
+/// Returns the servers of a list that have this state.
+fn in_state(list: &Value, state: &str) -> Vec<usize> {
+    let rows = list.as_array().into_iter().flatten().filter(|row| row["state"] == state);
+    rows.filter_map(|row| Cluster::index(row["server"].as_str().or(row["name"].as_str())?)).collect()
+}
+
+fn start(implementation: Implementation, servers: usize) -> Cluster {
+    let cluster = Cluster::launch(implementation, servers).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3})).unwrap();
+    succeeds(&cluster, "app", "pub -J s hello -H Nats-Msg-Id:1");
+    cluster
+}
+
+fn members(cluster: &Cluster) -> Vec<usize> {
+    Cluster::members(&cluster.wait_current("S").unwrap()).into_iter().collect()
+}
+
+fn shows_and_steers(implementation: Implementation) {
+    let cluster = start(implementation, 4);
+    until(&cluster, "sys", "meta info", 0, |meta| in_state(&meta["peers"], "current").len() == 3);
+    until(&cluster, "sys", "raft ls", 0, |groups| groups[0]["group"] == "_meta_" && groups[1]["stream"] == "S");
+    until(&cluster, "sys", "raft peers S", 0, |peers| {
+        in_state(peers, "leader") == [cluster.stream_leader("S").unwrap()]
+    });
+    for check in ["meta --expect 4", "raft", "replicas"] {
+        succeeds(&cluster, "sys", &format!("server check {check}"));
+    }
+    assert_eq!(run(&cluster, "sys", "server check meta --expect 5").status, 2);
+    assert!(run(&cluster, "app", "meta info").stderr.contains("system account"));
+    until(&cluster, "sys", "meta rescue -f", 8, |_| true);
+
+    for (user, line) in [("app", "stream cluster step-down S -f"), ("sys", "meta step-down -f")] {
+        let change = succeeds(&cluster, user, line);
+        assert_ne!(change["leader"], change["previous_leader"], "{change}");
+    }
+
+    let before = members(&cluster);
+    let leaving = Cluster::name(before[0]);
+    let plan = succeeds(&cluster, "sys", &format!("server cluster evacuate {leaving} --dry-run"));
+    assert_eq!(plan["streams"], json!(["APP > S"]));
+    assert_eq!(run(&cluster, "app", &format!("stream cluster evacuate S {leaving}")).status, 8, "it asks");
+    assert_eq!(members(&cluster), before);
+    succeeds(&cluster, "sys", &format!("meta evacuate {leaving} -f --wait=50s"));
+    assert_eq!(members(&cluster), (0..4).filter(|index| *index != before[0]).collect::<Vec<_>>());
+    until(&cluster, "sys", "meta assignments", 0, |found| {
+        let replicas = found["streams"][0]["replicas"].as_array().cloned().unwrap_or_default();
+        replicas.len() == 3 && replicas.iter().all(|replica| replica["content"]["messages"] == 1)
+    });
+}
+
+#[test]
+fn nats_server_is_shown_and_steered() {
+    shows_and_steers(Implementation::NatsServer);
+}
+
+#[test]
+fn our_servers_are_shown_and_steered() {
+    shows_and_steers(Implementation::NatsRs);
+}
+
+#[test]
+fn lost_servers_are_reported_and_the_last_one_is_rescued() {
+    let mut cluster = start(Implementation::NatsRs, 3);
+    until(&cluster, "app", "stream check S --hash", 0, |checked| {
+        let replicas = checked["replicas"].as_array().cloned().unwrap_or_default();
+        replicas.len() == 3 && replicas.iter().all(|it| it["messages"] == 1 && it["changing"] == json!([]))
+    });
+    cluster.kill(2).unwrap();
+    until(&cluster, "sys", "server report jetstream --timeout 1s", 0, |rows| {
+        rows[2]["server"] == "N3" && rows[2]["meta"]["state"] == "offline"
+    });
+    until(&cluster, "sys", "server check replicas --timeout 1s", 2, |check| {
+        check.to_string().contains("APP > S on N3")
+    });
+
+    cluster.kill(1).unwrap();
+    until(&cluster, "sys", "meta info --timeout 1s", 5, |meta| in_state(&meta["peers"], "offline") == [1, 2]);
+    until(&cluster, "sys", "meta rescue --dry-run --timeout 1s", 0, |plan| plan["missing"] == json!(["N2", "N3"]));
+    run(&cluster, "sys", "meta rescue -f");
+    until(&cluster, "app", "stream cluster rescue S --dry-run", 0, |plan| plan["remaining"] == json!(["N1"]));
+    run(&cluster, "app", "stream cluster rescue S -f");
+    until(&cluster, "app", "stream info S", 0, |info| {
+        info["cluster"]["leader"] == "N1" && info["state"]["messages"] == 1
+    });
+}
