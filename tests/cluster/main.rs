@@ -3,3 +3,6 @@
 mod commands;
 mod failover;
 mod monitoring;
+mod reading;
+mod requests;
+mod steering;

@@ -18,7 +18,7 @@ use server_core::Batch;
 
 use self::replica::{condition, follower_consumers, follower_state};
 use super::account::JsAccount;
-use super::api::{cluster_info, consumer_cluster};
+use super::api::{cluster_info, of_consumer};
 use super::cluster::Cluster;
 use super::stream_owner::StreamOwner;
 use super::{JetStream, JsAccounts};
@@ -105,7 +105,7 @@ impl Looking<'_> {
         };
         for mut consumer in consumers {
             let Some(config) = consumer.config.take() else { continue };
-            consumer.cluster = placed.as_ref().map(|_| consumer_cluster(&cluster, &config, &info.config));
+            consumer.cluster = placed.as_ref().map(|_| of_consumer(&cluster, &config, &info.config));
             let group = consumer.cluster.as_ref().map(|cluster| cluster.raft_group.clone()).unwrap_or_default();
             if options.raft_groups && !config.direct && !group.is_empty() {
                 detail.consumer_raft_groups.push(RaftGroupDetail { name: consumer.name.clone(), raft_group: group });
