@@ -1,6 +1,8 @@
 //! Replicated JetStream on real processes, one file per subject. [`support::Cluster`] starts the servers.
 
+mod commands;
 mod failover;
+mod monitoring;
 mod reading;
 mod requests;
 mod steering;

@@ -172,8 +172,8 @@ fn answer_stream_in(cluster: &Cluster, call: &mut Call<'_>, verb: StreamVerb, na
         | StreamVerb::Snapshot
         | StreamVerb::Restore
         | StreamVerb::MsgGet
-        | StreamVerb::MsgDelete
-        | StreamVerb::Hash => answer_stream(call, verb, name),
+        | StreamVerb::MsgDelete => answer_stream(call, verb, name),
+        StreamVerb::Hash => Some(Answer::of(super::cluster::hash::hash(call, name)).noted(Noted::Silently)),
     }
 }
 
