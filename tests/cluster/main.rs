@@ -2,6 +2,7 @@
 
 mod commands;
 mod failover;
+mod life;
 mod monitoring;
 mod reading;
 mod requests;
