@@ -208,7 +208,9 @@ impl JetStream {
     /// Returns why this server of a cluster cannot stand in for another one yet. A single server always can.
     #[must_use]
     pub fn unreadiness(&self) -> Option<String> {
-        self.cluster()?.readiness().err()
+        let (cluster, mut batch) = (self.cluster()?, self.report_batch.lock());
+        batch.begin(self.context.clock.now());
+        cluster.readiness(&mut batch).err()
     }
 
     /// Begins to hand this server's leaderships to the other servers of its cluster.

@@ -1,7 +1,8 @@
 //! Whether this server does all that the cluster expects of it.
 
 use jetstream_meta::{Phase, Standing};
-use raft_group::StreamId;
+use raft_group::{GroupStatus, ServerId, StreamId};
+use server_core::Batch;
 
 use super::follower::Idle;
 use super::{Cluster, Orphan};
@@ -35,7 +36,7 @@ impl Cluster {
     }
 
     /// Returns why this server cannot stand in for another one yet. If all servers are ready, any one may stop.
-    pub(crate) fn readiness(&self) -> Result<(), String> {
+    pub(crate) fn readiness(&self, batch: &mut Batch) -> Result<(), String> {
         if let Some(reason) = self.meta_failure().or_else(|| self.node.trouble().map(|trouble| trouble.to_string())) {
             return Err(reason);
         }
@@ -50,12 +51,23 @@ impl Cluster {
             return Err("JetStream is starting its streams".to_owned());
         }
         let (own, table) = (self.node.id(), self.table());
+        if table.server(own).is_none_or(|server| server.is_voter && !votes(status.group.as_ref(), own)) {
+            return Err("JetStream does not vote in the meta group yet".to_owned());
+        }
         let assigned = table.streams().filter(|record| record.assignment.wants(own));
         for record in
             assigned.filter(|record| !matches!(record.phase, Phase::Restoring | Phase::Founding { is_empty: true }))
         {
-            let fault = match self.owner(record.id).map(|owner| owner.role()) {
-                Some(Role::Solo | Role::Leader | Role::Follower { is_current: true }) => continue,
+            let owner = self.owner(record.id);
+            let fault = match owner.as_ref().map(|owner| owner.role()) {
+                Some(Role::Solo) => continue,
+                Some(Role::Leader | Role::Follower { is_current: true }) => {
+                    let status = owner.and_then(|owner| owner.replica_status(batch));
+                    if status.is_none_or(|status| votes(status.raft.as_ref(), own)) {
+                        continue;
+                    }
+                    "does not vote yet".to_owned()
+                }
                 Some(Role::Follower { is_current: false }) => "is not current".to_owned(),
                 Some(Role::Ended) => "has stopped".to_owned(),
                 None => {
@@ -66,4 +78,10 @@ impl Cluster {
         }
         Ok(())
     }
+}
+
+/// Whether a server counts for the quorum of a group. While a new peer replaces an old one, the server has both.
+fn votes(group: Option<&GroupStatus>, server: ServerId) -> bool {
+    let members = group.iter().flat_map(|group| &group.members).map(|status| status.member);
+    members.filter(|member| member.server == server).map(|member| member.role).eq([raft_group::Role::Voter])
 }
