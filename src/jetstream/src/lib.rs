@@ -16,12 +16,12 @@ mod outputs;
 mod stream;
 
 pub use consumer::{
-    Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, consumer_store_config, store_state,
+    Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, consumer_store_config,
 };
 pub use environment::{BatchKind, Environment, InterestWatch, PublishLimits, Turn};
 pub use input::{Input, InputKind};
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
     ConsumerBackup, ConsumerCounts, DirectGets, HandedOver, Listener, Purged, StateWrites, Stream, StreamParts,
-    SubscriptionChange, TraceResult, WrittenStates, store_config,
+    SubscriptionChange, TraceResult, WrittenStates, store_config, store_state,
 };

@@ -2,12 +2,13 @@
 
 use jetstream_meta::{MetaStatus, Phase, Standing};
 use monitor::{HealthFinding, HealthFindingKind, HealthScope, HealthzOptions, JetStreamHealth};
+use raft_group::Trouble;
 use server_core::Batch;
 
 use super::cluster::server_name;
 use super::replica::condition;
 use crate::account::{CONSUMER_IS_MISSING, JsAccount};
-use crate::cluster::{Cluster, Trouble};
+use crate::cluster::Cluster;
 use crate::recover::IS_MISSING;
 use crate::stream_owner::StreamOwner;
 use crate::{JetStream, JsAccounts, lost};
