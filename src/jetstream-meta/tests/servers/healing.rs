@@ -1,0 +1,205 @@
+//! Lost servers, lost quorums, and rescues.
+
+use std::time::Duration;
+
+use jetstream_meta::{Observations, Request};
+
+use crate::moves::named;
+use crate::network::{ACCOUNT, Network, code, config, stream_request};
+use crate::streams::{tagged, with_tags};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Five servers, of which the first three have the stream `S`.
+fn with_stream(seed: u64) -> Network {
+    let mut network = with_tags(&[&["a"], &["a"], &["a"], &[], &[]], seed).started();
+    network.create(tagged("S", 3, &["a"])).unwrap();
+    network.settle();
+    network
+}
+
+fn rescue(stream: &str) -> Request {
+    Request::RescueStream { account: ACCOUNT.into(), stream: stream.into() }
+}
+
+#[test]
+fn a_server_with_an_empty_disk_takes_the_place_of_its_name() {
+    let mut network = Network::running(3, 1);
+    (0..6).for_each(|number| _ = network.create(config(&format!("S{number}"), 1 + number % 2 * 2)).unwrap());
+    for at in 0..3 {
+        let load = {
+            let id = network.process(at).id();
+            network.table().load(id)
+        };
+        network.replace(at);
+        network.settle();
+        let (id, table) = (network.process(at).id(), network.table());
+        assert_eq!((table.servers().count(), table.load(id)), (3, load));
+    }
+}
+
+#[test]
+fn a_stream_that_has_lost_two_of_three_disks_begins_again_on_the_third() {
+    let mut network = with_stream(2);
+    let group = network.record("S").assignment.group;
+    network.replace(0);
+    network.replace(2);
+    network.settle();
+    let assignment = network.record("S").assignment.clone();
+    assert!(assignment.group > group && assignment.founder.server == network.process(1).id());
+}
+
+#[test]
+fn a_stream_without_a_quorum_waits_for_its_servers_until_it_is_rescued() {
+    let mut network = with_stream(3);
+    assert_eq!(code(network.request(rescue("S"))), 10224);
+    let before = network.record("S");
+    network.kill(0);
+    network.kill(1);
+    network.until("the missing servers to be named", |it| {
+        let leader = it.leader();
+        it.status(leader).stalled.first().is_some_and(|(stream, missing)| *stream == before.id && missing.len() == 2)
+    });
+    let plan = network.preview(rescue("S")).unwrap().plan;
+    assert_eq!((plan.missing.len(), plan.risks.len()), (2, 1));
+    network.pass(SECOND * 5);
+    assert_eq!(network.record("S"), before);
+
+    network.request(rescue("S")).unwrap();
+    network.settle();
+    assert_eq!((network.placed("S"), network.stream_leader("S")), (vec![2], Some(2)));
+    network.start(0);
+    network.start(1);
+    network.until("three replicas", |it| it.placed("S").len() == 3);
+    network.settle();
+}
+
+#[test]
+fn a_dead_server_is_removed_and_its_streams_get_other_servers() {
+    let mut network = Network::running(4, 4);
+    network.create(config("ONE", 1)).unwrap();
+    (0..4).for_each(|number| _ = network.create(config(&format!("S{number}"), 3)).unwrap());
+    network.settle();
+    let (dead, old) = (network.placed("ONE")[0], network.record("ONE"));
+    network.kill(dead);
+    network.pass(SECOND);
+    let plan = network.request(Request::RemoveServer(named(dead))).unwrap().plan;
+    assert!(plan.risks.len() == 1 && plan.risks[0].contains("'A > ONE'"), "{plan:?}");
+    network.until("three servers", |it| it.table().servers().count() == 3);
+    network.settle();
+    let table = network.table();
+    assert!(table.streams().all(|it| it.assignment.voters.len() as i64 == it.config.num_replicas));
+    assert!(table.stream(old.id).is_none() && table.dropped(old.id).is_none(), "its files would be orphans");
+    network.update(config("ONE", 1)).unwrap();
+}
+
+#[test]
+fn a_founder_that_dies_at_any_step_is_replaced() {
+    for steps in 1..30 {
+        let mut network = Network::running(3, steps);
+        network.create(config("OTHER", 3)).unwrap();
+        let request = network.submit(Request::Create(stream_request(config("S", 3))));
+        network.until("the record", |it| it.table().find(ACCOUNT, "S").is_some());
+        let founder = network.record("S").assignment.founder.server;
+        let founder = network.slot(founder).unwrap();
+        (1..steps).for_each(|_| network.step());
+        let is_leader = network.try_leader() == Some(founder);
+        network.kill(founder);
+        if steps % 2 == 0 {
+            network.start(founder);
+        }
+        if !is_leader && steps % 2 == 0 {
+            network.response(request).unwrap();
+        }
+        if steps % 2 == 1 {
+            network.until("a leader", |it| it.stream_leader("S").is_some());
+            network.start(founder);
+        }
+        network.settle();
+    }
+}
+
+#[test]
+fn the_meta_group_is_rescued_from_its_most_recent_table() {
+    let mut network = Network::running(5, 5);
+    network.create(config("OLD", 5)).unwrap();
+    assert_eq!(code(network.request(Request::RescueMeta)), 10224);
+    network.kill(0);
+    network.create(config("NEW", 3)).unwrap();
+    network.settle();
+    let cluster = network.table().cluster_id();
+    (1..4).for_each(|at| network.kill(at));
+    network.start(0);
+    network.replace(1);
+    network.pass(SECOND * 5);
+    assert_eq!(network.try_leader(), None, "the meta group never begins again by itself");
+
+    let requests = [0, 1, 4].map(|at| network.submit_at(at, Request::RescueMeta));
+    for request in requests {
+        assert_eq!(network.response(request).unwrap().responder, Some(network.process(4).id()));
+    }
+    network.create(config("AFTER", 3)).unwrap();
+    assert_ne!(network.table().cluster_id(), cluster);
+    network.start(2);
+    network.start(3);
+    network.settle();
+    assert_eq!((network.table().stream_count(), network.table().servers().count()), (3, 5));
+}
+
+#[test]
+fn random_requests_and_faults_end_with_all_streams_in_place() {
+    let seeds = std::env::var("META_SEEDS").map_or(12, |text| text.parse().expect("a number"));
+    for seed in 0..seeds {
+        let mut network = Network::running(5, seed);
+        network.note_loss = 20;
+        for _ in 0..60 {
+            let (at, number) = (network.rng.below(5) as usize, network.rng.below(4));
+            let (account, stream, peer) = (ACCOUNT.to_owned(), format!("S{number}"), format!("n{at}"));
+            let body = stream_request(config(&stream, [1, 3, 3, 5][network.rng.below(4) as usize]));
+            let request = match network.rng.below(16) {
+                0..=2 => Some(Request::Create(body)),
+                3..=5 => Some(Request::Update(body)),
+                6 => Some(Request::EvacuatePeer { account, stream, peer }),
+                7 => Some(Request::RemovePeer { account, stream, peer }),
+                8 => Some(Request::CancelMove { account, stream }),
+                9 if at == 0 => Some(Request::Delete { account, stream }),
+                9 => Some(Request::StepDown(None)),
+                10 | 11 => {
+                    network.kill(at);
+                    None
+                }
+                12 => {
+                    network.servers[at].partition = 1;
+                    None
+                }
+                _ => {
+                    heal(&mut network);
+                    None
+                }
+            };
+            if let (Some(request), Some(leader)) = (request, network.try_leader()) {
+                network.submit_at(leader, request);
+            }
+            let steps = [3, 12, 80][network.rng.below(3) as usize];
+            (0..network.rng.below(steps)).for_each(|_| network.step());
+        }
+        heal(&mut network);
+        network.note_loss = 0;
+        network.pass(SECOND);
+        network.settle();
+        for record in network.table().streams() {
+            assert_eq!(record.assignment.voters.len() as i64, record.config.num_replicas);
+            assert_eq!(record.is_solo, record.config.num_replicas == 1);
+            assert_eq!(network.shared.leaders.leader(record.id).is_none(), record.is_solo);
+        }
+    }
+}
+
+fn heal(network: &mut Network) {
+    for at in 0..network.servers.len() {
+        network.servers[at].partition = 0;
+        if network.servers[at].process.is_none() {
+            network.start(at);
+        }
+    }
+}

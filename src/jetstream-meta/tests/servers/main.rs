@@ -1,0 +1,11 @@
+//! Several `Meta`s in one thread, with logs in memory and simulated time.
+//!
+//! Streams are bare participants without content, so groups are really begun, placed, moved and judged.
+
+mod decoders;
+mod healing;
+mod moves;
+mod network;
+mod server;
+mod start;
+mod streams;

@@ -1,0 +1,168 @@
+//! Scaling, moving, evacuating, removing and balancing.
+
+use std::time::Duration;
+
+use jetstream_api::request::{ServerRemoveRequest, StreamMoveRequest};
+use jetstream_api::{Placement, StreamConfig};
+use jetstream_meta::{Request, Standing};
+
+use crate::network::{ACCOUNT, Network, code, config, stream_request};
+use crate::streams::{tagged, with_tags};
+
+pub(crate) fn named(at: usize) -> ServerRemoveRequest {
+    ServerRemoveRequest { peer: format!("n{at}"), peer_id: String::new() }
+}
+
+/// Returns the servers that run a stream or have files of it.
+fn holding(network: &mut Network, name: &str) -> Vec<usize> {
+    network.settle();
+    let id = network.record(name).id;
+    let holds = |at: &usize| {
+        let server = &network.servers[*at];
+        server.files.stores.contains_key(&id) || server.process.as_ref().unwrap().streams.contains_key(&id)
+    };
+    network.live().into_iter().filter(holds).collect()
+}
+
+#[test]
+fn a_stream_is_scaled_up_and_down_and_keeps_its_leader() {
+    let mut network = Network::running(5, 1);
+    network.create(config("S", 1)).unwrap();
+    let first = network.placed("S")[0];
+    for replicas in [3, 5, 3, 1, 3, 1] {
+        network.update(config("S", replicas)).unwrap();
+        let servers = holding(&mut network, "S");
+        assert!(servers.len() == replicas as usize && servers.contains(&first), "R{replicas}: {servers:?}");
+        let record = network.record("S");
+        assert_eq!((record.is_solo, record.origin.is_some()), (replicas == 1, false));
+    }
+    // Each update replaces the desired replicas of the one before.
+    let requests = [5, 1, 3, 1].map(|replicas| network.submit(Request::Update(stream_request(config("S", replicas)))));
+    requests.into_iter().for_each(|request| _ = network.response(request).unwrap());
+    assert_eq!(holding(&mut network, "S"), [first]);
+    assert!(network.record("S").is_solo);
+}
+
+#[test]
+fn a_new_placement_moves_only_the_replicas_that_do_not_qualify() {
+    let mut network = with_tags(&[&["a"], &["a", "b"], &["a", "b"], &["b"], &["b"], &["c"]], 2).started();
+    network.create(tagged("S", 3, &["a"])).unwrap();
+    assert_eq!(code(network.update(tagged("S", 1, &["b"]))), 10123);
+    assert_eq!(code(network.update(tagged("S", 3, &["c"]))), 10005);
+    network.update(tagged("S", 3, &["b"])).unwrap();
+    assert_eq!(holding(&mut network, "S")[..2], [1, 2]);
+
+    network.create(tagged("ONE", 1, &["a"])).unwrap();
+    network.update(tagged("ONE", 1, &["c"])).unwrap();
+    assert_eq!(holding(&mut network, "ONE"), [5]);
+    assert!(network.record("ONE").is_solo);
+}
+
+#[test]
+fn a_move_that_cannot_end_keeps_all_copies_and_can_be_cancelled() {
+    let mut network = with_tags(&[&["a"], &["a"], &["a"], &["b"], &["b"], &["b"]], 3).started();
+    let cancel = || Request::CancelMove { account: ACCOUNT.into(), stream: "S".into() };
+    network.create(tagged("S", 3, &["a"])).unwrap();
+    assert_eq!(code(network.request(cancel())), 10129);
+    network.kill(5);
+    network.update(tagged("S", 3, &["b"])).unwrap();
+    network.pass(Duration::from_secs(3));
+    let id = network.record("S").id;
+    assert!((0..3).all(|at| network.process(at).streams[&id].group().is_some()));
+    assert_eq!(code(network.update(tagged("S", 3, &["a"]))), 10124);
+    assert_eq!(code(network.update(tagged("S", 1, &["b"]))), 10124);
+    let done = network.request(cancel()).unwrap();
+    assert_eq!(done.streams[0].config.placement, tagged("S", 3, &["a"]).placement);
+    assert_eq!(holding(&mut network, "S"), [0, 1, 2]);
+}
+
+#[test]
+fn a_peer_is_removed_only_if_another_server_takes_its_place() {
+    let mut network = Network::running(4, 4);
+    network.create(config("ALL", 4)).unwrap();
+    network.create(config("S", 3)).unwrap();
+    let remove = |stream: &str, peer| Request::RemovePeer { account: ACCOUNT.into(), stream: stream.into(), peer };
+    assert_eq!(code(network.request(remove("ALL", "n0".into()))), 10075);
+    assert_eq!(code(network.request(remove("S", "other".into()))), 10040);
+    let leader = network.stream_leader("S").unwrap();
+    let request = remove("S", jetstream_api::short_hash(&format!("n{leader}")));
+    let before = network.table().revision();
+    let plan = network.preview(request.clone()).unwrap().plan;
+    network.pass(Duration::from_secs(1));
+    assert!(network.table().revision() == before || network.placed("S").contains(&leader), "a dry run changes nothing");
+    assert_eq!(network.request(request).unwrap().plan, plan);
+    assert_eq!(holding(&mut network, "S"), (0..4).filter(|at| *at != leader).collect::<Vec<_>>());
+}
+
+#[test]
+fn streams_move_between_the_clusters_of_a_supercluster() {
+    let mut network = Network::new(6, 5);
+    network.servers[3..].iter_mut().for_each(|server| server.settings.server.cluster = "D".to_owned());
+    let mut network = network.started();
+    network.create(config("S", 3)).unwrap();
+    assert_eq!(network.placed("S"), [0, 1, 2]);
+    let request = StreamMoveRequest { server: "n1".to_owned(), ..StreamMoveRequest::default() };
+    network.request(Request::Move { account: ACCOUNT.into(), stream: "S".into(), request }).unwrap();
+    assert_eq!(holding(&mut network, "S"), [3, 4, 5]);
+    let placement = Some(Placement { cluster: "C".to_owned(), ..Placement::default() });
+    network.update(StreamConfig { placement, ..config("S", 3) }).unwrap();
+    assert_eq!(holding(&mut network, "S"), [0, 1, 2]);
+}
+
+#[test]
+fn evacuation_moves_what_has_another_place_and_names_the_rest() {
+    let mut network = with_tags(&[&["x"], &[], &[], &[]], 6).started();
+    network.create(tagged("FIXED", 1, &["x"])).unwrap();
+    (0..8).for_each(|number| _ = network.create(config(&format!("S{number}"), 1 + number % 2 * 2)).unwrap());
+    let plan = network.request(Request::EvacuateServer(named(0))).unwrap().plan;
+    let staying: Vec<_> = plan.steps.iter().filter(|step| !step.note.is_empty()).map(|step| &step.stream).collect();
+    assert_eq!(staying, ["FIXED"]);
+    network.settle();
+    assert_eq!((network.servers[0].files.stores.len(), network.process(0).streams.len()), (1, 0));
+}
+
+#[test]
+fn a_cluster_shrinks_to_one_server_and_grows_again() {
+    let mut network = Network::new(5, 7);
+    (0..3).for_each(|at| network.start(at));
+    network.create(config("R3", 3)).unwrap();
+    (0..3).for_each(|number| _ = network.create(config(&format!("S{number}"), 1)).unwrap());
+    assert_eq!(code(network.request(Request::RemoveServer(named(9)))), 10044);
+    let mut removed = 0;
+    for _ in 0..2 {
+        removed = network.leader();
+        assert!(network.request(Request::RemoveServer(named(removed))).unwrap().plan.risks.is_empty());
+        network.until("the server to leave", |it| it.process(removed).is_removed);
+        network.settle();
+    }
+    let last = network.leader();
+    assert_eq!((network.table().servers().count(), network.servers[last].files.stores.len()), (1, 4));
+    assert_eq!(code(network.request(Request::RemoveServer(named(last)))), 10005);
+
+    network.kill(removed);
+    [removed, 3, 4].into_iter().for_each(|at| network.start(at));
+    network.until("three replicas", |it| it.placed("R3").len() == 3);
+    assert_eq!(network.status(removed).standing, Standing::Removed);
+    assert_eq!(holding(&mut network, "R3"), [last, 3, 4]);
+}
+
+#[test]
+fn leaders_return_to_a_server_that_was_away() {
+    for is_requested in [true, false] {
+        let mut network = Network::running(3, 8);
+        (0..30).for_each(|number| _ = network.create(config(&format!("S{number}"), 3)).unwrap());
+        network.kill(0);
+        network.settle();
+        network.start(0);
+        network.settle();
+        let id = network.process(0).id();
+        let leads =
+            |it: &Network| it.shared.leaders.0.iter().filter(|(stream, at)| stream.0 != 0 && **at == id).count();
+        assert_eq!(leads(&network), 0);
+        if is_requested {
+            network.pass(Duration::from_secs(1));
+            assert_eq!(network.request(Request::Balance { account: None }).unwrap().plan.steps.len(), 10);
+        }
+        network.until("leaders on n0", |it| leads(it) >= if is_requested { 10 } else { 5 });
+    }
+}

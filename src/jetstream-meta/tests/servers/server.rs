@@ -1,0 +1,304 @@
+//! One server: a `Meta`, and a participant for each replicated stream that the table gives it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use clock::{Now, Rng};
+use disk::SimDisk;
+use jetstream_api::ApiError;
+use jetstream_meta::{
+    Done, Error, Meta, MetaFiles, MetaOutput, MetaSettings, MetaTurn, Observations, Phase, RequestId, ServerFigures,
+    StreamRecord, StreamReport, Table,
+};
+use raft_group::{
+    HostEffect, HostInput, Leadership, Liveness, LogChange, Mark, MemoryLog, Output, Participant, RaftLog, Recovered,
+    Report, Retention, ServerId, Settings, Soundness, Start, Store, StoredLog, StreamId, Turn,
+};
+use store::DirectoryKeys;
+
+/// What travels between servers.
+#[derive(Debug)]
+pub(crate) enum Packet {
+    Input(StreamId, HostInput),
+    Report(StreamId, Report),
+    /// The data of a stream's mark, for this peer.
+    Mark(StreamId, Mark),
+}
+
+/// What survives a restart.
+pub(crate) struct Files {
+    pub(crate) disk: Arc<SimDisk>,
+    pub(crate) log: MemoryLog,
+    pub(crate) keys: Option<DirectoryKeys>,
+    /// The streams that have a store here, each with its mark.
+    pub(crate) stores: BTreeMap<StreamId, Option<Mark>>,
+    /// The revision of the last table that the server has followed.
+    pub(crate) followed: u64,
+}
+
+impl Files {
+    pub(crate) fn empty() -> Self {
+        let (disk, log) = (Arc::new(SimDisk::new(0)), MemoryLog::simulated());
+        Self { disk, log, keys: None, stores: BTreeMap::new(), followed: 0 }
+    }
+
+    fn logs(&self, stream: StreamId) -> Vec<StoredLog> {
+        let states = self.log.states().into_iter().filter(|state| state.identity.stream == stream);
+        states.map(|state| self.log.load(state)).collect()
+    }
+}
+
+/// Who leads what, as all servers would announce it.
+#[derive(Default)]
+pub(crate) struct Leaderships(pub(crate) BTreeMap<StreamId, ServerId>);
+
+impl Observations for Leaderships {
+    fn leader(&self, stream: StreamId) -> Option<ServerId> {
+        self.0.get(&stream).copied()
+    }
+
+    fn figures(&self, _: ServerId) -> ServerFigures {
+        ServerFigures::default()
+    }
+}
+
+/// What the servers share.
+#[derive(Default)]
+pub(crate) struct Shared {
+    pub(crate) now: Now,
+    pub(crate) leaders: Leaderships,
+    /// Sender, receiver and content.
+    pub(crate) packets: Vec<(ServerId, ServerId, Packet)>,
+    pub(crate) announcements: Vec<(ServerId, Leadership)>,
+    pub(crate) responses: BTreeMap<RequestId, Result<Done, ApiError>>,
+    /// Streams whose store cannot be made.
+    pub(crate) failing: BTreeSet<String>,
+}
+
+pub(crate) struct Process {
+    pub(crate) meta: Meta,
+    pub(crate) liveness: Liveness,
+    pub(crate) table: Option<Arc<Table>>,
+    pub(crate) is_removed: bool,
+    pub(crate) streams: BTreeMap<StreamId, Participant>,
+    soundness: Soundness,
+    serving: BTreeSet<StreamId>,
+    /// Streams that may have outputs.
+    pub(crate) touched: BTreeSet<StreamId>,
+    rng: Rng,
+}
+
+impl Process {
+    pub(crate) fn start(settings: MetaSettings, files: &Files, now: Now, rng: &mut Rng) -> Result<Self, Error> {
+        files.log.reopen();
+        let start = Start { time: now.wall, syncs_entries: true, machine_boot: 1 };
+        let soundness =
+            Soundness::start(files.disk.clone(), Path::new("/raft"), &files.log, start, rng).expect("a disk");
+        let own = MetaFiles { disk: files.disk.clone(), directory: "/meta".into(), keys: files.keys.clone() };
+        Ok(Self {
+            meta: Meta::open(settings, own, &Settings::default(), &soundness, files.logs(StreamId::META), rng)?,
+            liveness: Liveness::new(soundness.server(), soundness.boot(), now.mono),
+            table: None,
+            is_removed: false,
+            streams: BTreeMap::new(),
+            soundness,
+            serving: BTreeSet::new(),
+            touched: BTreeSet::new(),
+            rng: Rng::seeded(rng.next_u64()),
+        })
+    }
+
+    pub(crate) fn id(&self) -> ServerId {
+        self.liveness.server()
+    }
+
+    pub(crate) fn with<T>(&mut self, shared: &Shared, call: impl FnOnce(&mut Meta, MetaTurn<'_>) -> T) -> T {
+        call(&mut self.meta, MetaTurn { now: shared.now, servers: &self.liveness, observations: &shared.leaders })
+    }
+
+    pub(crate) fn receive(&mut self, shared: &Shared, from: ServerId, packet: Packet) {
+        let turn = Turn { now: shared.now.mono, servers: &self.liveness };
+        match packet {
+            Packet::Report(stream, report) => {
+                self.with(shared, |it, turn| it.handle_arbiter_report(turn, stream, from, report))
+            }
+            Packet::Input(StreamId::META, input) => self.with(shared, |meta, turn| meta.handle_host(turn, input)),
+            Packet::Input(stream, input) => {
+                let Some(participant) = self.streams.get_mut(&stream) else { return };
+                self.touched.insert(stream);
+                if let HostInput::Message(from, message) = input {
+                    participant.handle_message(turn, from, message);
+                } else if let HostInput::Written(peer, number) = input {
+                    participant.handle_written(peer, number);
+                } else if let HostInput::Read(read, entries) = input {
+                    participant.handle_read(&read, entries);
+                } else if let HostInput::Leaders(from, leaders) = input {
+                    participant.handle_leaders(from, &leaders);
+                } else if let HostInput::Server(change) = input {
+                    participant.handle_server(change);
+                }
+            }
+            Packet::Mark(stream, mark) => {
+                let group = self.streams.get_mut(&stream).and_then(Participant::group_mut);
+                group.into_iter().for_each(|group| group.handle_mark_fetched(mark.clone()));
+            }
+        }
+    }
+
+    /// Performs all outputs.
+    pub(crate) fn drain(&mut self, files: &mut Files, shared: &mut Shared) {
+        let now = shared.now.mono;
+        let due = self.streams.iter().filter(|(_, it)| it.next_deadline().is_some_and(|due| due <= now));
+        self.touched.extend(due.map(|(stream, _)| *stream));
+        loop {
+            while let Some(output) = self.with(shared, Meta::poll_output) {
+                self.perform_meta(files, shared, output);
+            }
+            assert!(self.meta.next_deadline().is_none_or(|due| due > now), "a deadline has passed without an effect");
+            if self.touched.is_empty() {
+                return;
+            }
+            for stream in std::mem::take(&mut self.touched) {
+                while let Some(output) =
+                    self.streams.get_mut(&stream).and_then(|it| it.poll_output(Turn { now, servers: &self.liveness }))
+                {
+                    self.perform_stream(files, shared, stream, output);
+                }
+            }
+        }
+    }
+
+    fn perform_meta(&mut self, files: &mut Files, shared: &mut Shared, output: MetaOutput) {
+        let own = self.id();
+        match output {
+            MetaOutput::Host(effect) => self.perform(files, shared, StreamId::META, effect),
+            MetaOutput::Query(to, stream, query) => {
+                shared.packets.push((own, to, Packet::Input(stream, HostInput::Message(own, query))));
+            }
+            MetaOutput::Table { table, changed } => {
+                assert!(table.revision() >= files.followed, "a table is older than one that was followed before");
+                files.followed = table.revision();
+                self.table = Some(table.clone());
+                let known: Vec<_> = files.stores.keys().copied().filter(|it| table.stream(*it).is_none()).collect();
+                changed.into_iter().chain(known).for_each(|stream| self.follow(files, shared, &table, stream));
+            }
+            MetaOutput::Response(request, result) => {
+                assert!(shared.responses.insert(request, result).is_none(), "a second response");
+            }
+            MetaOutput::TransferLeader { stream, to } => {
+                let turn = Turn { now: shared.now.mono, servers: &self.liveness };
+                let group = self.streams.get_mut(&stream).and_then(Participant::group_mut);
+                let _ = group.map(|group| group.transfer_leadership(turn, |server| server == to));
+                self.touched.insert(stream);
+            }
+            MetaOutput::WriteMark(job) => self.meta.handle_mark_written(job.run()),
+            MetaOutput::Removed => self.is_removed = true,
+            MetaOutput::Cluster(_) | MetaOutput::Leader(_) => {}
+        }
+    }
+
+    fn follow(&mut self, files: &mut Files, shared: &mut Shared, table: &Table, stream: StreamId) {
+        let own = self.id();
+        let record = table.stream(stream).filter(|record| record.involves(own));
+        if record.is_none_or(|record| record.is_solo) {
+            for output in self.streams.remove(&stream).into_iter().flat_map(Participant::end) {
+                self.perform_stream(files, shared, stream, output);
+            }
+        }
+        let Some(record) = record else {
+            if table.dropped(stream).is_some() || table.stream(stream).is_some_and(|record| record.releases(own)) {
+                files.stores.remove(&stream);
+            }
+            return;
+        };
+        if shared.failing.contains(record.name()) {
+            let error = jetstream_api::ErrorCode::StreamCreate.because("no store");
+            return self.meta.report(stream, StreamReport::Failed(error));
+        }
+        if record.is_solo {
+            files.stores.insert(stream, None);
+        } else {
+            self.run_group(files, record);
+        }
+        if record.is_solo || self.serving.contains(&stream) {
+            self.meta.report(stream, StreamReport::Serving { config_version: record.config_version });
+        }
+    }
+
+    fn run_group(&mut self, files: &Files, record: &StreamRecord) {
+        let assignment = record.assignment.clone();
+        self.touched.insert(record.id);
+        if let Some(participant) = self.streams.get_mut(&record.id) {
+            return participant.handle_assignment(assignment);
+        }
+        let has_content = record.phase == Phase::Founding { is_empty: false } && assignment.founder.server == self.id();
+        let store = match files.stores.get(&record.id) {
+            Some(Some(mark)) => Store::Marked(mark.clone()),
+            None if !has_content => Store::Empty,
+            Some(None) | None => Store::Unmarked,
+        };
+        let recovered = Recovered { store, logs: files.logs(record.id) };
+        let participant = Participant::new(Arc::default(), &self.soundness, assignment, recovered, &mut self.rng);
+        self.streams.insert(record.id, participant);
+    }
+
+    fn perform_stream(&mut self, files: &mut Files, shared: &mut Shared, stream: StreamId, output: Output) {
+        let (own, turn) = (self.id(), Turn { now: shared.now.mono, servers: &self.liveness });
+        match output {
+            Output::Send(to, message) => self.perform(files, shared, stream, HostEffect::Send(to, message)),
+            Output::Report(to, report) => self.perform(files, shared, stream, HostEffect::Report(to, report)),
+            Output::Log(change) => self.perform(files, shared, stream, HostEffect::Log(change)),
+            Output::Read(read) => self.perform(files, shared, stream, HostEffect::Read(read)),
+            Output::Announce(leadership) => self.perform(files, shared, stream, HostEffect::Announce(leadership)),
+            Output::Record(fact) => self.perform(files, shared, stream, HostEffect::Record(fact)),
+            Output::Serving(true) => {
+                self.serving.insert(stream);
+                let record = self.table.as_ref().and_then(|table| table.stream(stream)).expect("it runs");
+                self.meta.report(stream, StreamReport::Serving { config_version: record.config_version });
+            }
+            Output::Serving(false) => _ = self.serving.remove(&stream),
+            Output::Placed(placed) => self.meta.report(stream, StreamReport::Placed(placed)),
+            Output::SendMark { to, .. } => {
+                let group = self.streams.get_mut(&stream).and_then(Participant::group_mut).expect("it leads");
+                let mark = group.mark();
+                shared.packets.extend(mark.clone().map(|mark| (own, to.server, Packet::Mark(stream, mark))));
+                group.handle_mark_sent(turn, to.peer, mark);
+            }
+            Output::InstallMark(mark) => _ = files.stores.insert(stream, Some(mark)),
+            Output::MakeMark(mark) => {
+                self.streams.get_mut(&stream).expect("it runs").handle_mark_durable(&mark, Retention::Nothing);
+                files.stores.insert(stream, Some(mark));
+            }
+            Output::Delete => _ = files.stores.remove(&stream),
+            Output::Apply(..) | Output::ReadReady(_) => {}
+        }
+    }
+
+    fn perform(&mut self, files: &Files, shared: &mut Shared, stream: StreamId, effect: HostEffect) {
+        let own = self.id();
+        let mut send = |to, input| shared.packets.push((own, to, Packet::Input(stream, input)));
+        match effect {
+            HostEffect::Send(to, message) => send(to, HostInput::Message(own, message)),
+            HostEffect::Note(to, _, note) => send(to, HostInput::Note(own, Bytes::clone(&note))),
+            HostEffect::Read(read) => send(own, HostInput::Read(read, files.log.read(&read))),
+            HostEffect::Log(change) => {
+                files.log.write(std::slice::from_ref(&change)).expect("the log works");
+                if let LogChange::Write(write) = change {
+                    send(own, HostInput::Written(write.state.identity.peer, write.number));
+                }
+            }
+            HostEffect::Report(to, report) => shared.packets.push((own, to, Packet::Report(stream, report))),
+            HostEffect::Announce(leadership) => {
+                if leadership.leads {
+                    shared.leaders.0.insert(stream, own);
+                } else if shared.leaders.leader(stream) == Some(own) {
+                    shared.leaders.0.remove(&stream);
+                }
+                shared.announcements.push((own, leadership));
+            }
+            HostEffect::Record(fact) => self.soundness.record(&[fact]).expect("the disk works"),
+        }
+    }
+}

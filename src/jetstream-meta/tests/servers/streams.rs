@@ -1,0 +1,209 @@
+//! Creating, changing, restoring and deleting streams: limits, placement, and requests that overlap.
+
+use std::time::Duration;
+
+use jetstream_api::{AccountLimits, Placement, StorageType, StreamConfig};
+use jetstream_meta::{AccountPolicy, Phase, Request, StreamReport, StreamRequest};
+
+use crate::network::{ACCOUNT, Network, code, config, stream_request};
+
+pub(crate) fn tagged(name: &str, replicas: i64, tags: &[&str]) -> StreamConfig {
+    let tags = tags.iter().map(|tag| (*tag).to_owned()).collect();
+    StreamConfig { placement: Some(Placement { tags, ..Placement::default() }), ..config(name, replicas) }
+}
+
+pub(crate) fn with_tags(tags: &[&[&str]], seed: u64) -> Network {
+    let mut network = Network::new(tags.len(), seed);
+    for (server, tags) in network.servers.iter_mut().zip(tags) {
+        server.settings.server.tags = tags.iter().map(|tag| (*tag).to_owned()).collect();
+    }
+    network
+}
+
+fn storing(name: &str, subject: &str) -> StreamConfig {
+    StreamConfig { subjects: vec![subject.to_owned()], ..config(name, 3) }
+}
+
+fn sized(name: &str, replicas: i64, max_bytes: i64) -> StreamConfig {
+    StreamConfig { max_bytes, ..config(name, replicas) }
+}
+
+#[test]
+fn a_response_comes_when_the_stream_serves_and_all_servers_know_it() {
+    let mut network = Network::running(3, 1);
+    let begin = network.shared.now.mono;
+    let done = network.create(config("S", 3)).unwrap();
+    let took = network.shared.now.mono.since(begin);
+    assert!(took < Duration::from_millis(120), "it waits for a timer: {took:?}");
+    assert_eq!(done.responder.and_then(|server| network.slot(server)), network.stream_leader("S"));
+    assert!(done.streams[0].group_name.starts_with("S-R3F-"));
+    assert!((0..3).all(|at| network.process(at).table.as_ref().unwrap().find(ACCOUNT, "S").is_some()));
+
+    let record = network.record("S");
+    network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into() }).unwrap();
+    for at in 0..3 {
+        let table = network.process(at).table.clone().unwrap();
+        assert_eq!(table.find_dropped(ACCOUNT, "S", record.created).map(|dropped| dropped.id), Some(record.id));
+    }
+}
+
+#[test]
+fn requests_are_checked_against_those_in_progress() {
+    let mut network = Network::running(3, 2);
+    let delete = || Request::Delete { account: ACCOUNT.into(), stream: "D".into() };
+    let create = |name, subject| Request::Create(stream_request(storing(name, subject)));
+    let update = |name, subject| Request::Update(stream_request(storing(name, subject)));
+    let cases = [
+        (create("S", "a.*"), 0),
+        (create("S", "a.*"), 0),
+        (create("S", "b"), 10058),
+        (create("T", "*.x"), 10065),
+        (update("S", "c"), 0),
+        (create("T", "*.x"), 0),
+        (update("T", "c"), 10065),
+        (create("D", "d"), 10059),
+        (delete(), 0),
+        (delete(), 10059),
+        (create("D", "d"), 0),
+    ];
+    let requests = cases.map(|(request, expected)| (network.submit(request), expected));
+    for (at, (request, expected)) in requests.into_iter().enumerate() {
+        assert_eq!(code(network.response(request)), expected, "request {at}");
+    }
+    let [first, second] = [0, 1].map(|at| network.response(requests[at].0).unwrap());
+    assert!(first.is_changed && !second.is_changed && first.streams[0].id == second.streams[0].id);
+    let (table, created) = (network.table(), network.record("D").created);
+    assert!(table.find_dropped(ACCOUNT, "D", created).is_none(), "it was deleted and created at the same time");
+}
+
+#[test]
+fn accounts_reserve_every_replica_unless_they_have_tiers() {
+    let limits = AccountLimits { max_storage: 300, max_streams: 2, ..AccountLimits::UNLIMITED };
+    let flat = AccountPolicy { limits, ..AccountPolicy::default() };
+    let tiered = AccountPolicy { tiers: [("R1".into(), limits), ("R3".into(), limits)].into(), ..Default::default() };
+    let steps = [
+        (false, sized("A", 3, 90), 0, 0),
+        (false, sized("B", 3, 20), 10047, 0),
+        (false, sized("C", 1, 30), 0, 0),
+        (false, sized("D", 1, 1), 10027, 0),
+        (false, sized("E", 2, 1), 10027, 10120),
+        (true, sized("A", 3, 91), 10047, 0),
+        (true, sized("C", 3, 10), 0, 10027),
+        (true, sized("A", 3, 281), 10047, 10047),
+    ];
+    for (policy, is_tiered) in [(flat, false), (tiered, true)] {
+        let mut network = Network::running(3, 3);
+        for (is_update, config, if_flat, if_tiered) in steps.clone() {
+            let request = Box::new(StreamRequest { policy: policy.clone(), ..*stream_request(config.clone()) });
+            let result = network.request(if is_update { Request::Update(request) } else { Request::Create(request) });
+            assert_eq!(code(result), if is_tiered { if_tiered } else { if_flat }, "{}, {is_tiered}", config.name);
+        }
+    }
+}
+
+#[test]
+fn placement_names_why_servers_do_not_qualify() {
+    let mut network = with_tags(&[&["az:1", "ssd"], &["az:1"], &["az:2", "ssd"], &["az:3", "!jetstream"]], 4);
+    network.servers.iter_mut().for_each(|server| server.settings.unique_tag = "az:".to_owned());
+    let mut network = network.started();
+    let elsewhere = Some(Placement { cluster: "X".to_owned(), ..Placement::default() });
+    for (config, reasons) in [
+        (config("S", 3), ", exclude tag set, server tag not unique"),
+        (tagged("S", 3, &["ssd"]), ", exclude tag set, tags not matched ['ssd']"),
+        (tagged("S", 2, &["!ssd"]), ", exclude tag set, tags excluded ['ssd']"),
+        (sized("S", 1, 1001), ", exclude tag set, insufficient storage"),
+        (StreamConfig { placement: elsewhere, ..config("S", 1) }, ""),
+    ] {
+        let error = network.create(config).unwrap_err();
+        assert_eq!((error.err_code, error.description), (10005, format!("no suitable peers for placement{reasons}")));
+    }
+    network.create(tagged("SSD", 2, &["SSD"])).unwrap();
+    network.create(tagged("ZONE", 2, &["az:1"])).unwrap();
+    assert_eq!((network.placed("SSD"), network.placed("ZONE")), (vec![0, 2], vec![0, 1]));
+}
+
+#[test]
+fn servers_reserve_bytes_and_groups() {
+    let mut network = Network::new(3, 5);
+    network.servers.iter_mut().for_each(|server| server.settings.ha_assets_max = 3);
+    let mut network = network.started();
+    network.create(sized("A", 3, 600)).unwrap();
+    assert_eq!(code(network.create(sized("B", 1, 401))), 10005);
+    assert_eq!(code(network.update(sized("A", 3, 1001))), 10047);
+    network.create(StreamConfig { storage: StorageType::Memory, ..sized("B", 3, 1000) }).unwrap();
+    network.create(sized("C", 3, 400)).unwrap();
+    assert!(network.create(config("D", 3)).unwrap_err().description.ends_with("miscellaneous issue"));
+    assert_eq!(network.request(Request::PurgeAccount { account: ACCOUNT.into() }).unwrap().streams.len(), 3);
+    network.create(sized("D", 3, 1000)).unwrap();
+}
+
+#[test]
+fn a_minority_of_the_replicas_may_be_offline() {
+    let mut network = with_tags(&[&[], &["x"], &["x"]], 6).started();
+    network.create(tagged("ONE", 1, &["x"])).unwrap();
+    let away = network.placed("ONE")[0];
+    network.kill(away);
+    network.pass(Duration::from_secs(1));
+    assert!(network.create(tagged("TWO", 2, &["x"])).unwrap_err().description.contains("peer offline"));
+    assert_eq!(code(network.update(tagged("ONE", 1, &["x"]))), 10118);
+    network.create(config("S", 3)).unwrap();
+    network.start(away);
+    network.settle();
+}
+
+#[test]
+fn many_streams_at_once_are_spread_evenly() {
+    let mut network = Network::running(5, 7);
+    let request = |number: i64| Request::Create(stream_request(config(&format!("S{number}"), 1 + number % 2 * 2)));
+    let requests: Vec<_> = (0..100).map(|number| network.submit(request(number))).collect();
+    requests.into_iter().for_each(|request| _ = network.response(request).unwrap());
+    let table = network.table();
+    for server in table.servers() {
+        let (load, leads) = (table.load(server.id), network.shared.leaders.0.values().filter(|it| **it == server.id));
+        assert!(load.groups == 30 && (38..=42).contains(&load.streams), "{load:?}");
+        assert!((8..=13).contains(&leads.count()));
+    }
+}
+
+#[test]
+fn a_stream_whose_store_cannot_be_made_is_dropped() {
+    let mut network = Network::running(3, 8);
+    network.shared.failing.insert("S".to_owned());
+    for replicas in [1, 3] {
+        assert_eq!(code(network.create(config("S", replicas))), 10049);
+        assert_eq!(network.table().stream_count(), 0);
+    }
+}
+
+#[test]
+fn a_restore_reserves_the_name_until_its_server_reports_or_restarts() {
+    let mut network = Network::running(3, 9);
+    let restore = |name| Request::Restore(stream_request(config(name, 3)));
+    let [kept, lost] = ["S", "T"].map(|name| network.request(restore(name)).unwrap());
+    assert_eq!((code(network.request(restore("S"))), code(network.create(config("S", 3)))), (10130, 10058));
+    let receiver = network.slot(kept.responder.unwrap()).unwrap();
+    network.process(receiver).meta.report(kept.streams[0].id, StreamReport::Restored);
+    network.until("the stream to run", |it| it.record("S").phase == Phase::Running);
+
+    let receiver = network.slot(lost.responder.unwrap()).unwrap();
+    network.kill(receiver);
+    network.start(receiver);
+    network.until("the name to be free", |it| it.table().find(ACCOUNT, "T").is_none());
+    network.settle();
+}
+
+#[test]
+fn the_meta_leader_steps_down_as_placement_says() {
+    let mut network = Network::running(3, 10);
+    let prefer = |name: String| Request::StepDown(Some(Placement { preferred: name, ..Placement::default() }));
+    let leader = network.leader();
+    let mut error = |request| network.request(request).unwrap_err().description;
+    assert_eq!(error(prefer(format!("n{leader}"))), format!("preferred server \"n{leader}\" is already leader"));
+    assert_eq!(error(prefer("x".to_owned())), "preferred server \"x\" not known");
+    let next = (leader + 1) % 3;
+    let waiting = network.submit(Request::Create(stream_request(config("S", 3))));
+    network.request(prefer(format!("n{next}"))).unwrap();
+    network.until("the successor", |it| it.try_leader() == Some(next));
+    assert!(matches!(code(network.response(waiting)), 0 | 10008));
+    assert!(!network.create(config("S", 3)).unwrap().is_changed);
+}
