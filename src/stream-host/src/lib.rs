@@ -4,9 +4,11 @@
 //! (`api`). What a stream is and does is decided in the crate `jetstream`, what lies on disk in `store`.
 
 mod account;
+mod admission;
 mod api;
 mod assets;
 mod banner;
+mod cluster;
 mod disabled_responders;
 mod environment;
 mod host;
@@ -27,6 +29,7 @@ mod timers;
 mod upstream;
 mod usage;
 
+pub use cluster::NodeError;
 pub use host::{JetStream, JetStreamError};
 use host::{JetStreamContext, JsAccounts, RECOVERY_BATCH};
 pub use scrubber::ScrubCounts;
