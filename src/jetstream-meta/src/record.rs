@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream_api::{Placement, StreamConfig, short_hash};
-use raft_group::{Assignment, ServerId, StreamId};
+use raft_group::{Assignment, Role, ServerId, StreamId};
 
 /// One JetStream cluster. It is chosen at random at the first start, and again by a rescue of the meta group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -98,6 +98,12 @@ impl StreamRecord {
     #[must_use]
     pub fn releases(&self, server: ServerId) -> bool {
         self.assignment.releases(server)
+    }
+
+    /// Whether the last report of the current group has a voter on `server`.
+    pub(crate) fn has_placed_voter(&self, server: ServerId) -> bool {
+        let mut members = self.assignment.placed_membership().into_iter().flat_map(|placed| &placed.members);
+        members.any(|member| member.server == server && member.role == Role::Voter)
     }
 
     /// Returns the configured number of replicas.

@@ -5,6 +5,7 @@
 
 mod blocks;
 mod client;
+mod cluster_metadata;
 mod config;
 mod connect;
 mod documents;
@@ -65,6 +66,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "sync_note", run: state_files::run_sync_note, words: &[] },
     Target { name: "replica_mark", run: state_files::run_replica_mark, words: &[] },
     Target { name: "entry", run: state_files::run_entry, words: &[] },
+    Target { name: "cluster_metadata", run: cluster_metadata::run, words: &[] },
     Target { name: "sequence_set", run: state_files::run_sequence_set, words: &[] },
 ];
 

@@ -128,7 +128,9 @@ impl Leader {
             let is_founder = record.assignment.founder.server == from;
             match report {
                 StreamReport::Placed(placed) => self.draft.decide(context, |it| it.note_placed(&record, placed)),
-                StreamReport::Serving { config_version } => self.replies.handle_serving(&record, from, config_version),
+                StreamReport::Serving { config_version } => {
+                    self.replies.handle_serving(&record, from, config_version, context.turn.now.mono);
+                }
                 StreamReport::Restored if is_founder && record.phase == Phase::Restoring => {
                     self.draft.decide(context, |planner| planner.finish_restore(&record));
                 }
@@ -148,6 +150,7 @@ impl Leader {
                 }
                 StreamReport::Restored => {}
             }
+            self.review_waiting(context, stream);
         }
         self.replies.after_commit(self.draft.table.revision(), Effect::Note(from, Note::Reported { batch }));
     }
@@ -189,7 +192,7 @@ impl Leader {
             let leaderless = self.watch.review_streams(&mut self.draft, context, members().as_deref());
             self.judges.set(&leaderless, &mut self.draft, now);
             self.watch.review_slowly(&mut self.draft, context, &mut self.effects);
-            self.replies.expire(now);
+            self.replies.awaited().into_iter().for_each(|stream| self.review_waiting(context, stream));
             self.offers.expire(now);
         }
         if now >= self.judges_due {
@@ -218,6 +221,14 @@ impl Leader {
     /// Ends the leadership, and with it all requests.
     pub(crate) fn end(self, applied: u64) -> impl Iterator<Item = Effect> {
         self.effects.into_iter().chain(self.replies.end(applied))
+    }
+
+    fn review_waiting(&mut self, context: Context<'_>, stream: StreamId) {
+        let has_replicas = self.draft.table.stream(stream).is_some_and(|record| {
+            let mut live = record.assignment.voters.iter().filter(|server| context.turn.is_live(**server));
+            record.is_solo || live.all(|server| record.has_placed_voter(*server))
+        });
+        self.replies.review(stream, has_replicas, context.turn.now.mono);
     }
 }
 

@@ -18,6 +18,10 @@ const SPREAD_MAX: Duration = Duration::from_millis(500);
 /// How long a request waits for its stream to serve. The stream stays in the table after that.
 const SERVING_MAX: Duration = Duration::from_secs(30);
 
+/// How long the response to a creation waits for replicas on live servers after the stream serves. A client that has
+/// the response expects the stream to survive the loss of any server.
+const REPLICAS_MAX: Duration = Duration::from_secs(2);
+
 #[derive(Default)]
 pub(super) struct Replies {
     /// Effects, by the revision that must be committed.
@@ -39,6 +43,8 @@ struct Waiter {
     config_version: u64,
     revision: u64,
     deadline: Moment,
+    /// Whether the stream serves, and only replicas are missing.
+    is_served: bool,
     done: Done,
 }
 
@@ -64,8 +70,8 @@ impl Replies {
         revision: u64,
         now: Moment,
     ) {
-        let waiter =
-            Waiter { request, config_version: record.config_version, revision, deadline: now + SERVING_MAX, done };
+        let (config_version, deadline) = (record.config_version, now + SERVING_MAX);
+        let waiter = Waiter { request, config_version, revision, deadline, is_served: false, done };
         self.open += 1;
         self.waiting.entry(record.id).or_default().push(waiter);
     }
@@ -76,28 +82,44 @@ impl Replies {
 
     /// Whether the request that has created `stream` still waits.
     pub(super) fn is_new(&self, stream: StreamId) -> bool {
-        self.waiting.get(&stream).into_iter().flatten().any(|it| it.config_version == 1 && it.done.is_changed)
+        self.waiting
+            .get(&stream)
+            .into_iter()
+            .flatten()
+            .any(|it| it.config_version == 1 && it.done.is_changed && !it.is_served)
     }
 
-    pub(super) fn handle_serving(&mut self, record: &Arc<StreamRecord>, server: ServerId, config_version: u64) {
-        for Waiter { request, revision, done, .. } in self.take(record.id, |it| it.config_version <= config_version) {
-            let done = Done { streams: vec![record.clone()], responder: Some(server), ..done };
-            self.after_spread(revision, Effect::Respond(request, Ok(done)));
+    pub(super) fn handle_serving(
+        &mut self,
+        record: &Arc<StreamRecord>,
+        server: ServerId,
+        config_version: u64,
+        now: Moment,
+    ) {
+        let waiters = self.waiting.get_mut(&record.id).into_iter().flatten();
+        for waiter in waiters.filter(|waiter| waiter.config_version <= config_version) {
+            (waiter.done.streams, waiter.done.responder) = (vec![record.clone()], Some(server));
+            let patience = if config_version == 1 { REPLICAS_MAX } else { Duration::ZERO };
+            (waiter.is_served, waiter.deadline) = (true, waiter.deadline.min(now + patience));
         }
+    }
+
+    /// Ends the requests for a stream that have all they wait for, or have waited long enough.
+    pub(super) fn review(&mut self, stream: StreamId, has_replicas: bool, now: Moment) {
+        for waiter in self.take(stream, |waiter| (waiter.is_served && has_replicas) || now >= waiter.deadline) {
+            let result = if waiter.is_served { Ok(waiter.done) } else { Err(ErrorCode::ClusterNotLeader.error()) };
+            self.after_spread(waiter.revision, Effect::Respond(waiter.request, result));
+        }
+    }
+
+    pub(super) fn awaited(&self) -> Vec<StreamId> {
+        self.waiting.keys().copied().collect()
     }
 
     /// Ends the requests that wait for a stream which `revision` drops.
     pub(super) fn fail(&mut self, stream: StreamId, revision: u64, error: &ApiError) {
         for waiter in self.take(stream, |_| true) {
             self.after_spread(revision, Effect::Respond(waiter.request, Err(error.clone())));
-        }
-    }
-
-    pub(super) fn expire(&mut self, now: Moment) {
-        for stream in self.waiting.keys().copied().collect::<Vec<_>>() {
-            for waiter in self.take(stream, |waiter| now >= waiter.deadline) {
-                self.after_spread(0, Effect::Respond(waiter.request, Err(ErrorCode::ClusterNotLeader.error())));
-            }
         }
     }
 

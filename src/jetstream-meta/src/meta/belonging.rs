@@ -79,7 +79,7 @@ impl Belonging {
         false
     }
 
-    /// Returns the hellos that are due, and whether this server's has changed. With `repeats`, it asks again.
+    /// Returns the hellos that are due, and whether this server's has changed. With `repeats`, all are due.
     pub(super) fn greet(&mut self, own: ServerId, hello: Hello, repeats: bool) -> (Vec<(ServerId, Note)>, bool) {
         let hello = Arc::new(hello);
         let is_news = self.peers.insert(own, hello.clone());
@@ -91,7 +91,7 @@ impl Belonging {
         let mut notes = Vec::new();
         for server in linked.chain(known).filter(|server| *server != own).collect::<BTreeSet<_>>() {
             let is_request = !self.has_heard(server);
-            if self.greeted.insert(server) || (is_request && repeats) {
+            if self.greeted.insert(server) || repeats {
                 notes.push((server, Note::Hello { hello: hello.clone(), is_request }));
             }
         }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use clock::Timestamp;
+use clock::Rng;
 use raft_group::GroupId;
 
 use crate::change::{Change, Head, LEVEL};
@@ -17,9 +17,9 @@ const RESCUE_GAP: u64 = 1 << 24;
 
 /// Returns the number of a new meta group, from which streams and their groups are numbered.
 ///
-/// It starts at the wall clock in microseconds, so that logs which remain from another cluster match no stream.
-pub(super) fn new_group(old: &Table, time: Timestamp) -> GroupId {
-    GroupId(old.last_number().saturating_add(RESCUE_GAP).max(time.nanos().unsigned_abs() / 1000))
+/// It is random, so that logs which remain from another cluster match no stream, and above those of `old`.
+pub(super) fn new_group(old: &Table, rng: &mut Rng) -> GroupId {
+    GroupId(old.last_number().saturating_add(RESCUE_GAP + rng.below(1 << 48)))
 }
 
 /// Returns `old`, which is empty at the first start, as the table of a new cluster of the live servers.

@@ -249,6 +249,10 @@ impl Meta {
             if let Some(output) = self.outputs.pop_front() {
                 return Some(output);
             }
+            if let (Some(leader), Some(group)) = (&mut self.leader, self.replica.group_mut()) {
+                // Every server acts on a change, so none should wait for the next entry to learn of the commit.
+                leader.propose(|entry| group.propose(entry).inspect(|_| group.hasten_commit()).is_ok());
+            }
             let output = self.replica.participant.as_mut()?.poll_output(turn.raft());
             let was_reviewed = std::mem::take(&mut is_reviewed);
             if let Some(output) = output {
@@ -498,13 +502,10 @@ impl Meta {
         let context = Context { settings: &self.settings, peers: &self.belonging.peers, turn };
         leader.review(context, || self.replica.settled_members());
         let effects = leader.take_effects(context, self.replica.table.revision());
-        if let Some(group) = self.replica.group_mut() {
-            // Every server acts on a change, so none should wait for the next entry to learn of the commit.
-            leader.propose(|entry| group.propose(entry).inspect(|_| group.hasten_commit()).is_ok());
-            if self.seal_due.take_if(|due| turn.now.mono >= *due).is_some() && group.entries_in_flight() == 0 {
-                // After a refusal, the next leader does it.
-                let _ = group.propose(Bytes::new());
-            }
+        let is_seal_due = self.seal_due.take_if(|due| turn.now.mono >= *due).is_some();
+        if let Some(group) = self.replica.group_mut().filter(|group| is_seal_due && group.entries_in_flight() == 0) {
+            // After a refusal, the next leader does it.
+            let _ = group.propose(Bytes::new());
         }
         effects.into_iter().for_each(|effect| self.perform_effect(effect));
     }
@@ -539,7 +540,7 @@ impl Meta {
         }
         if self.belonging.may_begin(turn, is_tick, &mut self.rng, &mut notes) {
             tracing::info!("JetStream cluster begins on this server");
-            self.begin(turn, Vec::new());
+            self.begin(Vec::new());
         }
         if std::mem::replace(&mut self.shown.cluster, self.belonging.head.as_ref().map(|it| it.cluster))
             != self.cluster_id()

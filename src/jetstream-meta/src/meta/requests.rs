@@ -56,12 +56,12 @@ impl Meta {
         tracing::warn!("JetStream cluster {cluster} is rescued: the meta group begins again from this server");
         let former = [cluster].into_iter().chain(old.former.iter().copied()).take(FORMER_MAX).collect();
         self.belonging.note_rescue(turn.now.mono);
-        self.begin(turn, former);
+        self.begin(former);
     }
 
     /// Begins a meta group. Its table is made when the participant asks for the first mark.
-    pub(super) fn begin(&mut self, turn: MetaTurn<'_>, former: Vec<ClusterId>) {
-        let group = founding::new_group(&self.replica.table, turn.now.wall);
+    pub(super) fn begin(&mut self, former: Vec<ClusterId>) {
+        let group = founding::new_group(&self.replica.table, &mut self.rng);
         let head = Head { cluster: ClusterId(self.rng.next_u64()), group, former, level: 0 };
         (self.belonging.head, self.belonging.has_table) = (Some(head), false);
         self.replica.begin(group);

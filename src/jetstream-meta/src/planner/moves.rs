@@ -34,7 +34,7 @@ impl Planner<'_> {
             voters = self.select(wanted, &old.cluster)?;
         } else {
             let leader = self.leader_of(old);
-            voters.sort_by_key(|it| (Some(*it) != leader, !self.is_live(*it), !has_placed_voter(old, *it)));
+            voters.sort_by_key(|it| (Some(*it) != leader, !self.is_live(*it), !old.has_placed_voter(*it)));
             voters.truncate(record.replicas());
         }
         self.reassign(old, record, voters, Some(false))
@@ -255,11 +255,6 @@ fn evict(record: &mut StreamRecord, server: ServerId) {
         assignment.evicted.push(server);
         assignment.version = assignment.version.saturating_add(1);
     }
-}
-
-fn has_placed_voter(record: &StreamRecord, server: ServerId) -> bool {
-    let mut members = record.assignment.placed_membership().into_iter().flat_map(|placed| &placed.members);
-    members.any(|member| member.server == server && member.role == raft_group::Role::Voter)
 }
 
 fn shortage(record: &StreamRecord, voters: &[ServerId]) -> &'static str {

@@ -108,7 +108,7 @@ fn a_founder_that_dies_at_any_step_is_replaced() {
         if steps % 2 == 0 {
             network.start(founder);
         }
-        if !is_leader && steps % 2 == 0 {
+        if !is_leader {
             network.response(request).unwrap();
         }
         if steps % 2 == 1 {

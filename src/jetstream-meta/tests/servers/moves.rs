@@ -136,7 +136,8 @@ fn a_cluster_shrinks_to_one_server_and_grows_again() {
         network.settle();
     }
     let last = network.leader();
-    assert_eq!((network.table().servers().count(), network.servers[last].files.stores.len()), (1, 4));
+    let (table, id) = (network.table(), network.process(last).id());
+    assert_eq!((table.servers().count(), table.load(id).streams), (1, 4));
     assert_eq!(code(network.request(Request::RemoveServer(named(last)))), 10005);
 
     network.kill(removed);
@@ -156,8 +157,7 @@ fn leaders_return_to_a_server_that_was_away() {
         network.start(0);
         network.settle();
         let id = network.process(0).id();
-        let leads =
-            |it: &Network| it.shared.leaders.0.iter().filter(|(stream, at)| stream.0 != 0 && **at == id).count();
+        let leads = |it: &Network| it.shared.leaders.count(id);
         assert_eq!(leads(&network), 0);
         if is_requested {
             network.pass(Duration::from_secs(1));

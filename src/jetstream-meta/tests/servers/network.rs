@@ -87,7 +87,7 @@ impl Network {
     pub(crate) fn kill(&mut self, at: usize) {
         if let Some(process) = self.servers[at].process.take() {
             let id = process.id();
-            self.shared.leaders.0.retain(|_, leader| *leader != id);
+            self.shared.leaders.forget(id);
             self.shared.packets.retain(|(from, to, _)| *from != id && *to != id);
         }
     }
@@ -213,7 +213,7 @@ impl Network {
         let end = self.shared.now.mono + Duration::from_secs(60);
         while !holds(self) {
             if self.shared.now.mono > end {
-                let standings: Vec<_> = self.live().into_iter().map(|at| (at, self.status(at))).collect();
+                let standings: Vec<_> = self.live().into_iter().map(|at| (at, self.status(at).standing)).collect();
                 let table = self.try_leader().and_then(|leader| self.process(leader).table.clone());
                 let records: Vec<_> =
                     table.iter().flat_map(|it| it.streams()).map(|it| (it.phase, &it.assignment)).collect();

@@ -52,11 +52,27 @@ impl Files {
 
 /// Who leads what, as all servers would announce it.
 #[derive(Default)]
-pub(crate) struct Leaderships(pub(crate) BTreeMap<StreamId, ServerId>);
+pub(crate) struct Leaderships(BTreeMap<StreamId, BTreeMap<ServerId, Leadership>>);
+
+impl Leaderships {
+    fn announce(&mut self, server: ServerId, leadership: Leadership) {
+        self.0.entry(leadership.stream).or_default().insert(server, leadership);
+    }
+
+    pub(crate) fn forget(&mut self, server: ServerId) {
+        self.0.values_mut().for_each(|claims| _ = claims.remove(&server));
+    }
+
+    /// Returns how many streams a server leads.
+    pub(crate) fn count(&self, server: ServerId) -> usize {
+        self.0.keys().filter(|stream| **stream != StreamId::META && self.leader(**stream) == Some(server)).count()
+    }
+}
 
 impl Observations for Leaderships {
     fn leader(&self, stream: StreamId) -> Option<ServerId> {
-        self.0.get(&stream).copied()
+        let claims = self.0.get(&stream)?.iter().filter(|(_, claim)| claim.leads);
+        claims.max_by_key(|(_, claim)| (claim.group, claim.term)).map(|(server, _)| *server)
     }
 
     fn figures(&self, _: ServerId) -> ServerFigures {
@@ -291,11 +307,7 @@ impl Process {
             }
             HostEffect::Report(to, report) => shared.packets.push((own, to, Packet::Report(stream, report))),
             HostEffect::Announce(leadership) => {
-                if leadership.leads {
-                    shared.leaders.0.insert(stream, own);
-                } else if shared.leaders.leader(stream) == Some(own) {
-                    shared.leaders.0.remove(&stream);
-                }
+                shared.leaders.announce(own, leadership);
                 shared.announcements.push((own, leadership));
             }
             HostEffect::Record(fact) => self.soundness.record(&[fact]).expect("the disk works"),

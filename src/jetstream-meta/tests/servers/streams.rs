@@ -54,12 +54,12 @@ fn requests_are_checked_against_those_in_progress() {
     let create = |name, subject| Request::Create(stream_request(storing(name, subject)));
     let update = |name, subject| Request::Update(stream_request(storing(name, subject)));
     let cases = [
-        (create("S", "a.*"), 0),
-        (create("S", "a.*"), 0),
+        (create("S", "a.*.z"), 0),
+        (create("S", "a.*.z"), 0),
         (create("S", "b"), 10058),
-        (create("T", "*.x"), 10065),
+        (create("T", "a.x.*"), 10065),
         (update("S", "c"), 0),
-        (create("T", "*.x"), 0),
+        (create("T", "a.x.*"), 0),
         (update("T", "c"), 10065),
         (create("D", "d"), 10059),
         (delete(), 0),
@@ -159,9 +159,9 @@ fn many_streams_at_once_are_spread_evenly() {
     requests.into_iter().for_each(|request| _ = network.response(request).unwrap());
     let table = network.table();
     for server in table.servers() {
-        let (load, leads) = (table.load(server.id), network.shared.leaders.0.values().filter(|it| **it == server.id));
+        let (load, leads) = (table.load(server.id), network.shared.leaders.count(server.id));
         assert!(load.groups == 30 && (38..=42).contains(&load.streams), "{load:?}");
-        assert!((8..=13).contains(&leads.count()));
+        assert!((8..=13).contains(&leads));
     }
 }
 

@@ -24,6 +24,9 @@ const COMMIT_DELAY: Duration = Duration::from_millis(20);
 /// A transfer of the leadership that takes longer is abandoned.
 const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 
+/// How long a new group waits for all its live servers, so that one change adds them and its first report has them all.
+const GATHERING_MAX: Duration = Duration::from_millis(500);
+
 /// The time after which `Placed` is reported again.
 const REPORT_PAUSE: Duration = Duration::from_millis(500);
 
@@ -47,6 +50,8 @@ pub(super) struct Leader {
     /// A membership, and the empty entry that was appended after it was applied.
     confirmation: Option<(LogIndex, LogIndex)>,
     report_due: Option<Moment>,
+    /// When a new group stops waiting for servers, and whether it still does.
+    gathering: Option<(Moment, bool)>,
 }
 
 impl Leader {
@@ -64,11 +69,13 @@ impl Leader {
             goal: driver.committed(),
             confirmation: None,
             report_due: None,
+            gathering: None,
         }
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
-        [self.hand_over.map(|(_, end)| end), self.commit_due, self.report_due].into_iter().flatten().min()
+        let gathering = self.gathering.and_then(|(end, waits)| waits.then_some(end));
+        [self.hand_over.map(|(_, end)| end), self.commit_due, self.report_due, gathering].into_iter().flatten().min()
     }
 
     pub(super) fn is_reachable(&self, member: &Member, turn: Turn<'_>) -> bool {
@@ -174,7 +181,8 @@ impl Leader {
         if !driver.is_leader() {
             return;
         }
-        if has_own_term
+        if !self.is_gathering(driver, assignment, turn)
+            && has_own_term
             && self.hand_over.is_none()
             && !driver.node.raft.has_pending_conf()
             && !self.reconfigure(driver, assignment, turn)
@@ -200,6 +208,18 @@ impl Leader {
         } else if is_ready && raft.lead_transferee.is_none() && driver.applied() == driver.last() {
             driver.node.transfer_leader(successor.0);
         }
+    }
+
+    /// Whether the founder of a group that was never placed waits for a live server to ask to join.
+    fn is_gathering(&mut self, driver: &Driver, assignment: &Assignment, turn: Turn<'_>) -> bool {
+        let is_expected = |&server: &ServerId| {
+            server != turn.servers.server() && turn.is_live(server) && self.joiners.iter().all(|it| it.server != server)
+        };
+        let end = self.gathering.map_or(turn.now + GATHERING_MAX, |(end, _)| end);
+        let is_new = driver.membership.index == 0 && assignment.placed_membership().is_none();
+        let waits = is_new && turn.now < end && assignment.voters.iter().any(is_expected);
+        self.gathering = Some((end, waits));
+        waits
     }
 
     /// Returns whether it has taken a step.

@@ -1,0 +1,10 @@
+//! The notes, entries and marks of the meta group.
+
+/// Whatever is decoded can be applied, and comes back unchanged when it is encoded and decoded again.
+pub fn run(input: &[u8]) {
+    for (kind, bytes) in jetstream_meta::reencode(input).into_iter().enumerate() {
+        if let Some(bytes) = bytes {
+            assert_eq!(jetstream_meta::reencode(&bytes)[kind].as_ref(), Some(&bytes), "decoder {kind}");
+        }
+    }
+}
