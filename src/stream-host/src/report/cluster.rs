@@ -59,7 +59,7 @@ impl JetStream {
     pub fn raftz(&self, asked: &RaftzOptions) -> Option<Raftz> {
         let cluster = self.cluster()?;
         let (view, table) = (self.context().published.view(), cluster.table());
-        let system = view.system_account.as_ref().map_or("", |account| &account.name);
+        let system = view.system_account.as_ref().map_or("", |account| account.name.as_str());
         let account = if asked.account.is_empty() { system } else { &asked.account };
         let is_wanted = |group: &str| asked.group.is_empty() || asked.group == group;
         let mut groups = BTreeMap::new();
