@@ -32,6 +32,8 @@ pub struct Figures {
     pub memory: Option<Memory>,
     /// Messages per second that plain writes come to, in batches as large as the window, each synced.
     pub plain_rate: Option<f64>,
+    /// Figures that only this scenario has, by name. Less is better.
+    pub named: Vec<(&'static str, f64)>,
 }
 
 impl Figures {
@@ -142,6 +144,7 @@ impl Span {
             latency: None,
             memory: None,
             plain_rate: None,
+            named: Vec::new(),
         })
     }
 }

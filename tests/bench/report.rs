@@ -78,6 +78,13 @@ impl Report {
         if let Some(mean) = self.cpu_geometric_mean {
             writeln!(text, "\ngeometric mean of the CPU ratios: {mean:.3} (goal {MEAN_GOAL})").expect("a string");
         }
+        for row in &self.rows {
+            for (name, side) in [("ours", &row.ours), ("go", &row.go)] {
+                for (what, value) in side.iter().flat_map(|side| &side.named) {
+                    writeln!(text, "{}, {name}: {what}: {}", row.name, figure(*value)).expect("a string");
+                }
+            }
+        }
         for (row, check) in self.missed() {
             let (reached, at_most) = (figure(check.reached), figure(check.at_most));
             writeln!(text, "missed: {}: {} {reached}, at most {at_most}", row.name, check.what).expect("a string");

@@ -75,6 +75,14 @@ impl Round<'_> {
         std::iter::once(self.server).chain(self.peers)
     }
 
+    /// Returns the resident memory of all servers.
+    ///
+    /// # Errors
+    /// A server has ended.
+    pub fn resident_bytes(&self) -> Result<u64, BenchError> {
+        Ok(self.servers().map(|server| server.process().resident_bytes()).sum::<Result<_, _>>()?)
+    }
+
     /// Returns the count that is used in place of the defined one; at least 1.
     pub fn scaled(&self, count: u64) -> u64 {
         scaled(count, self.scale)
@@ -117,6 +125,7 @@ pub fn run(
         Work::Websocket(task) => return websocket::run(implementation, task, number, scale),
         Work::Mqtt(task) => return mqtt::run(implementation, task, scale),
         Work::Jwt(task) => return jwt::run(implementation, task, scale),
+        Work::Replicated(task) => return task.run(implementation, number, scale),
         Work::JetStream(work) => {
             launch = launch.config(work.sync.config(implementation));
             if work.sync == Sync::Lazy && work.task.is_on_tmpfs() && Path::new(TMPFS).is_dir() {
@@ -156,7 +165,7 @@ fn perform(
 ) -> Result<Figures, BenchError> {
     let round = &Round { server, peers: &[], tls, websocket: None, number, scale };
     match work {
-        Work::Linked(..) | Work::Websocket(_) | Work::Mqtt(_) | Work::Jwt(_) => {
+        Work::Linked(..) | Work::Websocket(_) | Work::Mqtt(_) | Work::Jwt(_) | Work::Replicated(_) => {
             unreachable!("these scenarios start their own servers")
         }
         Work::Reopen(reopening) => reopening.run(server, scale),

@@ -3,7 +3,10 @@
 use std::time::Duration;
 
 use crate::delivery::{Delivery, Routing};
-use crate::js::{ApiTask, CrowdTask, Ending, JsWork, Publish, Recovery, Reopening, Storage, Subjects, Sync, Task};
+use crate::js::{
+    self, ApiTask, CrowdTask, Ending, JsWork, Publish, Recovery, Reopening, ReplicatedTask, Storage, Subjects, Sync,
+    Task,
+};
 use crate::jwt::JwtTask;
 use crate::linked::{LinkedTask, Topology};
 use crate::mqtt::{self, MqttTask};
@@ -79,6 +82,8 @@ pub enum Work {
     Jwt(JwtTask),
     /// Streams, consumers, buckets.
     JetStream(JsWork),
+    /// Three servers with JetStream.
+    Replicated(ReplicatedTask),
     /// Starting again on a stream that is there.
     Recover(Recovery),
     /// Stopping or starting with many streams or consumers.
@@ -112,6 +117,8 @@ pub struct Goal {
     pub item_ratio: Option<f64>,
     /// Seconds of ours, at most.
     pub seconds: Option<f64>,
+    /// Named figures of ours, each at most this in every round.
+    pub limits: &'static [(&'static str, f64)],
 }
 
 const KIB: usize = 1024;
@@ -133,6 +140,7 @@ pub fn all() -> Vec<Scenario> {
     rows.extend(recovering());
     rows.extend(memory());
     rows.extend(linked());
+    rows.extend(js::replicated_scenarios());
     rows
 }
 
@@ -430,6 +438,6 @@ mod tests {
         let has_goal = |goal: Goal| {
             goal.cpu_ratio.or(goal.item_bytes).or(goal.time_ratio).or(goal.seconds).is_some_and(|most| most > 0.0)
         };
-        assert!(rows.iter().all(|row| has_goal(row.goal)));
+        assert!(rows.iter().all(|row| has_goal(row.goal) || !row.goal.limits.is_empty()));
     }
 }

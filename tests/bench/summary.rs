@@ -1,5 +1,7 @@
 //! From rounds to medians, ratios and verdicts.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 use support::Implementation;
 
@@ -82,6 +84,8 @@ pub struct Side {
     pub plain_rate: Option<f64>,
     /// Cores busy with other work.
     pub other_load_cores: f64,
+    /// The named figures of the scenario: not the median, but the worst of all rounds.
+    pub named: BTreeMap<&'static str, f64>,
 }
 
 /// Medians of the rounds' ratios.
@@ -162,7 +166,12 @@ fn side(figures: Vec<&Figures>) -> Option<Side> {
     let of = |read: &dyn Fn(&Figures) -> Option<f64>| median(figures.iter().filter_map(|one| read(one)).collect());
     let cpu: Vec<f64> = figures.iter().map(|one| one.cpu_micros()).collect();
     let latency = |read: fn(&crate::measure::Latency) -> f64| of(&|one| one.latency.as_ref().map(read));
+    let mut named = BTreeMap::new();
+    for &(name, value) in figures.iter().flat_map(|one| &one.named) {
+        named.entry(name).and_modify(|worst| *worst = value.max(*worst)).or_insert(value);
+    }
     Some(Side {
+        named,
         cpu_micros: median(cpu.clone())?,
         cpu_micros_range: range(&cpu),
         rate: of(&|one| Some(one.rate()))?,
@@ -205,6 +214,9 @@ fn checks(goal: Goal, ours: Option<&Side>, ratios: Option<&Ratios>) -> Vec<Check
     add("p99", ratios.and_then(|it| it.p99), goal.p50_ratio.map(|_| P99_RATIO_MAX));
     add("bytes", ours.and_then(|it| it.item_bytes), goal.item_bytes);
     add("bytes each", ratios.and_then(|it| it.item_bytes), goal.item_ratio);
+    for &(name, at_most) in goal.limits {
+        add(name, ours.and_then(|it| it.named.get(name).copied()), Some(at_most));
+    }
     checks
 }
 

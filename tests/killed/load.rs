@@ -3,12 +3,16 @@
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use support::{Message, Peer, Random, Result, Server};
+use support::{Error, Message, Peer, Random, Result, Server};
 
 use crate::said::Said;
 
 /// How long an answer may take.
 const PATIENCE: Duration = Duration::from_secs(20);
+/// After this silence of a cluster, responses count as lost with a leader.
+const SILENCE_MAX: Duration = Duration::from_secs(1);
+/// How long a cluster may be without a leader.
+const LEADER_PATIENCE: Duration = Duration::from_secs(120);
 /// How long taking the rest of the work queue may take.
 const FINISH_MAX: Duration = Duration::from_secs(60);
 /// Answers that may be outstanding before some are read.
@@ -27,7 +31,8 @@ pub(crate) struct Load<'a> {
     peer: Peer,
     said: &'a mut Said,
     outstanding: usize,
-    requests: u64,
+    /// Where the consumer delivers to. No earlier connection has used it.
+    pull_inbox: String,
 }
 
 impl<'a> Load<'a> {
@@ -35,12 +40,46 @@ impl<'a> Load<'a> {
     pub(crate) fn connect(server: &Server, said: &'a mut Said) -> Result<Self> {
         let mut peer = server.open()?;
         peer.set_patience(PATIENCE);
-        peer.info()?;
-        peer.send(
-            "CONNECT {\"verbose\":false,\"headers\":true,\"no_responders\":true}\r\nSUB _I.> 1\r\nSUB _P 2\r\nPING\r\n",
-        )?;
-        peer.read_until(b"PONG\r\n")?;
-        Ok(Self { peer, said, outstanding: 0, requests: 0 })
+        peer.handshake("{\"verbose\":false,\"headers\":true,\"no_responders\":true}")?;
+        let pull_inbox = said.begin_connection();
+        peer.send(format!("SUB _I.> 1\r\nSUB {pull_inbox} 2\r\n"))?;
+        Ok(Self { peer, said, outstanding: 0, pull_inbox })
+    }
+
+    /// Reads the next message. Returns `None` if a cluster stays silent: a leader that is replaced does not respond.
+    fn next_message(&mut self, silence_max: Duration) -> Result<Option<Message>> {
+        if !self.said.is_replicated {
+            return self.peer.read_message().map(Some);
+        }
+        self.peer.set_patience(silence_max);
+        let message = self.peer.read_message();
+        self.peer.set_patience(PATIENCE);
+        match message {
+            Err(Error::Deadline { .. }) => Ok(None),
+            other => other.map(Some),
+        }
+    }
+
+    /// Reads until at most `count` answers are outstanding.
+    fn read_down_to(&mut self, count: usize) -> Result<()> {
+        while self.outstanding > count {
+            match self.next_message(SILENCE_MAX)? {
+                Some(message) => self.take(&message)?,
+                None => self.outstanding = 0,
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits until every stream has a leader, and the consumer too.
+    pub(crate) fn await_leaders(&mut self) -> Result<()> {
+        for name in
+            ["STREAM.INFO.LOG", "STREAM.INFO.KV", "STREAM.INFO.HISTORY", "STREAM.INFO.WORK", "CONSUMER.INFO.WORK.w"]
+        {
+            let info = self.request(&format!("$JS.API.{name}"), "")?;
+            assert!(info.get("error").is_none(), "{name}: {info}");
+        }
+        Ok(())
     }
 
     /// Makes a log with message ids, a bucket, one whose keys have a history, a work queue and its consumer.
@@ -50,7 +89,8 @@ impl<'a> Load<'a> {
         let history = json!({"name": "HISTORY", "subjects": ["history.*"], "max_msgs_per_subject": 3, "allow_direct": true,
             "allow_rollup_hdrs": true});
         let queue = json!({"name": "WORK", "subjects": ["work"], "retention": "workqueue"});
-        for config in [log, bucket, history, queue] {
+        for mut config in [log, bucket, history, queue] {
+            config["num_replicas"] = json!(if self.said.is_replicated { 3 } else { 1 });
             let subject = format!("$JS.API.STREAM.CREATE.{}", config["name"].as_str().unwrap_or_default());
             let answer = self.request(&subject, &config.to_string())?;
             assert!(answer.get("error").is_none(), "{answer}");
@@ -63,16 +103,41 @@ impl<'a> Load<'a> {
     }
 
     fn request(&mut self, subject: &str, body: &str) -> Result<Value> {
-        self.requests += 1;
-        let reply = format!("_I.r.{}", self.requests);
-        self.peer.send(format!("PUB {subject} {reply} {}\r\n{body}\r\n", body.len()))?;
-        loop {
-            let message = self.peer.read_message()?;
+        Ok(serde_json::from_slice(&self.ask(subject, body)?.payload)?)
+    }
+
+    /// Returns the first response. The request is repeated while a cluster has no leader for it.
+    fn ask(&mut self, subject: &str, body: &str) -> Result<Message> {
+        let deadline = Instant::now() + LEADER_PATIENCE;
+        for attempt in 1.. {
+            let reply = self.said.next_inbox();
+            self.peer.send(format!("PUB {subject} {reply} {}\r\n{body}\r\n", body.len()))?;
+            let response = self.read_response(&reply, SILENCE_MAX * attempt.min(10))?;
+            match response {
+                Some(response) if !self.is_unavailable(&response) => return Ok(response),
+                _ => assert!(Instant::now() < deadline, "{subject} has no leader: {response:?}"),
+            }
+            std::thread::sleep(Duration::from_millis(20));
+        }
+        unreachable!("the deadline comes first")
+    }
+
+    fn read_response(&mut self, reply: &str, silence_max: Duration) -> Result<Option<Message>> {
+        while let Some(message) = self.next_message(silence_max)? {
             if message.subject == reply {
-                return Ok(serde_json::from_slice(&message.payload)?);
+                return Ok(Some(message));
             }
             self.take(&message)?;
         }
+        Ok(None)
+    }
+
+    /// Whether a cluster says that it has no leader now: no responders, 10008 or 10118.
+    fn is_unavailable(&self, response: &Message) -> bool {
+        let code =
+            || serde_json::from_slice::<Value>(&response.payload).unwrap_or_default()["error"]["err_code"].as_u64();
+        self.said.is_replicated
+            && (response.headers.starts_with("NATS/1.0 503") || matches!(code(), Some(10008 | 10118)))
     }
 
     /// Sends so many bursts; the answers to the last ones are left unread.
@@ -98,13 +163,10 @@ impl<'a> Load<'a> {
                 self.publish("work", &format!("_I.w.{number}"), "", number, &mut bytes);
             }
             let pull = "{\"batch\":8,\"no_wait\":true}";
-            let head = format!("PUB $JS.API.CONSUMER.MSG.NEXT.WORK.w _P {}\r\n{pull}\r\n", pull.len());
+            let head = format!("PUB $JS.API.CONSUMER.MSG.NEXT.WORK.w {} {}\r\n{pull}\r\n", self.pull_inbox, pull.len());
             bytes.extend_from_slice(head.as_bytes());
             self.peer.send(bytes)?;
-            while self.outstanding > WINDOW {
-                let message = self.peer.read_message()?;
-                self.take(&message)?;
-            }
+            self.read_down_to(WINDOW)?;
         }
         Ok(())
     }
@@ -142,6 +204,9 @@ impl<'a> Load<'a> {
         let words: Vec<&str> = message.subject.split('.').collect();
         let word = |place: usize| words.get(place).and_then(|word| word.parse::<u64>().ok()).unwrap_or_default();
         match words.get(1).copied() {
+            Some(kind) if self.is_unavailable(message) => {
+                self.outstanding = self.outstanding.saturating_sub(usize::from(!matches!(kind, "d" | "r")));
+            }
             Some("l") => {
                 let (seq, is_duplicate) = self.acknowledged(message)?;
                 self.said.duplicates += u64::from(is_duplicate);
@@ -160,7 +225,7 @@ impl<'a> Load<'a> {
                 let (seq, _) = self.acknowledged(message)?;
                 self.said.note_work(seq, word(2));
             }
-            Some("d") => _ = self.said.done.insert(word(2)),
+            Some("d") => self.said.note_done(word(2)),
             _ => {}
         }
         Ok(())
@@ -191,23 +256,33 @@ impl<'a> Load<'a> {
     pub(crate) fn check(&mut self) -> Result<()> {
         // Some of these were stored before the end, and are found to be there by their ids.
         let waiting = self.said.log_waiting.clone();
-        self.check_log()?;
-        self.check_keys()?;
-        let mut bytes = Vec::new();
-        for number in waiting {
-            self.publish_log(number, &mut bytes);
-        }
-        self.peer.send(bytes)?;
-        self.settle()
+        self.compare()?;
+        self.said.log_waiting.extend(waiting);
+        self.repeat_unacknowledged()
     }
 
-    /// Reads until nothing is outstanding.
-    fn settle(&mut self) -> Result<()> {
-        while self.outstanding > 0 {
-            let message = self.peer.read_message()?;
-            self.take(&message)?;
+    /// Compares the keys, and the part of the log that is new, with what was said before.
+    pub(crate) fn compare(&mut self) -> Result<()> {
+        self.check_keys()?;
+        self.check_log()
+    }
+
+    /// Publishes the messages of the log that were not acknowledged, until they are.
+    pub(crate) fn repeat_unacknowledged(&mut self) -> Result<()> {
+        let deadline = Instant::now() + LEADER_PATIENCE;
+        loop {
+            let mut bytes = Vec::new();
+            for number in self.said.log_waiting.clone() {
+                self.publish_log(number, &mut bytes);
+            }
+            self.peer.send(bytes)?;
+            self.read_down_to(0)?;
+            if self.said.log_waiting.is_empty() {
+                return Ok(());
+            }
+            assert!(Instant::now() < deadline, "never acknowledged: {:?}", self.said.log_waiting);
+            self.await_leaders()?;
         }
-        Ok(())
     }
 
     fn check_log(&mut self) -> Result<()> {
@@ -228,18 +303,13 @@ impl<'a> Load<'a> {
     /// Compares a page of the log; returns where the next one begins.
     fn check_page(&mut self, from: u64) -> Result<u64> {
         let ask = json!({"seq": from, "batch": PAGE}).to_string();
-        self.peer.send(format!("PUB $JS.API.DIRECT.GET.LOG _I.g {}\r\n{ask}\r\n", ask.len()))?;
+        let mut message = self.ask("$JS.API.DIRECT.GET.LOG", &ask)?;
         let mut next = from;
-        loop {
-            let message = self.peer.read_message()?;
-            if message.subject != "_I.g" {
-                self.take(&message)?;
-                continue;
-            }
-            let Ok(seq) = message.header("Nats-Sequence").parse::<u64>() else { break };
+        while let Ok(seq) = message.header("Nats-Sequence").parse::<u64>() {
             self.expect_gap(next, seq);
             self.said.note_log(seq, number_of(&message.payload));
             next = seq + 1;
+            message = self.read_response(&message.subject, PATIENCE)?.expect("the page is completed");
         }
         if next == from {
             self.expect_gap(from, u64::MAX);
@@ -256,14 +326,18 @@ impl<'a> Load<'a> {
     }
 
     fn check_keys(&mut self) -> Result<()> {
-        for (key, (revision, number)) in self.said.keys.clone() {
+        let (keys, purged) = (self.said.keys.clone(), self.said.purged.clone());
+        for (key, (revision, number)) in keys {
             let found = self.get(&format!("KV.kv.{key}"), "")?;
             let seq: u64 = found.header("Nats-Sequence").parse().unwrap_or_default();
             assert!(seq >= revision, "key {key} is at revision {seq}, before {revision}");
             assert!(seq > revision || number_of(&found.payload) == number, "key {key} has another value");
-            self.said.note_key(key, seq, number_of(&found.payload));
+            // Another replica may not have an unacknowledged value yet.
+            if !self.said.is_replicated {
+                self.said.note_key(key, seq, number_of(&found.payload));
+            }
         }
-        for (key, purged_at) in self.said.purged.clone() {
+        for (key, purged_at) in purged {
             let ask = json!({"seq": 1, "next_by_subj": format!("history.{key}")}).to_string();
             let first: u64 = self.get("HISTORY", &ask)?.header("Nats-Sequence").parse().unwrap_or_default();
             assert!(first >= purged_at, "revision {first} of key {key} is back, which was purged at {purged_at}");
@@ -272,14 +346,7 @@ impl<'a> Load<'a> {
     }
 
     fn get(&mut self, from: &str, ask: &str) -> Result<Message> {
-        self.peer.send(format!("PUB $JS.API.DIRECT.GET.{from} _I.g {}\r\n{ask}\r\n", ask.len()))?;
-        loop {
-            let message = self.peer.read_message()?;
-            if message.subject == "_I.g" {
-                return Ok(message);
-            }
-            self.take(&message)?;
-        }
+        self.ask(&format!("$JS.API.DIRECT.GET.{from}"), ask)
     }
 
     /// Takes everything that is left in the work queue: what was acknowledged by the server comes, what was acknowledged
@@ -293,11 +360,15 @@ impl<'a> Load<'a> {
             }
             assert!(Instant::now() < deadline, "the work queue keeps what nobody is given: {}", info["state"]);
             let pull = json!({"batch": PAGE, "expires": 1_200_000_000}).to_string();
-            self.peer.send(format!("PUB $JS.API.CONSUMER.MSG.NEXT.WORK.w _P {}\r\n{pull}\r\n", pull.len()))?;
+            self.peer.send(format!(
+                "PUB $JS.API.CONSUMER.MSG.NEXT.WORK.w {} {}\r\n{pull}\r\n",
+                self.pull_inbox,
+                pull.len()
+            ))?;
             let mut is_status = false;
             let mut deliveries = 0;
             while !is_status && deliveries < PAGE {
-                let message = self.peer.read_message()?;
+                let Some(message) = self.next_message(3 * SILENCE_MAX)? else { break };
                 self.take(&message)?;
                 if message.sid != DELIVERIES {
                     continue;

@@ -6,6 +6,7 @@
 //! leaves power cuts to the simulated disk of the store's own tests.
 
 mod churn;
+mod cluster;
 mod load;
 mod said;
 

@@ -6,6 +6,12 @@ use std::fmt;
 /// What was acknowledged, by the server and to it; numbers are the payloads, each used once.
 #[derive(Debug, Default)]
 pub(crate) struct Said {
+    /// Whether the streams have three replicas, so that leaders change.
+    pub(crate) is_replicated: bool,
+    /// The number of the last inbox.
+    last_inbox: u64,
+    /// What will count as `done` from the next connection on.
+    confirmed: BTreeSet<u64>,
     /// The number of the last payload.
     pub(crate) last_number: u64,
     /// Numbers in the stream `LOG` by sequence.
@@ -29,6 +35,30 @@ pub(crate) struct Said {
 }
 
 impl Said {
+    /// Begins the record of a cluster.
+    pub(crate) fn of_cluster() -> Self {
+        Self { is_replicated: true, ..Self::default() }
+    }
+
+    /// Returns a reply subject that was never used.
+    pub(crate) fn next_inbox(&mut self) -> String {
+        self.last_inbox += 1;
+        format!("_I.r.{}", self.last_inbox)
+    }
+
+    /// Returns the inbox for the pull requests of a new connection.
+    pub(crate) fn begin_connection(&mut self) -> String {
+        self.done.append(&mut self.confirmed);
+        self.next_inbox().replace("_I", "_P")
+    }
+
+    /// Takes note of a confirmed acknowledgement.
+    ///
+    /// In a cluster, it can overtake a delivery of the leader before, so it binds only later connections.
+    pub(crate) fn note_done(&mut self, seq: u64) {
+        if self.is_replicated { &mut self.confirmed } else { &mut self.done }.insert(seq);
+    }
+
     /// The next payload.
     pub(crate) fn next_number(&mut self) -> u64 {
         self.last_number += 1;

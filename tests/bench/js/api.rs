@@ -6,7 +6,7 @@ use std::time::Duration;
 use support::Random;
 
 use super::publish::{KEYS, create_bucket, preload, put_keys};
-use super::setup::Client;
+use super::setup::{Client, NO_LIMIT};
 use super::window::Window;
 use super::{LOOP_BOUND, Storage, crowd};
 use crate::error::BenchError;
@@ -55,7 +55,7 @@ impl ApiTask {
     /// # Errors
     /// Any error of the socket or the server; an answer that refuses.
     pub fn run(self, round: &Round<'_>) -> Result<Figures, BenchError> {
-        let mut client = Client::new(round.connect()?)?;
+        let mut client = Client::open(round)?;
         match self {
             Self::SubjectsInfo { count } => {
                 fill_subjects(round, &mut client)?;
@@ -79,7 +79,7 @@ impl ApiTask {
                 one_by_one(round, &mut client, round.scaled(count), request)
             }
             Self::Streams { count } => make_many(round, &mut client, count, |client, number| {
-                client.create_stream(&format!("S{number}"), &format!("s{number}.>"), Storage::File)
+                client.create_anywhere(&format!("S{number}"), &format!("s{number}.>"), Storage::File, NO_LIMIT)
             }),
             Self::Consumers { count } => {
                 crowd::create_stream(&mut client)?;
@@ -112,7 +112,7 @@ fn one_by_one(
     request: impl Fn(u64) -> (String, String),
 ) -> Result<Figures, BenchError> {
     let mut nanos = Vec::new();
-    let span = Span::begin(round.server)?;
+    let span = Span::begin_all(round.servers())?;
     for number in 0..count {
         let (subject, body) = request(number);
         let start = std::time::Instant::now();
@@ -130,12 +130,12 @@ fn make_many(
     make: impl Fn(&mut Client, u64) -> Result<(), BenchError>,
 ) -> Result<Figures, BenchError> {
     let count = round.scaled(count);
-    let before_bytes = round.server.process().resident_bytes()?;
-    let span = Span::begin(round.server)?;
+    let before_bytes = round.resident_bytes()?;
+    let span = Span::begin_all(round.servers())?;
     (0..count).try_for_each(|number| make(client, number))?;
     let mut figures = span.end(count)?;
     thread::sleep(SETTLE);
-    let after_bytes = round.server.process().resident_bytes()?;
+    let after_bytes = round.resident_bytes()?;
     figures.memory = Some(Memory { before_bytes, after_bytes, items: count });
     Ok(figures)
 }
@@ -145,7 +145,7 @@ fn make_many(
 /// # Errors
 /// Any error of the socket or the server; a wrong answer.
 pub fn get(round: &Round<'_>, size: usize, messages: u64) -> Result<Figures, BenchError> {
-    let mut client = Client::new(round.connect()?)?;
+    let mut client = Client::open(round)?;
     create_bucket(&mut client)?;
     client.connection.send(b"SUB _INBOX.bench1234.* 1\r\n")?;
     put_keys(&mut client.connection, 2 * KEYS)?;
@@ -156,7 +156,7 @@ pub fn get(round: &Round<'_>, size: usize, messages: u64) -> Result<Figures, Ben
         text.extend_from_slice(line.as_bytes());
     });
     let mut nanos = Vec::new();
-    let span = Span::begin(round.server)?;
+    let span = Span::begin_all(round.servers())?;
     window.run(&mut client.connection, round.scaled(messages), LOOP_BOUND, &mut nanos)?;
     let figures = span.end(nanos.len() as u64)?;
     Ok(Figures { latency: Latency::of(nanos), ..figures })

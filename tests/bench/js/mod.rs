@@ -6,8 +6,10 @@ mod plain;
 mod publish;
 mod read;
 mod recovery;
+mod replicated;
 mod setup;
 mod window;
+mod writer;
 
 use std::time::Duration;
 
@@ -80,6 +82,7 @@ pub use api::ApiTask;
 pub use crowd::{CrowdTask, Reopening};
 pub use publish::{Publish, Subjects};
 pub use recovery::{Ending, Recovery};
+pub use replicated::{ReplicatedTask, scenarios as replicated_scenarios};
 
 /// Where a stream is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,12 +107,16 @@ pub enum Sync {
 impl Sync {
     /// What a server's configuration says.
     pub fn config(self, implementation: Implementation) -> String {
-        let sync = match (self, implementation) {
+        format!("jetstream {{ store_dir: \"@DIR@/js\", {} }}", self.option(implementation))
+    }
+
+    /// The option in the `jetstream` block.
+    fn option(self, implementation: Implementation) -> &'static str {
+        match (self, implementation) {
             (Self::Always, _) => "sync_interval: always",
             (Self::Lazy, _) | (Self::Defaults, Implementation::NatsServer) => "sync_interval: \"2m\"",
             (Self::Defaults, Implementation::NatsRs) => "",
-        };
-        format!("jetstream {{ store_dir: \"@DIR@/js\", {sync} }}")
+        }
     }
 }
 

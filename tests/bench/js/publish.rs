@@ -57,7 +57,7 @@ impl Publish {
     /// # Errors
     /// Any error of the socket or the server; fewer messages in the stream than were acknowledged.
     pub fn run(self, round: &Round<'_>, storage: Storage) -> Result<Figures, BenchError> {
-        let mut client = Client::new(round.connect()?)?;
+        let mut client = Client::open(round)?;
         let stream = self.create_stream(&mut client, storage)?;
         client.connection.send(b"SUB _INBOX.bench1234.* 1\r\n")?;
         let mut warm = Vec::new();
@@ -69,7 +69,7 @@ impl Publish {
         }
         let mut nanos = Vec::new();
         let mut window = self.window();
-        let span = Span::begin(round.server)?;
+        let span = Span::begin_all(round.servers())?;
         window.run(&mut client.connection, round.scaled(self.messages), self.bound, &mut nanos)?;
         let figures = span.end(nanos.len() as u64)?;
         let expected = if self.subjects == Subjects::Keys { KEYS } else { (warm.len() + nanos.len()) as u64 };
@@ -196,7 +196,7 @@ pub fn many(
     (count, has_own_stream): (usize, bool),
     messages: u64,
 ) -> Result<Figures, BenchError> {
-    let mut client = Client::new(round.connect()?)?;
+    let mut client = Client::open(round)?;
     if !has_own_stream {
         client.create_stream("S", "s.>", storage)?;
     }
@@ -214,7 +214,7 @@ pub fn many(
     }
     let bound = Duration::from_secs(8);
     let mut nanos = Vec::new();
-    let span = Span::begin(round.server)?;
+    let span = Span::begin_all(round.servers())?;
     publish_at_once(&mut publishers, round.scaled(messages), bound, &mut nanos)?;
     let figures = span.end(nanos.len() as u64)?;
     Ok(Figures { latency: Latency::of(nanos), ..figures })

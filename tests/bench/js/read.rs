@@ -20,7 +20,7 @@ const ACK_POLL: Duration = Duration::from_millis(5);
 const PULLS: u64 = 2;
 
 fn filled_stream(round: &Round<'_>, storage: Storage, messages: u64) -> Result<Client, BenchError> {
-    let mut client = Client::new(round.connect()?)?;
+    let mut client = Client::open(round)?;
     client.create_stream("S", "s.>", storage)?;
     client.connection.send(b"SUB _INBOX.bench1234.* 1\r\n")?;
     preload(&mut client.connection, messages, 4000, |_| "s.a".to_owned(), &"x".repeat(128))?;
@@ -49,12 +49,13 @@ pub fn pull(
     };
     let body = format!(
         "{{\"stream_name\":\"S\",\"config\":{{{config},\"deliver_policy\":\"all\",\"replay_policy\":\"instant\",\
-         \"max_deliver\":-1,\"num_replicas\":1}}}}"
+         \"max_deliver\":-1}}}}"
     );
     client.request(subject, &body)?;
+    client.lead_here("CONSUMER", "S.C")?;
     client.connection.send(b"SUB _INBOX.pull.* 3\r\n")?;
     client.connection.ping()?;
-    let span = Span::begin(round.server)?;
+    let span = Span::begin_all(round.servers())?;
     let start = Instant::now();
     receive_pulled(&mut client.connection, batch, has_acks, messages, start)?;
     client.connection.ping()?;
@@ -136,7 +137,7 @@ pub fn push(round: &Round<'_>, storage: Storage, is_ordered: bool, messages: u64
          \"inactive_threshold\":300000000000{}}}}}",
         if is_ordered { ordered } else { "" }
     );
-    let span = Span::begin(round.server)?;
+    let span = Span::begin_all(round.servers())?;
     client.request("$JS.API.CONSUMER.CREATE.S.C", &body)?;
     receive_pushed(&mut receiver, messages)?;
     span.end(messages)

@@ -1,17 +1,33 @@
 //! Streams to work with, and single requests.
 
+use std::thread;
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
 use crate::connection::{Connection, Frame};
 use crate::error::BenchError;
+use crate::round::Round;
 
 use super::Storage;
 
 /// The number of the subscription that answers to requests come on.
 const REQUEST_SID: &str = "9";
 
+/// The further settings of a plain stream.
+pub const NO_LIMIT: &str = "\"max_msgs_per_subject\":-1";
+
+/// How long a stream or consumer may take to have the wanted leader and current replicas.
+const LEADER_PATIENCE: Duration = Duration::from_secs(120);
+
 /// A connection with an inbox for requests.
 pub struct Client {
     /// The connection.
     pub connection: Connection,
+    /// Replicas of the streams that it creates.
+    replicas: usize,
+    /// The name of its server, if that is one of several.
+    server_name: Option<Value>,
 }
 
 impl Client {
@@ -21,7 +37,43 @@ impl Client {
     /// Any error of the socket.
     pub fn new(mut connection: Connection) -> Result<Self, BenchError> {
         connection.send(format!("SUB _INBOX.request1.* {REQUEST_SID}\r\n").as_bytes())?;
-        Ok(Self { connection })
+        Ok(Self { connection, replicas: 1, server_name: None })
+    }
+
+    /// Connects to the first server of a round. Streams get a replica on each server.
+    ///
+    /// # Errors
+    /// Any error of the socket or the server.
+    pub fn open(round: &Round<'_>) -> Result<Self, BenchError> {
+        let client = Self::new(round.connect()?)?;
+        if round.peers.is_empty() {
+            return Ok(client);
+        }
+        let server_name = Some(round.server.open()?.info()?["server_name"].take());
+        Ok(Self { replicas: round.servers().count(), server_name, ..client })
+    }
+
+    /// Makes the client's server the leader of a `STREAM` or `CONSUMER`, and waits until all replicas are current.
+    ///
+    /// # Errors
+    /// Any error of the socket or the server; too slow.
+    pub fn lead_here(&mut self, kind: &str, name: &str) -> Result<(), BenchError> {
+        let Some(server_name) = self.server_name.clone() else { return Ok(()) };
+        let start = Instant::now();
+        while start.elapsed() < LEADER_PATIENCE {
+            // Requests are rejected while the leader changes.
+            let info = self.request(&format!("$JS.API.{kind}.INFO.{name}"), "").unwrap_or_default();
+            let cluster = &serde_json::from_slice::<Value>(&info).unwrap_or_default()["cluster"];
+            if current_followers(cluster) + 1 == self.replicas {
+                if cluster["leader"] == server_name {
+                    return Ok(());
+                }
+                let body = json!({ "placement": { "preferred": server_name } }).to_string();
+                drop(self.request(&format!("$JS.API.{kind}.LEADER.STEPDOWN.{name}"), &body));
+            }
+            thread::sleep(Duration::from_millis(300));
+        }
+        Err(BenchError::TooSlow { what: "choosing a leader", bound: LEADER_PATIENCE })
     }
 
     /// Sends a request and waits for the answer. Nothing else may be under way.
@@ -50,10 +102,10 @@ impl Client {
     /// # Errors
     /// As [`Client::request`].
     pub fn create_stream(&mut self, name: &str, subject: &str, storage: Storage) -> Result<(), BenchError> {
-        self.create_stream_with(name, subject, storage, "\"max_msgs_per_subject\":-1")
+        self.create_stream_with(name, subject, storage, NO_LIMIT)
     }
 
-    /// Makes a stream with more settings.
+    /// Makes a stream with more settings, which the client's server leads.
     ///
     /// # Errors
     /// As [`Client::request`].
@@ -64,11 +116,27 @@ impl Client {
         storage: Storage,
         more: &str,
     ) -> Result<(), BenchError> {
+        self.create_anywhere(name, subject, storage, more)?;
+        self.lead_here("STREAM", name)
+    }
+
+    /// Makes a stream, which any server may lead.
+    ///
+    /// # Errors
+    /// As [`Client::request`].
+    pub fn create_anywhere(
+        &mut self,
+        name: &str,
+        subject: &str,
+        storage: Storage,
+        more: &str,
+    ) -> Result<(), BenchError> {
+        let replicas = self.replicas;
         let storage = if storage == Storage::File { "file" } else { "memory" };
         let config = format!(
             "{{\"name\":\"{name}\",\"subjects\":[\"{subject}\"],\"retention\":\"limits\",\"max_consumers\":-1,\
              \"max_msgs\":-1,\"max_bytes\":-1,\"max_msg_size\":-1,\"max_age\":0,\"discard\":\"old\",\
-             \"storage\":\"{storage}\",\"num_replicas\":1,{more}}}"
+             \"storage\":\"{storage}\",\"num_replicas\":{replicas},{more}}}"
         );
         self.request(&format!("$JS.API.STREAM.CREATE.{name}"), &config).map(|_| ())
     }
@@ -81,6 +149,12 @@ impl Client {
         let info = self.request(&format!("$JS.API.STREAM.INFO.{stream}"), "")?;
         number_behind(&info, b"\"messages\":").ok_or_else(|| BenchError::protocol("an info without messages", &info))
     }
+}
+
+/// Counts the followers that the `cluster` of an info lists as current.
+fn current_followers(cluster: &Value) -> usize {
+    let followers = cluster["replicas"].as_array().into_iter().flatten();
+    followers.filter(|follower| follower["current"] == true && follower["offline"] != true).count()
 }
 
 /// Whether an answer of the API is an error.

@@ -1,0 +1,243 @@
+//! cl.r3: streams with a replica on each of three servers. CPU time and memory are those of all servers.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use support::{Cluster, Implementation, Server};
+
+use super::publish::preload;
+use super::setup::{Client, NO_LIMIT};
+use super::writer::Writer;
+use super::{ApiTask, JsWork, Publish, Storage, Subjects, Sync, Task};
+use crate::error::BenchError;
+use crate::measure::{Figures, Latency, Memory, Span, whole};
+use crate::round::{Round, scaled};
+use crate::scenario::{Goal, Scenario, Work};
+use crate::summary::median;
+
+const MEDIAN_FAILOVER: &str = "median seconds from a kill to an acknowledgement";
+const WORST_FAILOVER: &str = "most seconds from a kill to an acknowledgement";
+const IDLE_CORES: &str = "cores while idle";
+const ALL_LED: &str = "seconds from a kill until all streams have acknowledged";
+const LONGEST_WAIT: &str = "most seconds without an acknowledgement";
+const CATCH_UP: &str = "seconds to catch up";
+const P99_GROWTH: &str = "p99 during the catch-up / before";
+
+/// How long replicas may take to be current.
+const CURRENT_PATIENCE: Duration = Duration::from_secs(300);
+/// A writer under load sends [`BURST`] messages this often: 2,000 a second.
+const BURST_INTERVAL: Duration = Duration::from_millis(5);
+const BURST: usize = 10;
+
+/// What is done with three servers.
+#[derive(Clone, Copy, Debug)]
+pub enum ReplicatedTask {
+    /// What is also done with one server. The client's server is the leader.
+    Plain(Sync, Task),
+    /// The leader is killed and restarted.
+    Failover {
+        /// How often. nats-server, which takes seconds for each, gets a tenth.
+        kills: u64,
+    },
+    /// Streams without traffic; then one server is killed.
+    Idle {
+        /// How many.
+        streams: u64,
+    },
+    /// The servers are stopped and started in turn, under load.
+    RollingRestart {
+        /// How many restarts in all.
+        steps: u64,
+    },
+    /// A server returns, under load.
+    CatchUp {
+        /// How many messages of 64 KiB it has missed.
+        messages: u64,
+    },
+}
+
+/// Returns the rows.
+pub fn scenarios() -> Vec<Scenario> {
+    use ReplicatedTask::{CatchUp, Failover, Idle, Plain, RollingRestart};
+    use Sync::{Always, Defaults, Lazy};
+    let publish = |subjects, window, messages| {
+        Task::Publish(Publish { window, payload_bytes: 128, subjects, messages, bound: Duration::from_secs(10) })
+    };
+    let one = |window, messages| publish(Subjects::One, window, messages);
+    let cpu = |ratio| Goal { cpu_ratio: Some(ratio), ..Goal::default() };
+    let limits = |limits| Goal { limits, ..Goal::default() };
+    let creating = Goal { time_ratio: Some(1.0 / 3.0), item_ratio: Some(1.0 / 3.0), ..Goal::default() };
+    let idle = Goal { item_bytes: Some(16.0 * 1024.0), ..limits(&[(IDLE_CORES, 0.05), (ALL_LED, 3.0)]) };
+    [
+        ("cl.r3.async256", Plain(Defaults, one(256, 300_000)), cpu(0.35)),
+        ("cl.r3.async1000", Plain(Defaults, one(1000, 300_000)), cpu(0.35)),
+        ("cl.r3.sync", Plain(Lazy, one(1, 10_000)), cpu(0.4)),
+        ("cl.r3.async256.always", Plain(Always, one(256, 100_000)), cpu(0.2)),
+        ("cl.r3.async1000.always", Plain(Always, one(1000, 100_000)), cpu(0.2)),
+        ("cl.r3.sync.always", Plain(Always, one(1, 3_000)), cpu(0.5)),
+        ("cl.r3.pull100.ack", Plain(Defaults, Task::Pull { batch: 100, has_acks: true, messages: 150_000 }), cpu(0.4)),
+        ("cl.r3.kv.put100", Plain(Defaults, publish(Subjects::Keys, 100, 100_000)), cpu(0.4)),
+        ("cl.r3.kv.get1", Plain(Defaults, Task::Get { window: 1, messages: 20_000 }), cpu(0.4)),
+        ("cl.r3.kv.get64", Plain(Defaults, Task::Get { window: 64, messages: 200_000 }), cpu(0.4)),
+        ("cl.r3.streams1000", Plain(Defaults, Task::Api(ApiTask::Streams { count: 1_000 })), creating),
+        ("cl.failover", Failover { kills: 100 }, limits(&[(MEDIAN_FAILOVER, 0.5), (WORST_FAILOVER, 1.5)])),
+        ("cl.idle5000", Idle { streams: 5_000 }, idle),
+        ("cl.rolling", RollingRestart { steps: 9 }, limits(&[(LONGEST_WAIT, 1.0)])),
+        ("cl.catchup2G", CatchUp { messages: 32_768 }, limits(&[(P99_GROWTH, 2.0)])),
+    ]
+    .map(|(name, task, goal)| Scenario { name, work: Work::Replicated(task), is_tls: false, goal })
+    .into()
+}
+
+impl ReplicatedTask {
+    /// Starts the servers and runs the task.
+    ///
+    /// # Errors
+    /// Any error of a socket or a server; a stream that lacks acknowledged messages.
+    pub fn run(self, implementation: Implementation, number: u64, scale: f64) -> Result<Figures, BenchError> {
+        let sync = if let Self::Plain(sync, _) = self { sync } else { Sync::Defaults };
+        let cluster = &mut Cluster::launch(implementation, 3).jetstream(sync.option(implementation)).start()?;
+        let servers = cluster.servers();
+        let round = &Round { server: &servers[0], peers: &servers[1..], tls: None, websocket: None, number, scale };
+        if let Self::Plain(sync, task) = self {
+            return JsWork { storage: Storage::File, sync, task }.run(round);
+        }
+        let mut client = Client::open(round)?;
+        client.create_stream("S", "s.>", Storage::File)?;
+        let mut writer = Writer::new(servers.iter().map(Server::address).collect());
+        let mut loaded = 0;
+        let figures = match self {
+            Self::Plain(..) => unreachable!("it has returned"),
+            Self::Failover { kills } if implementation == Implementation::NatsServer => {
+                fail_over(cluster, &mut writer, scaled(kills, scale / 10.0))?
+            }
+            Self::Failover { kills } => fail_over(cluster, &mut writer, scaled(kills, scale))?,
+            Self::Idle { streams } => return idle(cluster, client, writer, scaled(streams, scale)),
+            Self::RollingRestart { steps } => restart_in_turn(cluster, &mut writer, scaled(steps, scale))?,
+            Self::CatchUp { messages } => {
+                loaded = scaled(messages, scale);
+                catch_up(cluster, client, &mut writer, loaded)?
+            }
+        };
+        let (stored, expected) = (cluster.wait_current("S")?["state"]["messages"].take(), writer.written + loaded);
+        if stored != expected {
+            let text = format!("{stored} messages where {expected} were acknowledged");
+            return Err(BenchError::protocol("a stream with", text.as_bytes()));
+        }
+        Ok(figures)
+    }
+}
+
+/// Starts a server again, and waits until it reports itself healthy and the leader reports it as current.
+fn restart(cluster: &mut Cluster, index: usize) -> Result<(), BenchError> {
+    cluster.restart(index)?;
+    let start = Instant::now();
+    while !cluster.server(index).monitor("/healthz").is_ok_and(|response| response.status == 200) {
+        if start.elapsed() > CURRENT_PATIENCE {
+            return Err(BenchError::TooSlow { what: "a healthy server", bound: CURRENT_PATIENCE });
+        }
+        thread::sleep(Duration::from_millis(50));
+    }
+    Ok(cluster.wait_current("S").map(drop)?)
+}
+
+fn burst() -> impl Iterator<Item = String> {
+    std::iter::repeat_n("s.a".to_owned(), BURST)
+}
+
+/// Returns the figures of a task that restarts servers, and so has no CPU time.
+fn timed(count: u64, seconds: f64, cluster: &Cluster, named: &[(&'static str, f64)]) -> Result<Figures, BenchError> {
+    let ended = Span::begin_all(cluster.servers())?.end(count)?;
+    Ok(Figures { wall_seconds: seconds, cpu_seconds: 0.0, other_load_cores: 0.0, named: named.to_vec(), ..ended })
+}
+
+fn fail_over(cluster: &mut Cluster, writer: &mut Writer, kills: u64) -> Result<Figures, BenchError> {
+    let mut seconds = Vec::new();
+    for _ in 0..kills {
+        let leader = cluster.stream_leader("S")?;
+        writer.avoid(cluster.server(leader).address());
+        (0..20).try_for_each(|_| writer.write(burst()).map(drop))?;
+        let killed = Instant::now();
+        cluster.kill(leader)?;
+        writer.write(burst().take(1))?;
+        seconds.push(killed.elapsed().as_secs_f64());
+        restart(cluster, leader)?;
+    }
+    let (sum, worst) = (seconds.iter().sum(), seconds.iter().copied().fold(0.0, f64::max));
+    timed(kills, sum, cluster, &[(MEDIAN_FAILOVER, median(seconds).unwrap_or_default()), (WORST_FAILOVER, worst)])
+}
+
+fn idle(cluster: &mut Cluster, mut client: Client, mut writer: Writer, streams: u64) -> Result<Figures, BenchError> {
+    let servers = cluster.servers();
+    let resident = || servers.iter().map(|server| server.process().resident_bytes()).sum::<support::Result<u64>>();
+    let before_bytes = resident()?;
+    for number in 0..streams {
+        client.create_anywhere(&format!("I{number}"), &format!("i.{number}"), Storage::File, NO_LIMIT)?;
+    }
+    let span_time = Duration::from_millis(2 * streams.max(500));
+    thread::sleep(span_time);
+    let span = Span::begin_all(servers)?;
+    thread::sleep(span_time);
+    let figures = span.end(streams)?;
+    let memory = Some(Memory { before_bytes, after_bytes: resident()?, items: 3 * streams });
+    let killed = Instant::now();
+    cluster.kill(2)?;
+    writer.write((0..streams).map(|number| format!("i.{number}")))?;
+    let cores = figures.cpu_seconds / figures.wall_seconds;
+    Ok(Figures { memory, named: vec![(IDLE_CORES, cores), (ALL_LED, killed.elapsed().as_secs_f64())], ..figures })
+}
+
+/// Writes 2,000 messages a second while `work` runs, and returns how many nanoseconds each burst took.
+fn under_load(writer: &mut Writer, work: impl FnOnce() -> Result<(), BenchError>) -> Result<Vec<u64>, BenchError> {
+    let is_done = AtomicBool::new(false);
+    thread::scope(|scope| {
+        let load = scope.spawn(|| {
+            let mut nanos = Vec::new();
+            while nanos.is_empty() || !is_done.load(Ordering::Relaxed) {
+                let took = writer.write(burst())?;
+                nanos.push(u64::try_from(took.as_nanos()).unwrap_or(u64::MAX));
+                thread::sleep(BURST_INTERVAL.saturating_sub(took));
+            }
+            Ok(nanos)
+        });
+        let result = work();
+        is_done.store(true, Ordering::Relaxed);
+        result.and(load.join().unwrap_or(Err(BenchError::Abandoned)))
+    })
+}
+
+fn restart_in_turn(cluster: &mut Cluster, writer: &mut Writer, steps: u64) -> Result<Figures, BenchError> {
+    let start = Instant::now();
+    let nanos = under_load(writer, || {
+        for (_, index) in (0..steps).zip((0..3).cycle()) {
+            thread::sleep(Duration::from_millis(500));
+            cluster.stop(index)?;
+            restart(cluster, index)?;
+        }
+        Ok(())
+    })?;
+    let longest = whole(nanos.iter().copied().max().unwrap_or_default()) / 1e9;
+    let figures = timed(steps, start.elapsed().as_secs_f64(), cluster, &[(LONGEST_WAIT, longest)])?;
+    Ok(Figures { latency: Latency::of(nanos), ..figures })
+}
+
+fn catch_up(
+    cluster: &mut Cluster,
+    mut client: Client,
+    writer: &mut Writer,
+    messages: u64,
+) -> Result<Figures, BenchError> {
+    let before = Latency::of(under_load(writer, || {
+        thread::sleep(Duration::from_secs(3));
+        Ok(())
+    })?);
+    cluster.kill(2)?;
+    client.connection.send(b"SUB _INBOX.bench1234.* 1\r\n")?;
+    preload(&mut client.connection, messages, 32, |_| "s.large".to_owned(), &"x".repeat(64 * 1024))?;
+    let start = Instant::now();
+    let during = Latency::of(under_load(writer, || restart(cluster, 2))?);
+    let seconds = start.elapsed().as_secs_f64();
+    let growth = during.zip(before).map_or(f64::INFINITY, |(during, before)| during.p99 / before.p99);
+    Ok(Figures { latency: during, ..timed(messages, seconds, cluster, &[(CATCH_UP, seconds), (P99_GROWTH, growth)])? })
+}

@@ -1,0 +1,123 @@
+//! Three servers, of which one or all are killed or lose their power, while the load continues.
+//!
+//! `CLUSTER_KILLS` and `CLUSTER_POWER_CUTS` set the counts; such a run also requires equal replicas within 10 s.
+//! `CLUSTER_SERVER=go` checks the test itself with nats-server.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+use support::{Cluster, ClusterLaunch, Implementation, MountedImage, Random, Server};
+
+use crate::load::Load;
+use crate::said::Said;
+use crate::{BURSTS_MAX, count};
+
+/// How long replicas may differ: in a long run, and in a quick one, which shares the machine with other tests.
+const EQUAL_WITHIN: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(120)];
+
+/// Prepares three servers with more options in their `jetstream` block.
+fn launch(options: &str) -> ClusterLaunch {
+    match std::env::var("CLUSTER_SERVER").as_deref() {
+        Ok("go") => {
+            Cluster::launch(Implementation::NatsServer, 3).jetstream(format!("sync_interval: always\n{options}"))
+        }
+        _ => Cluster::launch(Implementation::NatsRs, 3).jetstream(options),
+    }
+}
+
+/// Returns the state of each stream and consumer, as one server has stored it.
+fn stored_state(server: &Server) -> BTreeMap<String, Value> {
+    let report = server.monitor("/jsz?accounts=true&streams=true&consumers=true").and_then(|it| it.json());
+    let report = report.unwrap_or_default();
+    let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
+    let mut states = BTreeMap::new();
+    for stream in list(&report["account_details"]).iter().flat_map(|account| list(&account["stream_detail"])) {
+        let state = ["messages", "bytes", "first_seq", "last_seq", "num_subjects"].map(|key| &stream["state"][key]);
+        states.insert(stream["name"].to_string(), json!(state));
+        for it in list(&stream["consumer_detail"]) {
+            let state = [&it["delivered"]["consumer_seq"], &it["delivered"]["stream_seq"], &it["num_ack_pending"]];
+            states.insert(it["name"].to_string(), json!(state));
+        }
+    }
+    states
+}
+
+/// Waits until all servers have the four streams and the consumer in the same state, and returns how long that took.
+fn await_equal_replicas(servers: &[Server], patience: Duration) -> Duration {
+    let start = Instant::now();
+    loop {
+        let states: Vec<_> = servers.iter().map(stored_state).collect();
+        if states.iter().all(|state| state.len() == 5 && *state == states[0]) {
+            return start.elapsed();
+        }
+        assert!(start.elapsed() < patience, "the replicas differ after {patience:?}: {states:?}");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+/// Ends one server, or every third time all of them. `cut` is called for each before it starts again.
+fn run(cluster: &mut Cluster, variable: &str, quick: u64, mut cut: impl FnMut(usize)) -> support::Result<()> {
+    let patience = EQUAL_WITHIN[usize::from(std::env::var_os(variable).is_none())];
+    let (ends, mut said) = (count(variable, quick), Said::of_cluster());
+    let (mut random, mut slowest) = (Random::new(ends), Duration::ZERO);
+    Load::connect(cluster.server(0), &mut said)?.create_streams()?;
+    for end in 0..ends {
+        let [entrance, victim] = [(); 2].map(|()| usize::try_from(random.below(3)).unwrap_or_default());
+        let victims = if end % 3 == 1 { 0..3 } else { victim..victim + 1 };
+        let mut load = Load::connect(cluster.server(entrance), &mut said)?;
+        load.work(1 + random.below(BURSTS_MAX), &mut random)?;
+        victims.clone().try_for_each(|victim| cluster.server(victim).signal(rustix::process::Signal::KILL))?;
+        victims.clone().try_for_each(|victim| cluster.kill(victim))?;
+        if victims.contains(&entrance) {
+            load.read_rest();
+        } else {
+            load.work(1 + random.below(4), &mut random)?;
+        }
+        if victims.len() == 1 && random.chance(3, 4) {
+            load = Load::connect(cluster.server((victim + 1) % 3), &mut said)?;
+            load.await_leaders()?;
+            load.work(1 + random.below(BURSTS_MAX), &mut random)?;
+        }
+        drop(load);
+        victims.clone().for_each(&mut cut);
+        victims.clone().try_for_each(|victim| cluster.restart(victim))?;
+
+        let mut load = Load::connect(cluster.server(entrance), &mut said)?;
+        load.await_leaders()?;
+        load.work(1 + random.below(BURSTS_MAX / 4), &mut random)?;
+        load.repeat_unacknowledged()?;
+        slowest = slowest.max(await_equal_replicas(cluster.servers(), patience));
+        // The replica on the client's server responds to direct gets.
+        let checked = said.log_checked;
+        for server in cluster.servers() {
+            said.log_checked = checked;
+            Load::connect(server, &mut said)?.compare()?;
+        }
+    }
+    Load::connect(cluster.server(0), &mut said)?.finish()?;
+    said.check_log_is_complete();
+    println!("{variable}={ends}: {said}; replicas were equal after at most {slowest:.2?}");
+    Ok(())
+}
+
+#[test]
+fn three_killed_servers_have_what_they_acknowledged() {
+    let mut cluster = launch("").start().expect("the cluster starts");
+    run(&mut cluster, "CLUSTER_KILLS", 3, |_| {}).expect("the servers respond");
+}
+
+#[test]
+fn three_servers_that_lose_their_power_have_what_they_acknowledged() {
+    let folders = [(); 3].map(|()| tempfile::tempdir().expect("a temporary folder"));
+    let mount = |folder: &tempfile::TempDir| MountedImage::new(folder.path(), 512 << 20).expect("it can be written");
+    let Some(mut disks) = folders.iter().map(mount).collect::<Option<Vec<_>>>() else {
+        println!("mounting is not allowed: no power cuts on mounted images");
+        return;
+    };
+    let stores: Vec<_> = disks.iter().map(|disk| format!("\"{}\"", disk.place().join("js").display())).collect();
+    let launch = launch("store_dir: $STORE").adjust(move |index, launch| launch.environment("STORE", &stores[index]));
+    let mut cluster = launch.start().expect("the cluster starts");
+    let cut = |server: usize| disks[server].cut_power().expect("it was mounted before");
+    run(&mut cluster, "CLUSTER_POWER_CUTS", 2, cut).expect("the servers respond");
+}
