@@ -132,12 +132,12 @@ impl<'a> Load<'a> {
         Ok(None)
     }
 
-    /// Whether a cluster says that it has no leader now: no responders, 10008 or 10118.
+    /// Whether a cluster has no leader now (no responders, 10008, 10118), or is still storing the first attempt (10158).
     fn is_unavailable(&self, response: &Message) -> bool {
         let code =
             || serde_json::from_slice::<Value>(&response.payload).unwrap_or_default()["error"]["err_code"].as_u64();
         self.said.is_replicated
-            && (response.headers.starts_with("NATS/1.0 503") || matches!(code(), Some(10008 | 10118)))
+            && (response.headers.starts_with("NATS/1.0 503") || matches!(code(), Some(10008 | 10118 | 10158)))
     }
 
     /// Sends so many bursts; the answers to the last ones are left unread.
