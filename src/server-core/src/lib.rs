@@ -11,6 +11,7 @@ mod connection;
 mod content_encoding;
 mod deliver;
 mod event_source;
+mod frames;
 mod imports;
 mod interest;
 mod interest_watch;
@@ -39,6 +40,7 @@ pub use connection::{
 pub use content_encoding::encode_json;
 pub use deliver::{Message, Publisher, deliver};
 pub use event_source::EventSource;
+pub use frames::{FrameHost, FrameLink, FrameReceiver, Neighbours};
 pub use imports::{
     ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, install_services, install_services_of,
     remove_services, sweep_replies,
@@ -50,8 +52,8 @@ pub use outbound::{
     Appended, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd, SHARED_BODY_MIN,
 };
 pub use peer::{
-    Destination, Gateways, Ingress, NameHash, OriginSupport, Peer, PeerContext, PeerKind, PeerPublisher, PeerTraffic,
-    PeerTraits, PublishDenied, is_link_subject, name_hash,
+    Arrival, Destination, Gateways, Ingress, NameHash, OriginSupport, Peer, PeerContext, PeerKind, PeerPublisher,
+    PeerTraffic, PeerTraits, PublishDenied, SERVER_QUEUE, is_link_subject, name_hash, relay,
 };
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;
