@@ -1,0 +1,252 @@
+//! [`SyncNote`]: what the replicas of a stream send each other about their stores.
+//!
+//! A note is a kind (u8, below 128) and its fields. Numbers, times and bytes are as in entries; a set of sequences is a count of
+//! runs, then the first and last sequence of each. The link has the checksums.
+//!
+//! | kind | note | fields |
+//! |---|---|---|
+//! | 1 | `Offer` | transfer, peer, bytes |
+//! | 2 to 5 | `Accept`, `Refuse`, `Cancel`, `Fetched` | transfer |
+//! | 6 | `Want` | transfer, block, length, hash |
+//! | 7 | `Data` | transfer, block (0 for the mark), kept bytes, length of the rest, offset in the rest, bytes |
+//! | 8 | `Credit` | transfer, bytes |
+//! | 9 | `Digest` | group, index, hash, u8 (1 if the state's checksum follows), checksum |
+//! | 10 | `Ask` | group, round, sequences |
+//! | 11 | `Supply` | round, index, last sequence covered, damaged sequences, count, then sequence, time, subject, headers, payload |
+
+use raft_group::{GroupId, PeerId};
+use store::format::FormatError;
+use store::format::cursor::{Cursor, put_counted, put_uvarint};
+use store::format::mark::{put_ranges, ranges};
+use store::format::record::{RECORD_LEN_MAX, encoded_len, is_possible_subject};
+use store::{SequenceSet, StoredMessage};
+
+use crate::applied::Digest;
+use crate::change::{number, put_time, time};
+
+/// The number that stands for the mark among the blocks of a transfer. Blocks count from 1.
+pub(super) const MARK_PART: u64 = 0;
+
+/// A note about a transfer, a comparison or a repair.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SyncNote<'a> {
+    /// A step of the transfer with this number, which its sender has chosen.
+    Transfer(u64, Step<'a>),
+    /// The result of the last check in a group.
+    Digest(GroupId, Digest),
+    /// Requests messages that are damaged on the sender.
+    Ask {
+        /// The sender's group.
+        group: GroupId,
+        /// The number that the response repeats.
+        round: u64,
+        /// The messages.
+        seqs: SequenceSet,
+    },
+    /// The response to that, with its round.
+    Supply(u64, Supply),
+}
+
+/// A step of a transfer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step<'a> {
+    /// The leader offers its state to a peer.
+    Offer {
+        /// The receiver.
+        peer: PeerId,
+        /// The size of the stream.
+        bytes: u64,
+    },
+    /// The receiver is ready for the mark.
+    Accept,
+    /// The receiver ends the transfer.
+    Refuse,
+    /// The sender ends it.
+    Cancel,
+    /// The receiver has everything, durably.
+    Fetched,
+    /// The receiver requests a block.
+    Want {
+        /// Its number.
+        block: u64,
+        /// How many bytes the receiver has under that number.
+        len: u64,
+        /// Their hash.
+        hash: u64,
+    },
+    /// A piece of the mark or of a block.
+    Data(Chunk<'a>),
+    /// The receiver has got so many bytes of data in all.
+    Credit(u64),
+}
+
+/// A piece of the mark or of a block.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Chunk<'a> {
+    /// The block; 0 for the mark.
+    pub part: u64,
+    /// How many of the receiver's bytes are right.
+    pub kept: u64,
+    /// How many bytes follow them.
+    pub len: u64,
+    /// Where this piece is among those.
+    pub offset: u64,
+    /// The piece.
+    pub bytes: &'a [u8],
+}
+
+/// What a replica has of the messages that another one lacks.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Supply {
+    /// The last entry that it has applied.
+    pub index: u64,
+    /// It has looked at the sequences up to this one. The log has removed those that are not listed here.
+    pub covered: u64,
+    /// Those that are damaged there too.
+    pub damaged: SequenceSet,
+    /// Those that it has, ascending.
+    pub messages: Vec<StoredMessage>,
+}
+
+impl<'a> SyncNote<'a> {
+    /// Returns the note's bytes.
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        let numbers = |kind: u8, numbers: &[u64]| {
+            let mut out = vec![kind];
+            numbers.iter().for_each(|number| put_uvarint(&mut out, *number));
+            out
+        };
+        match *self {
+            Self::Transfer(id, Step::Offer { peer, bytes }) => numbers(1, &[id, peer.0, bytes]),
+            Self::Transfer(id, Step::Accept) => numbers(2, &[id]),
+            Self::Transfer(id, Step::Refuse) => numbers(3, &[id]),
+            Self::Transfer(id, Step::Cancel) => numbers(4, &[id]),
+            Self::Transfer(id, Step::Fetched) => numbers(5, &[id]),
+            Self::Transfer(id, Step::Want { block, len, hash }) => numbers(6, &[id, block, len, hash]),
+            Self::Transfer(id, Step::Data(Chunk { part, kept, len, offset, bytes })) => {
+                let mut out = numbers(7, &[id, part, kept, len, offset]);
+                put_counted(&mut out, bytes);
+                out
+            }
+            Self::Transfer(id, Step::Credit(bytes)) => numbers(8, &[id, bytes]),
+            Self::Digest(group, Digest { index, hash, state }) => {
+                let mut out = numbers(9, &[group.0, index, hash, state.is_some().into()]);
+                state.into_iter().for_each(|state| put_uvarint(&mut out, state));
+                out
+            }
+            Self::Ask { group, round, ref seqs } => {
+                let mut out = numbers(10, &[group.0, round]);
+                put_ranges(&mut out, seqs);
+                out
+            }
+            Self::Supply(round, ref supply) => {
+                let mut out = numbers(11, &[round, supply.index, supply.covered]);
+                put_ranges(&mut out, &supply.damaged);
+                put_uvarint(&mut out, supply.messages.len() as u64);
+                for StoredMessage { seq, timestamp, subject, headers, payload } in &supply.messages {
+                    put_uvarint(&mut out, *seq);
+                    put_time(&mut out, *timestamp);
+                    [subject, headers, payload].into_iter().for_each(|field| put_counted(&mut out, field));
+                }
+                out
+            }
+        }
+    }
+
+    /// Reads a note.
+    ///
+    /// # Errors
+    /// The bytes are incomplete, too many, or of an unknown kind, or a message could not be stored.
+    pub fn decode(bytes: &'a [u8]) -> Result<Self, FormatError> {
+        let fields = &mut Cursor::new(bytes);
+        let (kind, first) = (fields.u8("the kind of a note")?, number(fields)?);
+        let note = match kind {
+            1 => Self::Transfer(first, Step::Offer { peer: PeerId(number(fields)?), bytes: number(fields)? }),
+            2 => Self::Transfer(first, Step::Accept),
+            3 => Self::Transfer(first, Step::Refuse),
+            4 => Self::Transfer(first, Step::Cancel),
+            5 => Self::Transfer(first, Step::Fetched),
+            6 => Self::Transfer(first, Step::Want { block: number(fields)?, len: number(fields)?, hash: number(fields)? }),
+            7 => {
+                let (part, kept, len, offset) = (number(fields)?, number(fields)?, number(fields)?, number(fields)?);
+                Self::Transfer(first, Step::Data(Chunk { part, kept, len, offset, bytes: fields.counted("data")? }))
+            }
+            8 => Self::Transfer(first, Step::Credit(number(fields)?)),
+            9 => {
+                let (index, hash) = (number(fields)?, number(fields)?);
+                let state = if fields.u8("a digest")? == 0 { None } else { Some(number(fields)?) };
+                Self::Digest(GroupId(first), Digest { index, hash, state })
+            }
+            10 => Self::Ask { group: GroupId(first), round: number(fields)?, seqs: ranges(fields)? },
+            11 => Self::Supply(first, Supply::decode(fields)?),
+            _ => return Err(FormatError::Inconsistent { what: "a note is of an unknown kind" }),
+        };
+        if fields.remaining() > 0 {
+            return Err(FormatError::Inconsistent { what: "a note is longer than its fields" });
+        }
+        Ok(note)
+    }
+}
+
+impl Supply {
+    fn decode(fields: &mut Cursor<'_>) -> Result<Self, FormatError> {
+        let (index, covered, damaged) = (number(fields)?, number(fields)?, ranges(fields)?);
+        let mut messages: Vec<StoredMessage> = Vec::new();
+        for _ in 0..number(fields)? {
+            let (seq, timestamp) = (number(fields)?, time(fields)?);
+            let mut field = || fields.counted("a message").map(<[u8]>::to_vec);
+            let (subject, headers, payload) = (field()?, field()?, field()?);
+            if messages.last().map_or(0, |before| before.seq) >= seq
+                || !(1..=usize::from(u16::MAX)).contains(&subject.len())
+                || !is_possible_subject(&subject)
+                || encoded_len(subject.len(), headers.len(), payload.len()) > RECORD_LEN_MAX
+            {
+                return Err(FormatError::Inconsistent { what: "a message is out of order or cannot be stored" });
+            }
+            messages.push(StoredMessage { seq, timestamp, subject, headers, payload });
+        }
+        Ok(Self { index, covered, damaged, messages })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clock::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn a_note_comes_back_whole_and_no_part_of_it_is_a_note() {
+        let mut seqs = SequenceSet::new();
+        seqs.insert_range(3, 9000);
+        seqs.insert(1 << 40);
+        let (timestamp, subject) = (Timestamp::from_nanos(-5), b"a.b".to_vec());
+        let message = StoredMessage { seq: 7, timestamp, subject, headers: b"h".to_vec(), payload: vec![0; 200] };
+        let steps = [
+            Step::Offer { peer: PeerId(u64::MAX), bytes: 300 },
+            Step::Accept,
+            Step::Refuse,
+            Step::Cancel,
+            Step::Fetched,
+            Step::Want { block: 2, len: 1000, hash: u64::MAX },
+            Step::Data(Chunk { part: 2, kept: 1000, len: 9, offset: 4, bytes: b"bytes" }),
+            Step::Credit(1 << 33),
+        ];
+        let others = [
+            SyncNote::Digest(GroupId(4), Digest { index: 9, hash: 1 << 63, state: Some(0) }),
+            SyncNote::Digest(GroupId(4), Digest { index: 9, hash: 0, state: None }),
+            SyncNote::Ask { group: GroupId(4), round: 1, seqs: seqs.clone() },
+            SyncNote::Supply(1, Supply { index: 5, covered: 8, damaged: seqs, messages: vec![message.clone()] }),
+        ];
+        for note in steps.into_iter().map(|step| SyncNote::Transfer(500, step)).chain(others) {
+            let bytes = note.encode();
+            assert_eq!(SyncNote::decode(&bytes).as_ref(), Ok(&note));
+            assert!((0..bytes.len()).all(|len| SyncNote::decode(&bytes[..len]).is_err()), "{note:?}");
+            assert!(SyncNote::decode(&[&bytes[..], &[0]].concat()).is_err(), "{note:?}");
+        }
+        for messages in [vec![message.clone(); 2], vec![StoredMessage { subject: b"a b".to_vec(), ..message }]] {
+            assert!(SyncNote::decode(&SyncNote::Supply(1, Supply { messages, ..Supply::default() }).encode()).is_err());
+        }
+    }
+}

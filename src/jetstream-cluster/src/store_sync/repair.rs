@@ -1,0 +1,175 @@
+//! [`Repair`]: fetching messages whose records are damaged from the other replicas.
+//!
+//! A round asks the other members in turn. A message is lost only if all of them respond that it is damaged there too.
+
+use std::time::Duration;
+
+use clock::Moment;
+use raft_group::{GroupId, Lane, ServerId};
+use store::{SequenceSet, StoredMessage};
+
+use super::note::{Supply, SyncNote};
+use super::{Context, SyncOutput};
+use crate::Applied;
+
+/// One round asks for at most so many messages.
+const ASKED_MAX: usize = 65_536;
+/// A response ends after about so many chunks.
+const SUPPLY_CHUNKS: usize = 16;
+const RESPONSE_WAIT: Duration = Duration::from_secs(3);
+/// The pause after a round that has changed nothing, and between two requests for a mark.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// The repair of one replica, while its store has damage.
+#[derive(Debug, Default)]
+pub(super) struct Repair {
+    round: Option<Round>,
+    /// Nothing is tried before this, unless it has waited for a mark that is there now.
+    paused_until: Moment,
+    awaits_mark: bool,
+}
+
+#[derive(Debug)]
+struct Round {
+    number: u64,
+    asked: SequenceSet,
+    /// Those of them that are damaged on every server that has responded.
+    hopeless: SequenceSet,
+    /// The servers that have not responded; the last one is being asked.
+    servers: Vec<ServerId>,
+    deadline: Moment,
+    /// How many messages were missing when it began.
+    missing_msgs: u64,
+}
+
+/// Responds to a request for messages. Reading them may show that they are damaged here too.
+pub(super) fn supply(group: GroupId, seqs: &SequenceSet, context: &mut Context<'_>) -> Supply {
+    let is_sound = context.is_member() && context.group.identity().group == group;
+    let Some(applied) = context.applied.as_deref_mut().filter(|_| is_sound) else { return Supply::default() };
+    let mut supply = Supply { index: applied.settled().index, ..Supply::default() };
+    let (store, mut len) = (applied.store_mut(), 0);
+    store.set_allows_gaps(true);
+    for seq in seqs.iter().take(ASKED_MAX) {
+        if seq > store.last_seq() || len >= context.settings.chunk_len.saturating_mul(SUPPLY_CHUNKS) {
+            break;
+        }
+        match store.load_seq(seq) {
+            Ok(Some(message)) => {
+                len += message.subject.len() + message.headers.len() + message.payload.len();
+                supply.messages.push(message);
+            }
+            Ok(None) if store.contains(seq) || store.lost().seqs.contains(seq) => _ = supply.damaged.insert(seq),
+            Ok(None) => {}
+            Err(_) => break,
+        }
+        supply.covered = seq;
+    }
+    store.set_allows_gaps(false);
+    supply
+}
+
+impl Repair {
+    pub(super) fn handle_supply(&mut self, from: ServerId, (number, supply): (u64, Supply), context: &mut Context<'_>) {
+        let is_awaited = |round: &&mut Round| round.number == number && round.servers.last() == Some(&from);
+        let Some((round, applied)) = self.round.as_mut().filter(is_awaited).zip(context.applied.as_deref_mut()) else {
+            return;
+        };
+        let is_supplied = |seq: &u64| supply.messages.binary_search_by_key(seq, |message| message.seq).is_ok();
+        let covered = round.asked.iter().take_while(|seq| *seq <= supply.covered);
+        let removed = set_of(covered.filter(|seq| !is_supplied(seq) && !supply.damaged.contains(*seq)));
+        applied.store_mut().forget_missing(&removed, false);
+        round.hopeless = set_of(round.hopeless.iter().filter(|seq| supply.damaged.contains(*seq)));
+        // A purge that the other replica has not applied yet may have removed them.
+        if !supply.messages.is_empty() && supply.index >= applied.purged_index() && !mend(&supply.messages, context) {
+            (self.round, self.paused_until) = (None, context.turn.now + PAUSE);
+            return;
+        }
+        round.servers.pop();
+        round.ask(context);
+    }
+
+    /// Takes the next step. `rounds` counts those of the replica.
+    pub(super) fn review(&mut self, rounds: &mut u64, context: &mut Context<'_>) {
+        let now = context.turn.now;
+        if let Some(round) = self.round.as_mut().filter(|round| now >= round.deadline && !round.servers.is_empty()) {
+            round.hopeless = SequenceSet::new();
+            round.servers.pop();
+            round.ask(context);
+        }
+        if let Some(round) = self.round.take_if(|round| round.servers.is_empty()) {
+            self.finish(&round, context);
+        }
+        let Some(applied) = context.applied.as_deref().filter(|_| self.round.is_none()) else { return };
+        let (needs_mark, has_damaged_blocks) = (applied.store().is_mending_after_mark(), applied.store().has_damaged_blocks());
+        if now < self.paused_until && (needs_mark || !self.awaits_mark) {
+            return;
+        }
+        (self.paused_until, self.awaits_mark) = (now + PAUSE, needs_mark);
+        if needs_mark {
+            return context.outputs.push(SyncOutput::MarkDue);
+        }
+        if has_damaged_blocks && !mend(&[], context) {
+            return;
+        }
+        let Some(missing) = context.applied.as_deref().and_then(|applied| applied.store().missing()) else { return };
+        *rounds += 1;
+        let (asked, missing_msgs) = (set_of(missing.iter().take(ASKED_MAX)), missing.len());
+        let mut servers = context.other_servers();
+        // The leader has applied the most entries, so it is asked first.
+        servers.sort_by_key(|server| Some(*server) == context.group.leader());
+        let mut round = Round { number: *rounds, hopeless: asked.clone(), asked, servers, deadline: now, missing_msgs };
+        round.ask(context);
+        self.round = Some(round);
+    }
+
+    fn finish(&mut self, round: &Round, context: &mut Context<'_>) {
+        let (label, now) = (context.label(), context.turn.now);
+        let Some(applied) = context.applied.as_deref_mut() else { return };
+        let lost = set_of(round.hopeless.iter().filter(|seq| is_missing(applied, *seq)));
+        applied.store_mut().forget_missing(&lost, true);
+        if let Some((first, last)) = lost.first().zip(lost.last()) {
+            tracing::error!(
+                "JetStream stream '{label}' has lost {} messages from sequence {first} to {last}: they are damaged on every replica",
+                lost.len()
+            );
+        }
+        let has_progressed = applied.store().missing().map_or(0, SequenceSet::len) < round.missing_msgs;
+        self.paused_until = if has_progressed { now } else { now + PAUSE };
+    }
+
+    pub(super) fn next_deadline(&self) -> Moment {
+        self.round.as_ref().map_or(self.paused_until, |round| round.deadline)
+    }
+}
+
+impl Round {
+    /// Asks the next server that is live for what is still missing.
+    fn ask(&mut self, context: &mut Context<'_>) {
+        let applied = context.applied.as_deref();
+        self.asked = set_of(self.asked.iter().filter(|seq| applied.is_some_and(|applied| is_missing(applied, *seq))));
+        while self.servers.pop_if(|server| self.asked.is_empty() || !context.is_live(*server)).is_some() {
+            self.hopeless = SequenceSet::new();
+        }
+        if let Some(server) = self.servers.last() {
+            let ask = SyncNote::Ask { group: context.group.identity().group, round: self.number, seqs: self.asked.clone() };
+            context.send(*server, Lane::Bulk, &ask);
+            self.deadline = context.turn.now + RESPONSE_WAIT;
+        }
+    }
+}
+
+/// Rewrites damaged blocks, with these messages. Returns whether it has succeeded.
+fn mend(messages: &[StoredMessage], context: &mut Context<'_>) -> bool {
+    let mended = context.applied.as_mut().map_or(Ok(()), |applied| applied.store_mut().mend_blocks(messages));
+    mended.inspect_err(|error| tracing::warn!("JetStream stream '{}' cannot be repaired: {error}", context.label())).is_ok()
+}
+
+fn is_missing(applied: &Applied, seq: u64) -> bool {
+    applied.store().missing().is_some_and(|missing| missing.contains(seq))
+}
+
+fn set_of(seqs: impl Iterator<Item = u64>) -> SequenceSet {
+    let mut set = SequenceSet::new();
+    seqs.for_each(|seq| _ = set.insert(seq));
+    set
+}
