@@ -43,8 +43,10 @@ impl Leader {
     /// # Errors
     /// The store fails, or a consumer cannot be opened.
     pub fn new(parts: LeaderParts, turn: &mut Turn<'_>) -> Result<Self, LocalFault> {
-        let LeaderParts { applied, created, account, domain, start } = parts;
+        let LeaderParts { mut applied, created, account, domain, start } = parts;
         let config = applied.config().clone();
+        // Damage that the stream finds while it is opened is repaired before it delivers.
+        applied.store_mut().set_allows_gaps(true);
         let store = Box::new(LeaderStore::starting_at(applied, start));
         let consumers = store.consumers()?;
         let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, turn.now.wall)?;
@@ -54,7 +56,9 @@ impl Leader {
                 .add_consumer(parts, turn)
                 .map_err(|error| LocalFault::Config { name, problem: error.description })?;
         }
-        Ok(Self { stream })
+        let mut leader = Self { stream };
+        leader.applied_mut().store_mut().set_allows_gaps(false);
+        Ok(leader)
     }
 
     /// The stream. Consumers must be created with [`Leader::add_consumer`].
@@ -101,6 +105,11 @@ impl Leader {
         self.stream.update(config, turn).map_err(|error| LocalFault::Config { name, problem: error.description })?;
         self.store().record(&Change::ConfigVersion(version));
         Ok(())
+    }
+
+    /// Records a [`Change::Check`].
+    pub fn check(&mut self) {
+        self.store().record(&Change::Check);
     }
 
     /// About how many bytes the changes since the last round have; 0 if there are none.

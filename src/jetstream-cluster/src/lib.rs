@@ -18,19 +18,23 @@ mod in_flight;
 mod leader;
 mod leader_consumer_store;
 mod leader_store;
+mod log_key;
 mod message_ids;
 mod meta_file;
 mod recorder;
 mod replica;
+mod store_sync;
 
-pub use applied::{Applied, AppliedConsumer, EntryId, FoundMark, Group};
+pub use applied::{Applied, AppliedConsumer, Digest, EntryId, FoundMark, Group};
 pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, Entry, LEVEL};
 pub use error::LocalFault;
 pub use home::{Found, ReplicaHome};
 pub use leader::{Leader, LeaderParts};
 pub use leader_store::LeaderStore;
+pub use log_key::{LogKey, LogKeyError};
 pub use meta_file::{consumer_meta, stream_meta};
 pub use replica::{
     Replica, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, ReplicaStatus, StreamSpec, Upkeep, Work,
     WorkDone,
 };
+pub use store_sync::{Chunk, Progress, Step, Supply, SyncNote, SyncSettings, SyncStatus, TransferSlots};

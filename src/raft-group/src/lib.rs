@@ -47,7 +47,7 @@ mod wire;
 pub use arbiter::{Arbiter, ArbiterOutput};
 pub use assignment::{Assignment, Founder, Placed};
 pub use condition::{Condition, DiskSpace, Trouble};
-pub use engine_log::{EngineLog, EngineSettings};
+pub use engine_log::{EngineLog, EngineSettings, Seal};
 pub use error::{Error, Refusal, Result, WireError};
 pub use greeting::{Figures, Hello};
 pub use group::{GroupStatus, MemberStatus, RaftGroup, Retention};

@@ -30,7 +30,7 @@ pub enum Output {
     Announce(Leadership),
     /// Propose this to the meta log. It is repeated until the assignment shows it.
     Placed(Placed),
-    /// Transfer a durable mark and its data to a member, then call
+    /// Transfer a mark and its data to a member, then call
     /// [`handle_mark_sent`](crate::RaftGroup::handle_mark_sent), also after a failure.
     SendMark {
         /// The receiver, which calls [`handle_mark_fetched`](crate::RaftGroup::handle_mark_fetched).

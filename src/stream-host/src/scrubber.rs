@@ -228,7 +228,12 @@ fn place_file(context: &JetStreamContext) -> PathBuf {
 
 /// Verifies a block of a stream; `None` if it can't be read, or has ended.
 fn scrub(owner: &StreamOwner, batch: &mut Batch) -> Option<ScrubStep> {
-    let step = owner.with_stream(batch, |stream, _| stream.scrub(ScrubPace::STEP_LEN))?;
+    let step = match owner.role() {
+        Role::Solo => owner.with_stream(batch, |stream, _| stream.scrub(ScrubPace::STEP_LEN))?,
+        Role::Leader | Role::Follower { .. } | Role::Ended => {
+            owner.with_applied(batch, |applied| applied.store_mut().scrub(ScrubPace::STEP_LEN))?
+        }
+    };
     let (account, name) = (owner.account().name(), owner.name());
     match step {
         Ok(step) => {

@@ -130,7 +130,7 @@ impl Settings {
     }
 }
 
-fn keys(jetstream: &JetStreamOptions) -> Option<DirectoryKeys> {
+pub(crate) fn keys(jetstream: &JetStreamOptions) -> Option<DirectoryKeys> {
     let encryption = &jetstream.encryption;
     let key = |text: &Option<String>| text.as_deref().filter(|key| !key.is_empty()).map(ServerKey::new);
     let cipher = match encryption.cipher.unwrap_or_default() {

@@ -29,6 +29,8 @@ pub(super) struct Digests {
     pub(super) checked: Option<Digest>,
     /// Whether a change was applied after the last check.
     pub(super) has_changes: bool,
+    /// Whether the round that is being applied has a check.
+    pub(super) is_check_due: bool,
 }
 
 /// The hash of these bytes, one after another.

@@ -9,6 +9,7 @@
 //! | index and term of the last entry; the time of the last round | numbers; time |
 //! | the stream's configuration | bytes of JSON |
 //! | its version plus 1, or 0 | number |
+//! | the hash of all entries; how many messages were erased | numbers |
 //! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, u8 (1 if the state was set), state |
 //! | message IDs | count, then sequence, time, bytes |
 
@@ -21,7 +22,7 @@ use store::format::FormatError;
 use store::format::consumer::ConsumerState;
 use store::format::cursor::{Cursor, put_counted, put_uvarint};
 use store::format::mark::Mark;
-use store::{ConsumerStore, FileStore, MarkOutcome, MarkRequest, MemoryConsumerStore, StoreConfig, StoreLocation};
+use store::{ConsumerStore, FileStore, HeldMark, ReplicaStore, MarkOutcome, MarkRequest, MemoryConsumerStore, StoreConfig, StoreLocation};
 
 use super::{Applied, AppliedConsumer, EntryId, configured, read_config};
 use crate::change::{LEVEL, consumer_config, name, number, put_consumer_config, put_time, time};
@@ -64,6 +65,11 @@ impl Group {
 #[derive(Debug, Default)]
 pub(super) struct MarkPace {
     entry_bytes: u64,
+    /// The same without an end at each mark.
+    applied_bytes: u64,
+    /// How many messages were erased, and how many of them before the last mark that was started.
+    pub(super) erasures: u64,
+    marked_erasures: u64,
     started_at: Moment,
     /// The length of the last mark.
     len: u64,
@@ -74,6 +80,7 @@ pub(super) struct MarkPace {
 impl MarkPace {
     pub(super) fn note_entry(&mut self, len: usize) {
         self.entry_bytes = self.entry_bytes.saturating_add(len as u64);
+        self.applied_bytes = self.applied_bytes.saturating_add(len as u64);
     }
 }
 
@@ -82,7 +89,7 @@ impl Applied {
     /// owner also makes one before the first entry, when the log needs space, and before a catch-up. A stream in memory has none.
     #[must_use]
     pub fn is_mark_due(&self, now: Moment) -> bool {
-        let MarkPace { entry_bytes, started_at, len, making } = self.marks;
+        let MarkPace { entry_bytes, started_at, len, making, .. } = self.marks;
         let waiting = self.store.blocks_awaiting_mark();
         making.is_none()
             && self.config.storage == jetstream_api::StorageType::File
@@ -129,6 +136,48 @@ impl Applied {
         Ok(self.store.stop()?)
     }
 
+    /// Takes the state after [`Applied::settled`] for a transfer, and keeps its blocks. It writes no mark.
+    pub(crate) fn hold_mark(&mut self, group: &Group) -> Result<HeldMark, LocalFault> {
+        self.check_running()?;
+        Ok(self.store.hold_mark(self.encode(group))?)
+    }
+
+    /// Passes the log's own entries up to that of a mark. Returns whether the state is the one of the mark: not within a round.
+    pub(crate) fn settles_at(&mut self, mark: &raft_group::Mark) -> bool {
+        self.skip_to(EntryId { index: mark.point.index, term: mark.point.term });
+        self.settled.index == mark.point.index
+    }
+
+    /// Continues from the bytes that a replica has added to a mark, on a store in the state of that mark.
+    pub(crate) fn at_mark(stream: &str, bytes: &[u8], store: Box<dyn ReplicaStore>) -> Result<Self, LocalFault> {
+        let (_, entry, config, rest) = decode(bytes).map_err(LocalFault::Mark)?;
+        Self::resume(read_config(stream, config)?, store, entry, rest)
+    }
+
+    fn resume(config: StreamConfig, store: Box<dyn ReplicaStore>, entry: EntryId, rest: Rest) -> Result<Self, LocalFault> {
+        let mut applied = Self::new(config, store)?;
+        (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
+        (applied.config_version, applied.digests.hash, applied.purged_index) = (rest.config_version, rest.hash, entry.index);
+        (applied.marks.erasures, applied.marks.marked_erasures) = (rest.erasures, rest.erasures);
+        rest.consumers.into_iter().for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
+        Ok(applied)
+    }
+
+    /// How many bytes of entries were applied since the replica was opened.
+    pub(crate) fn applied_bytes(&self) -> u64 {
+        self.marks.applied_bytes
+    }
+
+    /// How many erased messages the log no longer has to lose.
+    pub(crate) fn cleared_erasures(&self) -> u64 {
+        self.marks.marked_erasures
+    }
+
+    /// Whether a message was erased since the last call, so that the log must not keep the entries before the next mark.
+    pub(crate) fn take_erasures(&mut self) -> bool {
+        std::mem::replace(&mut self.marks.marked_erasures, self.marks.erasures) != self.marks.erasures
+    }
+
     /// Makes a mark on this thread, unless another one is under way.
     pub(crate) fn mark_now(&mut self, group: &Group) -> Result<(), LocalFault> {
         let Some(request) = self.start_mark(group, self.marks.started_at)? else { return Ok(()) };
@@ -145,6 +194,8 @@ impl Applied {
         put_time(out, self.time);
         put_counted(out, &json::encode(&self.config));
         put_uvarint(out, self.config_version.map_or(0, |version| version.saturating_add(1)));
+        put_uvarint(out, self.digests.hash);
+        put_uvarint(out, self.marks.erasures);
         put_uvarint(out, self.consumers.len() as u64);
         for (slot, consumer) in &self.consumers {
             put_uvarint(out, *slot);
@@ -177,6 +228,8 @@ pub struct FoundMark {
 /// What only [`Applied`] needs of a mark.
 #[derive(Debug)]
 struct Rest {
+    hash: u64,
+    erasures: u64,
     config_version: Option<u64>,
     time: Timestamp,
     consumers: Vec<(u64, AppliedConsumer)>,
@@ -209,12 +262,15 @@ impl FoundMark {
     pub fn open(self, local: &StoreConfig) -> Result<Applied, LocalFault> {
         let Self { entry, config, location, mark, rest, .. } = self;
         let store = FileStore::open_at_mark(location, configured(local, &config), mark)?;
-        let mut applied = Applied::new(config, Box::new(store))?;
-        (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
-        applied.config_version = rest.config_version;
-        rest.consumers.into_iter().for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
-        Ok(applied)
+        Applied::resume(config, Box::new(store), entry, rest)
     }
+}
+
+/// Returns the Raft mark and the configuration in the bytes that a replica has added to a mark.
+pub(crate) fn describe_mark(stream: &str, bytes: &[u8]) -> Result<(raft_group::Mark, StreamConfig), LocalFault> {
+    let (group, entry, config, _) = decode(bytes).map_err(LocalFault::Mark)?;
+    let mark = group.raft_mark(entry).ok_or(LocalFault::Mark(FormatError::Inconsistent { what: "it has no members" }))?;
+    Ok((mark, read_config(stream, config)?))
 }
 
 fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
@@ -227,7 +283,7 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     let (entry, last_time) = (EntryId { index: number(cursor)?, term: number(cursor)? }, time(cursor)?);
     let config = cursor.counted("the configuration")?;
     let config_version = number(cursor)?.checked_sub(1);
-    let mut consumers = Vec::new();
+    let (hash, erasures, mut consumers) = (number(cursor)?, number(cursor)?, Vec::new());
     for _ in 0..number(cursor)? {
         let (slot, name) = (number(cursor)?, name(cursor.counted("a consumer's name")?)?.to_owned());
         let (created, json) = (time(cursor)?, cursor.counted("a consumer's configuration")?.to_vec());
@@ -235,5 +291,5 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
         let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?);
         consumers.push((slot, AppliedConsumer { name, created, json, store, is_set }));
     }
-    Ok((group, entry, config, Rest { config_version, time: last_time, consumers, ids: MessageIds::decode(cursor)? }))
+    Ok((group, entry, config, Rest { hash, erasures, config_version, time: last_time, consumers, ids: MessageIds::decode(cursor)? }))
 }

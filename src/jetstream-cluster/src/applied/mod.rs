@@ -1,5 +1,6 @@
 //! [`Applied`]: the state of a replica, and the only function that changes it.
 
+mod digest;
 mod mark;
 
 use std::collections::BTreeMap;
@@ -17,8 +18,12 @@ use store::{
 use crate::change::{Change, ConsumerChange, Entry};
 use crate::error::LocalFault;
 use crate::message_ids::MessageIds;
+use digest::Digests;
 use mark::MarkPace;
 
+pub use digest::Digest;
+pub(crate) use digest::hash;
+pub(crate) use mark::describe_mark;
 pub use mark::{FoundMark, Group};
 
 /// The place of an entry in a log.
@@ -49,6 +54,9 @@ pub struct Applied {
     /// How many messages each purge of the last round has removed.
     purge_counts: Vec<u64>,
     marks: MarkPace,
+    digests: Digests,
+    /// No entry after this one has purged messages.
+    purged_index: u64,
     failure: Option<String>,
     loaded: StoredMessage,
 }
@@ -156,6 +164,8 @@ impl Applied {
             incomplete: Vec::new(),
             purge_counts: Vec::new(),
             marks: MarkPace::default(),
+            digests: Digests::default(),
+            purged_index: 0,
             failure: None,
             loaded: StoredMessage::default(),
         })
@@ -190,7 +200,7 @@ impl Applied {
     /// Makes the state that after entry `id` of a new log. An incomplete round is discarded.
     pub fn rebase(&mut self, id: EntryId) {
         self.incomplete.clear();
-        (self.last, self.settled) = (id, id);
+        (self.last, self.settled, self.purged_index, self.digests.checked) = (id, id, id.index, None);
     }
 
     /// Takes the consumers and message IDs of a stream that had one replica.
@@ -234,10 +244,16 @@ impl Applied {
         self.purge_counts.clear();
         for bytes in &earlier {
             self.apply_entry(&decode(bytes)?)?;
+            self.digests.note_entry(bytes);
         }
         self.apply_entry(&entry)?;
+        self.digests.note_entry(bytes);
         self.ids.expire(self.time, self.config.duplicate_window.to_duration());
         self.settled = id;
+        self.digests.has_changes = !std::mem::take(&mut self.digests.is_check_due);
+        if !self.digests.has_changes {
+            self.digests.checked = Some(self.digest());
+        }
         Ok(true)
     }
 
@@ -253,8 +269,15 @@ impl Applied {
             Change::Append { message, place: Some((seq, time)) } => _ = store.append_at(*message, *seq, *time)?,
             Change::Time(time) => self.time = self.time.max(*time),
             Change::Skip { count, time } => _ = store.skip(*count, *time)?,
-            Change::Remove(seq, how) => _ = store.remove(*seq, *how)?,
-            Change::Purge(what) => self.purge_counts.push(store.purge(what)?.msgs),
+            Change::Remove(seq, how) => {
+                store.remove(*seq, *how)?;
+                self.marks.erasures += u64::from(*how == Removal::Erase);
+            }
+            Change::Purge(what) => {
+                self.purge_counts.push(store.purge(what)?.msgs);
+                self.purged_index = self.last.index;
+            }
+            Change::Check => self.digests.is_check_due = true,
             Change::Expire { time, msgs_max, last_seq } => _ = store.expire_up_to(*time, *msgs_max, *last_seq)?,
             Change::MessageId(id) => self.ids.push(id, store.last_seq(), self.time),
             Change::RevokeIds(from) => self.ids.revoke_from(*from),
@@ -368,6 +391,11 @@ impl Applied {
             let store: &mut dyn StreamStore = self.store.as_mut();
             DirectGets { config: &self.config, store, loaded: &mut self.loaded }.answer(input, turn);
         }
+    }
+
+    /// The entry up to which another replica must have come for its messages to be those that exist here.
+    pub(crate) fn purged_index(&self) -> u64 {
+        self.purged_index
     }
 
     /// How many messages each purge of the last round has removed.

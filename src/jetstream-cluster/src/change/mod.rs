@@ -18,6 +18,7 @@
 //! | 15 | `Config` | JSON |
 //! | 16, 17 | `PutConsumer`; `DropConsumer` | slot, creation time, name; slot |
 //! | 18 | `ConfigVersion` | version |
+//! | 19 | `Check` | nothing |
 //! | 32 | `Consumer`: configuration | slot, ack policy u8, maximum deliveries (0 for none), JSON |
 //! | 33 | `Consumer`: deliveries | slot, first consumer sequence, first stream sequence, delivery count, time, length of the run |
 //! | 34 | `Consumer`: acknowledgement | slot, consumer sequence, stream sequence |
@@ -109,6 +110,8 @@ pub enum Change<'a> {
     Config(&'a [u8]),
     /// Notes which version of the meta log's configuration the stream has now.
     ConfigVersion(u64),
+    /// Makes every replica note its [`Digest`](crate::Digest) after this round.
+    Check,
     /// Creates a consumer in place of any with the same name. Its configuration follows in the same round.
     PutConsumer {
         /// The number by which later changes name it.
@@ -281,6 +284,7 @@ impl<'a> Change<'a> {
             }
             Self::Config(json) => (15, json),
             Self::ConfigVersion(version) => numbers(out, 18, &[*version]),
+            Self::Check => (19, &[]),
             Self::PutConsumer { slot, created, name } => {
                 put_uvarint(out, *slot);
                 put_time(out, *created);
@@ -327,6 +331,7 @@ impl<'a> Change<'a> {
             16 => Self::PutConsumer { slot: number(fields)?, created: time(fields)?, name: name(rest(fields)?)? },
             17 => Self::DropConsumer(number(fields)?),
             18 => Self::ConfigVersion(number(fields)?),
+            19 => Self::Check,
             _ => Self::Consumer(number(fields)?, ConsumerChange::decode(kind, fields)?),
         })
     }

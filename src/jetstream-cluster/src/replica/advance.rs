@@ -9,6 +9,7 @@ use super::contents::Contents;
 use super::ending::Stage;
 use super::leading::Leading;
 use super::{Replica, ReplicaOutput, marks};
+use crate::store_sync::{StoreSync, SyncInput};
 use crate::{EntryId, Leader, LeaderParts, LocalFault};
 
 impl Replica {
@@ -40,8 +41,10 @@ impl Replica {
         let is_closing = self.review_ending();
         self.start_mark(turn.now.mono)?;
         let delivered = self.lead(turn)?;
-        let has_changed = self.drain(servers, turn)?;
+        let mut has_changed = self.drain(servers, turn)?;
         self.review_currency(servers, turn);
+        // Last, because any read may have found damage.
+        has_changed |= self.sync_stores(servers, turn.now.mono);
         if let Some(leading) = self.contents.leading() {
             leading.report(&mut self.outputs);
         }
@@ -50,7 +53,7 @@ impl Replica {
 
     /// Runs the stream on a leader, and proposes its changes.
     fn lead(&mut self, turn: &mut Turn<'_>) -> Result<Delivered, LocalFault> {
-        let is_ending = self.is_ending();
+        let (is_ending, lacks_messages) = (self.is_ending(), self.lacks_messages());
         let group = self.participant.as_mut().and_then(|participant| participant.group_mut());
         let Some((leading, group)) = self.contents.leading().zip(group) else { return Ok(Delivered::Idle) };
         let is_finishing = is_ending || group.is_handing_over();
@@ -58,8 +61,12 @@ impl Replica {
         if !group.is_handing_over() {
             leading.configure(&self.spec, turn)?;
         }
-        if !is_finishing {
-            delivered = leading.run(turn)?;
+        if !is_finishing && !lacks_messages {
+            delivered = match leading.run(turn) {
+                // The timer that has found the damage runs again after the repair.
+                Err(LocalFault::Store(store::Error::Missing { .. })) => Delivered::Idle,
+                run => run?,
+            };
         }
         leading.propose(group, turn.now, is_finishing)?;
         Ok(delivered)
@@ -114,9 +121,10 @@ impl Replica {
                 let applied = self.contents.open(&self.home, &self.spec.config, turn)?;
                 self.marks.begin(applied, mark);
             }
-            Output::SendMark { .. } | Output::InstallMark(_) => {}
+            Output::SendMark { to, .. } => self.sync.push(SyncInput::SendMark(to)),
+            Output::InstallMark(mark) => self.install(mark, turn)?,
             Output::Delete => {
-                self.contents = Contents::Empty;
+                (self.contents, self.sync) = (Contents::Empty, StoreSync::default());
                 self.marks.reset(None);
                 self.home.delete()?;
                 self.outputs.push_back(ReplicaOutput::Released);
@@ -194,7 +202,9 @@ impl Replica {
         let (created, account, domain) = (self.spec.created, self.spec.account.clone(), self.settings.domain.clone());
         let start = Position::after(self.position.count() + 1);
         let mut leader = Leader::new(LeaderParts { applied, created, account, domain, start }, turn)?;
+        leader.applied_mut().store_mut().set_allows_gaps(true);
         leader.stream().start_sourcing(turn)?;
+        leader.applied_mut().store_mut().set_allows_gaps(false);
         let mut leading = Leading::new(leader, start, turn.now.wall);
         leading.configure(&self.spec, turn)?;
         self.contents = Contents::Leading(Box::new(leading));

@@ -8,6 +8,7 @@ use raft_group::{Fact, HostEffect, Leadership, RaftGroup};
 
 use super::contents::Contents;
 use super::{Replica, ReplicaOutput, marks};
+use crate::store_sync::StoreSync;
 use crate::{Group, LocalFault};
 
 /// How far a replica is from its end.
@@ -47,7 +48,7 @@ impl Replica {
             leading.leader.stream().dismiss_consumers(turn);
         }
         self.resign(true, turn);
-        self.contents = Contents::Ended;
+        (self.contents, self.sync) = (Contents::Ended, StoreSync::default());
         self.remove_logs();
         self.home.delete()
     }
@@ -80,6 +81,7 @@ impl Replica {
     pub(super) fn continue_solo(&mut self, turn: &mut Turn<'_>) -> Result<(), LocalFault> {
         self.resign(true, turn);
         self.contents.open(&self.home, &self.spec.config, turn)?;
+        self.sync = StoreSync::default();
         let Some(applied) = self.contents.take() else { return Ok(()) };
         let group = self.marks.latest().map(Group::of).unwrap_or_default();
         let stream = self.home.release(applied, &group, self.settings.domain.clone(), turn)?;
@@ -104,7 +106,7 @@ impl Replica {
             let resignation = HostEffect::Announce(Leadership { leads: false, ..leadership });
             self.outputs.push_back(ReplicaOutput::Host(resignation));
         }
-        self.participant = None;
+        (self.participant, self.sync) = (None, StoreSync::default());
     }
 
     fn remove_logs(&mut self) {

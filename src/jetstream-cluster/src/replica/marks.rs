@@ -27,15 +27,19 @@ pub(super) struct Marks {
     /// How many were started. The outcome of an earlier one is ignored.
     started: u64,
     wanted: Option<Retention>,
+    /// Whether blocks were found damaged or were repaired since the last one was started.
+    is_outdated: bool,
     /// The mark from which a new group begins, until it is durable.
     beginning: Option<Mark>,
     retry_at: Option<Moment>,
+    /// Whether the log is rewritten after the next durable mark, because messages were erased; and whether that is due.
+    erases: (bool, bool),
 }
 
 impl Marks {
     /// Continues from a mark that was found or installed. One that is being written is abandoned.
     pub(super) fn reset(&mut self, latest: Option<Mark>) {
-        *self = Self { latest, started: self.started, ..Self::default() };
+        *self = Self { latest, started: self.started, erases: self.erases, ..Self::default() };
     }
 
     pub(super) fn latest(&self) -> Option<&Mark> {
@@ -54,6 +58,22 @@ impl Marks {
         if self.making.is_none() {
             self.want(Retention::ForMembers);
         }
+    }
+
+    /// Asks for another mark, also if the last one is at the same entry: the blocks have changed.
+    pub(super) fn want_anew(&mut self) {
+        self.is_outdated = true;
+        self.want(Retention::ForMembers);
+    }
+
+    /// Notes that the log has the bytes of erased messages before the next mark.
+    pub(super) fn note_erased(&mut self) {
+        self.erases.0 = true;
+    }
+
+    /// Whether the log was compacted after an erasure since the last call.
+    pub(super) fn take_erased(&mut self) -> bool {
+        std::mem::take(&mut self.erases.1)
     }
 
     /// Makes the present state the beginning of a new group. Its mark follows one that is being written.
@@ -75,7 +95,10 @@ impl Marks {
         };
         let Some(mark) = self.beginning.clone().or_else(|| present(applied, participant)) else { return Ok(None) };
         self.wanted = None;
-        if applied.config().storage == StorageType::Memory || self.latest.as_ref() == Some(&mark) {
+        self.erases.0 |= applied.take_erasures();
+        let retention = if self.erases.0 { Retention::Nothing } else { retention };
+        let is_same = !std::mem::take(&mut self.is_outdated) && self.latest.as_ref() == Some(&mark);
+        if applied.config().storage == StorageType::Memory || is_same {
             self.handle_durable(participant, mark, retention);
             return Ok(None);
         }
@@ -126,8 +149,5 @@ impl Marks {
 
 /// Returns the mark of the applied state; `None` within a round, and while the replica is not a member of a group.
 pub(super) fn present(applied: &mut Applied, participant: &Participant) -> Option<Mark> {
-    let mark = participant.group()?.mark()?;
-    let id = EntryId { index: mark.point.index, term: mark.point.term };
-    applied.skip_to(id);
-    (applied.settled().index == id.index).then_some(mark)
+    participant.group()?.mark().filter(|mark| applied.settles_at(mark))
 }

@@ -11,6 +11,7 @@ mod ending;
 mod leading;
 mod marks;
 mod output;
+mod transfers;
 mod upkeep;
 
 use std::collections::VecDeque;
@@ -25,7 +26,8 @@ use raft_group::{
 };
 use store::{Durability, Position, StoreDirectory};
 
-use crate::{Applied, Leader, LocalFault, ReplicaHome};
+use crate::store_sync::{StoreSync, SyncInput};
+use crate::{Applied, Leader, LocalFault, ReplicaHome, SyncSettings};
 use contents::Contents;
 use currency::Currency;
 use ending::Stage;
@@ -50,6 +52,8 @@ pub struct ReplicaSettings {
     pub block_len: Option<usize>,
     /// A mark is due after so many bytes of entries, if that is before [`Applied::is_mark_due`].
     pub mark_bytes: Option<u64>,
+    /// The limits of catch-up, comparison and repair.
+    pub sync: SyncSettings,
 }
 
 /// What the meta log says of a stream.
@@ -95,13 +99,14 @@ pub struct Replica {
     contents: Contents,
     stage: Stage,
     marks: Marks,
+    sync: StoreSync,
     currency: Currency,
     upkeep: UpkeepPace,
     /// The last position that a leadership has used. The next one continues after it, so a position names its leadership.
     position: Position,
     /// Whether this server or a quorum lacks disk space, so that the leader rejects publishers.
     lacks_space: bool,
-    /// How many [`Work`]s have no result yet.
+    /// How many marks are being written.
     works: usize,
     outputs: VecDeque<ReplicaOutput>,
 }
@@ -165,6 +170,7 @@ impl Replica {
         Ok(Self {
             settings,
             spec,
+            sync: StoreSync::open(&home),
             home,
             participant: Some(participant),
             contents,
@@ -202,11 +208,14 @@ impl Replica {
                 let response = participant.group_mut().and_then(|it| self.currency.handle_note(it, (from, &note), now));
                 self.outputs.extend(response);
             }
-            HostInput::Note(..) => {}
+            HostInput::Note(from, note) => self.sync.push(SyncInput::Note(from, note)),
             HostInput::Leaders(from, leaders) => participant.handle_leaders(from, &leaders),
             HostInput::Server(change) => {
                 if let ServerChange::Connected(server) = change {
                     self.currency.handle_connected(server);
+                }
+                if let ServerChange::Connected(server) | ServerChange::Restarted(server) = change {
+                    self.sync.push(SyncInput::Interrupted(server));
                 }
                 participant.handle_server(change);
             }
@@ -235,10 +244,12 @@ impl Replica {
 
     /// Takes the result of a [`ReplicaOutput::Work`].
     pub fn handle_done(&mut self, done: WorkDone, now: Moment) {
-        self.works = self.works.saturating_sub(1);
-        let (Some(applied), Some(participant)) = (self.contents.applied_mut(), &mut self.participant) else { return };
         match done.0 {
+            Done::Sync(done) if self.participant.is_some() => self.sync.push(SyncInput::Done(*done)),
+Done::Sync(_) => {}
             Done::Mark(number, outcome) => {
+                self.works = self.works.saturating_sub(1);
+                let (Some(applied), Some(participant)) = (self.contents.applied_mut(), &mut self.participant) else { return };
                 if let Err(fault) = self.marks.handle_outcome((applied, participant), (number, outcome), now) {
                     tracing::warn!("Cannot write the mark of JetStream stream '{}': {fault}", self.label());
                 }
@@ -288,10 +299,10 @@ impl Replica {
 
     /// Returns when [`Self::advance`] is due without an input; `None` while the replica is idle.
     pub fn next_deadline(&mut self, now: Now) -> Option<Timestamp> {
-        let (participant, is_ending) = (self.participant.as_ref()?, self.is_ending());
+        let (participant, is_ending) = (self.participant.as_ref()?, self.is_ending() || self.lacks_messages());
         let group = participant.group().filter(|group| !group.is_handing_over() && !is_ending);
         let stream = self.contents.leading().zip(group).and_then(|(leading, group)| leading.next_deadline(group, now));
-        let own = [participant.next_deadline(), self.marks.next_deadline(), self.currency.next_deadline()];
+        let own = [participant.next_deadline(), self.marks.next_deadline(), self.sync.next_deadline(), self.currency.next_deadline()];
         own.into_iter().flatten().map(|due| now.wall + due.since(now.mono)).chain(stream).min()
     }
 
@@ -360,6 +371,7 @@ impl Replica {
             raft: self.group().map(|group| group.status(raft_group::Turn { now, servers })),
             is_joining: self.group().is_some_and(|group| !is_member(group)),
             config_version: self.applied().and_then(Applied::config_version),
+            sync: self.sync.status(self.applied()),
             leader_since: if let Contents::Leading(leading) = &self.contents { Some(leading.since) } else { None },
             failure: if let Stage::Failed(reason) = &self.stage { Some(reason.clone()) } else { None },
         }
@@ -406,7 +418,7 @@ impl Replica {
         }
     }
 
-    /// Whether a [`Work`] has no result yet. [`Self::stop`] makes no mark then.
+    /// Whether the [`Work`] for a mark has no result yet. [`Self::stop`] makes no mark then.
     #[must_use]
     pub fn is_working(&self) -> bool {
         self.works > 0

@@ -5,6 +5,9 @@ use jetstream::{Stream, SubscriptionChange};
 use raft_group::{GroupId, GroupStatus, HostEffect, Placed, ReadId};
 use store::{MarkOutcome, MarkRequest};
 
+use crate::SyncStatus;
+use crate::store_sync::{SyncDone, SyncWork};
+
 /// An effect. The caller performs effects in order, and before it publishes the outputs of the turn.
 #[derive(Debug)]
 pub enum ReplicaOutput {
@@ -29,6 +32,8 @@ pub enum ReplicaOutput {
     ReadReady(ReadId),
     /// Call [`Replica::maintain`](super::Replica::maintain) in about a second.
     UpkeepDue,
+    /// The entries of erased messages are compacted: have the files of the log rewritten.
+    EraseLog,
     /// The stream continues without a group. The replica has ended.
     Solo(Box<Stream>),
     /// The meta log has placed the stream elsewhere, and the files are deleted.
@@ -49,11 +54,13 @@ pub struct WorkDone(pub(super) Done);
 pub(super) enum Job {
     /// A mark, and its number among those of the replica.
     Mark(u64, Box<MarkRequest>),
+    Sync(Box<SyncWork>),
 }
 
 #[derive(Debug)]
 pub(super) enum Done {
     Mark(u64, MarkOutcome),
+    Sync(Box<SyncDone>),
 }
 
 impl Work {
@@ -62,6 +69,7 @@ impl Work {
     pub fn run(self) -> WorkDone {
         WorkDone(match self.0 {
             Job::Mark(number, request) => Done::Mark(number, request.run()),
+            Job::Sync(work) => Done::Sync(Box::new(work.run())),
         })
     }
 }
@@ -106,6 +114,8 @@ pub struct ReplicaStatus {
     pub is_joining: bool,
     /// The version of the applied configuration.
     pub config_version: Option<u64>,
+    /// Its transfers, digests and damage.
+    pub sync: SyncStatus,
     /// When this replica began to lead.
     pub leader_since: Option<Timestamp>,
     /// The fault that has ended it.

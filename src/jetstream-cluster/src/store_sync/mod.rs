@@ -234,9 +234,10 @@ impl StoreSync {
             }
             self.repair.get_or_insert_default().review(&mut self.count, context);
         }
-        if self.repair.take_if(|_| !is_damaged(context)).is_some() {
+        if let Some(repair) = self.repair.take_if(|_| !is_damaged(context)) {
             tracing::info!("JetStream stream '{}' has no damaged blocks any more", context.label());
-            context.outputs.extend([SyncOutput::MarkDue, SyncOutput::Repaired]);
+            context.outputs.push(SyncOutput::MarkDue);
+context.outputs.extend(repair.has_lacked_messages().then_some(SyncOutput::Repaired));
         }
     }
 }

@@ -27,6 +27,7 @@ pub(super) struct Repair {
     /// Nothing is tried before this, unless it has waited for a mark that is there now.
     paused_until: Moment,
     awaits_mark: bool,
+    has_lacked_messages: bool,
 }
 
 #[derive(Debug)]
@@ -113,6 +114,7 @@ impl Repair {
         }
         let Some(missing) = context.applied.as_deref().and_then(|applied| applied.store().missing()) else { return };
         *rounds += 1;
+        self.has_lacked_messages = true;
         let (asked, missing_msgs) = (set_of(missing.iter().take(ASKED_MAX)), missing.len());
         let mut servers = context.other_servers();
         // The leader has applied the most entries, so it is asked first.
@@ -135,6 +137,10 @@ impl Repair {
         }
         let has_progressed = applied.store().missing().map_or(0, SequenceSet::len) < round.missing_msgs;
         self.paused_until = if has_progressed { now } else { now + PAUSE };
+    }
+
+    pub(super) fn has_lacked_messages(&self) -> bool {
+        self.has_lacked_messages
     }
 
     pub(super) fn next_deadline(&self) -> Moment {

@@ -4,6 +4,7 @@
 //! every byte that recovery has removed. Each peer is a region of the engine, with its [`LogState`] under one key.
 
 mod hook;
+mod seal;
 mod synced;
 
 use std::fmt;
@@ -18,6 +19,7 @@ use raft::eraftpb;
 use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, RecoveryMode};
 
 use self::hook::{Hook, Shared, copy_tail};
+pub use self::seal::Seal;
 use self::synced::{FileName, RECORD_BYTES, Span};
 use crate::codec::decode_all;
 use crate::error::{Error, Result};
@@ -52,6 +54,7 @@ pub struct EngineLog {
     /// Held for every change: when a sync fails, the engine reports success to the writers that waited with it.
     batch: Mutex<LogBatch>,
     settings: EngineSettings,
+    seal: Option<Box<dyn Seal>>,
 }
 
 impl fmt::Debug for EngineLog {
@@ -111,7 +114,12 @@ impl EngineLog {
         shared.check()?;
         settle_spans(&shared)?;
         shared.disk.sync_dir(directory)?;
-        Ok(Self { engine, shared, batch: Mutex::default(), settings })
+        Ok(Self { engine, shared, batch: Mutex::default(), settings, seal: None })
+    }
+
+    /// Encrypts the data of entries from now on, and decrypts that of entries that were encrypted.
+    pub fn set_seal(&mut self, seal: Box<dyn Seal>) {
+        self.seal = Some(seal);
     }
 
     /// Syncs the record of the synced position. The caller does this once a second.
@@ -262,7 +270,8 @@ impl RaftLog for EngineLog {
                         if write.compacts {
                             batch.add_command(region, Command::Compact { index: write.state.start.index + 1 });
                         }
-                        let entries: Vec<_> = write.entries.iter().map(Entry::to_raft).collect();
+                        let entries = write.entries.iter().map(|entry| seal::to_stored(entry, self.seal.as_deref()));
+let entries = entries.collect::<raft_engine::Result<Vec<_>>>()?;
                         batch.add_entries::<Entries>(region, &entries)?;
                         batch.put(region, STATE_KEY.to_vec(), write.state.encode())?;
                     }
@@ -281,7 +290,7 @@ impl RaftLog for EngineLog {
             // A purge may move the entry and remove its file between the engine's lookup and its read.
             let attempt =
                 || catch_unwind(AssertUnwindSafe(|| self.engine.get_entry::<Entries>(read.peer.0, index))).ok()?.ok();
-            Entry::from_raft(attempt().or_else(attempt)??).ok()
+            seal::from_stored(attempt().or_else(attempt)??, self.seal.as_deref())
         })
     }
 

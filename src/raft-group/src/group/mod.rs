@@ -266,6 +266,11 @@ impl RaftGroup {
         self.fetched = Some(mark);
     }
 
+    /// Notes that the data of the fetched mark is no longer ready, so that it is not installed.
+    pub fn forget_fetched_mark(&mut self) {
+        self.fetched = None;
+    }
+
     /// Ends an [`Output::SendMark`], with the mark that `peer` has fetched, or with `None` after a failure.
     pub fn handle_mark_sent(&mut self, turn: Turn<'_>, peer: PeerId, mark: Option<Mark>) {
         self.note_role();

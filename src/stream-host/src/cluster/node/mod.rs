@@ -30,6 +30,7 @@ use arc_swap::ArcSwap;
 use bytes::Bytes;
 use clock::{Clock, Rng};
 use disk::{Disk, RealDisk};
+use jetstream_cluster::{LogKey, LogKeyError};
 use options::Options;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use raft_group::{
@@ -65,6 +66,9 @@ pub enum NodeError {
     /// The files of the log cannot be used.
     #[error("{0}")]
     Log(#[from] raft_group::Error),
+    /// The log cannot be decrypted.
+    #[error("{0}")]
+    Key(#[from] LogKeyError),
 }
 
 /// The part of the server that uses the node. No method may wait; the caller flushes the batch.
@@ -162,7 +166,10 @@ impl Node {
         }
         let (disk, directory): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), store_dir.join("nats-rs").join("raft"));
         let space = disk_space(store_dir);
-        let log = EngineLog::open(Arc::clone(&disk), &directory, space.engine_settings())?;
+        let mut log = EngineLog::open(Arc::clone(&disk), &directory, space.engine_settings())?;
+        if let Some(key) = LogKey::open(&*disk, &directory, crate::settings::keys(&options.jetstream).as_ref())? {
+            log.set_seal(Box::new(key));
+        }
         let sync = &options.jetstream.sync;
         let syncs_entries = sync.precedes_acknowledgements();
         let start = Start { time: clock.wall(), syncs_entries, machine_boot: machine_boot() };
