@@ -51,7 +51,11 @@ impl LogKey {
             Cipher::ALL.into_iter().find_map(|cipher| AssetKey::open(cipher, key, CONTEXT.0, CONTEXT.1, file).ok())
         };
         let open = |file: &Vec<u8>| unwrap(&keys.current, file).or_else(|| unwrap(keys.previous.as_ref()?, file));
-        let key = if is_new { AssetKey::generate(keys.cipher) } else { files.iter().flatten().find_map(open).ok_or_else(wrong_key)? };
+        let key = if is_new {
+            AssetKey::generate(keys.cipher)
+        } else {
+            files.iter().flatten().find_map(open).ok_or_else(wrong_key)?
+        };
         let wrapped = key.to_file(&keys.current, CONTEXT.0, CONTEXT.1).map_err(|_| wrong_key())?;
         for (path, _) in paths.iter().zip(&files).filter(|(_, file)| file.as_ref() != Some(&wrapped)) {
             disk.replace(path, &wrapped)?;
@@ -81,7 +85,11 @@ mod tests {
         let (disk, directory) = (SimDisk::new(1), Path::new("/raft"));
         disk.create_dir_all(directory).unwrap();
         let open = |current: &str, previous: Option<&str>| {
-            let keys = DirectoryKeys { cipher: Cipher::Aes, current: ServerKey::new(current), previous: previous.map(ServerKey::new) };
+            let keys = DirectoryKeys {
+                cipher: Cipher::Aes,
+                current: ServerKey::new(current),
+                previous: previous.map(ServerKey::new),
+            };
             LogKey::open(&disk, directory, Some(&keys)).map(|key| key.expect("a key is configured"))
         };
         assert!(LogKey::open(&disk, directory, None).unwrap().is_none());

@@ -39,6 +39,8 @@ pub(crate) struct Settings {
     pub(crate) checkpoint_interval: Duration,
     /// How stores are verified.
     pub(crate) scrub: Scrubbing,
+    /// How many bytes may be on their way to replicas that catch up.
+    pub(crate) catchup_bytes_max: u64,
     /// What encrypts the stores.
     pub(crate) keys: Option<DirectoryKeys>,
     /// Bounds of single assets.
@@ -108,6 +110,7 @@ impl Settings {
                 round: jetstream.scrub.interval,
                 permille_of_core: jetstream.scrub.cpu_percent.saturating_mul(10),
             },
+            catchup_bytes_max: jetstream.tuning.catchup_bytes_max,
             keys: keys(jetstream),
             limits: limits(jetstream),
             publish: publish_limits(options),

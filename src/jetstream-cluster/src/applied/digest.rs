@@ -42,7 +42,8 @@ impl Digest {
     /// Whether two replicas differ after the same entry.
     #[must_use]
     pub fn contradicts(&self, other: &Self) -> bool {
-        self.index == other.index && (self.hash != other.hash || self.state.zip(other.state).is_some_and(|(a, b)| a != b))
+        self.index == other.index
+            && (self.hash != other.hash || self.state.zip(other.state).is_some_and(|(a, b)| a != b))
     }
 }
 

@@ -22,7 +22,10 @@ use store::format::FormatError;
 use store::format::consumer::ConsumerState;
 use store::format::cursor::{Cursor, put_counted, put_uvarint};
 use store::format::mark::Mark;
-use store::{ConsumerStore, FileStore, HeldMark, ReplicaStore, MarkOutcome, MarkRequest, MemoryConsumerStore, StoreConfig, StoreLocation};
+use store::{
+    ConsumerStore, FileStore, HeldMark, MarkOutcome, MarkRequest, MemoryConsumerStore, ReplicaStore, StoreConfig,
+    StoreLocation,
+};
 
 use super::{Applied, AppliedConsumer, EntryId, configured, read_config};
 use crate::change::{LEVEL, consumer_config, name, number, put_consumer_config, put_time, time};
@@ -154,10 +157,16 @@ impl Applied {
         Self::resume(read_config(stream, config)?, store, entry, rest)
     }
 
-    fn resume(config: StreamConfig, store: Box<dyn ReplicaStore>, entry: EntryId, rest: Rest) -> Result<Self, LocalFault> {
+    fn resume(
+        config: StreamConfig,
+        store: Box<dyn ReplicaStore>,
+        entry: EntryId,
+        rest: Rest,
+    ) -> Result<Self, LocalFault> {
         let mut applied = Self::new(config, store)?;
         (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
-        (applied.config_version, applied.digests.hash, applied.purged_index) = (rest.config_version, rest.hash, entry.index);
+        (applied.config_version, applied.digests.hash, applied.purged_index) =
+            (rest.config_version, rest.hash, entry.index);
         (applied.marks.erasures, applied.marks.marked_erasures) = (rest.erasures, rest.erasures);
         rest.consumers.into_iter().for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
         Ok(applied)
@@ -269,7 +278,8 @@ impl FoundMark {
 /// Returns the Raft mark and the configuration in the bytes that a replica has added to a mark.
 pub(crate) fn describe_mark(stream: &str, bytes: &[u8]) -> Result<(raft_group::Mark, StreamConfig), LocalFault> {
     let (group, entry, config, _) = decode(bytes).map_err(LocalFault::Mark)?;
-    let mark = group.raft_mark(entry).ok_or(LocalFault::Mark(FormatError::Inconsistent { what: "it has no members" }))?;
+    let mark =
+        group.raft_mark(entry).ok_or(LocalFault::Mark(FormatError::Inconsistent { what: "it has no members" }))?;
     Ok((mark, read_config(stream, config)?))
 }
 
@@ -291,5 +301,10 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
         let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?);
         consumers.push((slot, AppliedConsumer { name, created, json, store, is_set }));
     }
-    Ok((group, entry, config, Rest { hash, erasures, config_version, time: last_time, consumers, ids: MessageIds::decode(cursor)? }))
+    Ok((
+        group,
+        entry,
+        config,
+        Rest { hash, erasures, config_version, time: last_time, consumers, ids: MessageIds::decode(cursor)? },
+    ))
 }

@@ -11,7 +11,7 @@ use jetstream_api::{ConsumerConfig, StreamConfig, json};
 use store::format::consumer::ConsumerState;
 use store::format::message_ids::MessageId;
 use store::{
-    AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, Durability, MemoryConsumerStore, ReplicaStore,
+    AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, Durability, MemoryConsumerStore, Removal, ReplicaStore,
     StoreConfig, StoredMessage, StreamStore,
 };
 

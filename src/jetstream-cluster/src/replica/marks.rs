@@ -135,6 +135,7 @@ impl Marks {
         participant.handle_mark_durable(&mark, retention);
         self.beginning.take_if(|beginning| *beginning == mark);
         self.latest = Some(mark);
+        self.erases = (false, self.erases.0 || self.erases.1);
     }
 
     fn retry(&mut self, retention: Retention, now: Moment) {

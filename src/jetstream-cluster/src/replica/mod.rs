@@ -246,10 +246,12 @@ impl Replica {
     pub fn handle_done(&mut self, done: WorkDone, now: Moment) {
         match done.0 {
             Done::Sync(done) if self.participant.is_some() => self.sync.push(SyncInput::Done(*done)),
-Done::Sync(_) => {}
+            Done::Sync(_) => {}
             Done::Mark(number, outcome) => {
                 self.works = self.works.saturating_sub(1);
-                let (Some(applied), Some(participant)) = (self.contents.applied_mut(), &mut self.participant) else { return };
+                let (Some(applied), Some(participant)) = (self.contents.applied_mut(), &mut self.participant) else {
+                    return;
+                };
                 if let Err(fault) = self.marks.handle_outcome((applied, participant), (number, outcome), now) {
                     tracing::warn!("Cannot write the mark of JetStream stream '{}': {fault}", self.label());
                 }
@@ -302,7 +304,12 @@ Done::Sync(_) => {}
         let (participant, is_ending) = (self.participant.as_ref()?, self.is_ending() || self.lacks_messages());
         let group = participant.group().filter(|group| !group.is_handing_over() && !is_ending);
         let stream = self.contents.leading().zip(group).and_then(|(leading, group)| leading.next_deadline(group, now));
-        let own = [participant.next_deadline(), self.marks.next_deadline(), self.sync.next_deadline(), self.currency.next_deadline()];
+        let own = [
+            participant.next_deadline(),
+            self.marks.next_deadline(),
+            self.sync.next_deadline(),
+            self.currency.next_deadline(),
+        ];
         own.into_iter().flatten().map(|due| now.wall + due.since(now.mono)).chain(stream).min()
     }
 

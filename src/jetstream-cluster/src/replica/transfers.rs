@@ -27,7 +27,9 @@ impl Replica {
         let (has_happened, mut has_diverged) = (!outputs.is_empty(), false);
         for output in outputs {
             match output {
-                SyncOutput::Note(to, lane, bytes) => self.outputs.push_back(ReplicaOutput::Host(HostEffect::Note(to, lane, bytes))),
+                SyncOutput::Note(to, lane, bytes) => {
+                    self.outputs.push_back(ReplicaOutput::Host(HostEffect::Note(to, lane, bytes)))
+                }
                 SyncOutput::Work(work) => self.outputs.push_back(ReplicaOutput::Work(Work(Job::Sync(Box::new(work))))),
                 SyncOutput::CheckDue => {
                     let is_open = !self.is_ending() && self.group().is_some_and(|group| !group.is_handing_over());
@@ -53,7 +55,11 @@ impl Replica {
         self.contents = Contents::Unmarked;
         let applied = self.sync.install(&self.home, &mark)?;
         let (state, label) = (applied.store().state(), self.label());
-        tracing::info!("JetStream stream '{label}' has caught up with its leader: {} messages up to sequence {}", state.msgs, state.last_seq);
+        tracing::info!(
+            "JetStream stream '{label}' has caught up with its leader: {} messages up to sequence {}",
+            state.msgs,
+            state.last_seq
+        );
         self.marks.reset(Some(mark));
         if applied.cleared_erasures() != erasures {
             // The log that the installation compacts may have those messages.

@@ -23,7 +23,12 @@ pub(super) struct Comparison {
 }
 
 impl Comparison {
-    pub(super) fn handle_digest(&mut self, from: ServerId, (group, digest): (GroupId, Digest), context: &mut Context<'_>) {
+    pub(super) fn handle_digest(
+        &mut self,
+        from: ServerId,
+        (group, digest): (GroupId, Digest),
+        context: &mut Context<'_>,
+    ) {
         self.follow_group(context);
         let is_member = |server| context.group.membership().members.iter().any(|member| member.server == server);
         if group == self.group && is_member(from) {
@@ -71,7 +76,11 @@ impl Comparison {
             context.group.membership().has_quorum(|member| self.others.contains(&(member.server, *digest)))
         };
         if self.others.iter().any(|(_, digest)| own.contradicts(digest) && is_agreed(digest)) {
-            tracing::error!("JetStream stream '{}' differs from its other replicas at entry {}", context.label(), own.index);
+            tracing::error!(
+                "JetStream stream '{}' differs from its other replicas at entry {}",
+                context.label(),
+                own.index
+            );
             context.outputs.push(SyncOutput::Diverged);
         }
     }

@@ -154,7 +154,9 @@ impl StoreSync {
     pub(crate) fn install(&mut self, home: &ReplicaHome, mark: &Mark) -> Result<Applied, LocalFault> {
         self.repair = None;
         let installed = self.receiver.take().and_then(|receiver| receiver.install(home, mark));
-        installed.unwrap_or_else(|| Err(LocalFault::Stopped { reason: "a mark is installed before it was fetched".to_owned() }))
+        installed.unwrap_or_else(|| {
+            Err(LocalFault::Stopped { reason: "a mark is installed before it was fetched".to_owned() })
+        })
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Moment> {
@@ -179,7 +181,9 @@ impl StoreSync {
             SyncInput::SendMark(to) => self.sender.begin(to, context),
             SyncInput::Note(from, bytes) => match SyncNote::decode(&bytes) {
                 Ok(note) => self.handle_note(from, note, context),
-                Err(error) => tracing::warn!("JetStream stream '{}' ignores a note of server {from}: {error}", context.label()),
+                Err(error) => {
+                    tracing::warn!("JetStream stream '{}' ignores a note of server {from}: {error}", context.label())
+                }
             },
             SyncInput::Interrupted(server) => {
                 self.sender.handle_interruption(server);
@@ -196,14 +200,20 @@ impl StoreSync {
 
     fn handle_note(&mut self, from: ServerId, note: SyncNote<'_>, context: &mut Context<'_>) {
         match (note, &mut self.receiver) {
-            (SyncNote::Transfer(id, Step::Offer { peer, bytes }), receiver) if peer == context.group.identity().peer => {
+            (SyncNote::Transfer(id, Step::Offer { peer, bytes }), receiver)
+                if peer == context.group.identity().peer =>
+            {
                 self.count += 1;
                 let new = || Box::new(Receiver::new(Staging::new(context.home.name(), context.home.location())));
                 receiver.get_or_insert_with(new).handle_offer((from, id), (self.count, bytes), context);
             }
-            (SyncNote::Transfer(id, Step::Data(chunk)), Some(receiver)) => receiver.handle_data((from, id), chunk, context),
+            (SyncNote::Transfer(id, Step::Data(chunk)), Some(receiver)) => {
+                receiver.handle_data((from, id), chunk, context)
+            }
             (SyncNote::Transfer(id, Step::Cancel), Some(receiver)) => receiver.handle_cancel((from, id), context),
-            (SyncNote::Transfer(id, Step::Offer { .. } | Step::Data(_)), _) => context.send_step(from, id, Step::Refuse),
+            (SyncNote::Transfer(id, Step::Offer { .. } | Step::Data(_)), _) => {
+                context.send_step(from, id, Step::Refuse)
+            }
             (SyncNote::Transfer(_, Step::Cancel), None) => {}
             (SyncNote::Transfer(id, step), _) => self.sender.handle_step((from, id), step, context),
             (SyncNote::Digest(group, digest), _) => self.comparison.handle_digest(from, (group, digest), context),
@@ -230,14 +240,17 @@ impl StoreSync {
                 return;
             }
             if self.repair.is_none() {
-                tracing::warn!("JetStream stream '{}' has damaged blocks, and repairs them from its other replicas", context.label());
+                tracing::warn!(
+                    "JetStream stream '{}' has damaged blocks, and repairs them from its other replicas",
+                    context.label()
+                );
             }
             self.repair.get_or_insert_default().review(&mut self.count, context);
         }
         if let Some(repair) = self.repair.take_if(|_| !is_damaged(context)) {
             tracing::info!("JetStream stream '{}' has no damaged blocks any more", context.label());
             context.outputs.push(SyncOutput::MarkDue);
-context.outputs.extend(repair.has_lacked_messages().then_some(SyncOutput::Repaired));
+            context.outputs.extend(repair.has_lacked_messages().then_some(SyncOutput::Repaired));
         }
     }
 }

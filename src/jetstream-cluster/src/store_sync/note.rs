@@ -167,7 +167,10 @@ impl<'a> SyncNote<'a> {
             3 => Self::Transfer(first, Step::Refuse),
             4 => Self::Transfer(first, Step::Cancel),
             5 => Self::Transfer(first, Step::Fetched),
-            6 => Self::Transfer(first, Step::Want { block: number(fields)?, len: number(fields)?, hash: number(fields)? }),
+            6 => Self::Transfer(
+                first,
+                Step::Want { block: number(fields)?, len: number(fields)?, hash: number(fields)? },
+            ),
             7 => {
                 let (part, kept, len, offset) = (number(fields)?, number(fields)?, number(fields)?, number(fields)?);
                 Self::Transfer(first, Step::Data(Chunk { part, kept, len, offset, bytes: fields.counted("data")? }))

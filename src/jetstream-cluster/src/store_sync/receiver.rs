@@ -118,7 +118,9 @@ impl Receiver {
                 && (chunk.offset + chunk.bytes.len() as u64..=len_max).contains(&chunk.len)
                 && chunk.kept <= base.bytes.len() as u64
         };
-        let Some((base, mut rest)) = incoming.awaited.remove(&chunk.part).filter(fits) else { return self.end(context) };
+        let Some((base, mut rest)) = incoming.awaited.remove(&chunk.part).filter(fits) else {
+            return self.end(context);
+        };
         rest.extend_from_slice(chunk.bytes);
         incoming.deadline = context.turn.now + SILENCE_MAX;
         incoming.received_bytes += chunk.bytes.len() as u64;
@@ -172,7 +174,11 @@ impl Receiver {
     pub(super) fn review(&mut self, context: &mut Context<'_>) -> bool {
         let now = context.turn.now;
         let peer = context.group.identity().peer;
-        if self.incoming.as_ref().is_some_and(|it| now >= it.deadline || it.peer != peer || !context.is_live(it.origin.0)) {
+        if self
+            .incoming
+            .as_ref()
+            .is_some_and(|it| now >= it.deadline || it.peer != peer || !context.is_live(it.origin.0))
+        {
             self.end(context);
         }
         let Some(incoming) = &mut self.incoming else {

@@ -101,7 +101,8 @@ impl Repair {
             self.finish(&round, context);
         }
         let Some(applied) = context.applied.as_deref().filter(|_| self.round.is_none()) else { return };
-        let (needs_mark, has_damaged_blocks) = (applied.store().is_mending_after_mark(), applied.store().has_damaged_blocks());
+        let (needs_mark, has_damaged_blocks) =
+            (applied.store().is_mending_after_mark(), applied.store().has_damaged_blocks());
         if now < self.paused_until && (needs_mark || !self.awaits_mark) {
             return;
         }
@@ -157,7 +158,8 @@ impl Round {
             self.hopeless = SequenceSet::new();
         }
         if let Some(server) = self.servers.last() {
-            let ask = SyncNote::Ask { group: context.group.identity().group, round: self.number, seqs: self.asked.clone() };
+            let ask =
+                SyncNote::Ask { group: context.group.identity().group, round: self.number, seqs: self.asked.clone() };
             context.send(*server, Lane::Bulk, &ask);
             self.deadline = context.turn.now + RESPONSE_WAIT;
         }
@@ -167,7 +169,9 @@ impl Round {
 /// Rewrites damaged blocks, with these messages. Returns whether it has succeeded.
 fn mend(messages: &[StoredMessage], context: &mut Context<'_>) -> bool {
     let mended = context.applied.as_mut().map_or(Ok(()), |applied| applied.store_mut().mend_blocks(messages));
-    mended.inspect_err(|error| tracing::warn!("JetStream stream '{}' cannot be repaired: {error}", context.label())).is_ok()
+    mended
+        .inspect_err(|error| tracing::warn!("JetStream stream '{}' cannot be repaired: {error}", context.label()))
+        .is_ok()
 }
 
 fn is_missing(applied: &Applied, seq: u64) -> bool {

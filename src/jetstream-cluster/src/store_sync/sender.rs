@@ -185,7 +185,9 @@ impl Outgoing {
                 (self.phase, self.deadline) = (Phase::Offered, now + OFFER_WAIT);
             }
             Phase::Queued => self.deadline = now + QUEUE_LOOK,
-            Phase::Offered | Phase::Accepted | Phase::Sending(_) if now >= self.deadline => self.phase = Phase::Ended(None),
+            Phase::Offered | Phase::Accepted | Phase::Sending(_) if now >= self.deadline => {
+                self.phase = Phase::Ended(None)
+            }
             Phase::Offered => {}
             Phase::Accepted => self.hold(context),
             Phase::Sending(sending) => {
@@ -201,7 +203,9 @@ impl Outgoing {
 
     /// Takes the present state as the one to be sent, unless a round is incomplete or the store is being repaired.
     fn hold(&mut self, context: &mut Context<'_>) {
-        let Some(applied) = context.applied.as_deref_mut().filter(|it| !it.store().has_damaged_blocks()) else { return };
+        let Some(applied) = context.applied.as_deref_mut().filter(|it| !it.store().has_damaged_blocks()) else {
+            return;
+        };
         let Some(mark) = context.group.mark().filter(|mark| applied.settles_at(mark)) else { return };
         let applied_bytes = applied.applied_bytes();
         match applied.hold_mark(&Group::of(&mark)) {
@@ -209,7 +213,8 @@ impl Outgoing {
                 let (held, parts) = (Arc::new(held), VecDeque::new());
                 self.progress.total_bytes = held.mark().index.bytes;
                 context.work(self.id, Job::EncodeMark(Arc::clone(&held)));
-                let sending = Sending { mark, held, applied_bytes, reading: 1, parts, sent_bytes: 0, credited_bytes: 0 };
+                let sending =
+                    Sending { mark, held, applied_bytes, reading: 1, parts, sent_bytes: 0, credited_bytes: 0 };
                 self.phase = Phase::Sending(Box::new(sending));
             }
             Err(fault) => {
@@ -224,7 +229,8 @@ impl Sending {
     /// Sends chunks for as long as the credit lasts.
     fn send(&mut self, (to, id): (ServerId, u64), context: &mut Context<'_>) {
         while let Some(part) = self.parts.front_mut() {
-            let credit = context.settings.credit_bytes().saturating_sub(self.sent_bytes.saturating_sub(self.credited_bytes));
+            let credit =
+                context.settings.credit_bytes().saturating_sub(self.sent_bytes.saturating_sub(self.credited_bytes));
             let len_max = context.settings.chunk_len.max(1).min(usize::try_from(credit).unwrap_or(usize::MAX));
             if len_max == 0 {
                 return;

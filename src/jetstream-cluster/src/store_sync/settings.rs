@@ -86,7 +86,8 @@ impl Slot {
     pub(super) fn try_run(&mut self, settings: &SyncSettings) -> bool {
         let mut queue = self.queue.lock();
         let [large, small] = queue.running;
-        let is_next = || queue.waiting.iter().take(settings.transfers_max.saturating_sub(large)).any(|key| *key == self.key);
+        let is_next =
+            || queue.waiting.iter().take(settings.transfers_max.saturating_sub(large)).any(|key| *key == self.key);
         if !self.is_running && if self.is_small { small < SMALL_TRANSFERS_MAX } else { is_next() } {
             queue.waiting.remove(&self.key);
             queue.running[usize::from(self.is_small)] += 1;
@@ -111,7 +112,8 @@ mod tests {
     #[test]
     fn the_smallest_transfers_run_first_and_tiny_ones_never_wait_for_them() {
         let settings = SyncSettings { chunk_len: 10, transfers_max: 2, ..SyncSettings::default() };
-        let mut slots = Vec::from([50, 20, 40, 30, 5].map(|bytes| Slot::new(&settings.slots.outgoing, bytes, &settings)));
+        let mut slots =
+            Vec::from([50, 20, 40, 30, 5].map(|bytes| Slot::new(&settings.slots.outgoing, bytes, &settings)));
         let running = |slots: &mut Vec<Slot>| -> Vec<u64> {
             slots.iter_mut().filter_map(|slot| slot.try_run(&settings).then_some(slot.key.0)).collect()
         };

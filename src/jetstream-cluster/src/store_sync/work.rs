@@ -36,10 +36,29 @@ pub(crate) enum SyncDone {
 pub(super) enum Job {
     EncodeMark(Arc<HeldMark>),
     /// Reads a block, of which the receiver has a length and a hash.
-    ReadBlock { held: Arc<HeldMark>, block: u64, copy: Option<Vec<u8>>, had: (u64, u64) },
-    Begin { home: Box<ReplicaHome>, access: StagingAccess, mark: Vec<u8> },
-    FindBase { fetching: Arc<Fetching>, block: u64, copy: Option<Vec<u8>> },
-    PutBlock { fetching: Arc<Fetching>, block: u64, base: Base, kept: u64, rest: Vec<u8> },
+    ReadBlock {
+        held: Arc<HeldMark>,
+        block: u64,
+        copy: Option<Vec<u8>>,
+        had: (u64, u64),
+    },
+    Begin {
+        home: Box<ReplicaHome>,
+        access: StagingAccess,
+        mark: Vec<u8>,
+    },
+    FindBase {
+        fetching: Arc<Fetching>,
+        block: u64,
+        copy: Option<Vec<u8>>,
+    },
+    PutBlock {
+        fetching: Arc<Fetching>,
+        block: u64,
+        base: Base,
+        kept: u64,
+        rest: Vec<u8>,
+    },
     Finish(Arc<Fetching>),
     Discard(StagingAccess),
 }
@@ -62,9 +81,11 @@ impl SyncWork {
         let Self(id, job) = self;
         let stored = |result: Result<Progressed, LocalFault>| SyncDone::Stored(id, result.map(Stored));
         match job {
-            Job::EncodeMark(held) => {
-                SyncDone::Read(id, super::note::MARK_PART, held.encode().map(|bytes| (0, bytes.into())).map_err(Into::into))
-            }
+            Job::EncodeMark(held) => SyncDone::Read(
+                id,
+                super::note::MARK_PART,
+                held.encode().map(|bytes| (0, bytes.into())).map_err(Into::into),
+            ),
             Job::ReadBlock { held, block, copy, had } => {
                 let bytes = held.read_block(block, copy).map_err(Into::into);
                 SyncDone::Read(id, block, bytes.map(|bytes| difference(bytes.into(), had)))

@@ -271,7 +271,7 @@ impl RaftLog for EngineLog {
                             batch.add_command(region, Command::Compact { index: write.state.start.index + 1 });
                         }
                         let entries = write.entries.iter().map(|entry| seal::to_stored(entry, self.seal.as_deref()));
-let entries = entries.collect::<raft_engine::Result<Vec<_>>>()?;
+                        let entries = entries.collect::<raft_engine::Result<Vec<_>>>()?;
                         batch.add_entries::<Entries>(region, &entries)?;
                         batch.put(region, STATE_KEY.to_vec(), write.state.encode())?;
                     }

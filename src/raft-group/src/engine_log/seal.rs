@@ -22,7 +22,9 @@ pub trait Seal: fmt::Debug + Send + Sync {
 pub(super) fn to_stored(entry: &Entry, seal: Option<&dyn Seal>) -> raft_engine::Result<eraftpb::Entry> {
     let mut stored = entry.to_raft();
     if let (Payload::Data(data), Some(seal)) = (&entry.payload, seal) {
-        let sealed = seal.seal(data).ok_or_else(|| raft_engine::Error::InvalidArgument("an entry cannot be encrypted".into()))?;
+        let sealed = seal
+            .seal(data)
+            .ok_or_else(|| raft_engine::Error::InvalidArgument("an entry cannot be encrypted".into()))?;
         (stored.data, stored.context) = (sealed.into(), Bytes::from_static(SEALED));
     }
     Ok(stored)

@@ -8,9 +8,10 @@ use std::sync::{Arc, Weak};
 use clock::Rng;
 use jetstream::{Stream, Turn};
 use jetstream_api::{ApiError, ConsumerConfig, StorageType};
-use jetstream_cluster::{Applied, LocalFault, Replica, ReplicaParts, ReplicaSettings, ReplicaStatus, StreamSpec, Upkeep};
+use jetstream_cluster::{Applied, LocalFault, Replica, ReplicaParts, ReplicaSettings, ReplicaStatus, StreamSpec, SyncSettings, Upkeep};
 use raft_group::{Refusal, ServerId, StreamId};
 use server_core::Batch;
+use store::ScrubStep;
 
 use super::replica_rounds::{Hosted, not_leading};
 use super::upkeep::{UPKEEP_PAUSE, UPKEEP_SPAN_MAX};
@@ -85,6 +86,11 @@ impl StreamOwner {
     /// Lets `act` read the applied state of a leader or follower; `None` for a solo stream, and while the files are closed.
     pub(crate) fn with_applied<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Applied) -> T) -> Option<T> {
         self.look_at_replica(batch, |hosted, _| hosted.replica.applied_mut().map(act))
+    }
+
+    /// Verifies blocks of a replica, which then repairs what is damaged; `None` while its files are closed.
+    pub(crate) fn scrub_replica(&self, bytes_max: u64, batch: &mut Batch) -> Option<store::Result<ScrubStep>> {
+        self.with_replica(batch, |hosted, _| Some(hosted.replica.applied_mut()?.store_mut().scrub(bytes_max)))?
     }
 
     /// Drops `waiting` when the stream includes all that was acknowledged before this call, or when it no longer serves.
@@ -203,6 +209,7 @@ pub(super) fn replication(context: &JetStreamContext, stream: StreamId) -> (Arc<
             domain: server.domain.clone(),
             block_len: None,
             mark_bytes: None,
+            sync: SyncSettings { bytes_in_transit_max: server.catchup_bytes_max, ..SyncSettings::default() },
         })
     });
     (Arc::clone(node), Arc::clone(settings))
