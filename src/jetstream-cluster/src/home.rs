@@ -108,9 +108,11 @@ impl ReplicaHome {
     /// # Errors
     /// The disk fails, or the keys do not fit.
     pub fn salvage(&self, config: StreamConfig, turn: &mut Turn<'_>) -> Result<Applied, LocalFault> {
-        let Some(location) = self.location() else { return self.create(config) };
+        if self.storage == StorageType::Memory {
+            return self.create(config);
+        }
         self.write_meta(&config)?;
-        let stream = self.open_solo(location, config, None, turn)?;
+        let stream = self.open_solo(config, None, turn)?;
         self.adopt(stream, turn).map(|(applied, _)| applied)
     }
 
@@ -168,7 +170,7 @@ impl ReplicaHome {
                 stream.set_message_ids(&ids);
                 stream
             }
-            Some(location) => {
+            Some(_) => {
                 // A single server finishes no erasures, and would recover blocks that were only waiting for a mark.
                 for _ in 0..RELEASE_MARKS_MAX {
                     applied.mark_now(group)?;
@@ -187,7 +189,7 @@ impl ReplicaHome {
                 self.write_meta(&config)?;
                 applied.stop(group)?;
                 self.directory.remove_mark(&self.account, self.name())?;
-                self.open_solo(location, config, domain, turn)?
+                self.open_solo(config, domain, turn)?
             }
         };
         for parts in unfiled {
@@ -274,13 +276,16 @@ impl ReplicaHome {
     }
 
     /// Opens the files as those of a stream with one replica. A consumer that cannot be read is logged and left out.
-    fn open_solo(
+    ///
+    /// # Errors
+    /// The disk fails, or the keys do not fit.
+    pub fn open_solo(
         &self,
-        location: StoreLocation,
         config: StreamConfig,
         domain: Option<String>,
         turn: &mut Turn<'_>,
     ) -> Result<Stream, LocalFault> {
+        let location = self.directory.stream_location(&self.account, self.name());
         let local = configured(&self.local, &config);
         let durability = local.durability;
         // The stream expires messages itself, with their delete markers.

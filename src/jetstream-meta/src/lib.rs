@@ -30,6 +30,7 @@ mod planner;
 mod record;
 mod request;
 mod settings;
+mod stored_stream;
 mod table;
 
 pub use admission::{AccountPolicy, Totals};
@@ -40,4 +41,5 @@ pub use output::{MetaOutput, MetaStatus, Standing};
 pub use record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord};
 pub use request::{Done, Offer, Request, RequestId, StreamReport, StreamRequest};
 pub use settings::{MetaSettings, MetaTurn, Observations, Routes, ServerFigures, Tuning};
+pub use stored_stream::{StoredStream, Verdict};
 pub use table::{Load, Table};

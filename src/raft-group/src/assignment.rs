@@ -1,5 +1,6 @@
 //! What the meta log says about a stream.
 
+use crate::bugs::Bug;
 use crate::ids::{Boot, GroupId, ServerId, StreamId};
 use crate::membership::Membership;
 
@@ -129,6 +130,7 @@ impl Assignment {
     pub fn releases(&self, server: ServerId) -> bool {
         !self.wants(server)
             && self.placed_membership().is_some_and(|placed| {
+                Bug::DeletesBeforePlaced.is_on() ||
                 placed.version == self.version && placed.members.iter().all(|member| member.server != server)
             })
     }

@@ -1,8 +1,10 @@
-//! Known bugs that tests put back, to prove that the simulation finds them. Other builds have no switch.
+//! Known bugs that tests put back, to prove that the simulation finds them. Only tests have the switch: those of
+//! this crate, and those that ask for the feature `known-bugs`.
 
-/// A mistake that this crate, or another implementation of Raft, could make.
+/// A mistake that this crate, its callers, or another implementation of Raft could make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Bug {
+#[doc(hidden)]
+pub enum Bug {
     RespondsBeforeSync,
     VoteNotStored,
     CommitNotStored,
@@ -20,21 +22,39 @@ pub(crate) enum Bug {
     BeginsWithoutClosing,
     ShortestLogBegins,
     TailNotApplied,
+    ServesWithoutQuorum,
+    DeletesBeforePlaced,
+    OlderTableFollowed,
+    CompactsBeforeMarkIsDurable,
+    IdsNotInMark,
+    ConsumersNotInMark,
+    AcknowledgementsNotApplied,
+    ExpiresByOwnClock,
 }
 
 impl Bug {
-    #[cfg(not(test))]
-    pub(crate) const fn is_on(self) -> bool {
+    /// Whether the bug is put back, which it never is in this build.
+    #[cfg(not(any(test, feature = "known-bugs")))]
+    #[must_use]
+    pub const fn is_on(self) -> bool {
         false
     }
 
-    #[cfg(test)]
-    pub(crate) fn is_on(self) -> bool {
+    /// Whether the bug is put back in this thread.
+    #[cfg(any(test, feature = "known-bugs"))]
+    #[must_use]
+    pub fn is_on(self) -> bool {
         SWITCH.get() == Some(self)
+    }
+
+    /// Puts a bug back in this thread, or none.
+    #[cfg(any(test, feature = "known-bugs"))]
+    pub fn put_back(bug: Option<Self>) {
+        SWITCH.set(bug);
     }
 }
 
-#[cfg(test)]
+#[cfg(any(test, feature = "known-bugs"))]
 thread_local! {
-    pub(crate) static SWITCH: std::cell::Cell<Option<Bug>> = const { std::cell::Cell::new(None) };
+    static SWITCH: std::cell::Cell<Option<Bug>> = const { std::cell::Cell::new(None) };
 }

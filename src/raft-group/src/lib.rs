@@ -46,6 +46,7 @@ mod wire;
 
 pub use arbiter::{Arbiter, ArbiterOutput};
 pub use assignment::{Assignment, Founder, Placed};
+pub use bugs::Bug;
 pub use condition::{Condition, DiskSpace, Trouble};
 pub use engine_log::{EngineLog, EngineSettings, Seal};
 pub use error::{Error, Refusal, Result, WireError};

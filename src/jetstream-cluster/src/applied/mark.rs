@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream_api::{StreamConfig, json};
-use raft_group::{GroupId, LogPoint, Membership};
+use raft_group::{Bug, GroupId, LogPoint, Membership};
 use store::format::FormatError;
 use store::format::consumer::ConsumerState;
 use store::format::cursor::{Cursor, put_counted, put_uvarint};
@@ -168,7 +168,7 @@ impl Applied {
         (applied.config_version, applied.digests.hash, applied.purged_index) =
             (rest.config_version, rest.hash, entry.index);
         (applied.marks.erasures, applied.marks.marked_erasures) = (rest.erasures, rest.erasures);
-        rest.consumers.into_iter().for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
+        rest.consumers.into_iter().filter(|_| !Bug::ConsumersNotInMark.is_on()).for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
         Ok(applied)
     }
 
@@ -215,7 +215,7 @@ impl Applied {
             out.push(consumer.is_set.into());
             consumer.state().encode_exact(out);
         }
-        self.ids.encode(out);
+        if Bug::IdsNotInMark.is_on() { MessageIds::default().encode(out) } else { self.ids.encode(out) }
         bytes
     }
 }

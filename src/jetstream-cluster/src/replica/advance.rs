@@ -182,6 +182,9 @@ impl Replica {
             None => _ = self.contents.open(&self.home, &self.spec.config, turn)?.apply(id, bytes)?,
         }
         let applied = self.contents.open(&self.home, &self.spec.config, turn)?;
+        if raft_group::Bug::ExpiresByOwnClock.is_on() {
+            applied.store_mut().expire(turn.now.wall)?;
+        }
         // The files were created with the configuration of the first round, unless that round is replayed.
         let is_known = version.is_none() && *applied.config() == *self.spec.config;
         if applied.config_version() != version

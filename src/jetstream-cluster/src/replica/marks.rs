@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::StorageType;
-use raft_group::{Mark, Participant, Retention};
+use raft_group::{Bug, Mark, Participant, Retention};
 use store::MarkOutcome;
 
 use super::output::{Job, Work};
@@ -104,6 +104,9 @@ impl Marks {
         }
         match applied.start_mark(&Group::of(&mark), now) {
             Ok(Some(request)) => {
+                if Bug::CompactsBeforeMarkIsDurable.is_on() {
+                    participant.handle_mark_durable(&mark, retention);
+                }
                 (self.making, self.started) = (Some((mark, retention)), self.started + 1);
                 Ok(Some(Work(Job::Mark(self.started, Box::new(request)))))
             }

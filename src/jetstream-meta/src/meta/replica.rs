@@ -96,6 +96,7 @@ impl Replica {
         let Some(group) = self.group().filter(|_| self.is_member()) else { return false };
         if self.floor != LogPoint::default()
             && group.identity().boot != self.own.boot
+            && !raft_group::Bug::OlderTableFollowed.is_on()
             && group.mark().is_none_or(|mark| mark.point < self.floor)
         {
             return false;

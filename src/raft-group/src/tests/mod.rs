@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::panic::catch_unwind;
 
 use self::scenario::{Outcome, run};
-use crate::bugs::{Bug, SWITCH};
+use crate::bugs::Bug;
 
 const SEEDS: u64 = 200;
 
@@ -84,12 +84,12 @@ fn every_known_bug_is_found() {
     ];
     let mut missed = Vec::new();
     for (bug, symptom) in bugs {
-        SWITCH.set(Some(bug));
+        Bug::put_back(Some(bug));
         match (0..SEEDS).find(|seed| attempt(*seed, false).is_err_and(|violation| violation.contains(symptom))) {
             Some(seed) => eprintln!("{bug:?} is found by seed {seed}"),
             None => missed.push(bug),
         }
     }
-    SWITCH.set(None);
+    Bug::put_back(None);
     assert!(missed.is_empty(), "not found: {missed:?}");
 }

@@ -7,7 +7,7 @@ use jetstream_api::{ApiError, ErrorCode, PubAckResponse};
 use jetstream_cluster::Replica;
 use server_core::Batch;
 
-use super::{Ended, ReplicaEvent, ROUNDS_MAX, Running, StreamOwner};
+use super::{Ended, ROUNDS_MAX, ReplicaEvent, Running, StreamOwner};
 use crate::inbox::Inbox;
 use threads::fault;
 

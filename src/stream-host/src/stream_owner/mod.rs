@@ -302,7 +302,11 @@ impl StreamOwner {
         })
     }
 
-    fn look_at_running<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Running, &mut Batch) -> Option<T>) -> Option<T> {
+    fn look_at_running<T>(
+        &self,
+        batch: &mut Batch,
+        act: impl FnOnce(&mut Running, &mut Batch) -> Option<T>,
+    ) -> Option<T> {
         let mut running = self.running.lock();
         let seen = match fault::catch(|| act(&mut running, batch)) {
             Ok(seen) => seen,

@@ -117,7 +117,13 @@ impl StreamOwner {
     }
 
     /// As [`StreamOwner::run_rounds`], for a replica.
-    pub(super) fn run_replica(&self, running: &mut Running, rounds: usize, mut is_due: bool, batch: &mut Batch) -> Round {
+    pub(super) fn run_replica(
+        &self,
+        running: &mut Running,
+        rounds: usize,
+        mut is_due: bool,
+        batch: &mut Batch,
+    ) -> Round {
         for _ in 0..rounds {
             match &running.replica {
                 None => return Round::More,
@@ -164,7 +170,9 @@ impl StreamOwner {
         for (place, input) in taken.iter().enumerate() {
             if let Some(awaited) = traced.next_if(|awaited| awaited.place == place) {
                 let result = match hosted.leader(batch) {
-                    Some(leader) => leader.stream().handle_traced(&input, awaited.is_only, &mut self.turn(batch, outputs)),
+                    Some(leader) => {
+                        leader.stream().handle_traced(&input, awaited.is_only, &mut self.turn(batch, outputs))
+                    }
                     None => TraceResult { refusal: not_leading().to_string(), ..TraceResult::default() },
                 };
                 told.push((awaited.verdict, result));

@@ -8,7 +8,9 @@ use std::sync::{Arc, Weak};
 use clock::Rng;
 use jetstream::{Stream, Turn};
 use jetstream_api::{ApiError, ConsumerConfig, StorageType};
-use jetstream_cluster::{Applied, LocalFault, Replica, ReplicaParts, ReplicaSettings, ReplicaStatus, StreamSpec, SyncSettings, Upkeep};
+use jetstream_cluster::{
+    Applied, LocalFault, Replica, ReplicaParts, ReplicaSettings, ReplicaStatus, StreamSpec, SyncSettings, Upkeep,
+};
 use raft_group::{Refusal, ServerId, StreamId};
 use server_core::Batch;
 use store::ScrubStep;
@@ -104,7 +106,11 @@ impl StreamOwner {
     ///
     /// # Errors
     /// As [`Replica::step_down`]. A solo stream has no successor.
-    pub(crate) fn step_down(&self, batch: &mut Batch, qualifies: impl Fn(ServerId) -> bool) -> Result<ServerId, Refusal> {
+    pub(crate) fn step_down(
+        &self,
+        batch: &mut Batch,
+        qualifies: impl Fn(ServerId) -> bool,
+    ) -> Result<ServerId, Refusal> {
         let begun = self.with_replica(batch, |hosted, batch| {
             let now = hosted.now(batch);
             hosted.replica.step_down(&hosted.node.liveness(), now, qualifies)
@@ -121,7 +127,11 @@ impl StreamOwner {
     }
 
     /// Lets `end` stop or delete the replica, performs its last effects, and drops it.
-    pub(super) fn end_replica<T>(&self, batch: &mut Batch, end: impl FnOnce(&mut Replica, &mut Turn<'_>) -> T) -> Option<T> {
+    pub(super) fn end_replica<T>(
+        &self,
+        batch: &mut Batch,
+        end: impl FnOnce(&mut Replica, &mut Turn<'_>) -> T,
+    ) -> Option<T> {
         let ended = self.with_running(batch, |running, owner, batch| {
             let Running { replica: Some(hosted), outputs, .. } = running else { return None };
             hosted.awaits_lead_until = None;
@@ -188,11 +198,20 @@ impl StreamOwner {
     }
 
     /// Runs `act` on the replica, then all that may be due; `None` if there is no replica.
-    pub(super) fn with_replica<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Hosted, &mut Batch) -> T) -> Option<T> {
-        self.with_running(batch, |running, _, batch| running.replica.as_mut().map(|hosted| act(hosted, batch))).flatten()
+    pub(super) fn with_replica<T>(
+        &self,
+        batch: &mut Batch,
+        act: impl FnOnce(&mut Hosted, &mut Batch) -> T,
+    ) -> Option<T> {
+        self.with_running(batch, |running, _, batch| running.replica.as_mut().map(|hosted| act(hosted, batch)))
+            .flatten()
     }
 
-    fn look_at_replica<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Hosted, &mut Batch) -> Option<T>) -> Option<T> {
+    fn look_at_replica<T>(
+        &self,
+        batch: &mut Batch,
+        act: impl FnOnce(&mut Hosted, &mut Batch) -> Option<T>,
+    ) -> Option<T> {
         self.look_at_running(batch, |running, batch| act(running.replica.as_mut()?, batch))
     }
 }

@@ -1,0 +1,224 @@
+//! [`History`]: what the clients of one stream have asked and been told, and the invariants that follow from it.
+//!
+//! Responses carry sequences, so the order of all writes is known and linearizability needs no search. The *floor* is the
+//! highest sequence in any response so far. An operation takes effect after the floor that held when it was invoked.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jetstream_api::{RetentionPolicy, StreamConfig};
+use raft_group::{GroupId, Term};
+
+use crate::world::MS;
+
+/// A leadership. Later ones are greater.
+pub(crate) type Epoch = (GroupId, Term);
+
+/// How long a leader that is cut off may still deliver: a second of its clock, and the time that a pulse takes.
+const STALE_DELIVERY_MAX: u64 = 1200 * MS;
+
+/// What a publish requires of the stream.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Condition {
+    None,
+    LastSeq(u64),
+    LastSeqOfKey(u64),
+    /// It is stored together with the publish before it, or not at all.
+    FollowsInBatch,
+}
+
+/// One message, however often it is sent. Its number is its place in [`History::publishes`], its ID and its payload.
+#[derive(Debug)]
+pub(crate) struct Publish {
+    pub(crate) key: u64,
+    pub(crate) condition: Condition,
+    /// The floor at the first attempt.
+    floor: u64,
+    /// Attempts that were not rejected.
+    pub(crate) attempts: u64,
+    seq: Option<u64>,
+}
+
+/// The result of a read of a key's last message.
+#[derive(Debug)]
+struct Read {
+    key: u64,
+    floor: u64,
+    /// 0 if there was none.
+    found: u64,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct History {
+    pub(crate) publishes: Vec<Publish>,
+    /// The number at each sequence that a client has seen or a replica has applied.
+    numbers: BTreeMap<u64, usize>,
+    /// The same sequences by key.
+    keys: BTreeSet<(u64, u64)>,
+    /// The sequences in responses, with the leader that has responded first.
+    pub(crate) acknowledged: BTreeMap<u64, Epoch>,
+    /// Each rise of the floor, by time.
+    floors: BTreeMap<u64, u64>,
+    /// Messages that a client has asked to remove.
+    pub(crate) doomed: BTreeSet<u64>,
+    /// Messages whose removal was confirmed.
+    pub(crate) removed: BTreeMap<u64, Epoch>,
+    /// Who has confirmed that the consumer exists.
+    pub(crate) consumer: Option<Epoch>,
+    /// The reply subject of the last delivery of each message that the client has not acknowledged since.
+    pub(crate) delivered: BTreeMap<u64, String>,
+    /// Messages for which the client has sent an acknowledgement.
+    pub(crate) processed: BTreeSet<u64>,
+    /// Who has confirmed an acknowledgement, and when.
+    confirmed: BTreeMap<u64, (Epoch, u64)>,
+    /// The lowest limits that the stream has had: of all messages, and of those of a key.
+    limits: [Option<u64>; 2],
+    is_work_queue: bool,
+    has_max_age: bool,
+    reads: Vec<Read>,
+    last_seq: u64,
+    /// When a publish was last acknowledged as new.
+    pub(crate) last_write: u64,
+}
+
+impl History {
+    pub(crate) fn note_config(&mut self, config: &StreamConfig) {
+        for (limit, value) in self.limits.iter_mut().zip([config.max_msgs, config.max_msgs_per_subject]) {
+            *limit = u64::try_from(value).ok().filter(|value| *value > 0).into_iter().chain(*limit).min();
+        }
+        self.is_work_queue = config.retention != RetentionPolicy::Limits;
+        self.has_max_age |= !config.max_age.to_duration().is_zero();
+    }
+
+    pub(crate) fn floor(&self) -> u64 {
+        self.floor_at(u64::MAX)
+    }
+
+    pub(crate) fn floor_at(&self, time: u64) -> u64 {
+        self.floors.range(..=time).next_back().map_or(0, |(_, floor)| *floor)
+    }
+
+    /// Returns the highest sequence that any replica has applied.
+    pub(crate) fn last_seq(&self) -> u64 {
+        self.last_seq
+    }
+
+    pub(crate) fn note_last_seq(&mut self, seq: u64) {
+        self.last_seq = seq.max(self.last_seq);
+    }
+
+    pub(crate) fn last_seq_of(&self, key: u64) -> u64 {
+        self.seqs_of(key, 0).next_back().unwrap_or(0)
+    }
+
+    /// Returns the sequences of a key after `seq`.
+    fn seqs_of(&self, key: u64, seq: u64) -> impl DoubleEndedIterator<Item = u64> {
+        self.keys.range((key, seq + 1)..(key + 1, 0)).map(|(_, seq)| *seq)
+    }
+
+    pub(crate) fn add_publish(&mut self, key: u64, condition: Condition) -> usize {
+        self.publishes.push(Publish { key, condition, floor: self.floor(), attempts: 0, seq: None });
+        self.publishes.len() - 1
+    }
+
+    pub(crate) fn is_acknowledged(&self, number: usize) -> bool {
+        self.publishes[number].seq.is_some_and(|seq| self.acknowledged.contains_key(&seq))
+    }
+
+    /// Notes that a message has a sequence, according to a replica or a response.
+    pub(crate) fn note_stored(&mut self, seq: u64, number: usize) {
+        let known = *self.numbers.entry(seq).or_insert(number);
+        assert!(known == number, "a sequence is assigned twice: {seq} to message {known} and to {number}");
+        let publish = self.publishes.get_mut(number).expect("only what was published is stored");
+        let first = *publish.seq.get_or_insert(seq);
+        assert!(first == seq, "a message ID is stored twice: {number} at {first} and at {seq}");
+        assert!(seq > publish.floor, "not linearizable: {seq} is assigned after {} was acknowledged", publish.floor);
+        self.keys.insert((publish.key, seq));
+        self.note_last_seq(seq);
+    }
+
+    /// Notes a response of a leader that names a message.
+    pub(crate) fn acknowledge(&mut self, seq: u64, number: usize, epoch: Epoch, now: u64) {
+        self.note_stored(seq, number);
+        self.acknowledged.entry(seq).or_insert(epoch);
+        if seq > self.floor() {
+            self.floors.insert(now, seq);
+        }
+    }
+
+    /// Whether a request or a limit can have removed a message by now.
+    pub(crate) fn may_be_gone(&self, seq: u64) -> bool {
+        let key = self.publishes[self.numbers[&seq]].key;
+        self.has_max_age
+            || self.doomed.contains(&seq)
+            || (self.is_work_queue && self.processed.contains(&seq))
+            || self.limits[0].is_some_and(|limit| self.last_seq() - seq >= limit)
+            || self.limits[1].is_some_and(|limit| self.seqs_of(key, seq).nth(limit as usize - 1).is_some())
+    }
+
+    /// Whether the last message of a key can be removed, so that a read or a condition finds an earlier one.
+    pub(crate) fn may_lose_last(&self, key: u64) -> bool {
+        self.is_work_queue
+            || self.has_max_age
+            || self.limits[0].is_some()
+            || self.doomed.contains(&self.last_seq_of(key))
+    }
+
+    /// Checks a read of a key's last message, which was invoked at `floor`.
+    pub(crate) fn note_read(&mut self, key: u64, floor: u64, found: u64) {
+        self.reads.push(Read { key, floor, found });
+        self.check_read(&Read { key, floor, found });
+    }
+
+    fn check_read(&self, &Read { key, floor, found }: &Read) {
+        // A limit for each key never removes the last message.
+        let is_kept = self.doomed.is_empty() && !self.may_lose_last(key);
+        let is_required = |seq: &u64| is_kept || !self.may_be_gone(*seq);
+        let missed = self.seqs_of(key, found).take_while(|seq| *seq <= floor).find(is_required);
+        assert!(missed.is_none(), "not linearizable: a read of key {key} finds {found}, after {missed:?} was stored");
+    }
+
+    pub(crate) fn note_delivery(&mut self, (seq, number): (u64, usize), reply: String, epoch: Epoch, now: u64) {
+        self.note_stored(seq, number);
+        if let Some((confirmer, time)) = self.confirmed.get(&seq) {
+            assert!(epoch < *confirmer, "a confirmed acknowledgement is forgotten: {seq} is delivered again");
+            assert!(now - time <= STALE_DELIVERY_MAX, "a leader that was replaced long ago delivers {seq}");
+        }
+        self.delivered.insert(seq, reply);
+    }
+
+    pub(crate) fn note_confirmed(&mut self, seq: u64, epoch: Epoch, now: u64) {
+        self.confirmed.entry(seq).or_insert((epoch, now));
+    }
+
+    /// Checks the messages of a leader, or of any replica at the end, against what leaders before `epoch` have promised.
+    pub(crate) fn check_contents(&self, epoch: Epoch, contains: impl Fn(u64) -> bool) {
+        for (seq, _) in self.acknowledged.iter().filter(|(_, by)| **by < epoch) {
+            assert!(contains(*seq) || self.may_be_gone(*seq), "an acknowledged message is lost: {seq}");
+        }
+        for (seq, _) in self.removed.iter().filter(|(_, by)| **by < epoch) {
+            assert!(!contains(*seq), "a deleted message is back: {seq}");
+        }
+    }
+
+    /// Checks what needs the complete order of the writes.
+    pub(crate) fn check_order(&self) {
+        self.reads.iter().for_each(|read| self.check_read(read));
+        for (number, publish) in self.publishes.iter().enumerate() {
+            if publish.condition == Condition::FollowsInBatch {
+                let expected = self.publishes[number - 1].seq.map(|seq| seq + 1);
+                assert!(publish.seq == expected, "an atomic batch is torn at message {number}");
+            }
+            let Some(seq) = publish.seq else { continue };
+            assert!(publish.attempts > 0, "a rejected message is stored: {number} at {seq}");
+            let holds = match publish.condition {
+                Condition::None | Condition::FollowsInBatch => true,
+                Condition::LastSeq(last) => seq == last + 1,
+                Condition::LastSeqOfKey(last) => {
+                    self.seqs_of(publish.key, last).find(|later| *later == seq || !self.doomed.contains(later))
+                        == Some(seq)
+                }
+            };
+            assert!(holds, "not linearizable: {seq} is stored although it requires {:?}", publish.condition);
+        }
+    }
+}

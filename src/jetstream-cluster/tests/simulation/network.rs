@@ -1,0 +1,172 @@
+//! Connections that keep their order, stall while they are cut, and lose what is in transit when they break.
+
+use std::collections::VecDeque;
+
+use bytes::{Bytes, BytesMut};
+use raft_group::{Item, Lane, ServerChange, ServerId, decode_frame, encode_frame};
+
+use crate::server::Input;
+use crate::world::{Event, MS, World};
+
+/// One direction between two servers, with both lanes.
+#[derive(Default)]
+pub(crate) struct Link {
+    /// Counts the connections of the pair.
+    pub(crate) connection: u64,
+    pub(crate) is_connected: bool,
+    pub(crate) is_cut: bool,
+    pub(crate) is_slow: bool,
+    pub(crate) is_congested: bool,
+    stalled: VecDeque<Bytes>,
+    /// By lane.
+    last_arrival: [u64; 2],
+}
+
+impl World {
+    pub(crate) fn send(&mut self, from: usize, to: ServerId, item: Item) {
+        self.send_on(Lane::Log, from, to, item);
+    }
+
+    pub(crate) fn send_on(&mut self, lane: Lane, from: usize, id: ServerId, item: Item) {
+        let Some(to) = self.slot_of(id) else { return };
+        let link = &self.links[from][to];
+        if from == to {
+            return self.schedule_input(to, 0, Input::Item(from, link.connection, item));
+        }
+        if !link.is_connected {
+            return;
+        }
+        if link.is_congested && matches!(&item, Item::Message(_, message) if message.is_droppable()) {
+            return self.schedule_input(from, 0, Input::Server(ServerChange::Congested(id)));
+        }
+        let mut frame = Vec::with_capacity(128);
+        encode_frame(&[item], &mut frame);
+        // Its length and checksum.
+        self.mix_bytes(&frame[..8]);
+        let delay = if self.links[from][to].is_slow { self.between(MS, 150 * MS) } else { self.between(100, 2 * MS) };
+        let link = &mut self.links[from][to];
+        let arrival = &mut link.last_arrival[usize::from(lane == Lane::Bulk)];
+        *arrival = (self.now + delay).max(*arrival);
+        let (delay, connection) = (*arrival - self.now, link.connection);
+        self.schedule(delay, Event::Arrive { from, to, connection, frame: frame.into() });
+    }
+
+    pub(crate) fn arrive(&mut self, from: usize, to: usize, connection: u64, frame: Bytes) {
+        let link = &mut self.links[from][to];
+        if link.connection != connection {
+            return;
+        }
+        if link.is_cut {
+            return link.stalled.push_back(frame);
+        }
+        let items = decode_frame(&mut BytesMut::from(frame)).expect("the frame is valid").expect("and complete");
+        items.into_iter().for_each(|item| self.input(to, Input::Item(from, connection, item)));
+    }
+
+    pub(crate) fn can_talk(&self, one: usize, other: usize) -> bool {
+        let (there, back) = (&self.links[one][other], &self.links[other][one]);
+        there.is_connected && !there.is_cut && !back.is_cut
+    }
+
+    pub(crate) fn connect(&mut self, one: usize, other: usize) {
+        let is_cut = self.links[one][other].is_cut || self.links[other][one].is_cut;
+        if one == other || is_cut || self.links[one][other].is_connected {
+            return;
+        }
+        if !self.servers[one].is_running() || !self.servers[other].is_running() {
+            return;
+        }
+        (self.links[one][other].is_connected, self.links[other][one].is_connected) = (true, true);
+        self.input(one, Input::Connected(other));
+        self.input(other, Input::Connected(one));
+    }
+
+    pub(crate) fn connect_all(&mut self, slot: usize) {
+        for other in 0..self.servers.len() {
+            let delay = self.between(MS, 30 * MS);
+            self.schedule(delay, Event::Connect(slot, other));
+        }
+    }
+
+    pub(crate) fn disconnect(&mut self, one: usize, other: usize) {
+        for (from, to) in [(one, other), (other, one)] {
+            let link = &mut self.links[from][to];
+            (link.connection, link.is_connected, link.last_arrival) = (link.connection + 1, false, [0; 2]);
+            link.stalled.clear();
+        }
+    }
+
+    pub(crate) fn heal_network(&mut self) {
+        for from in 0..self.servers.len() {
+            for to in 0..self.servers.len() {
+                if self.links[from][to].is_cut && self.one_in(3) {
+                    self.disconnect(from, to);
+                }
+                let link = &mut self.links[from][to];
+                (link.is_cut, link.is_slow, link.is_congested) = (false, false, false);
+                let connection = link.connection;
+                for frame in std::mem::take(&mut link.stalled) {
+                    self.arrive(from, to, connection, frame);
+                }
+            }
+            self.connect_all(from);
+        }
+    }
+
+    /// Disturbs the connections of a server, and returns how.
+    pub(crate) fn disturb_network(&mut self, slot: usize) -> &'static str {
+        let (kind, partner) = (self.below(9), self.any_server());
+        for other in (0..self.servers.len()).filter(|other| *other != slot) {
+            match kind {
+                0 | 8 => (self.links[slot][other].is_cut, self.links[other][slot].is_cut) = (true, true),
+                1 if partner % 2 == 0 => self.links[slot][other].is_cut = true,
+                1 => self.links[other][slot].is_cut = true,
+                2 if other != partner => {
+                    (self.links[slot][other].is_cut, self.links[other][slot].is_cut) = (true, true)
+                }
+                3 | 4 => {
+                    // The others know at once that it is gone; the server itself notices a second later.
+                    self.disconnect(slot, other);
+                    self.links[other][slot].is_cut = true;
+                    self.schedule_input(other, MS, Input::Refused(self.servers[slot].id));
+                }
+                5 => self.disconnect(slot, other),
+                6 => self.links[slot][other].is_slow = true,
+                7 => self.links[slot][other].is_congested = other % 2 == partner % 2,
+                _ => {}
+            }
+        }
+        self.connect_all(slot);
+        if kind == 8 {
+            let period = self.between(100 * MS, 1200 * MS);
+            self.schedule(period, Event::Flap { slot, period, times: 5 });
+        }
+        let names = [
+            "partition",
+            "one-way partition",
+            "bridge",
+            "firewall",
+            "firewall",
+            "broken connections",
+            "delays",
+            "congestion",
+            "flapping partition",
+        ];
+        names[kind]
+    }
+
+    /// Ends the partition of a server, or begins it again.
+    pub(crate) fn flap(&mut self, slot: usize, period: u64, times: u8) {
+        if times == 0 || !self.chaos.contains(&self.now) {
+            return;
+        }
+        if times % 2 == 1 {
+            self.heal_network();
+        } else {
+            for other in (0..self.servers.len()).filter(|other| *other != slot) {
+                (self.links[slot][other].is_cut, self.links[other][slot].is_cut) = (true, true);
+            }
+        }
+        self.schedule(period, Event::Flap { slot, period, times: times - 1 });
+    }
+}

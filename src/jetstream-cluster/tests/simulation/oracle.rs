@@ -1,0 +1,286 @@
+//! The invariants of consensus and of the replicas. They judge effects, disks and applied states.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use clock::Timestamp;
+use jetstream_api::StorageType;
+use jetstream_cluster::Applied;
+use jetstream_meta::{StoredStream, Table};
+use raft_group::{
+    Body, Evidence, Fact, GroupId, HostEffect, LogChange, LogIndex, Member, Message, PeerId, Placed, RaftMessage,
+    ServerId, StreamId, Term,
+};
+
+use crate::clients::{CONSUMER, number_of};
+use crate::history::Epoch;
+use crate::owner::Held;
+use crate::world::{World, hash};
+
+/// What must be equal on all replicas after the same entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Fingerprint {
+    /// Messages, bytes, first and last sequence.
+    store: [u64; 4],
+    time: Timestamp,
+    config_version: Option<u64>,
+    /// Last delivery, floor and number of the pending messages.
+    consumer: Option<[u64; 4]>,
+}
+
+#[derive(Default)]
+pub(crate) struct Oracle {
+    /// Since when there has been no fault, and all replicas have been current.
+    pub(crate) healthy_since: Option<u64>,
+    /// Peers whose logs or marks have lost something.
+    pub(crate) unsound: BTreeSet<(StreamId, PeerId)>,
+    /// Those that can know it.
+    pub(crate) banned: BTreeSet<(StreamId, PeerId)>,
+    /// The last group that each server has reported as closed.
+    pub(crate) closed: BTreeMap<(ServerId, StreamId), GroupId>,
+    pub(crate) memory_streams: BTreeSet<StreamId>,
+    /// The newest entry that any replica has applied.
+    pub(crate) newest: BTreeMap<StreamId, (GroupId, Term, LogIndex)>,
+    /// Name and creation time of all streams that have existed.
+    streams: BTreeMap<StreamId, (String, Timestamp)>,
+    /// Servers that a table has released from a stream.
+    released: BTreeSet<(ServerId, StreamId)>,
+    /// Logs that were to be removed. A power failure can bring one back after its mark was deleted.
+    removed: BTreeSet<(StreamId, PeerId)>,
+    /// The group in the last query that each server has received.
+    queried: BTreeMap<(ServerId, StreamId), GroupId>,
+    /// The last mark that each peer was told to install.
+    installed: BTreeMap<PeerId, LogIndex>,
+    leaders: BTreeMap<(StreamId, Epoch), usize>,
+    votes: BTreeMap<(StreamId, PeerId, Term), PeerId>,
+    applied: BTreeMap<(StreamId, GroupId, LogIndex), Fingerprint>,
+    tables: BTreeMap<u64, Arc<Table>>,
+    /// The revision that each server has followed last.
+    pub(crate) revisions: BTreeMap<ServerId, u64>,
+}
+
+impl Oracle {
+    pub(crate) fn name(&self, stream: StreamId) -> &str {
+        self.streams.get(&stream).map_or("meta", |(name, _)| name)
+    }
+
+    pub(crate) fn note_received(&mut self, server: ServerId, stream: StreamId, message: &Message) {
+        if let Message::Query { group, .. } = message {
+            self.queried.insert((server, stream), *group);
+        } else if let Message::Raft(RaftMessage { to, body: Body::Install(mark), .. }) = message {
+            self.installed.insert(*to, mark.point.index);
+        }
+    }
+}
+
+impl Fingerprint {
+    fn of(applied: &Applied) -> Self {
+        let (state, consumer) = (applied.store().state(), applied.consumers().next().map(|(_, it)| it.state()));
+        Self {
+            store: [state.msgs, state.bytes, state.first_seq, state.last_seq],
+            time: applied.time(),
+            config_version: applied.config_version(),
+            consumer: consumer.map(|it| {
+                [it.delivered.consumer_seq, it.delivered.stream_seq, it.ack_floor.stream_seq, it.pending.len() as u64]
+            }),
+        }
+    }
+}
+
+impl World {
+    pub(crate) fn check_table(&mut self, slot: usize, table: &Arc<Table>, changed: &[StreamId]) {
+        let (revision, oracle) = (table.revision(), &mut self.oracle);
+        let before = oracle.revisions.insert(self.servers[slot].id, revision);
+        assert!(before <= Some(revision), "a server follows an older table than before");
+        let first = oracle.tables.entry(revision).or_insert_with(|| table.clone());
+        assert!(
+            first.streams().eq(table.streams()) && first.servers().eq(table.servers()),
+            "tables differ at {revision}"
+        );
+        assert!(first.cluster_id() == table.cluster_id(), "two clusters have begun");
+        if self.table.as_ref().is_some_and(|newest| newest.revision() >= revision) {
+            return;
+        }
+        for gone in self.records().iter().filter(|record| table.stream(record.id).is_none()) {
+            assert!(self.operator.may_be_deleted(gone), "the stream {} disappears without a request", gone.name());
+        }
+        self.table = Some(table.clone());
+        for record in table.streams().filter(|record| changed.contains(&record.id)) {
+            self.note(format_args!(
+                "table {revision} {} {:?} solo {} {:?}",
+                record.name(),
+                record.phase,
+                record.is_solo,
+                record.assignment
+            ));
+            self.history(record.id).note_config(&record.config);
+            self.oracle.streams.insert(record.id, (record.name().to_owned(), record.created));
+            self.oracle.memory_streams.extend((record.config.storage == StorageType::Memory).then_some(record.id));
+            // Judged here without the rule that the servers use.
+            let placed = record.assignment.placed_membership();
+            let is_released = |id: &ServerId| {
+                !record.assignment.wants(*id) && placed.is_some_and(|it| it.members.iter().all(|it| it.server != *id))
+            };
+            let released = self.servers.iter().map(|server| server.id).filter(is_released);
+            self.oracle.released.extend(released.map(|server| (server, record.id)));
+        }
+    }
+
+    pub(crate) fn check_deletion(&mut self, slot: usize, stream: StreamId) {
+        let is_dropped = self.table.as_ref().is_some_and(|table| table.stream(stream).is_none());
+        let is_released = self.oracle.released.contains(&(self.servers[slot].id, stream));
+        assert!(is_dropped || is_released, "files are deleted without evidence");
+        self.count("replicas deleted");
+    }
+
+    pub(crate) fn check_deletion_of_files(&mut self, slot: usize, stored: &StoredStream) {
+        let key = stored.meta.as_ref().ok().map(|(_, created)| (stored.name.clone(), *created));
+        let stream = self.oracle.streams.iter().find(|(_, known)| Some(*known) == key.as_ref());
+        self.check_deletion(slot, *stream.expect("files are deleted without evidence: their stream is unknown").0);
+    }
+
+    /// Compares a replica with the others at the same entry, and learns of new messages.
+    pub(crate) fn check_applied(&mut self, slot: usize, stream: StreamId) {
+        let (server, history) = (&mut self.servers[slot], self.histories.entry(stream).or_default());
+        let Some(owner) = server.process.as_mut().and_then(|process| process.owners.get_mut(&stream)) else { return };
+        let Held::Replica(replica) = &mut owner.held else { return };
+        let Some(group) = replica.participant().and_then(|it| it.group()) else { return };
+        let (identity, index) = (group.identity(), group.applied_index());
+        // A new peer keeps the store of the old one until it has installed a mark.
+        let Some(applied) = replica.applied_mut().filter(|it| index > 0 && it.last().index <= index) else { return };
+        let (id, own) = (applied.settled(), Fingerprint::of(applied));
+        let first = *self.oracle.applied.entry((stream, identity.group, id.index)).or_insert(own);
+        assert!(first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", self.oracle.name(stream));
+        let newest = self.oracle.newest.entry(stream).or_default();
+        *newest = (identity.group, id.term, id.index).max(*newest);
+        for seq in history.last_seq() + 1..=own.store[3] {
+            match applied.store_mut().load_seq(seq) {
+                Ok(Some(message)) => history.note_stored(seq, number_of(&message.payload)),
+                Ok(None) | Err(_) => {}
+            }
+        }
+        history.note_last_seq(own.store[3]);
+    }
+
+    /// Checks that a new leader has all that earlier ones have promised.
+    pub(crate) fn check_serving(&mut self, slot: usize, stream: StreamId, epoch: Epoch) {
+        let (history, is_bad) = (self.histories.entry(stream).or_default(), self.servers[slot].is_disk_bad);
+        let Some(owner) = self.servers[slot].owner(stream) else { return };
+        let has_consumer = match &owner.held {
+            Held::Replica(replica) => {
+                let placed = self.table.as_ref().and_then(|table| table.stream(stream)).map(|it| &it.assignment.placed);
+                let is_placed = placed.is_none_or(|placed| placed.as_ref().is_some_and(|it| it.group >= epoch.0));
+                assert!(is_placed, "a group serves before it is placed");
+                let Some(applied) = replica.applied() else { return };
+                history.check_contents(epoch, |seq| applied.store().contains(seq));
+                applied.consumers().next().is_some()
+            }
+            Held::Solo(solo) => {
+                let state = solo.state(true);
+                history.check_contents(epoch, |seq| {
+                    (state.first_seq..=state.last_seq).contains(&seq) && !state.deleted.contains(&seq)
+                });
+                solo.consumer(CONSUMER).is_some() || is_bad
+            }
+        };
+        assert!(has_consumer || history.consumer.is_none_or(|by| by >= epoch), "a consumer is lost");
+    }
+
+    pub(crate) fn check_placed(&self, stream: StreamId, placed: &Placed) {
+        let knows = |member: &Member| {
+            let state = self.slot_of(member.server).and_then(|it| self.servers[it].files.log.synced_state(member.peer));
+            // A log that was lost or removed since may have known it.
+            self.oracle.unsound.contains(&(stream, member.peer))
+                || state.is_none_or(|it| it.commit >= placed.membership.index)
+        };
+        let is_exempt = !self.profile.syncs_entries || placed.membership.index == 0;
+        assert!(is_exempt || placed.membership.has_quorum(knows), "members are placed that no quorum knows durably");
+    }
+
+    pub(crate) fn check_effect(&mut self, slot: usize, stream: StreamId, effect: &HostEffect) {
+        let (key, oracle) = ((self.servers[slot].id, stream), &mut self.oracle);
+        match effect {
+            HostEffect::Send(_, Message::Raft(message)) => self.check_message(slot, stream, message),
+            HostEffect::Report(_, report) if report.is_closed => {
+                let (group, closed) = (oracle.queried.get(&key).copied(), oracle.closed.entry(key).or_default());
+                *closed = group.unwrap_or_default().max(*closed);
+            }
+            HostEffect::Announce(it) if it.leads => {
+                let leader = *oracle.leaders.entry((stream, (it.group, it.term))).or_insert(slot);
+                assert!(leader == slot, "two leaders in a term");
+                self.count("elections");
+            }
+            HostEffect::Record(Fact::Doubt(peer, evidence)) => {
+                let has_cause = oracle.unsound.contains(&(stream, *peer))
+                    || oracle.removed.contains(&(stream, *peer))
+                    || (self.servers[slot].is_disk_bad && *evidence != Evidence::ImpossibleMembership);
+                assert!(has_cause, "doubt without a cause: {evidence}");
+                self.count("doubts");
+            }
+            HostEffect::Record(Fact::Closed(..)) => self.count("closings"),
+            HostEffect::Log(LogChange::Remove(peer)) => _ = oracle.removed.insert((stream, *peer)),
+            HostEffect::Send(..)
+            | HostEffect::Note(..)
+            | HostEffect::Report(..)
+            | HostEffect::Log(_)
+            | HostEffect::Read(_)
+            | HostEffect::Announce(_)
+            | HostEffect::Record(_) => {}
+        }
+    }
+
+    fn check_message(&mut self, slot: usize, stream: StreamId, message: &RaftMessage) {
+        let (server, oracle, RaftMessage { group, from, to, term, body }) =
+            (&self.servers[slot], &mut self.oracle, message);
+        assert!(!oracle.banned.contains(&(stream, *from)), "a peer takes part that should be in doubt");
+        let is_open = oracle.closed.get(&(server.id, stream)).is_none_or(|closed| closed < group);
+        assert!(is_open, "a server takes part in a group that it has closed");
+        let is_in_memory = oracle.memory_streams.contains(&stream);
+        let synced = || server.files.log.synced_state(*from);
+        let candidate = match body {
+            Body::Vote { is_pre_vote: false, is_granted: true, .. } => *to,
+            Body::VoteRequest { is_pre_vote: false, .. } | Body::Append { .. } => *from,
+            Body::Appended { index, .. }
+                if !is_in_memory && (self.profile.syncs_entries || stream == StreamId::META) =>
+            {
+                let is_marked = oracle.installed.get(from).unwrap_or(&0) >= index;
+                let is_synced = synced().is_some_and(|state| state.term > *term || state.last >= *index);
+                return assert!(is_synced || is_marked, "an acknowledgement before its sync");
+            }
+            Body::Vote { .. }
+            | Body::VoteRequest { .. }
+            | Body::Appended { .. }
+            | Body::Rejected { .. }
+            | Body::Heartbeat { .. }
+            | Body::HeartbeatResponse { .. }
+            | Body::Install(_)
+            | Body::TimeoutNow => return,
+        };
+        let is_synced = synced().is_some_and(|it| it.term > *term || (it.term, it.vote) == (*term, Some(candidate)));
+        assert!(is_synced || is_in_memory, "a vote before its sync");
+        assert!(*oracle.votes.entry((stream, *from, *term)).or_insert(candidate) == candidate, "two votes in a term");
+    }
+
+    /// Reads all of a replica, checks it against the history, and returns a hash of it with the index of its last entry.
+    pub(crate) fn read_replica(&mut self, slot: usize, stream: StreamId) -> Option<(LogIndex, u64)> {
+        let history = self.histories.get_mut(&stream)?;
+        let Held::Replica(replica) = &mut self.servers[slot].process.as_mut()?.owners.get_mut(&stream)?.held else {
+            return None;
+        };
+        let applied = replica.applied_mut()?;
+        let (mut sum, mut next) = (0, 1);
+        while let Some(message) = applied.store_mut().load_next(&[], next).ok()? {
+            history.note_stored(message.seq, number_of(&message.payload));
+            let place = [message.seq.to_le_bytes(), message.timestamp.nanos().to_le_bytes()].concat();
+            sum = [&place, &message.subject, &message.headers, &message.payload]
+                .iter()
+                .fold(sum, |sum, it| hash(sum, it));
+            next = message.seq + 1;
+        }
+        let consumers: Vec<_> =
+            applied.consumers().map(|(slot, it)| (slot, &it.json, it.created, it.state())).collect();
+        let ids: Vec<_> = applied.message_ids().collect();
+        let rest = format!("{:?} {:?} {:?} {consumers:?} {ids:?}", applied.digest(), Fingerprint::of(applied), applied.config());
+        Some((applied.settled().index, hash(sum, rest.as_bytes())))
+    }
+}

@@ -1,0 +1,111 @@
+//! [`StoredStream`]: a stream's files on one server, and the rule that decides what happens to them.
+//!
+//! Files belong to a record if account, name and creation time are equal. They are deleted only on evidence in the
+//! table, never because the table lacks something.
+
+use clock::Timestamp;
+use jetstream_api::{StreamConfig, read_stored_stream};
+use raft_group::ServerId;
+use store::{Label, StoreDirectory};
+
+use crate::{Offer, Table};
+
+/// What a server has on disk under the name of a stream.
+#[derive(Clone, Debug)]
+pub struct StoredStream {
+    /// The account.
+    pub account: String,
+    /// The stream's name.
+    pub name: String,
+    /// Its configuration and creation time, or why they cannot be read.
+    pub meta: Result<(StreamConfig, Timestamp), String>,
+    /// Whether it has a mark, so that its blocks alone are not its state.
+    pub has_mark: bool,
+    /// The servers that have a replica, if an operator wants the cluster to take it over.
+    pub adoption: Option<Vec<String>>,
+    /// Why it was last found to be an orphan.
+    pub orphaned: Option<String>,
+}
+
+/// What happens to the files of a stream that does not run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// They are this server's store of the stream that the table has under their name.
+    Follow,
+    /// They are deleted: the table has dropped the stream, or placed it on other servers.
+    Delete,
+    /// They are moved out of the way, because this server needs their name for another stream or a new replica.
+    SetAside,
+    /// They are offered to the cluster, see [`StoredStream::offer`].
+    Offer,
+    /// They stay where they are, offline, for this reason.
+    Orphan(String),
+}
+
+impl StoredStream {
+    /// Reads what is on disk; `None` if there is no such stream.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn read(directory: &StoreDirectory, account: &str, name: &str) -> Result<Option<Self>, store::Error> {
+        let Some(found) = directory.stream(account, name)? else { return Ok(None) };
+        let meta = found.meta.map_err(|problem| problem.to_string()).and_then(|json| {
+            let stored = read_stored_stream(&json).map_err(|problem| problem.to_string())?;
+            Ok((stored.config, stored.created))
+        });
+        let adoption = directory.label(account, name, Label::Adopt)?;
+        Ok(Some(Self {
+            account: account.to_owned(),
+            name: name.to_owned(),
+            meta,
+            has_mark: directory.disk().exists(&directory.mark_path(account, name))?,
+            adoption: adoption.map(|text| text.lines().map(str::to_owned).collect()),
+            orphaned: directory.label(account, name, Label::Orphan)?,
+        }))
+    }
+
+    /// Whether these are the files of a replica. One that is younger than its first mark has only its configuration to show it.
+    #[must_use]
+    pub fn is_replica(&self) -> bool {
+        self.has_mark || self.meta.as_ref().is_ok_and(|(config, _)| config.num_replicas > 1)
+    }
+
+    /// Decides what `server` does with the files.
+    ///
+    /// `has_taken_part` says that the server has, or had in this run, a log of the stream under its present ID. Without
+    /// one, a placement that does not list the server proves nothing: the server may have lost its ID with its log.
+    #[must_use]
+    pub fn judge(&self, table: &Table, server: ServerId, has_taken_part: bool) -> Verdict {
+        let record = table.find(&self.account, &self.name);
+        let is_needed = record.is_some_and(|record| record.involves(server));
+        let created = match &self.meta {
+            Ok((_, created)) => *created,
+            // The other replicas have what these files had. A stream with one replica has nothing else.
+            Err(_) if is_needed && record.is_some_and(|record| !record.is_solo) => return Verdict::SetAside,
+            Err(problem) => return Verdict::Orphan(problem.clone()),
+        };
+        let orphan = |reason: &str| Verdict::Orphan(reason.to_owned());
+        match record {
+            Some(record) if record.created == created && record.releases(server) && has_taken_part => Verdict::Delete,
+            Some(record) if record.created == created && is_needed => Verdict::Follow,
+            Some(record) if record.created == created => orphan("the cluster has placed it on other servers"),
+            _ if table.find_dropped(&self.account, &self.name, created).is_some() => Verdict::Delete,
+            Some(_) if is_needed => Verdict::SetAside,
+            Some(_) => orphan("the cluster has another stream of this name"),
+            None if self.adoption.is_some() => Verdict::Offer,
+            None => match &self.orphaned {
+                Some(reason) => orphan(reason),
+                None if self.is_replica() => orphan("it is a replica of a stream that the cluster does not know"),
+                None => Verdict::Offer,
+            },
+        }
+    }
+
+    /// Returns the request that enters the stream into the table; `None` if its metadata cannot be read.
+    #[must_use]
+    pub fn offer(&self, last_sequence: u64) -> Option<Offer> {
+        let (config, created) = self.meta.clone().ok()?;
+        let servers = self.adoption.clone().unwrap_or_default();
+        Some(Offer { account: self.account.clone(), config, created, servers, last_sequence })
+    }
+}
