@@ -76,7 +76,7 @@ impl Leader {
     }
 
     pub(super) fn has_quorum(&self, driver: &Driver, turn: Turn<'_>) -> bool {
-        driver.membership.has_quorum(|member| self.is_reachable(member, turn))
+        Bug::ServesWithoutQuorum.is_on() || driver.membership.has_quorum(|member| self.is_reachable(member, turn))
     }
 
     pub(super) fn is_handing_over(&self) -> bool {
