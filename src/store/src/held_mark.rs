@@ -32,6 +32,12 @@ pub struct HeldMark {
 }
 
 impl HeldMark {
+    /// The mark.
+    #[must_use]
+    pub fn mark(&self) -> &Mark {
+        &self.mark
+    }
+
     /// The mark's bytes, not encrypted.
     ///
     /// # Errors

@@ -20,7 +20,7 @@ pub(crate) const START: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_
 /// How far the wall clock of each server is ahead.
 const SKEWS: [Duration; 3] = [Duration::ZERO, Duration::from_millis(700), Duration::from_millis(300)];
 
-struct Everybody;
+pub(crate) struct Everybody;
 
 impl Environment for Everybody {
     fn has_interest(&self, _subject: &[u8]) -> bool {

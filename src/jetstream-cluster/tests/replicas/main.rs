@@ -2,13 +2,18 @@
 //!
 //! `REPLICA_SEEDS` multiplies the number of runs.
 
+mod catch_up;
 mod clients;
 mod cluster;
+mod conversion;
 mod failover;
+mod healing;
 mod in_flight;
+mod installation;
 mod marks;
 mod model;
 mod picture;
+mod trio;
 
 /// How many seeds a test runs.
 fn seeds(usual: u64) -> u64 {

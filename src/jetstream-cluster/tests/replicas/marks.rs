@@ -25,15 +25,15 @@ fn group(index: u64) -> Group {
 }
 
 /// A log, and the server that applies it.
-struct Case {
+pub(crate) struct Case {
     seed: u64,
-    is_encrypted: bool,
-    log: Vec<Vec<u8>>,
+    pub(crate) is_encrypted: bool,
+    pub(crate) log: Vec<Vec<u8>>,
     models: Vec<Model>,
 }
 
 impl Case {
-    fn new(seed: u64, rounds: u64) -> Self {
+    pub(crate) fn new(seed: u64, rounds: u64) -> Self {
         let (log, models) = random_log(seed, rounds);
         Self { seed, is_encrypted: seed % 4 == 3, log, models }
     }
@@ -43,17 +43,17 @@ impl Case {
         StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), self.is_encrypted.then_some(keys))
     }
 
-    fn location(&self, disk: &SimDisk) -> StoreLocation {
+    pub(crate) fn location(&self, disk: &SimDisk) -> StoreLocation {
         self.directory(disk).stream_location("A", "S")
     }
 
-    fn local(&self) -> StoreConfig {
+    pub(crate) fn local(&self) -> StoreConfig {
         let cache_len_max = if self.seed.is_multiple_of(2) { 600 } else { 1 << 20 };
         StoreConfig { block_len: 450, cache_len_max, ..store_config(&self.models[0].config, false, Durability::Synced) }
     }
 
     /// A new replica with its first mark.
-    fn create(&self) -> (SimDisk, Applied) {
+    pub(crate) fn create(&self) -> (SimDisk, Applied) {
         let disk = SimDisk::new(self.seed);
         let location = self.directory(&disk).create_stream("A", "S", b"{}").expect("an empty disk");
         let store = FileStore::create(location, self.local()).expect("an empty disk");
@@ -62,7 +62,7 @@ impl Case {
         (disk, applied)
     }
 
-    fn open(&self, disk: &SimDisk) -> Result<Applied, LocalFault> {
+    pub(crate) fn open(&self, disk: &SimDisk) -> Result<Applied, LocalFault> {
         let found = FoundMark::read(self.location(disk), "S")?.expect("it began with a mark");
         assert_eq!(found.group, group(found.entry.index));
         found.open(&self.local())
@@ -70,7 +70,13 @@ impl Case {
 
     /// Applies the rest of the log, with marks that take some entries to be written, and with upkeep. Notes in `marked` up to where
     /// the log could be compacted.
-    fn run(&self, applied: &mut Applied, rng: &mut Rng, marked: &mut u64, is_checked: bool) -> Result<(), LocalFault> {
+    pub(crate) fn run(
+        &self,
+        applied: &mut Applied,
+        rng: &mut Rng,
+        marked: &mut u64,
+        is_checked: bool,
+    ) -> Result<(), LocalFault> {
         let mut making = None;
         for (index, bytes) in (1..).zip(&self.log).skip(usize::try_from(applied.last().index).expect("small")) {
             applied.apply(EntryId { index, term: 1 }, bytes)?;
@@ -94,7 +100,7 @@ impl Case {
         making.map_or(Ok(()), |request| applied.handle_marked(request.run()).map(|entry| *marked = entry.index))
     }
 
-    fn check(&self, applied: &mut Applied) {
+    pub(crate) fn check(&self, applied: &mut Applied) {
         let (picture, index) = (Picture::of(applied), applied.last().index);
         let model = &self.models[usize::try_from(index).expect("small")];
         assert_eq!(
@@ -111,7 +117,7 @@ impl Case {
     }
 
     /// After a mark and its upkeep, the files have no erased message, and little else that is dead.
-    fn check_files(&self, applied: &mut Applied, disk: &SimDisk) {
+    pub(crate) fn check_files(&self, applied: &mut Applied, disk: &SimDisk) {
         for _ in 0..10 {
             mark(applied).expect("the disk works");
             while applied.store_mut().maintain(START).expect("the disk works") {}
@@ -130,7 +136,7 @@ impl Case {
     }
 }
 
-fn mark(applied: &mut Applied) -> Result<EntryId, LocalFault> {
+pub(crate) fn mark(applied: &mut Applied) -> Result<EntryId, LocalFault> {
     let request = applied.start_mark(&group(applied.settled().index), Moment::default())?;
     applied.handle_marked(request.expect("no other is under way").run())
 }

@@ -25,6 +25,12 @@ pub(crate) struct Picture {
 
 impl Picture {
     pub(crate) fn of(applied: &mut Applied) -> Self {
+        let (picture, lost) = (Self::with_losses(applied), applied.store().lost());
+        assert!(lost.seqs.is_empty() && lost.bytes == 0, "{lost:?}");
+        picture
+    }
+
+    pub(crate) fn with_losses(applied: &mut Applied) -> Self {
         let mut messages: Vec<StoredMessage> = Vec::new();
         while let Some(message) =
             applied.store_mut().load_next(&[], messages.last().map_or(1, |last| last.seq + 1)).expect("readable")
@@ -32,7 +38,6 @@ impl Picture {
             messages.push(message);
         }
         let store = applied.store();
-        assert!(store.lost().seqs.is_empty() && store.lost().bytes == 0, "{:?}", store.lost());
         let mut subjects = store.subject_totals(&Filter::all());
         subjects.sort();
         let consumers = applied.consumers();

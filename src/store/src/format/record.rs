@@ -217,7 +217,8 @@ impl<'a> Record<'a> {
 }
 
 /// Whether a subject has no empty token, no blank and no control character. An empty one is possible.
-pub(crate) fn is_possible_subject(subject: &[u8]) -> bool {
+#[must_use]
+pub fn is_possible_subject(subject: &[u8]) -> bool {
     // Every byte is looked at without leaving early, which the machine does many at a time.
     let has_blank = subject.iter().fold(false, |found, byte| found | (*byte <= b' ') | (*byte == 0x7f));
     let followers = subject.iter().skip(1);

@@ -1,0 +1,158 @@
+//! Replicas find damage and differences, and repair them from each other.
+
+use std::path::Path;
+use std::time::Duration;
+
+use clock::Rng;
+use disk::Disk;
+use jetstream::{Input, InputKind};
+use store::Removal;
+
+use crate::cluster::{START, config, consumer};
+use crate::seeds;
+use crate::trio::{Trio, payload};
+
+/// Three replicas of 100 messages, none of which is in memory.
+fn filled() -> Trio {
+    let mut trio = Trio::new(config(""));
+    trio.publish(100);
+    trio.pass(Duration::from_secs(11));
+    trio
+}
+
+/// Damages the record of a message. All three have it at the same place, which the first server's plain file shows.
+fn damage(trio: &Trio, seq: u64, servers: &[usize]) {
+    let wanted = payload(seq);
+    let find = |number| {
+        let bytes = trio.servers[0].disk.contents(&Trio::block(number))?;
+        Some((number, bytes.windows(wanted.len()).position(|part| part == wanted.as_bytes())?))
+    };
+    let (number, offset) = (1..20).find_map(find).expect("the message is in a block");
+    servers.iter().for_each(|at| assert!(trio.servers[*at].disk.flip(&Trio::block(number), offset + 20, 4)));
+}
+
+fn scrub(trio: &mut Trio, at: usize) {
+    if let Some(applied) = trio.servers[at].replica.as_mut().and_then(|replica| replica.applied_mut()) {
+        applied.store_mut().scrub(u64::MAX).expect("the disk works");
+    }
+}
+
+#[test]
+fn each_replica_gets_the_records_that_it_lacks_although_none_has_all() {
+    let mut trio = filled();
+    damage(&trio, 5, &[0, 1]);
+    damage(&trio, 6, &[1, 2]);
+    damage(&trio, 100, &[0, 2]);
+    (0..3).for_each(|at| scrub(&mut trio, at));
+    assert_eq!([0, 1, 2].map(|at| trio.status(at).damaged_msgs), [2; 3]);
+    trio.wait_until_equal();
+    for at in 0..3 {
+        trio.cut_power(at);
+        trio.start(at);
+        let picture = trio.wait_until_equal();
+        assert!(
+            picture
+                .messages
+                .iter()
+                .map(|message| message.payload.clone())
+                .eq((1..=100).map(|seq| payload(seq).into_bytes()))
+        );
+        assert!(trio.servers[at].disk.exists(Path::new("/data/nats-rs/A/streams/S/quarantine/1-1.blk")).unwrap());
+    }
+    assert_eq!((trio.counts.fetched, trio.counts.doubts), (0, [0; 3]));
+}
+
+#[test]
+fn a_consumer_skips_no_message_that_is_damaged_on_the_leader() {
+    let mut trio = filled();
+    damage(&trio, 30, &[0]);
+    trio.lead(|leader, turn| leader.add_consumer(consumer("C", r#""ack_policy":"none""#), START, turn)).unwrap();
+    trio.sent.clear();
+    let pull = Input {
+        kind: InputKind::Pull,
+        subject: b"$JS.API.CONSUMER.MSG.NEXT.S.C",
+        reply: b"r",
+        headers: b"",
+        payload: b"100",
+    };
+    for _ in 0..2 {
+        trio.lead(|leader, turn| leader.stream().handle(&pull, turn));
+        trio.pass(Duration::from_secs(1));
+    }
+    assert_eq!((1..=100).find(|seq| !trio.sent.contains(&payload(*seq))), None);
+}
+
+#[test]
+fn a_record_is_lost_only_when_every_replica_has_found_it_damaged() {
+    let mut trio = filled();
+    damage(&trio, 41, &[0, 1]);
+    damage(&trio, 40, &[0, 1, 2]);
+    trio.stop(2);
+    scrub(&mut trio, 1);
+    trio.pass(Duration::from_secs(10));
+    assert_eq!([0, 1].map(|at| (trio.status(at).damaged_msgs, trio.status(at).lost.len())), [(2, 0); 2]);
+    trio.cut_power(1);
+    [1, 2].into_iter().for_each(|at| trio.start(at));
+    let picture = trio.wait_until_equal();
+    assert_eq!((picture.state.msgs, picture.has(40), picture.has(41)), (99, false, true));
+    trio.pass(Duration::from_secs(1));
+    trio.cut_power(0);
+    trio.start(0);
+    trio.publish(1);
+    trio.pass(Duration::from_secs(5));
+    (0..3).for_each(|at| assert_eq!(Vec::from_iter(trio.status(at).lost.iter()), [40], "server {at}"));
+    assert_eq!(trio.counts.doubts, [0; 3]);
+}
+
+#[test]
+fn a_replica_that_differs_is_replaced_even_if_it_leads() {
+    for at in 0..3 {
+        let mut trio = filled();
+        let digest = trio.status(at).digest.expect("a check has followed the messages");
+        assert_eq!(Vec::from_iter(trio.status(at).peers.iter().map(|peer| peer.1)), [digest; 2]);
+        trio.applied(at).store_mut().remove(50, Removal::Mark).unwrap();
+        trio.publish(1);
+        assert_eq!(trio.wait_until_equal().messages.len(), 101);
+        assert_eq!(trio.counts.doubts, [0, 1, 2].map(|server| u64::from(server == at)));
+        trio.pass(Duration::from_secs(5));
+        let before = trio.applied(0).last();
+        trio.pass(Duration::from_secs(10));
+        assert_eq!(trio.applied(0).last(), before, "an idle stream has no checks");
+    }
+}
+
+#[test]
+fn any_damage_to_the_files_of_one_replica_heals() {
+    for seed in 0..seeds(24) {
+        let (rng, at) = (&mut Rng::seeded(seed), (seed % 3) as usize);
+        let mut trio = Trio::new(config(["", r#""compression":"s2""#][(seed / 3 % 2) as usize]));
+        trio.publish(80);
+        if rng.below(2) == 0 {
+            trio.stop(at)
+        } else {
+            trio.cut_power(at)
+        }
+        let (disk, odds) = (trio.servers[at].disk.clone(), 1 + rng.below(6));
+        for (path, bytes) in disk.files().into_iter().filter(|(path, _)| path.starts_with("/data")) {
+            let offset = rng.below(bytes.len().max(1) as u64) as usize;
+            match rng.below(3 * odds) {
+                0 => _ = disk.flip(&path, offset, 1 << rng.below(8)),
+                1 => disk.insert(&path, &bytes[..offset]),
+                2 => disk.remove_file(&path).unwrap(),
+                _ => {}
+            }
+        }
+        if seed % 8 == 7 {
+            disk.remove_tree(Path::new("/data/jetstream/A/streams/S")).unwrap();
+        }
+        eprintln!("seed {seed}");
+        trio.start(at);
+        scrub(&mut trio, at);
+        assert_eq!(trio.wait_until_equal().messages.len(), 80, "seed {seed}");
+        trio.cut_power(at);
+        trio.start(at);
+        scrub(&mut trio, at);
+        assert_eq!(trio.status(at).damaged_msgs, 0, "seed {seed}");
+        trio.wait_until_equal();
+    }
+}

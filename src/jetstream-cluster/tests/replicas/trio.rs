@@ -1,0 +1,351 @@
+//! [`Trio`]: three replicas of one stream with real groups, instant links and a virtual clock.
+
+use std::collections::VecDeque;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::{Moment, Now, Rng};
+use disk::{CrashOutcome, SimDisk};
+use jetstream::{Delivered, Input, InputKind, Outputs, Turn};
+use jetstream_api::{StorageType, StreamConfig};
+use jetstream_cluster::{
+    Applied, Leader, Replica, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, Step, StreamSpec, SyncNote,
+    SyncSettings, SyncStatus, Upkeep,
+};
+use raft_group::{
+    Assignment, Fact, Founder, GroupId, HostEffect, HostInput, Leaders, Liveness, LogChange, MemoryLog, RaftLog,
+    ServerChange, Settings, Soundness, Start, StreamId,
+};
+use store::format::cipher::{Cipher, ServerKey};
+use store::{DirectoryKeys, StoreDirectory};
+
+use crate::cluster::{Everybody, START, text};
+use crate::picture::Picture;
+
+const TICK: Duration = Duration::from_millis(50);
+pub(crate) const CHUNK_LEN: usize = 300;
+pub(crate) const CREDIT: u64 = 1000;
+
+pub(crate) struct Server {
+    pub(crate) disk: SimDisk,
+    pub(crate) log: MemoryLog,
+    pub(crate) replica: Option<Replica>,
+    soundness: Soundness,
+    liveness: Liveness,
+}
+
+/// What has passed the links, and what the replicas have asked of their servers.
+#[derive(Debug, Default)]
+pub(crate) struct Counts {
+    /// Bytes of blocks, without those of marks.
+    pub(crate) block_bytes: u64,
+    /// The most bytes that were sent and not confirmed.
+    pub(crate) in_transit_max: u64,
+    pub(crate) fetched: u64,
+    pub(crate) doubts: [u64; 3],
+    pub(crate) log_erasures: [u64; 3],
+    /// Bytes sent and confirmed in the current transfer.
+    transfer: (u64, u64),
+}
+
+pub(crate) struct Trio {
+    pub(crate) servers: [Server; 3],
+    pub(crate) counts: Counts,
+    /// The payloads of all messages to clients.
+    pub(crate) sent: Vec<String>,
+    /// The receiver of a transfer loses its power when so many bytes of blocks have been sent.
+    pub(crate) cut_at: Option<u64>,
+    /// So many messages are published whenever a chunk is sent.
+    pub(crate) load: usize,
+    spec: StreamSpec,
+    queue: VecDeque<(usize, HostInput)>,
+    elapsed: Duration,
+    published: u64,
+    rng: Rng,
+}
+
+fn start_soundness(disk: &SimDisk, log: &MemoryLog, rng: &mut Rng) -> (Soundness, Liveness) {
+    let start = Start { time: START, syncs_entries: true, machine_boot: 0 };
+    let soundness = Soundness::start(Arc::new(disk.clone()), Path::new("/raft"), log, start, rng).expect("it works");
+    let liveness = Liveness::new(soundness.server(), soundness.boot(), Moment::default());
+    (soundness, liveness)
+}
+
+impl Trio {
+    /// A group of three voters that the first server leads. The last server encrypts its files.
+    pub(crate) fn new(config: StreamConfig) -> Self {
+        let mut rng = Rng::seeded(1);
+        let servers = [0, 1, 2].map(|seed| {
+            let (disk, log) = (SimDisk::new(seed), MemoryLog::simulated());
+            let (soundness, liveness) = start_soundness(&disk, &log, &mut rng);
+            Server { disk, log, replica: None, soundness, liveness }
+        });
+        let founder = Founder { server: servers[0].soundness.server(), boot: servers[0].soundness.boot() };
+        let voters = servers.iter().map(|server| server.soundness.server()).collect();
+        let assignment = Arc::new(Assignment::new(StreamId(1), GroupId(1), founder, voters));
+        let (account, config) = ("A".to_owned(), Arc::new(config));
+        let spec = StreamSpec { account, created: START, config, config_version: 0, assignment, is_solo: false };
+        let (counts, sent, queue, elapsed) = Default::default();
+        let mut trio = Self { servers, counts, sent, cut_at: None, load: 0, spec, queue, elapsed, published: 0, rng };
+        (0..3).for_each(|server| trio.open(server));
+        trio.wait_until(|trio| trio.spec.assignment.is_complete());
+        trio
+    }
+
+    fn now(&self) -> Now {
+        Now { wall: START + self.elapsed, mono: Moment::default() + self.elapsed }
+    }
+
+    fn open(&mut self, at: usize) {
+        let Server { disk, log, replica, soundness, .. } = &mut self.servers[at];
+        let keys =
+            (at == 2).then(|| DirectoryKeys { cipher: Cipher::Aes, current: ServerKey::new("k"), previous: None });
+        let (bytes_in_transit_max, check_interval) = (CREDIT * 4, Duration::from_secs(2));
+        let settings = ReplicaSettings {
+            raft: Arc::new(Settings { lag_bytes_max: 2000, ..Settings::default() }),
+            is_encrypted: keys.is_some(),
+            directory: StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), keys),
+            domain: None,
+            block_len: Some(2000),
+            mark_bytes: Some(3000),
+            sync: SyncSettings {
+                chunk_len: CHUNK_LEN,
+                bytes_in_transit_max,
+                check_interval,
+                ..SyncSettings::default()
+            },
+        };
+        let logs = log.states().into_iter().map(|state| log.load(state)).collect();
+        let parts =
+            ReplicaParts { settings: Arc::new(settings), spec: self.spec.clone(), soundness, logs, contents: None };
+        *replica = Some(Replica::open(parts, &mut self.rng).expect("the disk works"));
+    }
+
+    pub(crate) fn cut_power(&mut self, at: usize) {
+        let server = &mut self.servers[at];
+        (server.disk, server.replica) = (server.disk.after_crash(CrashOutcome::Lost), None);
+        server.log.cut_power(&mut self.rng);
+    }
+
+    pub(crate) fn stop(&mut self, at: usize) {
+        self.with(at, |replica, _, turn| replica.stop(turn));
+        self.servers[at].replica = None;
+    }
+
+    pub(crate) fn start(&mut self, at: usize) {
+        let server = &mut self.servers[at];
+        server.log.reopen();
+        (server.soundness, server.liveness) = start_soundness(&server.disk, &server.log, &mut self.rng);
+        self.open(at);
+    }
+
+    fn with<T>(&mut self, at: usize, act: impl FnOnce(&mut Replica, &Liveness, &mut Turn<'_>) -> T) -> Option<T> {
+        let (now, mut outputs) = (self.now(), Outputs::default());
+        let Server { replica, liveness, .. } = &mut self.servers[at];
+        let turn = &mut Turn { now, outputs: &mut outputs, rng: &mut self.rng, environment: &Everybody };
+        let result = act(replica.as_mut()?, liveness, turn);
+        self.sent.extend(outputs.iter().map(|message| text(message.payload())));
+        Some(result)
+    }
+
+    pub(crate) fn leader(&mut self) -> usize {
+        let leads = |server: &Server| server.replica.as_ref().is_some_and(|it| it.role() == ReplicaRole::Leading);
+        self.wait_until(|trio| trio.servers.iter().any(leads));
+        self.servers.iter().position(leads).expect("one leads")
+    }
+
+    /// Acts on the leader, and lets everything happen that takes no time.
+    pub(crate) fn lead<T>(&mut self, act: impl FnOnce(&mut Leader, &mut Turn<'_>) -> T) -> T {
+        let at = self.leader();
+        let result = self.with(at, |replica, servers, turn| {
+            replica.hurry();
+            act(replica.leader(servers, turn.now.mono).expect("it has a quorum"), turn)
+        });
+        self.settle();
+        result.expect("it runs")
+    }
+
+    /// Publishes messages, whose payloads begin with their numbers, one after another.
+    pub(crate) fn publish(&mut self, count: u64) {
+        for _ in 0..count {
+            let at = self.leader();
+            self.publish_at(at);
+            self.settle();
+        }
+    }
+
+    fn publish_at(&mut self, at: usize) {
+        self.published += 1;
+        let (subject, payload) = (format!("s.{}", self.published % 7), payload(self.published));
+        let (subject, payload) = (subject.as_bytes(), payload.as_bytes());
+        let input = Input { kind: InputKind::Publish, subject, reply: b"r", headers: b"", payload };
+        self.with(at, |replica, _, turn| replica.handle(&input, turn));
+    }
+
+    pub(crate) fn applied(&mut self, at: usize) -> &mut Applied {
+        self.servers[at].replica.as_mut().and_then(Replica::applied_mut).expect("its files are open")
+    }
+
+    pub(crate) fn status(&mut self, at: usize) -> SyncStatus {
+        self.with(at, |replica, servers, turn| replica.status(servers, turn.now.mono).sync).expect("it runs")
+    }
+
+    /// The file of a block.
+    pub(crate) fn block(number: u64) -> PathBuf {
+        PathBuf::from(format!("/data/jetstream/A/streams/S/msgs/{number}.blk"))
+    }
+
+    /// Waits until all three are voters with the same digest. Returns what the first one holds, which all must hold.
+    pub(crate) fn wait_until_equal(&mut self) -> Picture {
+        self.wait_until(|trio| {
+            let digest = |server: &Server| {
+                let replica = server.replica.as_ref()?;
+                let members = replica.participant()?.group()?.membership();
+                let is_whole = members.members.len() == 3 && Some(members) == trio.spec.assignment.placed_membership();
+                let applied = replica.applied().filter(|it| is_whole && !it.store().has_damaged_blocks())?;
+                Some((applied.digest().hash, applied.digest().state?))
+            };
+            trio.servers.iter().all(|server| digest(server).is_some() && digest(server) == digest(&trio.servers[0]))
+        });
+        let picture = Picture::with_losses(self.applied(0));
+        (1..3).for_each(|at| assert_eq!(Picture::with_losses(self.applied(at)), picture, "server {at}"));
+        picture
+    }
+
+    #[track_caller]
+    pub(crate) fn wait_until(&mut self, is_done: impl Fn(&mut Self) -> bool) {
+        let end = self.elapsed + Duration::from_secs(30);
+        while !is_done(self) {
+            assert!(self.elapsed < end, "it did not happen within 30 s: {:?}", self.counts);
+            self.pass(TICK);
+        }
+    }
+
+    /// Lets time pass, with pulses and upkeep.
+    pub(crate) fn pass(&mut self, span: Duration) {
+        for _ in 0..span.as_millis() / TICK.as_millis() {
+            self.elapsed += TICK;
+            let now = self.now();
+            for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
+                let Ok([sender, receiver]) = self.servers.get_disjoint_mut([from, to]) else { continue };
+                let mut changes = Vec::from_iter(receiver.liveness.handle_deadline(now.mono));
+                if sender.replica.is_some() {
+                    let (id, boot) = (sender.liveness.server(), receiver.liveness.boot());
+                    let pulse = sender.liveness.pulse(receiver.liveness.server(), boot, 0, Bytes::new());
+                    let change = receiver.liveness.handle_pulse(id, &pulse);
+                    changes.extend(change.into_iter().chain(change.map(|_| ServerChange::Connected(id))));
+                    changes.extend(receiver.liveness.handle_traffic(id, now.mono));
+                }
+                self.queue.extend(changes.into_iter().map(|change| (to, HostInput::Server(change))));
+            }
+            for replica in self.servers.iter_mut().filter_map(|server| server.replica.as_mut()) {
+                while replica.maintain(now) == Upkeep::More {}
+            }
+            self.settle();
+        }
+    }
+
+    fn settle(&mut self) {
+        (0..3).for_each(|at| self.advance(at));
+        while let Some((at, input)) = self.queue.pop_front() {
+            self.with(at, |replica, servers, turn| replica.handle_host(input, servers, turn.now.mono));
+            self.advance(at);
+        }
+    }
+
+    fn advance(&mut self, at: usize) {
+        while let Some(delivered) = self.with(at, Replica::advance) {
+            let mut has_more = delivered == Delivered::More;
+            while let Some(output) = self.with(at, |replica, _, _| replica.poll_output()).flatten() {
+                has_more = true;
+                self.perform(at, output);
+            }
+            if !has_more {
+                let now = self.now();
+                let deadline = self.with(at, |replica, _, _| replica.next_deadline(now)).flatten();
+                assert!(
+                    deadline.is_none_or(|deadline| deadline >= now.wall),
+                    "a deadline has passed without an effect"
+                );
+                return;
+            }
+        }
+    }
+
+    fn perform(&mut self, at: usize, output: ReplicaOutput) {
+        match output {
+            ReplicaOutput::Host(effect) => self.perform_effect(at, effect),
+            ReplicaOutput::Work(work) => {
+                _ = self.with(at, |replica, _, turn| replica.handle_done(work.run(), turn.now.mono))
+            }
+            ReplicaOutput::Placed(placed) => {
+                Arc::make_mut(&mut self.spec.assignment).apply_placed(placed);
+                let replicas = self.servers.iter_mut().filter_map(|server| server.replica.as_mut());
+                replicas.for_each(|replica| replica.handle_spec(self.spec.clone()));
+            }
+            ReplicaOutput::EraseLog => self.counts.log_erasures[at] += 1,
+            other => assert!(!matches!(other, ReplicaOutput::Failed(_)), "server {at}: {other:?}"),
+        }
+    }
+
+    fn perform_effect(&mut self, at: usize, effect: HostEffect) {
+        let ids = [0, 1, 2].map(|at| self.servers[at].liveness.server());
+        let slot = |id| ids.iter().position(|known| *known == id).expect("one of the three");
+        let Server { log, soundness, .. } = &mut self.servers[at];
+        match effect {
+            HostEffect::Send(to, message) => self.queue.push_back((slot(to), HostInput::Message(ids[at], message))),
+            HostEffect::Note(to, _, bytes) => {
+                self.observe((at, slot(to)), &bytes);
+                self.queue.push_back((slot(to), HostInput::Note(ids[at], bytes)));
+            }
+            HostEffect::Report(..) => {}
+            HostEffect::Log(change) => {
+                assert_eq!(self.spec.config.storage, StorageType::File);
+                log.write(std::slice::from_ref(&change)).expect("the log works");
+                if let LogChange::Write(write) = change {
+                    self.queue.push_back((at, HostInput::Written(write.state.identity.peer, write.number)));
+                }
+            }
+            HostEffect::Read(read) => {
+                let entries = log.read(&read);
+                self.queue.push_back((at, HostInput::Read(read, entries)));
+            }
+            HostEffect::Announce(leadership) => {
+                let leaders = Arc::new(Leaders { is_complete: false, groups: vec![leadership] });
+                let others = (0..3).filter(|other| *other != at);
+                self.queue.extend(others.map(|other| (other, HostInput::Leaders(ids[at], leaders.clone()))));
+            }
+            HostEffect::Record(fact) => {
+                self.counts.doubts[at] += u64::from(matches!(fact, Fact::Doubt(..)));
+                soundness.record(&[fact]).expect("the disk works");
+            }
+        }
+    }
+
+    fn observe(&mut self, (from, to): (usize, usize), note: &[u8]) {
+        let (counts, Ok(SyncNote::Transfer(_, step))) = (&mut self.counts, SyncNote::decode(note)) else { return };
+        match step {
+            Step::Accept => counts.transfer = (0, 0),
+            Step::Credit(bytes) => counts.transfer.1 = bytes,
+            Step::Fetched => counts.fetched += 1,
+            Step::Data(chunk) => {
+                assert!(chunk.bytes.len() <= CHUNK_LEN);
+                counts.transfer.0 += chunk.bytes.len() as u64;
+                counts.in_transit_max = counts.in_transit_max.max(counts.transfer.0.saturating_sub(counts.transfer.1));
+                counts.block_bytes += if chunk.part == 0 { 0 } else { chunk.bytes.len() as u64 };
+                if self.cut_at.take_if(|bytes| counts.block_bytes >= *bytes).is_some() {
+                    self.cut_power(to);
+                }
+                (0..self.load).for_each(|_| self.publish_at(from));
+            }
+            Step::Offer { .. } | Step::Refuse | Step::Cancel | Step::Want { .. } => {}
+        }
+    }
+}
+
+/// The payload of the message with this number.
+pub(crate) fn payload(number: u64) -> String {
+    format!("<{number}>{}", "payload ".repeat(8))
+}
