@@ -11,6 +11,7 @@
 //! | `leader/` | the leader's state for one term: proposals, responses that wait, arbiters |
 //! | `planner/` | decisions, as changes to a copy of the table: streams, placement, moves, servers, leaders |
 //! | [`admission`] | which streams an account may have; a single server calls it too |
+//! | `stored_stream.rs` | what a server does with the files that it finds: follow, delete, offer, or keep as an orphan |
 //! | `change.rs`, `note.rs`, `mark.rs` | the bytes of entries, of messages between servers, and of the mark |
 //!
 //! **Invariants:** the crate has no clock, thread or socket, and reaches its one file through `disk`. A server is never

@@ -97,7 +97,9 @@ impl Replica {
     /// A stream in memory has only the entries that its group still holds. A member that needs earlier ones fetches a mark.
     fn refuse_read(&mut self, read: &LogRead) {
         let Some(participant) = &mut self.participant else { return };
-        if let Some(mark) = participant.group().and_then(|group| group.mark()) {
+        if let Some(mut mark) = participant.group().and_then(|group| group.mark()) {
+            // The entries that the group holds stay: a member that is being sent the state continues with them.
+            mark.point.index = mark.point.index.min(read.last);
             participant.handle_mark_durable(&mark, Retention::Nothing);
         }
         participant.handle_read(read, Ok(Vec::new()));

@@ -129,7 +129,7 @@ impl Replica {
     /// Files that are damaged, or from which the log does not continue, stay as they are, and the replica is in doubt.
     ///
     /// # Errors
-    /// The disk fails, the key does not fit, or the mark is from a newer version. Nothing is recorded then.
+    /// The disk fails, or the mark is from a newer version. Nothing is recorded then.
     pub fn open(parts: ReplicaParts<'_>, rng: &mut Rng) -> Result<Self, LocalFault> {
         let ReplicaParts { settings, spec, soundness, logs, contents } = parts;
         let home = settings.home(&spec);

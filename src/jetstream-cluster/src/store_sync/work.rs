@@ -117,6 +117,6 @@ fn begin(home: &ReplicaHome, access: StagingAccess, bytes: &[u8]) -> Result<Prog
     let stored = Mark::decode(bytes, &Hasher::named(home.name()), None).map_err(LocalFault::Mark)?;
     let (mark, config) = describe_mark(home.name(), &stored.replica)?;
     let is_compressed = configured(&home.local, &config).is_compressed;
-    let fetch = access.begin(stored, is_compressed, || home.mend_directory(&config))?;
+    let fetch = access.begin(stored, is_compressed, || home.mend_directory(&config, true))?;
     Ok(Progressed::Begun(Arc::new(Fetching { fetch, mark, config })))
 }

@@ -56,7 +56,7 @@ fn filled(home: &ReplicaHome, config: &StreamConfig, turn: &mut Turn<'_>) -> App
     leader.stream().delete_message(MsgDeleteRequest { seq: 5, no_erase: false }, turn).unwrap();
     let subject = b"$JS.API.CONSUMER.MSG.NEXT.S.C";
     leader.stream().handle(&Input { kind: InputKind::Pull, subject, reply: b"r", headers: b"", payload: b"3" }, turn);
-    leader.stream().deliver(50, turn);
+    let _ = leader.stream().deliver(50, turn);
     commit(&mut leader, turn);
     let mut applied = leader.resign(turn).0;
     applied.store_mut().set_sources(Vec::new());

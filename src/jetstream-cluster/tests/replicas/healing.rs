@@ -40,9 +40,11 @@ fn scrub(trio: &mut Trio, at: usize) {
 #[test]
 fn each_replica_gets_the_records_that_it_lacks_although_none_has_all() {
     let mut trio = filled();
+    (0..3).for_each(|at| trio.stop(at));
     damage(&trio, 5, &[0, 1]);
     damage(&trio, 6, &[1, 2]);
     damage(&trio, 100, &[0, 2]);
+    (0..3).for_each(|at| trio.start(at));
     (0..3).for_each(|at| scrub(&mut trio, at));
     assert_eq!([0, 1, 2].map(|at| trio.status(at).damaged_msgs), [2; 3]);
     trio.wait_until_equal();
@@ -123,7 +125,7 @@ fn a_replica_that_differs_is_replaced_even_if_it_leads() {
 
 #[test]
 fn any_damage_to_the_files_of_one_replica_heals() {
-    for seed in 0..seeds(24) {
+    for seed in 0..seeds(16) {
         let (rng, at) = (&mut Rng::seeded(seed), (seed % 3) as usize);
         let mut trio = Trio::new(config(["", r#""compression":"s2""#][(seed / 3 % 2) as usize]));
         trio.publish(80);

@@ -38,7 +38,7 @@ fn a_crash_leaves_the_old_replica_or_the_new_one_and_the_next_transfer_succeeds(
         for (index, bytes) in (1..=old).zip(&to.log) {
             follower.apply(EntryId { index, term: 1 }, bytes).unwrap();
         }
-        mark(&mut follower).unwrap();
+        let old = mark(&mut follower).unwrap().index;
         for point in 1.. {
             let disk = before.after_crash(CrashOutcome::Kept);
             disk.crash_at(disk.changes() + point);

@@ -91,6 +91,7 @@ impl Trio {
         let mut trio = Self { servers, counts, sent, cut_at: None, load: 0, spec, queue, elapsed, published: 0, rng };
         (0..3).for_each(|server| trio.open(server));
         trio.wait_until(|trio| trio.spec.assignment.is_complete());
+        trio.counts = Counts::default();
         trio
     }
 

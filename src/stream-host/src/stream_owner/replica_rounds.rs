@@ -2,6 +2,7 @@
 //!
 //! The inputs are always taken. Messages stay in the inbox while the replica accepts none, and a full inbox rejects further ones.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use clock::Moment;
@@ -10,7 +11,6 @@ use jetstream_api::{ApiError, ErrorCode};
 use jetstream_cluster::{Leader, Replica, ReplicaOutput, ReplicaRole, WorkDone};
 use raft_group::{HostInput, Placed, ReadId};
 use server_core::Batch;
-use store::UsageChange;
 
 use super::entrance::refuse;
 use super::{OUTPUT_BYTES_MAX, Role, Round, Running, StreamOwner, UPKEEP_DELAY};
@@ -274,6 +274,8 @@ impl StreamOwner {
         let role = hosted.replica.role();
         let (leads, now) = (role == ReplicaRole::Leading, hosted.now);
         let has_waited = hosted.awaits_lead_until.take_if(|until| leads || *until <= now).is_some();
+        let group = hosted.replica.participant().and_then(|participant| participant.group());
+        self.is_handing_over.store(group.is_some_and(|group| group.is_handing_over()), Ordering::Relaxed);
         if !leads {
             self.role.set(role.into());
         }
@@ -303,7 +305,7 @@ impl StreamOwner {
         let bytes = held_bytes.cast_signed() - std::mem::replace(&mut hosted.counted_bytes, held_bytes).cast_signed();
         if bytes != 0 {
             let storage = hosted.replica.spec().config.storage;
-            self.account.usage().apply(storage, UsageChange { bytes, ..UsageChange::default() });
+            self.account.usage().count(&self.usage, storage, bytes);
         }
     }
 
