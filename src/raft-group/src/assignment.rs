@@ -130,8 +130,8 @@ impl Assignment {
     pub fn releases(&self, server: ServerId) -> bool {
         !self.wants(server)
             && self.placed_membership().is_some_and(|placed| {
-                Bug::DeletesBeforePlaced.is_on() ||
-                placed.version == self.version && placed.members.iter().all(|member| member.server != server)
+                Bug::DeletesBeforePlaced.is_on()
+                    || placed.version == self.version && placed.members.iter().all(|member| member.server != server)
             })
     }
 }

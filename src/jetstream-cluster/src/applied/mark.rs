@@ -168,7 +168,10 @@ impl Applied {
         (applied.config_version, applied.digests.hash, applied.purged_index) =
             (rest.config_version, rest.hash, entry.index);
         (applied.marks.erasures, applied.marks.marked_erasures) = (rest.erasures, rest.erasures);
-        rest.consumers.into_iter().filter(|_| !Bug::ConsumersNotInMark.is_on()).for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
+        rest.consumers
+            .into_iter()
+            .filter(|_| !Bug::ConsumersNotInMark.is_on())
+            .for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
         Ok(applied)
     }
 
@@ -215,7 +218,11 @@ impl Applied {
             out.push(consumer.is_set.into());
             consumer.state().encode_exact(out);
         }
-        if Bug::IdsNotInMark.is_on() { MessageIds::default().encode(out) } else { self.ids.encode(out) }
+        if Bug::IdsNotInMark.is_on() {
+            MessageIds::default().encode(out)
+        } else {
+            self.ids.encode(out)
+        }
         bytes
     }
 }

@@ -298,7 +298,8 @@ impl Applied {
                 self.put_consumer(*slot, AppliedConsumer::new(name, *created))
             }
             Change::DropConsumer(slot) => self.drop_consumer(*slot),
-            Change::Consumer(_, ConsumerChange::Acked { .. }) if raft_group::Bug::AcknowledgementsNotApplied.is_on() => {}
+            Change::Consumer(_, ConsumerChange::Acked { .. })
+                if raft_group::Bug::AcknowledgementsNotApplied.is_on() => {}
             Change::Consumer(slot, change) => {
                 let consumer = self.consumers.get_mut(slot).ok_or(LocalFault::NoConsumer { slot: *slot })?;
                 match consumer.apply(change) {

@@ -280,7 +280,12 @@ impl World {
         let consumers: Vec<_> =
             applied.consumers().map(|(slot, it)| (slot, &it.json, it.created, it.state())).collect();
         let ids: Vec<_> = applied.message_ids().collect();
-        let rest = format!("{:?} {:?} {:?} {consumers:?} {ids:?}", applied.digest(), Fingerprint::of(applied), applied.config());
+        let rest = format!(
+            "{:?} {:?} {:?} {consumers:?} {ids:?}",
+            applied.digest(),
+            Fingerprint::of(applied),
+            applied.config()
+        );
         Some((applied.settled().index, hash(sum, rest.as_bytes())))
     }
 }

@@ -386,7 +386,7 @@ impl World {
             let (now, history) = (self.now, self.history(stream));
             match response.flatten() {
                 Some((Ok(message), epoch)) => {
-                    history.acknowledge(message.seq, number_of(&message.payload), epoch, now);
+                    history.acknowledge(message.seq, number_of(&message.data), epoch, now);
                     history.note_read(key, floor, message.seq);
                 }
                 Some((Err(error), _)) if error.code == 404 => history.note_read(key, floor, 0),
