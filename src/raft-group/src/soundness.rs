@@ -1,7 +1,7 @@
 //! Evidence that a replica may have lost a vote or an entry, and the file that records doubt and closed groups.
 //!
 //! The file `doubt` is replaced as a whole. It holds varints and ends with their crc32c: format 1, server, boot, the
-//! first sound boot, the same for the meta group, the machine's boot if entries are not synced, the doubted peers, and (stream, closed group).
+//! first sound boot, the same for the meta group, the first boot with this ID, the machine's boot if entries are not synced, the doubted peers, and (stream, closed group).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -100,6 +100,8 @@ pub struct Soundness {
 struct Record {
     server: ServerId,
     boot: Boot,
+    /// The run in which the server got its ID.
+    first_boot: Boot,
     /// Logs that an earlier run created are in doubt.
     sound_since: Boot,
     /// The same for the meta group, whose log is synced even if the others are not.
@@ -141,6 +143,9 @@ impl Soundness {
             log.states().iter().map(|state| (state.identity.peer, state.identity.boot)).collect();
         let last_boot = logs.values().fold(record.boot, |last, boot| last.max(*boot));
         record.boot = Boot(last_boot.0.saturating_add(1).max(start.time.nanos().unsigned_abs()));
+        if evidence == Some(Evidence::NewServer) {
+            record.first_boot = record.boot;
+        }
         if evidence.is_some() {
             record.sound_since = record.boot;
         }
@@ -179,6 +184,12 @@ impl Soundness {
         let record = &self.record;
         let since = if log.stream == StreamId::META { record.meta_sound_since } else { record.sound_since };
         !Bug::DoubtIgnored.is_on() && (log.boot < since || record.doubted.contains(&log.peer))
+    }
+
+    /// Whether a log was created under the present ID. What the meta log says of that ID says nothing of any other log.
+    #[must_use]
+    pub fn has_created(&self, log: &LogIdentity) -> bool {
+        log.boot >= self.record.first_boot
     }
 
     /// Returns the last group of `stream` that this server has closed; 0 if there is none.
@@ -236,9 +247,11 @@ impl Soundness {
     }
 
     fn store(&self) -> Result<()> {
-        let Record { server, boot, sound_since, meta_sound_since, unsynced_on, doubted, closed } = &self.record;
+        let Record { server, boot, first_boot, sound_since, meta_sound_since, unsynced_on, doubted, closed } =
+            &self.record;
         let mut out = Vec::new();
-        put(&mut out, &[1, server.0, boot.0, sound_since.0, meta_sound_since.0, unsynced_on.is_some().into()]);
+        put(&mut out, &[1, server.0, boot.0, sound_since.0, meta_sound_since.0, first_boot.0]);
+        put(&mut out, &[unsynced_on.is_some().into()]);
         put(&mut out, unsynced_on.as_slice());
         put(&mut out, &[doubted.len() as u64]);
         doubted.iter().for_each(|peer| put(&mut out, &[peer.0]));
@@ -254,13 +267,14 @@ impl Record {
             return Err(WireError::Invalid("format"));
         }
         let (server, boot, sound_since) = (ServerId(reader.number()?), Boot(reader.number()?), Boot(reader.number()?));
-        let meta_sound_since = Boot(reader.number()?);
+        let (meta_sound_since, first_boot) = (Boot(reader.number()?), Boot(reader.number()?));
         let unsynced_on = reader.optional(Reader::number)?;
         let doubted = reader.list(usize::MAX, |reader| reader.number().map(PeerId))?.into_iter().collect();
         let closed = reader.list(usize::MAX, |reader| Ok((StreamId(reader.number()?), GroupId(reader.number()?))))?;
         Ok(Self {
             server,
             boot,
+            first_boot,
             sound_since,
             meta_sound_since,
             unsynced_on,

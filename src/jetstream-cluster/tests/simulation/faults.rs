@@ -155,6 +155,7 @@ impl World {
             self.flush_owner(slot, stream);
         }
         self.with_meta(slot, |meta, _| meta.stop());
+        let _fails_on_a_bad_disk = self.process(slot).journal.close();
         if self.has_crashed(slot) {
             return self.finish_crash(slot);
         }
@@ -299,6 +300,7 @@ impl World {
             }
             _ => {
                 (self.servers[slot].files, self.servers[slot].is_disk_bad) = (Files::empty(), false);
+                self.servers[slot].ids.clear();
                 "empty disk"
             }
         }

@@ -11,7 +11,8 @@ use raft_group::{HostEffect, LogChange, RaftLog, StreamId};
 
 use crate::operator::ACCOUNT;
 use crate::owner::{Held, Owner};
-use crate::world::World;
+use crate::server::Input;
+use crate::world::{MS, World};
 
 type Outcome = Result<(), Box<dyn Error>>;
 
@@ -41,10 +42,13 @@ impl World {
             let outcome = self.follow(slot, &table, &name);
             self.expect_success(slot, outcome);
         }
+        if self.process(slot).journal.has_uncommitted() {
+            self.schedule_input(slot, 50 * MS, Input::Commit);
+        }
     }
 
-    pub(crate) fn names_on_disk(&self, slot: usize) -> Vec<String> {
-        let found = self.servers[slot].files.directory().streams(ACCOUNT).unwrap_or_default();
+    pub(crate) fn names_on_disk(&mut self, slot: usize) -> Vec<String> {
+        let found = self.process(slot).settings.directory.streams(ACCOUNT).unwrap_or_default();
         found.into_iter().map(|stream| stream.name).collect()
     }
 
@@ -76,10 +80,12 @@ impl World {
             (Some(id), _) => self.end(slot, table, id)?,
             (None, _) => {}
         }
-        let directory = self.servers[slot].files.directory();
-        let has_logs = record.is_some_and(|record| !self.servers[slot].logs_of(record.id).is_empty());
+        let logs = record.map(|record| self.servers[slot].logs_of(record.id)).unwrap_or_default();
+        let process = self.process(slot);
+        let (directory, has_logs) = (process.settings.directory.clone(), !logs.is_empty());
+        let has_taken_part = logs.iter().any(|log| process.soundness.has_created(&log.state.identity));
         let mut stored = StoredStream::read(&directory, ACCOUNT, name)?;
-        if let Some(verdict) = stored.as_ref().map(|stored| stored.judge(table, own, has_logs)) {
+        if let Some(verdict) = stored.as_ref().map(|stored| stored.judge(table, own, has_taken_part)) {
             self.note(format_args!("s{slot} files of {name}: {verdict:?}"));
             match verdict {
                 Verdict::Follow => {}
@@ -99,7 +105,7 @@ impl World {
         record.iter().filter(|record| record.releases(own)).for_each(|record| self.remove_logs(slot, record.id));
         let Some(record) = wanted else { return Ok(()) };
         let has_files = stored.is_some();
-        if !record.is_solo || stored.is_some_and(|stored| stored.has_mark || (stored.is_replica() && has_logs)) {
+        if !record.is_solo || stored.is_some_and(|stored| stored.has_mark || has_logs) {
             return self.open_replica(slot, record, None);
         }
         self.remove_logs(slot, record.id);

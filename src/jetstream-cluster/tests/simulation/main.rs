@@ -2,6 +2,7 @@
 //!
 //! `CLUSTER_SEEDS=10000` runs more seeds, from `CLUSTER_FIRST_SEED` on. `CLUSTER_SEED=7` runs only that one, with its log.
 
+mod bugs;
 mod clients;
 mod faults;
 mod following;
@@ -65,6 +66,9 @@ fn side_by_side<T: Send>(numbers: Range<u64>, each: impl Fn(u64) -> T + Sync) ->
 fn every_seed_keeps_the_invariants() {
     let (only, first) = (variable("CLUSTER_SEED"), variable("CLUSTER_FIRST_SEED").unwrap_or(0));
     let seeds = only.map_or(first..first + variable("CLUSTER_SEEDS").unwrap_or(SEEDS), |seed| seed..seed + 1);
+    if only.is_some() {
+        tracing_subscriber::fmt().without_time().with_ansi(false).with_writer(std::io::stderr).init();
+    }
     let results = side_by_side(seeds.clone(), |seed| {
         let outcome = attempt(seed, only.is_some())?;
         let is_repeatable = seed % 50 != 0 || attempt(seed, false).as_ref() == Ok(&outcome);

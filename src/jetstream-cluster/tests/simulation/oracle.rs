@@ -44,7 +44,7 @@ pub(crate) struct Oracle {
     /// Name and creation time of all streams that have existed.
     streams: BTreeMap<StreamId, (String, Timestamp)>,
     /// Servers that a table has released from a stream.
-    released: BTreeSet<(ServerId, StreamId)>,
+    released: BTreeSet<(usize, StreamId)>,
     /// Logs that were to be removed. A power failure can bring one back after its mark was deleted.
     removed: BTreeSet<(StreamId, PeerId)>,
     /// The group in the last query that each server has received.
@@ -121,14 +121,14 @@ impl World {
             let is_released = |id: &ServerId| {
                 !record.assignment.wants(*id) && placed.is_some_and(|it| it.members.iter().all(|it| it.server != *id))
             };
-            let released = self.servers.iter().map(|server| server.id).filter(is_released);
-            self.oracle.released.extend(released.map(|server| (server, record.id)));
+            let released = self.servers.iter().enumerate().filter(|(_, server)| server.ids.iter().all(is_released));
+            self.oracle.released.extend(released.map(|(slot, _)| (slot, record.id)));
         }
     }
 
     pub(crate) fn check_deletion(&mut self, slot: usize, stream: StreamId) {
         let is_dropped = self.table.as_ref().is_some_and(|table| table.stream(stream).is_none());
-        let is_released = self.oracle.released.contains(&(self.servers[slot].id, stream));
+        let is_released = self.oracle.released.contains(&(slot, stream));
         assert!(is_dropped || is_released, "files are deleted without evidence");
         self.count("replicas deleted");
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use jetstream::{Delivered, Environment, Outputs, Stream, Turn};
 use jetstream_api::ConsumerConfig;
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
-use jetstream_cluster::{Replica, ReplicaOutput, Upkeep, Work};
+use jetstream_cluster::{Applied, Replica, ReplicaOutput, Upkeep, Work};
 use jetstream_meta::{StreamRecord, StreamReport};
 use raft_group::{Liveness, ReadId, StreamId};
 use store::{Position, SyncRequest};
@@ -243,6 +243,15 @@ impl World {
             Some(Upkeep::Done) | None => return,
         };
         self.schedule_input(slot, delay, Input::Upkeep(stream));
+    }
+
+    pub(crate) fn scrub(&mut self, slot: usize) {
+        for stream in Vec::from_iter(self.process(slot).owners.keys().copied()) {
+            self.with_replica(slot, stream, |replica, _, _| {
+                let Some(store) = replica.applied_mut().map(Applied::store_mut) else { return };
+                while store.scrub(1 << 20).is_ok_and(|step| !step.is_round_done) {}
+            });
+        }
     }
 
     /// Runs one round of an owner.

@@ -9,6 +9,7 @@ use raft_group::GroupId;
 
 use crate::clients::ClientRequest;
 use crate::operator::KINDS;
+use crate::server::Input;
 use crate::world::{MS, Profile, World};
 
 const SECOND: u64 = 1000 * MS;
@@ -100,6 +101,7 @@ impl World {
             self.start(slot);
         }
         self.restarts = false;
+        self.slots().for_each(|slot| self.schedule_input(slot, 3 * SECOND / 2, Input::Scrub));
         // Faults that destroy data may have ended a group, which only the meta leader can begin again.
         let may_begin_again = self.profile.loses_data
             || !self.profile.syncs_entries

@@ -18,7 +18,7 @@ use raft_group::{
     PULSE_INTERVAL, Participant, Pulse, RaftLog, ServerChange, ServerId, Settings, Soundness, Start, StoredLog,
     StreamId, WindowBudget,
 };
-use store::{StoreDirectory, SyncRequest};
+use store::{CreationJournal, StoreDirectory, SyncRequest};
 
 use crate::clients::ClientRequest;
 use crate::owner::Owner;
@@ -36,14 +36,12 @@ impl Files {
     pub(crate) fn empty() -> Self {
         Self { log: MemoryLog::simulated(), disk: SimDisk::new(0) }
     }
-
-    pub(crate) fn directory(&self) -> StoreDirectory {
-        StoreDirectory::new(Arc::new(self.disk.clone()), Path::new("/data"), None)
-    }
 }
 
 pub(crate) struct Server {
     pub(crate) id: ServerId,
+    /// All IDs that it has had with its present disk.
+    pub(crate) ids: BTreeSet<ServerId>,
     /// Changes when the process starts or ends.
     pub(crate) run: u64,
     pub(crate) machine_boot: u64,
@@ -64,6 +62,7 @@ pub(crate) struct Server {
 
 pub(crate) struct Process {
     pub(crate) settings: Arc<ReplicaSettings>,
+    pub(crate) journal: Arc<CreationJournal>,
     pub(crate) soundness: Soundness,
     pub(crate) liveness: Liveness,
     pub(crate) meta: Option<Meta>,
@@ -105,6 +104,10 @@ pub(crate) enum Input {
     Upkeep(StreamId),
     Client(StreamId, Vec<ClientRequest>),
     Submit(RequestId, Request),
+    /// New streams become durable.
+    Commit,
+    /// Verifies all blocks.
+    Scrub,
     Drain,
     Stop,
 }
@@ -131,6 +134,7 @@ impl Server {
     pub(crate) fn new(rng: &mut Rng) -> Self {
         Self {
             id: ServerId(0),
+            ids: BTreeSet::new(),
             run: 0,
             machine_boot: 0,
             files: Files::empty(),
@@ -203,6 +207,10 @@ impl World {
         let soundness =
             Soundness::start(Arc::new(disk.clone()), Path::new("/data/nats-rs/raft"), log, start, &mut self.rng);
         let soundness = soundness.expect("the disk works");
+        let journal = CreationJournal::new(Arc::new(disk.clone()), Path::new("/data"));
+        let directory = StoreDirectory::with_journal(&journal, Path::new("/data"), None);
+        journal.recover().expect("the disk works");
+        assert!(directory.sweep().is_empty(), "the disk works");
         let raft = Arc::new(Settings {
             syncs_entries: profile.syncs_entries,
             append_bytes_max: 600,
@@ -213,7 +221,7 @@ impl World {
         });
         let settings = ReplicaSettings {
             raft,
-            directory: server.files.directory(),
+            directory,
             is_encrypted: false,
             domain: None,
             block_len: Some([1500, 700, 4000][slot % 3]),
@@ -228,8 +236,10 @@ impl World {
             },
         };
         (server.id, server.run, server.has_disk_failed) = (soundness.server(), server.run + 1, false);
+        server.ids.insert(server.id);
         server.process = Some(Process {
             settings: Arc::new(settings),
+            journal,
             liveness: Liveness::new(soundness.server(), soundness.boot(), now.mono),
             soundness,
             meta: None,
@@ -301,6 +311,8 @@ impl World {
             Input::Upkeep(stream) => self.maintain(slot, stream),
             Input::Client(stream, requests) => self.enqueue(slot, stream, requests),
             Input::Submit(id, request) => _ = self.with_meta(slot, |meta, turn| meta.submit(turn, id, request)),
+            Input::Commit => drop(process.journal.commit()),
+            Input::Scrub => self.scrub(slot),
             Input::Drain => {
                 process.liveness.set_reluctant(true);
                 self.slots().filter(|other| *other != slot).for_each(|other| self.pulse(slot, other));

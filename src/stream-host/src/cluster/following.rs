@@ -155,7 +155,7 @@ impl Following<'_> {
         batch: &mut Batch,
     ) -> Outcome<Files> {
         let (directory, node, (account, stream)) = (self.context.directory(), &self.cluster.node, name);
-        let has_taken_part = self.table.find(account, stream).is_some_and(|record| node.has_logs(record.id));
+        let has_taken_part = self.table.find(account, stream).is_some_and(|record| node.has_own_logs(record.id));
         let reason = match (stored.judge(self.table, node.id(), has_taken_part), before) {
             (Verdict::Follow, _) => {
                 for label in [Label::Adopt, Label::Orphan] {

@@ -239,7 +239,6 @@ impl StreamOwner {
                     }
                 }
                 ReplicaOutput::ReadReady(read) => _ = hosted.reading.take_if(|(awaited, _)| *awaited == read),
-                ReplicaOutput::EraseLog => hosted.registration.iter().for_each(|it| it.erase_compacted()),
                 ReplicaOutput::UpkeepDue => self.ask_upkeep(batch.now.wall + UPKEEP_DELAY),
                 ReplicaOutput::Leading => events.push(ReplicaEvent::Leading),
                 ReplicaOutput::Resigned { has_quorum } => {

@@ -344,6 +344,12 @@ impl Node {
         self.logs.found.lock().contains_key(&stream)
     }
 
+    /// Whether one of these logs was created under the server's present ID.
+    pub(crate) fn has_own_logs(&self, stream: StreamId) -> bool {
+        let states = self.logs.found.lock().get(&stream).cloned().unwrap_or_default();
+        states.iter().any(|state| self.soundness().has_created(&state.identity))
+    }
+
     /// The streams whose logs have not been taken.
     pub(crate) fn logged_streams(&self) -> Vec<StreamId> {
         self.logs.found.lock().keys().copied().collect()
