@@ -3,12 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use disk::Disk;
+use disk::{Disk, OpenMode};
 
 use crate::error::{Error, Result};
 use crate::format::checksum::Hasher;
 use crate::format::cipher::AssetKey;
 use crate::format::mark::Mark;
+use crate::meta_pair::{META, SUM};
 use crate::permit::Permit;
 use crate::sync_request::SyncRequest;
 
@@ -62,6 +63,13 @@ impl MarkRequest {
         let bytes = bytes.map_err(|source| Error::Format { file: MARK.to_owned(), source })?;
         if self.is_first {
             self.disk.create_dir_all(&self.dir)?;
+            // A replica is created without a sync. From now on its log no longer rebuilds it.
+            for name in [META, SUM] {
+                match self.disk.open(&self.stream_dir.join(name), OpenMode::Read) {
+                    Err(error) if error.is_not_found() => {}
+                    file => file?.sync_data()?,
+                }
+            }
             let of_stream = self.stream_dir.ancestors().take(OWN_DEPTH);
             for above in of_stream.chain(self.dir.ancestors().skip(1).take(OWN_DEPTH)) {
                 self.disk.sync_dir(if above.as_os_str().is_empty() { Path::new(".") } else { above })?;

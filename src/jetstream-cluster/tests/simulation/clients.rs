@@ -230,6 +230,7 @@ impl World {
             "pulled" if !reply.is_empty() => {
                 let seq = reply.split('.').nth(5).and_then(|word| word.parse().ok()).expect("a sequence");
                 history.note_delivery((seq, number_of(body)), reply.into_owned(), epoch, now);
+                self.check_delivering(slot, stream);
                 "deliveries"
             }
             "confirmed" if headers.is_empty() => {

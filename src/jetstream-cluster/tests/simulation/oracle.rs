@@ -6,7 +6,7 @@ use std::sync::Arc;
 use clock::Timestamp;
 use jetstream_api::StorageType;
 use jetstream_cluster::Applied;
-use jetstream_meta::{StoredStream, Table};
+use jetstream_meta::{Phase, StoredStream, Table};
 use raft_group::{
     Body, Evidence, Fact, GroupId, HostEffect, LogChange, LogIndex, Member, Message, PeerId, Placed, RaftMessage,
     ServerId, StreamId, Term,
@@ -15,7 +15,7 @@ use raft_group::{
 use crate::clients::{CONSUMER, number_of};
 use crate::history::Epoch;
 use crate::owner::Held;
-use crate::world::{World, hash};
+use crate::world::{MS, World, hash};
 
 /// What must be equal on all replicas after the same entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +38,10 @@ pub(crate) struct Oracle {
     pub(crate) banned: BTreeSet<(StreamId, PeerId)>,
     /// The last group that each server has reported as closed.
     pub(crate) closed: BTreeMap<(ServerId, StreamId), GroupId>,
+    /// All such reports, also those that an old image has made a server forget.
+    ever_closed: BTreeSet<(ServerId, GroupId)>,
+    /// When something has last arrived at a server from another.
+    pub(crate) heard: BTreeMap<(usize, ServerId), u64>,
     pub(crate) memory_streams: BTreeSet<StreamId>,
     /// The newest entry that any replica has applied.
     pub(crate) newest: BTreeMap<StreamId, (GroupId, Term, LogIndex)>,
@@ -101,8 +105,15 @@ impl World {
         if self.table.as_ref().is_some_and(|newest| newest.revision() >= revision) {
             return;
         }
-        for gone in self.records().iter().filter(|record| table.stream(record.id).is_none()) {
-            assert!(self.operator.may_be_deleted(gone), "the stream {} disappears without a request", gone.name());
+        for old in self.records() {
+            let Some(new) = table.stream(old.id) else {
+                assert!(self.operator.may_be_deleted(&old), "the stream {} disappears without a request", old.name());
+                continue;
+            };
+            let is_replaced = new.assignment.group != old.assignment.group && !old.is_solo;
+            let is_closed = self.oracle.ever_closed.contains(&(new.assignment.founder.server, old.assignment.group));
+            let is_new = matches!(old.phase, Phase::Founding { .. });
+            assert!(!is_replaced || is_closed || is_new, "the old group is still open on the founder");
         }
         self.table = Some(table.clone());
         for record in table.streams().filter(|record| changed.contains(&record.id)) {
@@ -186,6 +197,16 @@ impl World {
         assert!(has_consumer || history.consumer.is_none_or(|by| by >= epoch), "a consumer is lost");
     }
 
+    /// Checks that a leader which delivers has heard from a quorum within a second of its clock.
+    pub(crate) fn check_delivering(&self, slot: usize, stream: StreamId) {
+        let Some(group) = self.servers[slot].participant(stream).and_then(|it| it.group()) else { return };
+        let is_heard = |member: &Member| {
+            let heard = self.oracle.heard.get(&(slot, member.server));
+            member.server == self.servers[slot].id || heard.is_some_and(|time| self.now - time <= 1021 * MS)
+        };
+        assert!(group.membership().has_quorum(is_heard), "a leader delivers without a quorum");
+    }
+
     pub(crate) fn check_placed(&self, stream: StreamId, placed: &Placed) {
         let knows = |member: &Member| {
             let state = self.slot_of(member.server).and_then(|it| self.servers[it].files.log.synced_state(member.peer));
@@ -204,6 +225,7 @@ impl World {
             HostEffect::Report(_, report) if report.is_closed => {
                 let (group, closed) = (oracle.queried.get(&key).copied(), oracle.closed.entry(key).or_default());
                 *closed = group.unwrap_or_default().max(*closed);
+                oracle.ever_closed.insert((key.0, group.unwrap_or_default()));
             }
             HostEffect::Announce(it) if it.leads => {
                 let leader = *oracle.leaders.entry((stream, (it.group, it.term))).or_insert(slot);

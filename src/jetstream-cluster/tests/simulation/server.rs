@@ -388,6 +388,7 @@ impl World {
 
     fn receive(&mut self, slot: usize, from: usize, item: Item) {
         let (sender, now) = (self.servers[from].id, self.servers[slot].clock(self.now).mono);
+        self.oracle.heard.insert((slot, sender), self.now);
         if let Item::Pulse(pulse) = &item {
             self.receive_pulse(slot, sender, pulse);
         }

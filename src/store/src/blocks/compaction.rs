@@ -144,6 +144,10 @@ impl<B: Backing> BlockStore<B> {
         let Some(block) = self.blocks.get_mut(index) else { return };
         let parsed = Parsed::from_bytes(bytes, &Hasher::for_block(&self.config.name, block.number));
         let mut rebuilt = Block::from_parsed(block.number, parsed, before, |seq| block.is_live(seq));
+        if B::IS_VOLATILE {
+            // Transfers and erasures rely on blocks in memory having no checksums.
+            rebuilt.content = rebuilt.content.map(|content| super::content::Content::unsummed(content.bytes()));
+        }
         if is_last_block || block.last.seq == self.last.seq {
             rebuilt.keep_last(block.last);
         }
