@@ -299,11 +299,16 @@ impl World {
                 "damaged entry"
             }
             _ => {
-                (self.servers[slot].files, self.servers[slot].is_disk_bad) = (Files::empty(), false);
-                self.servers[slot].ids.clear();
+                self.empty_disk(slot);
                 "empty disk"
             }
         }
+    }
+
+    pub(crate) fn empty_disk(&mut self, slot: usize) {
+        let server = &mut self.servers[slot];
+        (server.files, server.image, server.is_disk_bad) = (Files::empty(), None, false);
+        server.ids.clear();
     }
 
     /// Flips a bit in a file, truncates it or deletes it. Blocks also rot while the server runs.

@@ -9,7 +9,7 @@ use raft_group::StreamId;
 
 use crate::clients::ClientRequest;
 use crate::server::Input;
-use crate::world::{MS, World};
+use crate::world::{Event, MS, World};
 
 pub(crate) const ACCOUNT: &str = "A";
 
@@ -33,6 +33,8 @@ pub(crate) struct Operator {
     open: BTreeMap<RequestId, (usize, u64, bool)>,
     /// The streams whose creation was confirmed.
     pub(crate) created: BTreeSet<StreamId>,
+    /// The server whose removal was requested.
+    leaving: Option<usize>,
     deletes: bool,
 }
 
@@ -78,6 +80,15 @@ impl World {
         }
     }
 
+    /// Puts a new server in the place of one that was removed. The cluster must no longer need its disk.
+    pub(crate) fn replace_removed(&mut self, slot: usize) {
+        assert!(self.operator.leaving == Some(slot), "a server is removed without a request");
+        self.count("servers removed");
+        self.kill(slot);
+        self.empty_disk(slot);
+        self.schedule(100 * MS, Event::Start(slot));
+    }
+
     /// Returns a request that a server which still runs has not responded to.
     pub(crate) fn unanswered(&self) -> Option<String> {
         let mut open = self.operator.open.iter().filter(|(_, (slot, run, _))| self.servers[*slot].run == *run);
@@ -105,7 +116,7 @@ impl World {
         let (account, stream) = (ACCOUNT.to_owned(), record.name().to_owned());
         let member = self.pick(record.assignment.voters.clone()).and_then(|id| self.slot_of(id));
         let peer = format!("s{}", member.unwrap_or(0));
-        let (name, request) = match self.below(if self.profile.moves { 18 } else { 8 }) {
+        let (name, request) = match self.below(if self.profile.moves { 19 } else { 8 }) {
             0..=2 => {
                 // While clients write.
                 for place in 0..4 {
@@ -148,6 +159,10 @@ impl World {
             15 => ("cancelled move", Request::CancelMove { account, stream }),
             16 => {
                 ("evacuation of a server", Request::EvacuateServer(ServerRemoveRequest { peer, ..Default::default() }))
+            }
+            17 if self.servers.len() > 3 && self.is_meta_group_complete() && self.operator.leaving.is_none() => {
+                self.operator.leaving = Some(member.unwrap_or(0));
+                ("removal of a server", Request::RemoveServer(ServerRemoveRequest { peer, ..Default::default() }))
             }
             _ => ("balance", Request::Balance { account: None }),
         };

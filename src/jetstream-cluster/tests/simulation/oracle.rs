@@ -165,9 +165,8 @@ impl World {
         let newest = self.oracle.newest.entry(stream).or_default();
         *newest = (identity.group, id.term, id.index).max(*newest);
         for seq in history.last_seq() + 1..=own.store[3] {
-            match applied.store_mut().load_seq(seq) {
-                Ok(Some(message)) => history.note_stored(seq, number_of(&message.payload)),
-                Ok(None) | Err(_) => {}
+            if let Ok(Some(message)) = applied.store_mut().load_seq(seq) {
+                history.note_stored(seq, number_of(&message.payload));
             }
         }
         history.note_last_seq(own.store[3]);

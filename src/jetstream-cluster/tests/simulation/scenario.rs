@@ -28,7 +28,7 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     let mut rng = Rng::seeded(seed);
     let mut choose = |from: &[u64]| from[rng.below(from.len() as u64) as usize];
     let profile = Profile {
-        servers: choose(&[3, 3, 3, 4, 5]) as usize,
+        servers: choose(&[3, 3, 3, 3, 4, 5]) as usize,
         syncs_entries: choose(&[0, 1, 1, 1, 1]) == 1,
         loses_data: choose(&[0, 1]) == 1,
         moves: choose(&[0, 1]) == 1,
@@ -40,9 +40,11 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     let mut world = World::new(rng, profile, is_verbose);
     world.note(format_args!("{profile:?}"));
     world.begin();
-    world.suffer();
+    // The seeds of the normal run are short, so that a debug build has time for all of them.
+    let span = if seed < crate::SEEDS { 3 * SECOND } else { world.between(2 * SECOND, 10 * SECOND) };
+    world.suffer(span);
     world.heal();
-    let failover = world.one_in(2).then(|| world.fail_over()).flatten();
+    let failover = world.one_in(4).then(|| world.fail_over()).flatten();
     world.examine();
     if profile.syncs_entries && world.one_in(3) && world.cut_all_power() {
         world.count_fault("power failure of all", 0);
@@ -63,12 +65,12 @@ impl World {
             self.create_stream(KINDS[*kind], replicas);
         }
         self.expect("the streams", 2 * SECOND, |world| (world.operator.created.len() < kinds.len()).then(String::new));
-        self.load = Some(60 * MS);
+        self.load = Some(100 * MS);
         self.run_for(200 * MS);
     }
 
-    fn suffer(&mut self) {
-        (self.chaos, self.restarts) = (self.now..self.now + 5 * SECOND, true);
+    fn suffer(&mut self, span: u64) {
+        (self.chaos, self.restarts) = (self.now..self.now + span, true);
         while self.now < self.chaos.end {
             if self.chaos.contains(&self.now) {
                 self.inject_fault();
@@ -77,7 +79,7 @@ impl World {
                 let slot = self.any_server();
                 self.take_image(slot);
             }
-            let span = if self.one_in(6) { self.between(300 * MS, SECOND) } else { self.between(0, 200 * MS) };
+            let span = if self.one_in(12) { self.between(300 * MS, 1300 * MS) } else { self.between(0, 160 * MS) };
             self.run_for(span);
         }
     }
@@ -114,7 +116,8 @@ impl World {
             world.any_stream(|world, it| world.lacks_write(it, start))
         });
         self.expect("all replicas, under load", 30 * SECOND, |world| {
-            world.unanswered().or_else(|| world.any_stream(World::lacks_replica))
+            let meta = (!world.is_meta_group_complete()).then(|| "the meta group is not complete".to_owned());
+            meta.or_else(|| world.unanswered()).or_else(|| world.any_stream(World::lacks_replica))
         });
         for record in self.records().iter().filter(|record| record.is_solo) {
             self.scale(record, 3);

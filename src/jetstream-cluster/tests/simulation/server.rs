@@ -108,6 +108,7 @@ pub(crate) enum Input {
     Commit,
     /// Verifies all blocks.
     Scrub,
+    Removed,
     Drain,
     Stop,
 }
@@ -318,6 +319,7 @@ impl World {
                 self.slots().filter(|other| *other != slot).for_each(|other| self.pulse(slot, other));
                 self.pass_all(slot, || HostInput::StepDown);
             }
+            Input::Removed => return self.replace_removed(slot),
             Input::Stop => return self.stop_cleanly(slot),
         }
         self.drain(slot);
@@ -520,7 +522,7 @@ impl World {
                     self.schedule_input(slot, delay, Input::MetaMark(job));
                 }
                 MetaOutput::Cluster(_) => {}
-                MetaOutput::Removed => panic!("a server is removed without a request"),
+                MetaOutput::Removed => self.schedule_input(slot, MS, Input::Removed),
             }
         }
         let pace = self.servers[slot].pace;

@@ -37,7 +37,7 @@ pub(crate) struct Profile {
 #[derive(Debug)]
 pub(crate) enum Event {
     /// For one run of a server.
-    Input(usize, u64, Input),
+    Input(usize, u64, Box<Input>),
     Start(usize),
     Resume(usize),
     Connect(usize, usize),
@@ -175,7 +175,7 @@ impl World {
     }
 
     pub(crate) fn schedule_input(&mut self, slot: usize, delay: u64, input: Input) {
-        self.schedule(delay, Event::Input(slot, self.servers[slot].run, input));
+        self.schedule(delay, Event::Input(slot, self.servers[slot].run, Box::new(input)));
     }
 
     pub(crate) fn run_for(&mut self, span: u64) {
@@ -209,7 +209,7 @@ impl World {
 
     fn handle(&mut self, event: Event) {
         match event {
-            Event::Input(slot, run, input) if self.servers[slot].run == run => self.input(slot, input),
+            Event::Input(slot, run, input) if self.servers[slot].run == run => self.input(slot, *input),
             Event::Input(..) => {}
             Event::Start(slot) => self.start(slot),
             Event::Resume(slot) => self.resume(slot),
