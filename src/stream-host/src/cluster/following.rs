@@ -239,7 +239,7 @@ impl Following<'_> {
             owner.start_sourcing(batch);
             return self.update(&owner, record, batch);
         }
-        if record.phase == Phase::Running && record.config.storage == StorageType::File {
+        if record.assignment.founder.boot != node.boot() && record.config.storage == StorageType::File {
             tracing::error!(
                 "Stream '{} > {}' has lost its only replica and starts empty",
                 account.name(),
