@@ -48,6 +48,37 @@ fn every_server_reads_what_was_acknowledged_and_consumers_work_through_it() {
 }
 
 #[test]
+fn an_acknowledgement_during_an_election_is_not_lost() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3})).unwrap();
+    let config = json!({"durable_name": "C", "ack_policy": "explicit"});
+    cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": config})).unwrap();
+    // An election can end before the acknowledgement arrives, or take longer than it waits.
+    let is_confirmed = (0..5).any(|round| {
+        let leader = cluster.stream_leader("S").unwrap();
+        let (here, third) = ((leader + 1) % 3, (leader + 2) % 3);
+        let mut client = cluster.client(here).unwrap();
+        store(&mut client, "s", &round.to_string());
+        let pulled = client.request("$JS.API.CONSUMER.MSG.NEXT.S.C", &[], br#"{"expires":5000000000}"#).unwrap();
+        cluster.pause(third).unwrap();
+        cluster.kill(leader).unwrap();
+        let is_leaderless = || {
+            client.send_request("s", &[], b"")?;
+            Ok(client.take_unread()?.iter().find(|it| it.status() == Some(503)).map(drop).ok_or("it has interest")?)
+        };
+        retry("the end of the leader", is_leaderless).unwrap();
+        let reply = pulled.status().is_none().then(|| client.send_request(&pulled.reply, &[], b"+ACK").unwrap());
+        client.flush().unwrap();
+        cluster.resume(third).unwrap();
+        client.set_patience(std::time::Duration::from_secs(10));
+        let response = reply.and_then(|reply| client.response(&reply).ok());
+        cluster.restart(leader).unwrap();
+        response.is_some_and(|response| response.status().is_none())
+    });
+    assert!(is_confirmed);
+}
+
+#[test]
 fn mirrors_and_sources_follow_an_origin_that_fails_over_and_a_mirror_responds_for_it() {
     let tags = |index| format!("server_tags: [n{index}]");
     let launch =

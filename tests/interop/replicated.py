@@ -9,7 +9,7 @@ from jetstream import JETSTREAM, ON
 from server import Server, free_port, wait_until
 
 # These expect what only a single server responds.
-OF_SINGLE_SERVERS = ["streams_that_are_refused"]
+OF_SINGLE_SERVERS = ["making_and_changing_streams", "streams_that_are_refused"]
 SCENARIOS = [name for name, (config, _) in JETSTREAM.items() if config == ON and name not in OF_SINGLE_SERVERS]
 
 

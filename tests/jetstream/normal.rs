@@ -6,20 +6,8 @@ use serde_json::{Map, Value};
 use support::Cluster;
 
 /// Fields that hold a time.
-const TIMES: [&str; 12] = [
-    "created",
-    "ts",
-    "time",
-    "timestamp",
-    "first_ts",
-    "last_ts",
-    "last_active",
-    "start",
-    "end",
-    "stop",
-    "pinned_ts",
-    "leader_since",
-];
+const TIMES: [&str; 11] =
+    ["created", "ts", "time", "timestamp", "first_ts", "last_ts", "last_active", "start", "end", "stop", "pinned_ts"];
 
 /// What the subjects begin with on which consumers send to mirrors and sources.
 const FEED_SUBJECTS: [&str; 2] = ["$JS.M.", "$JS.S."];
@@ -135,6 +123,8 @@ fn normalise(value: &mut Value) {
 
 /// Which servers of a cluster have a stream is left to chance, and how far each has come is a matter of time.
 fn normalise_cluster(members: &mut Map<String, Value>) {
+    // nats-server lacks it in some responses of a leader.
+    members.remove("leader_since");
     for (name, member) in members.iter_mut() {
         *member = match (name.as_str(), &*member) {
             ("leader" | "server", Value::String(server)) if Cluster::index(server).is_some() => "<server>".into(),

@@ -192,7 +192,10 @@ impl InternalReceiver for JsReceiver {
             Door::Acks => (stream_of_ack(message.subject, &self.route), InputKind::Ack),
             Door::FlowControl => (stream_of_flow_control(message.subject, &self.route), InputKind::FlowReply),
         };
-        let is_taken = stream.is_some_and(|stream| self.account.to_stream(stream, kind, batch, message));
+        let is_taken = stream.is_some_and(|stream| {
+            self.account.to_stream(stream, kind, batch, message)
+                || (kind == InputKind::Ack && api::hold_ack(&self.account, stream, message))
+        });
         if !is_taken {
             self.tell_nobody_listens(message);
         }

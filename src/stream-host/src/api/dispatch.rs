@@ -73,8 +73,8 @@ fn answer_system(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer>
             None => Some(Answer::of(account::purge(call, name))),
         },
         ApiRequest::System(verb) => members::system(call, cluster?, verb),
-        ApiRequest::AccountStreamMove(of, stream) => members::move_stream(call, cluster?, (of, stream), true),
-        ApiRequest::AccountStreamCancelMove(of, stream) => members::move_stream(call, cluster?, (of, stream), false),
+        ApiRequest::AccountStreamMove(of, stream) => members::move_stream(call, cluster?, (of, stream)),
+        ApiRequest::AccountStreamCancelMove(of, stream) => members::cancel_move(call, cluster?, (of, stream)),
         ApiRequest::StreamNames
         | ApiRequest::StreamList
         | ApiRequest::Stream(..)
@@ -108,10 +108,10 @@ fn answer(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer> {
         (ApiRequest::DirectGet(_) | ApiRequest::DirectGetLast(..), _) => pass_to_stream(call),
         // An account may move its own streams.
         (ApiRequest::AccountStreamMove(of, stream), Some(cluster)) if of == own => {
-            members::move_stream(call, cluster, (of, stream), true)
+            members::move_stream(call, cluster, (of, stream))
         }
         (ApiRequest::AccountStreamCancelMove(of, stream), Some(cluster)) if of == own => {
-            members::move_stream(call, cluster, (of, stream), false)
+            members::cancel_move(call, cluster, (of, stream))
         }
         (ApiRequest::System(_) | ApiRequest::AccountPurge(_), _)
         | (ApiRequest::AccountStreamMove(..) | ApiRequest::AccountStreamCancelMove(..), _) => None,
@@ -163,7 +163,7 @@ fn answer_stream_in(cluster: &Cluster, call: &mut Call<'_>, verb: StreamVerb, na
             members::move_peer(call, cluster, (name, StreamPeerEvacuated::DONE), request)
         }
         StreamVerb::CancelMove => match call.admit() {
-            Ok(account) => members::move_stream(call, cluster, (account.name(), name), false),
+            Ok(account) => members::cancel_move(call, cluster, (account.name(), name)),
             Err(error) => Some(Answer::of::<StreamMoveCancelled>(Err(error))),
         },
         StreamVerb::Rescue => Answer::unless_deferred::<StreamRescued>(members::rescue_stream(call, cluster, name)),

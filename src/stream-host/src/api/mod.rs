@@ -38,6 +38,7 @@ use creations::Creations;
 use queue::Next;
 use threads::fault;
 
+pub(crate) use cluster::acknowledgements::hold_ack;
 pub(crate) use cluster::advisories::{announce_leader, announce_lost_quorum, announce_meta_leader, announce_removal};
 pub(crate) use cluster::info::{cluster_info, peer_infos};
 pub(crate) use cluster::routing::{is_for_all, route};

@@ -182,6 +182,11 @@ impl RequestQueue {
         Some(key)
     }
 
+    /// Whether the tasks that wait use less than half of their limits.
+    pub(super) fn has_spare_room(&self) -> bool {
+        self.waiting.lock().tasks.has_room(self.requests_max / 2, self.bytes_max / 2)
+    }
+
     /// Has an API thread complete a request that has waited for its stream. The number of those requests bounds these tasks.
     pub(super) fn complete(&self, run: impl FnOnce(&Arc<Api>, &mut Batch) + Send + 'static) {
         let mut waiting = self.waiting.lock();

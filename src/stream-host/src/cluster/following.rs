@@ -118,15 +118,18 @@ impl Following<'_> {
         let record = self.table.find(account.name(), name).filter(|record| record.created == created);
         let dropped = self.table.find_dropped(account.name(), name, created);
         let is_deleted = dropped.is_some() || record.is_some_and(|record| record.releases(self.cluster.node.id()));
-        {
-            let mut owners = self.cluster.owners.write();
-            match record.map(|record| record.id).or(dropped.map(|dropped| dropped.id)) {
-                Some(id) if owners.get(&id).is_some_and(|(known, _)| Arc::ptr_eq(known, owner)) => {
-                    _ = owners.remove(&id)
-                }
-                Some(_) | None => owners.retain(|_, (known, _)| !Arc::ptr_eq(known, owner)),
-            }
+        let ended = self.end_owner(owner, is_deleted, batch);
+        // Only now: the response to a deletion waits for this, and must follow the end of the stream's interest.
+        let mut owners = self.cluster.owners.write();
+        match record.map(|record| record.id).or(dropped.map(|dropped| dropped.id)) {
+            Some(id) if owners.get(&id).is_some_and(|(known, _)| Arc::ptr_eq(known, owner)) => _ = owners.remove(&id),
+            Some(_) | None => owners.retain(|_, (known, _)| !Arc::ptr_eq(known, owner)),
         }
+        ended
+    }
+
+    fn end_owner(&self, owner: &Arc<StreamOwner>, is_deleted: bool, batch: &mut Batch) -> Outcome<()> {
+        let (account, name) = (owner.account(), owner.name());
         if is_deleted && owner.stream_id().is_none() {
             let deleted = account.delete_stream(name, batch);
             account.remove_offline(name);

@@ -9,8 +9,8 @@ use jetstream_api::request::{
     MetaRescueRequest, RemovePeerRequest, ServerRemoveRequest, StepDownRequest, StreamMoveRequest,
 };
 use jetstream_api::response::{
-    ConsumerSteppedDown, MetaRescued, MetaSteppedDown, ResponseBody, ServerEvacuated, ServerRemoved, StreamSteppedDown,
-    StreamUpdated,
+    ConsumerSteppedDown, MetaRescued, MetaSteppedDown, ResponseBody, ServerEvacuated, ServerRemoved,
+    StreamMoveCancelled, StreamSteppedDown, StreamUpdated,
 };
 use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{Done, Request};
@@ -90,31 +90,40 @@ pub(in crate::api) fn move_peer<T: ResponseBody + Send + 'static>(
     }))
 }
 
-/// `ACCOUNT.STREAM.MOVE` if `is_move`, else `ACCOUNT.STREAM.CANCEL_MOVE` or `STREAM.CANCEL_MOVE`. The caller has checked that
-/// the requester may act for `account`.
+/// `ACCOUNT.STREAM.MOVE`. The caller has checked that the requester may act for `account`.
 pub(in crate::api) fn move_stream(
     call: &mut Call<'_>,
     cluster: &Cluster,
     (account, stream): (&str, &str),
-    is_move: bool,
 ) -> Option<Answer> {
     if matches!(call.envelope.stage, Stage::Done { .. }) {
         let account = call.api.account(account).ok_or_else(not_found);
         return Some(Answer::of(account.and_then(|account| updated(call, &account, stream))));
     }
     Answer::unless_deferred::<StreamUpdated>(call.check_level().and_then(|()| {
-        let request: Option<StreamMoveRequest> = is_move.then(|| call.decode()).transpose()?;
-        if !call.api.has_account(account) && cluster.table().streams_of(account).next().is_none() {
-            return Err(ErrorCode::NoAccount.error());
-        }
-        let (account, stream) = (account.to_owned(), stream.to_owned());
-        let request = match request {
-            Some(request) => Request::Move { account, stream, request },
-            None => Request::CancelMove { account, stream },
-        };
+        let request: StreamMoveRequest = call.decode()?;
+        check_known(call, cluster, account)?;
+        let request = Request::Move { account: account.to_owned(), stream: stream.to_owned(), request };
         call.submit_for_leader::<StreamUpdated>(cluster, request);
         Ok(())
     }))
+}
+
+/// `STREAM.CANCEL_MOVE` and `ACCOUNT.STREAM.CANCEL_MOVE`. The caller has checked that the requester may act for `account`.
+pub(in crate::api) fn cancel_move(
+    call: &mut Call<'_>,
+    cluster: &Cluster,
+    (account, stream): (&str, &str),
+) -> Option<Answer> {
+    let checked = call.check_level().and_then(|()| check_known(call, cluster, account));
+    let request = checked.map(|()| Request::CancelMove { account: account.to_owned(), stream: stream.to_owned() });
+    submit(call, cluster, request, StreamMoveCancelled::DONE)
+}
+
+/// In operator mode, an account with streams need not be loaded on this server.
+fn check_known(call: &Call<'_>, cluster: &Cluster, account: &str) -> Result<(), ApiError> {
+    let is_known = call.api.has_account(account) || cluster.table().streams_of(account).next().is_some();
+    if is_known { Ok(()) } else { Err(ErrorCode::NoAccount.error()) }
 }
 
 /// `STREAM.RESCUE`.

@@ -2,6 +2,7 @@
 //!
 //! Requests about the content of a stream and about its consumers use the handlers of a single server, on the stream's leader.
 
+pub(super) mod acknowledgements;
 pub(super) mod advisories;
 pub(super) mod envelope;
 pub(super) mod info;

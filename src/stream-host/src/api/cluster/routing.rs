@@ -20,7 +20,7 @@ use crate::account::JsAccount;
 use crate::cluster::Cluster;
 
 /// How long a request waits for a leader. The official clients wait for 5 s.
-const PATIENCE: Duration = Duration::from_secs(2);
+pub(super) const PATIENCE: Duration = Duration::from_secs(2);
 
 /// How long a request waits for an election or a new replica if it can also get its response without them.
 pub(super) const ELECTION_PATIENCE: Duration = Duration::from_secs(1);
@@ -118,7 +118,7 @@ pub(in crate::api) fn hold(
     mut envelope: Envelope,
 ) {
     if envelope.held < PATIENCE {
-        let pause = (envelope.held / 4).clamp(PAUSE_MIN, PAUSE_MAX);
+        let pause = pause_after(envelope.held);
         (envelope.held, envelope.hops) = (envelope.held + pause, 0);
         let (account, held) = (account.cloned(), envelope.around(message));
         let bytes = held.subject.len() + held.reply.len() + held.headers.len() + held.payload.len();
@@ -134,6 +134,11 @@ pub(in crate::api) fn hold(
         envelope.stage = Stage::Overdue;
     }
     context.requests.push(account, &envelope.around(message).as_delivery());
+}
+
+/// The pause before the next look for a leader. Most waits are short, and long ones must not keep the API threads busy.
+pub(super) fn pause_after(held: Duration) -> Duration {
+    (held / 4).clamp(PAUSE_MIN, PAUSE_MAX)
 }
 
 /// The error for a request that has waited in vain.
@@ -228,19 +233,15 @@ impl Routing<'_> {
             Stage::New | Stage::ChecksConsumers | Stage::Checked | Stage::Done { .. } => {}
         }
         match request {
-            Request::AccountStreamMove(of, stream) | Request::AccountStreamCancelMove(of, stream) => {
-                if is_done {
-                    self.leader(of, stream)
-                } else {
-                    meta_leader
-                }
-            }
+            Request::AccountStreamMove(of, stream) if is_done => self.leader(of, stream),
+            Request::AccountStreamMove(..) | Request::AccountStreamCancelMove(..) if self.is_system => meta_leader,
             Request::System(SystemVerb::MetaRescue | SystemVerb::MetaBegin) => Responder::Anyone,
             Request::System(_) | Request::AccountPurge(_) if self.is_system => meta_leader,
             // These get an error that needs no other server, or no response.
             Request::System(_) | Request::AccountPurge(_) => Responder::Anyone,
             _ if self.account.is_none() => Responder::Anyone,
             Request::AccountInfo | Request::StreamNames | Request::StreamList => meta_leader,
+            Request::AccountStreamMove(..) | Request::AccountStreamCancelMove(..) => meta_leader,
             Request::Stream(_, stream) if is_done || stage == Stage::ChecksConsumers => self.leader(account, stream),
             Request::Stream(Verb::Create | Verb::Update | Verb::Delete | Verb::Restore | Verb::Rescue, _)
             | Request::Stream(Verb::PeerRemove | Verb::PeerEvacuate | Verb::CancelMove, _) => meta_leader,

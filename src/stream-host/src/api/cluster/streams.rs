@@ -70,7 +70,7 @@ pub(in crate::api) fn create(call: &mut Call<'_>, cluster: &Cluster, name: &str)
         if is_changed && created.is_ok() {
             call.api.announce_stream(call.batch, call.state(), name, Action::Create);
         }
-        return Some(Answer::of(created.map(Into::into)));
+        return Some(Answer::of(created.map(|created| StreamCreated { did_create: is_changed, ..created }.into())));
     }
     Answer::unless_deferred::<StreamCreated>(call.admit().and_then(|account| {
         let body = StreamConfigRequest::decode(call.body(), call.strictness())?;
