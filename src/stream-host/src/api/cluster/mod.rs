@@ -5,6 +5,7 @@
 pub(super) mod acknowledgements;
 pub(super) mod advisories;
 pub(super) mod envelope;
+pub(super) mod hash;
 pub(super) mod info;
 pub(super) mod lists;
 pub(super) mod members;
