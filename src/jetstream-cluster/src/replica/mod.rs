@@ -163,9 +163,11 @@ impl Replica {
             }
             break (participant, store);
         };
-        let mut marks = Marks::default();
+        let (mut marks, mut upkeep, mut outputs) = (Marks::default(), UpkeepPace::default(), VecDeque::new());
         if let Store::Marked(mark) = store {
             marks.reset(Some(mark));
+            // Removals and erasures may have waited for this mark.
+            upkeep.ask(&mut outputs);
         }
         Ok(Self {
             settings,
@@ -177,11 +179,11 @@ impl Replica {
             stage: if is_closed { Stage::Closed } else { Stage::Running },
             marks,
             currency: Currency::default(),
-            upkeep: UpkeepPace::default(),
+            upkeep,
             position: Position::default(),
             lacks_space: false,
             works: 0,
-            outputs: VecDeque::new(),
+            outputs,
         })
     }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use super::compaction::is_mostly_dead;
 use super::hold::Holds;
 use super::repair::Repair;
-use super::{Backing, Block, BlockStore, SideState};
+use super::{Backing, Block, BlockStore, Doomed, SideState};
 use crate::config::Durability;
 use crate::error::Result;
 use crate::format::index::Index;
@@ -104,6 +104,13 @@ impl<B: Backing> BlockStore<B> {
             // The blocks that had waited for this mark may not be compressed yet.
             self.start_resealing();
         }
+    }
+
+    /// Lets upkeep remove the files of blocks that the mark of [`BlockStore::resume_applying`] does not list.
+    pub(crate) fn doom_files(&mut self, numbers: Vec<u64>) {
+        let position = self.ledger.assigned();
+        let doomed = |number| Doomed { number, lowest_seq: u64::MAX, last_seq: 0, position, is_removed: false };
+        self.debts.doomed.extend(numbers.into_iter().map(doomed));
     }
 
     /// Starts a mark of the present state, with the bytes that the replica adds. The caller runs it while the store continues, and

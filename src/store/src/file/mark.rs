@@ -52,9 +52,10 @@ impl FileStore {
         let mut backing = FileBacking::new(location, &config.name, key);
         backing.is_replica = true;
         backing.finish_conversions()?;
-        backing.go_back_to(&mark)?;
+        let dead = backing.go_back_to(&mark)?;
         let mut store = BlockStore::from_books(config, backing, books_of(&mark.index));
         store.resume_applying(mark);
+        store.doom_files(dead);
         store.leave_previous_key()?;
         if has_keys {
             store.start_reforming()?;
@@ -65,7 +66,8 @@ impl FileStore {
 
 impl FileBacking {
     /// Makes the files those of a mark, and turns to its last block. A crash in between leaves files that fit the mark.
-    fn go_back_to(&mut self, mark: &Mark) -> Result<()> {
+    /// Returns the earlier blocks that the mark does not list. They may be many, so upkeep removes them.
+    fn go_back_to(&mut self, mark: &Mark) -> Result<Vec<u64>> {
         let (index, numbers) = (&mark.index, self.list_blocks()?);
         let last = index.last_block;
         let len = usize::try_from(mark.tail_len).unwrap_or(usize::MAX);
@@ -82,17 +84,22 @@ impl FileBacking {
             self.remove_state()?;
         }
         let needed: Vec<u64> = needed().collect();
-        for number in numbers.into_iter().filter(|number| needed.binary_search(number).is_err()) {
+        let unneeded = numbers.into_iter().filter(|number| needed.binary_search(number).is_err());
+        let (dead, later): (Vec<u64>, Vec<u64>) = unneeded.partition(|number| *number < last);
+        for number in later {
             self.remove_block(number)?;
         }
         if len == 0 {
             self.begin_unmade(last);
-            return if index.last_seq == 0 { Ok(()) } else { self.create_block(last, true) };
+            return if index.last_seq == 0 { Ok(dead) } else { self.create_block(last, true).map(|()| dead) };
         }
         if tail.is_compressed {
             self.replace_block(last, kept)?;
         }
         self.turn_to(last, len)?;
-        if !tail.is_compressed && tail.plain.len() > len { self.cut_to_written() } else { Ok(()) }
+        if !tail.is_compressed && tail.plain.len() > len {
+            self.cut_to_written()?;
+        }
+        Ok(dead)
     }
 }
