@@ -121,7 +121,7 @@ pub(in crate::api) fn is_replicated(consumer: &ConsumerConfig, stream: &StreamCo
 }
 
 /// The `cluster` of a consumer, from that of its stream.
-pub(in crate::api) fn of_consumer(info: &ClusterInfo, consumer: &ConsumerConfig, stream: &StreamConfig) -> ClusterInfo {
+pub(crate) fn of_consumer(info: &ClusterInfo, consumer: &ConsumerConfig, stream: &StreamConfig) -> ClusterInfo {
     if is_replicated(consumer, stream) {
         return ClusterInfo { desired: None, ..info.clone() };
     }
