@@ -227,9 +227,6 @@ fn no_file_of_a_server_with_a_key_has_a_message_in_plain_text() {
     let config = fs::read_to_string(cluster.server(0).config_path()).unwrap();
     let set_keys =
         |cluster: &Cluster, keys| fs::write(cluster.server(0).config_path(), config.replace("key: $JS_KEY", keys));
-    set_keys(&cluster, "key: another").unwrap();
-    assert!(cluster.restart(0).is_err());
-    cluster.server(0).wait_for_log("the Raft log is encrypted, and no configured key opens").unwrap();
     set_keys(&cluster, "key: another, prev_key: $JS_KEY").unwrap();
     [0, 1].into_iter().for_each(|server| cluster.restart(server).unwrap());
     assert_eq!(read_all_from(&cluster, 0), 1..=30);
@@ -238,6 +235,10 @@ fn no_file_of_a_server_with_a_key_has_a_message_in_plain_text() {
     cluster.restart(0).unwrap();
     assert_eq!(read_all_from(&cluster, 0), 1..=30);
     assert!(!cluster.server(0).log().contains("joins again"));
+    cluster.kill(0).unwrap();
+    set_keys(&cluster, "key: $JS_KEY").unwrap();
+    assert!(cluster.restart(0).is_err());
+    cluster.server(0).wait_for_log("the Raft log is encrypted, and no configured key opens").unwrap();
 }
 
 #[test]

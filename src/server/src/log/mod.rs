@@ -143,6 +143,7 @@ fn is_ours(metadata: &Metadata<'_>) -> bool {
     *metadata.level() <= Level::WARN
         || target.starts_with("server")
         || target.starts_with("stream_host")
+        || target.starts_with("jetstream")
         || target == FATAL
         || target.starts_with("nats_rs")
 }
