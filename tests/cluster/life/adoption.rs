@@ -33,8 +33,6 @@ fn unpack(fixture: &str, jetstream: &str) -> (Cluster, Value) {
 
 fn takes_over(fixture: &str, jetstream: &str, key: &[&str]) {
     let (mut cluster, truth) = unpack(fixture, jetstream);
-    let refusal = cluster.restart(0).unwrap_err().to_string();
-    assert!(refusal.contains("store adopt --cluster"), "{refusal}");
     for index in 0..3 {
         assert!(adopt(&store(&cluster, index), &[&["--cluster"], key].concat()).contains("the memory streams R3MEM"));
         cluster.restart(index).unwrap();
@@ -86,7 +84,9 @@ fn encrypted_ones_too() {
 
 #[test]
 fn the_store_of_a_nats_server_that_was_killed_is_refused() {
-    let (cluster, _) = unpack("go-store-clusterkill", "");
+    let (mut cluster, _) = unpack("go-store-clusterkill", "");
+    let refusal = cluster.restart(0).unwrap_err().to_string();
+    assert!(refusal.contains("store adopt --cluster"), "{refusal}");
     let (status, text) = store_command(&["adopt"], &store(&cluster, 0), &["--cluster", "--yes", "--server-stopped"]);
     assert!(status != 0 && text.contains("was not stopped cleanly"), "{text}");
     assert!(store(&cluster, 0).join("jetstream/$SYS/_js_/_meta_").exists());

@@ -81,7 +81,7 @@ fn a_stream_that_is_deleted_and_created_again_at_once_starts_empty_on_every_serv
     (0..3).for_each(|index| wait_deleted(&cluster, index, "S"));
 }
 
-/// With `NATS_RS_PAUSE_MAX_MS`, it also checks the longest time without an acknowledgement.
+/// With `PAUSE_MAX_MS`, it also checks the longest time without an acknowledgement.
 #[test]
 fn a_rolling_restart_by_readyz_loses_nothing_and_hands_leaderships_over() {
     let mut cluster = three();
@@ -114,7 +114,7 @@ fn a_rolling_restart_by_readyz_loses_nothing_and_hands_leaderships_over() {
     }
     assert_holds(&cluster, "S", last);
     (0..3).for_each(|index| wait_held(&cluster, index, "S", last));
-    if let Ok(limit) = std::env::var("NATS_RS_PAUSE_MAX_MS") {
+    if let Ok(limit) = std::env::var("PAUSE_MAX_MS") {
         assert!(longest.as_millis() <= limit.parse().unwrap(), "no acknowledgement for {longest:?}");
     }
 }

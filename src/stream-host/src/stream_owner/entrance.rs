@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use clock::Timestamp;
 use jetstream::{InputKind, Outputs, TraceResult};
@@ -33,8 +34,33 @@ impl StreamOwner {
     /// Lets nothing lead here any more.
     pub(super) fn unsubscribe(&self) {
         self.set_subjects(&[]);
+        self.set_withdrawn(false);
         for subject in self.announced.lock().take().into_iter().flatten() {
             self.account.state().interest.withdraw(&subject, Scope::AllPeers);
+        }
+    }
+
+    /// Has other servers stop sending to the stream's subjects, or send again. A leader that hands over does this first, so that
+    /// messages under way still find its subscriptions and get a response.
+    pub(super) fn set_withdrawn(&self, is_withdrawn: bool) {
+        if self.is_withdrawn.load(Ordering::Relaxed) == is_withdrawn {
+            return;
+        }
+        let installed = self.subscriptions.lock();
+        installed.iter().for_each(|subscription| self.announce_subject(subscription.subject(), false));
+        self.is_withdrawn.store(is_withdrawn, Ordering::Relaxed);
+        installed.iter().for_each(|subscription| self.announce_subject(subscription.subject(), true));
+    }
+
+    /// Adds or removes the announcement of a subscription that has none of its own. The caller holds the lock of the subscriptions.
+    fn announce_subject(&self, subject: &str, is_added: bool) {
+        if !self.is_announced() && !self.is_withdrawn.load(Ordering::Relaxed) {
+            let interest = &self.account.state().interest;
+            if is_added {
+                interest.announce(subject, Scope::AllPeers)
+            } else {
+                interest.withdraw(subject, Scope::AllPeers)
+            }
         }
     }
 
@@ -46,6 +72,7 @@ impl StreamOwner {
         installed.retain(|subscription| {
             let is_wanted = wanted.contains(subscription.subject());
             if !is_wanted && subscription.close() {
+                self.announce_subject(subscription.subject(), false);
                 interest.remove(subscription);
             }
             is_wanted
@@ -55,6 +82,7 @@ impl StreamOwner {
             let receiver = Receiver::Internal(Arc::<Self>::clone(&me));
             let subscription = Arc::new(Subscription::new(receiver, subject, None, self.name.as_bytes()));
             if interest.insert(&subscription) {
+                self.announce_subject(subject, true);
                 installed.push(subscription);
             }
         }
@@ -134,6 +162,11 @@ pub(super) fn refuse(stream: &str, reply: &[u8], outputs: &mut Outputs) {
 }
 
 impl InternalReceiver for StreamOwner {
+    /// In a cluster, the owner announces its subjects itself, see [`StreamOwner::set_withdrawn`].
+    fn is_announced(&self) -> bool {
+        self.context.cluster().is_none()
+    }
+
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
         // A stream stores what clients would see, also of what a consumer of another stream delivers to its subjects.
         self.take(InputKind::Publish, batch, &InternalDelivery { subject: message.shown, ..*message });

@@ -170,6 +170,8 @@ pub(crate) struct StreamOwner {
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     /// Locked after `subscriptions`.
     imported: Mutex<Vec<imported::ImportedSubject>>,
+    /// Whether other servers must not learn of the subscriptions; changed under their lock.
+    is_withdrawn: AtomicBool,
     listening: Listening,
     /// What it has announced to other servers for its consumers.
     announced: Mutex<Option<[String; 4]>>,
@@ -228,6 +230,7 @@ impl StreamOwner {
             stream_id: AtomicU64::new(0),
             subscriptions: Mutex::default(),
             imported: Mutex::default(),
+            is_withdrawn: AtomicBool::new(false),
             listening: Listening::default(),
             announced: Mutex::default(),
             offline_consumers: Mutex::default(),

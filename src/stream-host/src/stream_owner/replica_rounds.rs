@@ -276,7 +276,9 @@ impl StreamOwner {
         let has_waited = hosted.awaits_lead_until.take_if(|until| leads || *until <= now).is_some();
         let group = hosted.replica.participant().and_then(|participant| participant.group());
         self.is_handing_over.store(group.is_some_and(|group| group.is_handing_over()), Ordering::Relaxed);
-        if !leads {
+        if leads {
+            self.set_withdrawn(self.is_handing_over.load(Ordering::Relaxed));
+        } else {
             self.role.set(role.into());
         }
         let applied = hosted.replica.applied().and_then(|applied| applied.config_version());

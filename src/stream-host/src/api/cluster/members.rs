@@ -181,7 +181,8 @@ fn rescue_meta(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
     let count_of = |is_wanted: &dyn Fn(&jetstream_meta::ServerRecord) -> bool| {
         table.servers().filter(|server| is_wanted(server)).count() as u64
     };
-    let remaining = count_of(&|server| is_live(cluster, server.id)).max(1);
+    // Servers that have lost their disks are in no table.
+    let remaining = cluster.node().servers().iter().filter(|server| is_live(cluster, server.id)).count() as u64 + 1;
     if !(1..=remaining).contains(&u64::try_from(quorum_needed).unwrap_or(0)) {
         return Err(ErrorCode::ClusterRescue.because(format!("quorum_needed must be between 1 and {remaining}")));
     }
