@@ -40,6 +40,8 @@ pub enum Verdict {
     Offer,
     /// They stay where they are, offline, for this reason.
     Orphan(String),
+    /// They may be the only copy of the stream that this server should run, and cannot be read for this reason.
+    Offline(String),
 }
 
 impl StoredStream {
@@ -87,6 +89,8 @@ impl StoredStream {
             }
             // The other replicas have what these files had. A stream with one replica has nothing else.
             Err(_) if is_needed && record.is_some_and(|record| !record.is_solo) => return Verdict::SetAside,
+            Err(_) if is_needed && self.orphaned.is_some() => return Verdict::SetAside,
+            Err(problem) if is_needed => return Verdict::Offline(problem.clone()),
             Err(problem) => return Verdict::Orphan(problem.clone()),
         };
         let orphan = |reason: &str| Verdict::Orphan(reason.to_owned());

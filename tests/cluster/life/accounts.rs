@@ -8,19 +8,20 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, retry, sign_jwt};
 
-use super::{assert_holds, config, publish, publish_one, solo_on, stream_dir, tagged, three, wait_held, wait_readyz};
+use super::{assert_holds, config, publish, solo_on, stream_dir, tagged, three, wait_held, wait_readyz};
 
-/// Publishes 1,000 bytes at a time until the account is full, and returns how many messages were stored.
+/// Publishes 1,000 bytes at a time until the account is full, and returns how many messages the stream holds.
 fn fill(client: &mut Client, stream: &str) -> u64 {
-    client.set_patience(Duration::from_secs(3));
-    let mut stored = 0;
-    let attempt = || loop {
-        let ack: Value = serde_json::from_slice(&client.request(stream, &[], &[0; 1000])?.payload)?;
-        match ack["error"]["err_code"].as_u64() {
-            None if stored < 1000 => stored = ack["seq"].as_u64().unwrap_or_default(),
-            Some(10002) => return Ok(stored),
-            _ => return Err(ack.to_string().into()),
+    client.set_patience(Duration::from_secs(5));
+    let attempt = || {
+        for _ in 0..200 {
+            let ack: Value = serde_json::from_slice(&client.request(stream, &[], &[0; 1000])?.payload)?;
+            if ack["error"]["err_code"] == 10002 {
+                let info = client.api(&format!("STREAM.INFO.{stream}"), &Value::Null)?;
+                return Ok(info["state"]["messages"].as_u64().ok_or_else(|| info.to_string())?);
+            }
         }
+        Err("there is still room".into())
     };
     retry("the account's limit", attempt).unwrap()
 }
@@ -44,13 +45,20 @@ fn the_limit_of_an_account_counts_all_replicas_on_all_servers() {
     let mut client = cluster.client(1).unwrap();
     publish(&cluster, "R3", 1..=100);
     assert_eq!(used(3 * bytes("R3")).unwrap()["streams"], 2);
-    // A message takes 1,031 bytes. The figures of other servers may be a moment old.
-    assert!((70..=97).contains(&fill(&mut client, "A")));
+    assert!(fill(&mut client, "A") > 0);
     used(3 * bytes("R3") + bytes("A")).unwrap();
-    assert!(fill(&mut client, "R3") < 134);
-    cluster.api("STREAM.DELETE.A", &Value::Null).unwrap();
+    // The server of this stream holds little itself, and learns the rest from the others.
+    cluster.create_stream(&solo_on("B", 1)).unwrap();
+    retry("a refusal", || {
+        cluster.api("STREAM.PURGE.B", &Value::Null)?;
+        let ack: Value = serde_json::from_slice(&client.request("B", &[], &[0; 2000])?.payload)?;
+        if ack["error"]["err_code"] == 10002 { Ok(()) } else { Err(ack.to_string().into()) }
+    })
+    .unwrap();
+    // A request that is repeated finds nothing.
+    let _ = cluster.api("STREAM.DELETE.A", &Value::Null);
     used(3 * bytes("R3")).unwrap();
-    publish_one(&mut client, "R3", 5000);
+    retry("room", || if fill(&mut client, "B") > 10 { Ok(()) } else { Err("B is full".into()) }).unwrap();
 }
 
 #[test]

@@ -100,6 +100,7 @@ fn an_empty_server_takes_the_place_of_a_dead_one() {
     let first = cluster.create_stream(&config("S", 3)).unwrap();
     publish(&cluster, "S", 1..=10);
     consume(&cluster, "S", 4);
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
     // In the end, no disk is left that had the messages at first.
     for index in (0..3).map(|step| (first + step) % 3) {
         cluster.replace(index).unwrap();

@@ -91,23 +91,24 @@ fn wait_readyz(cluster: &Cluster, index: usize) {
     retry(&format!("/readyz of {}", Cluster::name(index)), attempt).expect("the server gets ready");
 }
 
-/// Creates the consumer `C`, which takes the next `count` messages and confirms their acknowledgements.
-fn consume(cluster: &Cluster, stream: &str, count: u64) {
-    let config = json!({"stream_name": stream, "config": {"durable_name": "C", "ack_policy": "explicit"}});
-    cluster.api(&format!("CONSUMER.CREATE.{stream}.C"), &config).expect("the consumer is created");
+/// Creates the consumer `C`, which acknowledges the messages up to the sequence `last`.
+fn consume(cluster: &Cluster, stream: &str, last: u64) {
+    let config =
+        json!({"durable_name": "C", "ack_policy": "explicit", "ack_wait": 2_000_000_000_u64, "max_ack_pending": 1});
+    let request = json!({"stream_name": stream, "config": config});
+    cluster.api(&format!("CONSUMER.CREATE.{stream}.C"), &request).expect("the consumer is created");
     let mut client = cluster.client(cluster.running()[0]).expect("the server runs");
     client.set_patience(ATTEMPT_PATIENCE * 2);
     let attempt = || {
-        if ack_floor(cluster, stream) >= count {
-            return Ok(());
-        }
-        for _ in ack_floor(cluster, stream)..count {
+        while ack_floor(cluster, stream) < last {
             let pull = format!("$JS.API.CONSUMER.MSG.NEXT.{stream}.C");
-            client.send_request(&pull, &[], br#"{"batch":1,"expires":2000000000}"#)?;
+            client.send_request(&pull, &[], br#"{"batch":1,"expires":3000000000}"#)?;
             let message = client.wait_for("a message", |message| message.subject == stream)?;
-            client.request(&message.reply, &[], b"+ACK")?;
+            if message.json().as_u64().is_some_and(|number| number <= last) {
+                client.request(&message.reply, &[], b"+ACK")?;
+            }
         }
-        Err("the floor is checked again".into())
+        Ok(())
     };
     retry("the acknowledgements", attempt).expect("the consumer delivers");
 }

@@ -73,8 +73,10 @@ fn start(settings: &str) -> (Cluster, [ReservedPort; 3]) {
 }
 
 fn replicas(cluster: &Cluster) -> Vec<Value> {
-    let list = cluster.api("STREAM.LIST", &Value::Null).unwrap();
-    list["streams"].as_array().unwrap().iter().map(|info| info["config"]["num_replicas"].clone()).collect()
+    let replicas = |name| {
+        cluster.api(&format!("STREAM.INFO.$MQTT_{name}"), &Value::Null).unwrap()["config"]["num_replicas"].take()
+    };
+    ["sess", "msgs", "rmsgs", "qos2in", "out"].map(replicas).into()
 }
 
 #[test]
@@ -83,6 +85,7 @@ fn a_session_and_retained_messages_survive_their_server() {
     let sensor = |port| Device::connect(port, "sensor");
     retry("the streams", || sensor(&ports[0])).unwrap();
     assert_eq!(replicas(&cluster), [3; 5]);
+    (0..3).for_each(|index| super::wait_readyz(&cluster, index));
     let home = cluster.stream_leader("$MQTT_msgs").unwrap();
     let (second, third) = (&ports[(home + 1) % 3], &ports[(home + 2) % 3]);
     retry("a subscription", || Device::connect(&ports[home], "display")?.subscribe("room/+")).unwrap();

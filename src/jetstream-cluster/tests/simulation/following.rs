@@ -94,7 +94,7 @@ impl World {
                     directory.delete_stream(ACCOUNT, name)?;
                 }
                 Verdict::SetAside => _ = (stored.take(), directory.set_aside(ACCOUNT, name)?),
-                Verdict::Offer | Verdict::Orphan(_) => {
+                Verdict::Offer | Verdict::Orphan(_) | Verdict::Offline(_) => {
                     self.count("orphans");
                     self.process(slot).orphans.insert(name.to_owned());
                     return Ok(());

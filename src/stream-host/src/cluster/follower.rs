@@ -199,6 +199,7 @@ impl Driver {
             if let Err(fault) = fault::catch(|| self.turn(work)) {
                 fault.report("some streams may not follow the cluster's assignments");
                 self.batch.recover();
+                self.cluster.follower.has_started.store(true, std::sync::atomic::Ordering::Release);
             }
         }
     }
@@ -207,7 +208,7 @@ impl Driver {
     fn take(&self) -> Option<Work> {
         let follower = &self.cluster.follower;
         let mut work = follower.work.lock();
-        if !work.has_stopped && (work.is_empty() || !work.has_table) {
+        if !work.has_stopped && (!work.has_table || (work.is_empty() && follower.has_started())) {
             let until = self.commit_at.map_or(self.tick_at, |at| at.min(self.tick_at));
             follower.arrived.wait_for(&mut work, until.since(self.context.clock.mono()));
         }

@@ -9,7 +9,7 @@ use jetstream_api::{ErrorCode, StorageType};
 use jetstream_cluster::StreamSpec;
 use jetstream_meta::{Phase, Request, StoredStream, StreamRecord, StreamReport, Table, Verdict};
 use parking_lot::{Mutex, RwLock};
-use raft_group::{StreamId, Trouble};
+use raft_group::{Founder, StreamId, Trouble};
 use server_core::Batch;
 use store::{FileStore, Label};
 use threads::fault;
@@ -80,7 +80,6 @@ impl Following<'_> {
             Some(stored) => match self.settle_files(name, stored, before, batch)? {
                 Files::Followed(stored) => Some(stored),
                 Files::Gone => None,
-                Files::Idle(Idle::Orphan(reason)) if wanted.is_some() => return Err(reason.into()),
                 Files::Idle(idle) => return Ok(Some(idle)),
             },
             None => None,
@@ -93,9 +92,11 @@ impl Following<'_> {
             self.cluster.load_account(&name.0);
             return Ok(Some(Idle::WithoutAccount));
         };
-        let is_new = stored.is_none() && matches!(record.phase, Phase::Founding { .. });
+        let is_new = stored.is_none()
+            && (record.is_solo || matches!(record.phase, Phase::Founding { .. }))
+            && record.assignment.founder == Founder { server: own, boot: self.cluster.node.boot() };
         self.start(&account, record, stored.as_deref(), batch).inspect_err(|_| {
-            if is_new && record.assignment.founder.server == own {
+            if is_new {
                 self.cluster
                     .report(record.id, StreamReport::Failed(ErrorCode::StreamCreate.because(crate::api::NO_STORE)));
             }
@@ -186,6 +187,7 @@ impl Following<'_> {
             }
             (Verdict::Offer, _) => return self.offer(name, &stored, batch).map(|()| Files::Idle(Idle::Offered)),
             (Verdict::Orphan(reason), _) => reason,
+            (Verdict::Offline(problem), _) => return Err(problem.into()),
         };
         directory.set_label(account, stream, Label::Orphan, Some(&reason))?;
         Ok(Files::Idle(Idle::Orphan(reason)))

@@ -195,12 +195,12 @@ impl Cluster {
         let began = clock.mono();
         let (mut left, mut progress_at) = (self.transferable(), began);
         if left > 0 {
-            tracing::info!("JetStream cluster is transferring {left} leaderships to other servers");
+            tracing::info!("JetStream cluster is transferring its leaderships to other servers ({left})");
         }
         while left > 0 {
             let now = clock.mono();
             if now.since(began) >= DRAIN_MAX || now.since(progress_at) >= DRAIN_STALL_MAX {
-                return tracing::warn!("JetStream cluster stops with {left} leaderships that no server has taken");
+                return tracing::warn!("JetStream cluster stops with leaderships that no server has taken ({left})");
             }
             std::thread::sleep(DRAIN_POLL);
             let still = self.transferable();
