@@ -40,7 +40,7 @@ pub struct Assignment {
     pub learners: Vec<ServerId>,
     /// Servers whose voters leave without waiting for a successor: they were removed by name or are gone for long.
     pub evicted: Vec<ServerId>,
-    /// All servers that were assigned since the replicas were last complete. The [`Arbiter`](crate::Arbiter) asks them.
+    /// All servers that were assigned since the replicas were last complete, and were not released. The [`Arbiter`](crate::Arbiter) asks them.
     pub holders: Vec<ServerId>,
     /// The last report, possibly of an earlier group. A group serves only once it is placed.
     pub placed: Option<Placed>,
@@ -82,6 +82,8 @@ impl Assignment {
             return false;
         }
         self.placed = Some(placed);
+        // These servers delete their replicas and no longer respond, so the arbiter must not wait for them.
+        self.holders = self.holders.iter().copied().filter(|server| !self.releases(*server)).collect();
         if self.is_complete() {
             self.holders = self.voters.iter().chain(&self.learners).copied().collect();
             self.evicted.clear();

@@ -160,8 +160,11 @@ impl World {
         // A new peer keeps the store of the old one until it has installed a mark.
         let Some(applied) = replica.applied_mut().filter(|it| index > 0 && it.last().index <= index) else { return };
         let (id, own) = (applied.settled(), Fingerprint::of(applied));
-        let first = *self.oracle.applied.entry((stream, identity.group, id.index)).or_insert(own);
-        assert!(first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", self.oracle.name(stream));
+        // One that has found damage knows what it lacks, and is compared when it has fetched that.
+        if applied.store().missing().is_none() {
+            let first = *self.oracle.applied.entry((stream, identity.group, id.index)).or_insert(own);
+            assert!(first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", self.oracle.name(stream));
+        }
         let newest = self.oracle.newest.entry(stream).or_default();
         *newest = (identity.group, id.term, id.index).max(*newest);
         for seq in history.last_seq() + 1..=own.store[3] {

@@ -400,6 +400,9 @@ impl World {
             Item::Pulse(_) | Item::Hello(_) | Item::Note(None, _) => {}
             Item::Leaders(leaders) => {
                 self.process(slot).note_leaders(sender, &leaders);
+                if self.profile.loses_resignations && !leaders.is_complete && !leaders.groups[0].leads {
+                    return;
+                }
                 let leaders = Arc::new(leaders);
                 self.pass_all(slot, || HostInput::Leaders(sender, leaders.clone()));
             }
@@ -563,9 +566,7 @@ impl World {
             HostEffect::Announce(leadership) => {
                 let (own, leaders) = (self.servers[slot].id, Leaders { is_complete: false, groups: vec![leadership] });
                 self.process(slot).note_leaders(own, &leaders);
-                if leadership.leads || !self.profile.loses_resignations {
-                    self.announce(slot, &leaders);
-                }
+                self.announce(slot, &leaders);
             }
             HostEffect::Record(fact) => {
                 if self.process(slot).soundness.record(&[fact]).is_err() {

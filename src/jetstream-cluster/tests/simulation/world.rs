@@ -28,6 +28,7 @@ pub(crate) struct Profile {
     pub(crate) loses_data: bool,
     /// Whether streams are scaled and moved.
     pub(crate) moves: bool,
+    /// Whether followers must find out by themselves that a leader has resigned.
     pub(crate) loses_resignations: bool,
     pub(crate) mark_bytes: u64,
     pub(crate) window_bytes: u64,
