@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream_api::StorageType;
+use jetstream_api::request::MsgGetRequest;
 use jetstream_cluster::Applied;
 use jetstream_meta::{Phase, StoredStream, Table};
 use raft_group::{
@@ -178,8 +179,8 @@ impl World {
     /// Checks that a new leader has all that earlier ones have promised.
     pub(crate) fn check_serving(&mut self, slot: usize, stream: StreamId, epoch: Epoch) {
         let (history, is_bad) = (self.histories.entry(stream).or_default(), self.servers[slot].is_disk_bad);
-        let Some(owner) = self.servers[slot].owner(stream) else { return };
-        let has_consumer = match &owner.held {
+        let Some(owner) = self.servers[slot].process.as_mut().and_then(|it| it.owners.get_mut(&stream)) else { return };
+        let has_consumer = match &mut owner.held {
             Held::Replica(replica) => {
                 let placed = self.table.as_ref().and_then(|table| table.stream(stream)).map(|it| &it.assignment.placed);
                 let is_placed = placed.is_none_or(|placed| placed.as_ref().is_some_and(|it| it.group >= epoch.0));
@@ -190,6 +191,12 @@ impl World {
             }
             Held::Solo(solo) => {
                 let state = solo.state(true);
+                // Messages whose acknowledgement a crash has prevented count for the limits too.
+                for seq in state.first_seq..=state.last_seq {
+                    if let Ok(message) = solo.message(&MsgGetRequest { seq, ..MsgGetRequest::default() }) {
+                        history.note_stored(seq, number_of(&message.data));
+                    }
+                }
                 history.check_contents(epoch, |seq| {
                     (state.first_seq..=state.last_seq).contains(&seq) && !state.deleted.contains(&seq)
                 });
@@ -285,8 +292,8 @@ impl World {
         assert!(*oracle.votes.entry((stream, *from, *term)).or_insert(candidate) == candidate, "two votes in a term");
     }
 
-    /// Reads all of a replica, checks it against the history, and returns a hash of it with the index of its last entry.
-    pub(crate) fn read_replica(&mut self, slot: usize, stream: StreamId) -> Option<(LogIndex, u64)> {
+    /// Reads all of a replica, checks it against the history, and returns a hash of it.
+    pub(crate) fn read_replica(&mut self, slot: usize, stream: StreamId) -> Option<u64> {
         let history = self.histories.get_mut(&stream)?;
         let Held::Replica(replica) = &mut self.servers[slot].process.as_mut()?.owners.get_mut(&stream)?.held else {
             return None;
@@ -306,10 +313,10 @@ impl World {
         let ids: Vec<_> = applied.message_ids().collect();
         let rest = format!(
             "{:?} {:?} {:?} {consumers:?} {ids:?}",
-            applied.digest(),
+            applied.digest().hash,
             Fingerprint::of(applied),
             applied.config()
         );
-        Some((applied.settled().index, hash(sum, rest.as_bytes())))
+        Some(hash(sum, rest.as_bytes()))
     }
 }
