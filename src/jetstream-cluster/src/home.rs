@@ -187,6 +187,9 @@ impl ReplicaHome {
                 }
                 self.write_consumers(&applied, Durability::Synced)?;
                 self.write_meta(&config)?;
+                // A replica that was installed has never synced its metadata, and no log vouches for it from now on.
+                let directory = self.directory.with_durability(Durability::Synced);
+                directory.update_stream(&self.account, self.name(), &stream_meta(&config, self.created))?;
                 applied.stop(group)?;
                 self.directory.remove_mark(&self.account, self.name())?;
                 self.open_solo(config, domain, turn)?

@@ -234,6 +234,8 @@ impl World {
             HostEffect::Report(_, report) if report.is_closed => {
                 let (group, closed) = (oracle.queried.get(&key).copied(), oracle.closed.entry(key).or_default());
                 *closed = group.unwrap_or_default().max(*closed);
+                let recorded = self.servers[slot].process.as_ref().map(|process| process.soundness.closed(stream));
+                assert!(recorded >= group, "a closing is reported before its sync");
                 oracle.ever_closed.insert((key.0, group.unwrap_or_default()));
             }
             HostEffect::Announce(it) if it.leads => {
@@ -242,7 +244,11 @@ impl World {
                 self.count("elections");
             }
             HostEffect::Record(Fact::Doubt(peer, evidence)) => {
-                let has_cause = oracle.unsound.contains(&(stream, *peer))
+                // A crash can leave the installed mark of a new group beside the log of the group before.
+                let current = self.table.as_ref().and_then(|table| Some(table.stream(stream)?.assignment.group));
+                let log = self.servers[slot].files.log.synced_state(*peer);
+                let has_cause = log.is_some_and(|log| Some(log.identity.group) < current)
+                    || oracle.unsound.contains(&(stream, *peer))
                     || oracle.removed.contains(&(stream, *peer))
                     || (self.servers[slot].is_disk_bad && *evidence != Evidence::ImpossibleMembership);
                 assert!(has_cause, "doubt without a cause: {evidence}");

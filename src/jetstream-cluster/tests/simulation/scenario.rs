@@ -104,8 +104,10 @@ impl World {
         }
         self.restarts = false;
         self.slots().for_each(|slot| self.schedule_input(slot, 3 * SECOND / 2, Input::Scrub));
-        // Faults that destroy data may have ended a group, which only the meta leader can begin again.
-        let may_begin_again = self.profile.loses_data
+        // Faults that destroy data may have ended a group, which only the meta leader can begin again. So may the
+        // restart of a server that was creating a stream.
+        let may_begin_again = self.records().iter().any(|record| record.assignment.placed.is_none())
+            || self.profile.loses_data
             || !self.profile.syncs_entries
             || self.profile.moves
             || !self.oracle.memory_streams.is_empty();

@@ -121,7 +121,10 @@ impl Replica {
         let group = belonging.head.as_ref().map(|head| head.group).unwrap_or_default();
         let servers = || self.table.servers().filter(|_| belonging.has_table);
         let voters: Vec<_> = servers().filter(|it| it.is_voter).map(|it| it.id).collect();
-        let mut learners: Vec<_> = servers().filter(|it| !it.is_voter && !it.is_leaving).map(|it| it.id).collect();
+        // A server that leaves needs the table for as long as a stream may need its replica.
+        let holds = |server| self.table.streams().any(|record| record.assignment.holders.contains(&server));
+        let learners = servers().filter(|it| !it.is_voter && (!it.is_leaving || holds(it.id)));
+        let mut learners: Vec<_> = learners.map(|it| it.id).collect();
         // A table that does not list this server yet must not keep it from joining, or make it delete anything.
         if !voters.contains(&self.own.server) && !learners.contains(&self.own.server) {
             learners.push(self.own.server);
