@@ -57,7 +57,9 @@ impl Faults {
         let folder = TempDir::new().unwrap();
         let (root, source, library) = (folder.path().to_owned(), folder.path().join("f.c"), folder.path().join("f.so"));
         fs::write(&source, FAULTS).unwrap();
-        assert!(Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&library, &source]).status().unwrap().success());
+        assert!(
+            Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&library, &source]).status().unwrap().success()
+        );
         let launch = Cluster::launch(Implementation::NatsRs, 3).adjust(move |index, launch| {
             let faults = root.join(index.to_string());
             fs::create_dir_all(&faults).unwrap();
@@ -174,7 +176,8 @@ fn a_leader_whose_clock_is_wrong_hands_over() {
 #[test]
 fn full_disks_reject_publishers_until_there_is_space_again() {
     let folders = [(); 3].map(|()| TempDir::new().unwrap());
-    let disks: Option<Vec<_>> = folders.iter().map(|folder| MountedImage::new(folder.path(), 64 << 20).unwrap()).collect();
+    let disks: Option<Vec<_>> =
+        folders.iter().map(|folder| MountedImage::new(folder.path(), 64 << 20).unwrap()).collect();
     let Some(disks) = disks else {
         // The tests of `Condition` cover the limits.
         println!("mounting is not allowed: no disk can be filled here");
@@ -207,7 +210,9 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
     retry("the rejection", is_rejected).unwrap();
     cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
 
-    [leader, cluster.other_than(leader)].into_iter().for_each(|index| fs::remove_file(places[index].join("filler")).unwrap());
+    [leader, cluster.other_than(leader)]
+        .into_iter()
+        .for_each(|index| fs::remove_file(places[index].join("filler")).unwrap());
     store(cluster.server(leader), "S", 6..=7);
     expect_messages(&cluster, "S", 7);
 }
@@ -251,7 +256,9 @@ fn heal(damages: [fn(&Path); 3]) {
 fn a_log_that_is_truncated_or_damaged_heals() {
     heal([
         |raft| edit_log(raft, |bytes| bytes.truncate(bytes.len() / 2)),
-        |raft| edit_log(raft, |bytes| bytes.iter_mut().rev().skip(500).step_by(700).take(4).for_each(|byte| *byte ^= 0x55)),
+        |raft| {
+            edit_log(raft, |bytes| bytes.iter_mut().rev().skip(500).step_by(700).take(4).for_each(|byte| *byte ^= 0x55))
+        },
         |raft| edit_log(raft, |bytes| bytes[..8].fill(0xff)),
     ]);
 }

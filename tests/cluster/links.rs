@@ -54,7 +54,11 @@ fn api(server: &Server, request: &str, body: &Value) -> Value {
         let mut client = connect(server);
         client.set_patience(Duration::from_secs(3));
         let response = client.api(request, body)?;
-        if response["error"].is_null() && response["type"].is_string() { Ok(response) } else { Err(response.to_string().into()) }
+        if response["error"].is_null() && response["type"].is_string() {
+            Ok(response)
+        } else {
+            Err(response.to_string().into())
+        }
     };
     retry(request, attempt).unwrap_or_else(|error| panic!("{error}\n{}", server.log()))
 }
@@ -87,7 +91,8 @@ fn replication_uses_the_login_and_tls_of_routes_and_is_not_listed_as_a_route() {
     );
     // The second and the third server only learn of each other by gossip.
     let places = ["A", "B", "C"].map(Place::new);
-    let mut servers = places.each_ref().map(|it| it.start(&[&it.cluster("C", &[&places[0]], "r:secret@", &more), JETSTREAM]));
+    let mut servers =
+        places.each_ref().map(|it| it.start(&[&it.cluster("C", &[&places[0]], "r:secret@", &more), JETSTREAM]));
     api(&servers[1], "STREAM.CREATE.S", &replicated("S"));
     store(&servers[2], "S", 1..=3);
     for server in &servers {
@@ -171,8 +176,10 @@ fn bad_frames_and_frames_without_a_login_close_only_their_connection() {
     let place = Place::new("A");
     let login = "authorization { user: r, password: secret, timeout: 60 }";
     let server = place.start(&[&place.cluster("C", &[&place], "r:secret@", login), JETSTREAM]);
-    let info = json!({"server_id": "X", "server_name": "X", "proto": 3, "cluster": "C", "frames": 1, "route_frames": "log"});
-    let connect = |pass: &str| format!("CONNECT {}\r\n", json!({"user": "r", "pass": pass, "name": "X", "cluster": "C"}));
+    let info =
+        json!({"server_id": "X", "server_name": "X", "proto": 3, "cluster": "C", "frames": 1, "route_frames": "log"});
+    let connect =
+        |pass: &str| format!("CONNECT {}\r\n", json!({"user": "r", "pass": pass, "name": "X", "cluster": "C"}));
     let exchange = |connect: &str, frames: &[u8]| {
         let mut peer = Peer::open(place.ports[2].address()).unwrap();
         peer.set_patience(Duration::from_secs(60));
@@ -240,8 +247,11 @@ fn two_clusters_with_gateways_share_one_jetstream() {
         let arrived = || {
             let info = api(&east[2], "STREAM.INFO.S", &Value::Null)["cluster"].clone();
             let replicas = info["replicas"].as_array().cloned().unwrap_or_default();
-            let names = replicas.iter().filter(|it| it["current"] == true).map(|it| &it["name"]).chain([&info["leader"]]);
-            let count = names.filter(|name| name.as_str().is_some_and(|name| name[..1].eq_ignore_ascii_case(&cluster[..1]))).count();
+            let names =
+                replicas.iter().filter(|it| it["current"] == true).map(|it| &it["name"]).chain([&info["leader"]]);
+            let count = names
+                .filter(|name| name.as_str().is_some_and(|name| name[..1].eq_ignore_ascii_case(&cluster[..1])))
+                .count();
             if count == 3 && replicas.len() == 2 { Ok(()) } else { Err(info.to_string().into()) }
         };
         retry(cluster, arrived).unwrap();

@@ -1,3 +1,5 @@
 //! Replicated JetStream on real processes, one file per subject. [`support::Cluster`] starts the servers.
 
+mod conditions;
 mod failover;
+mod links;

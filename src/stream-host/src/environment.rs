@@ -38,6 +38,11 @@ impl Environment for StreamOwner {
     }
 
     fn check_room(&self, storage: StorageType, bytes: u64) -> Result<(), ApiError> {
+        // The rest of the disk is for the Raft log, which all replicas of this server need.
+        let cluster = self.account().context().cluster();
+        if storage == StorageType::File && cluster.is_some_and(|cluster| cluster.node().lacks_space()) {
+            return Err(ErrorCode::StorageResourcesExceeded.error());
+        }
         self.account().check_room(storage, bytes, self.usage().replicas())
     }
 

@@ -34,8 +34,8 @@ use jetstream_cluster::{LogKey, LogKeyError};
 use options::Options;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use raft_group::{
-    Boot, DiskSpace, EngineLog, Evidence, Hello, HostInput, Item, Lane, Liveness, LogChange, LogState, MemoryLog,
-    RaftLog, Report, ServerId, Settings, Soundness, Start, StoredLog, StreamId, Trouble,
+    Boot, DiskSpace, EngineLog, Evidence, Hello, HostInput, Item, Lane, Liveness, LogChange, LogState, RaftLog, Report,
+    ServerId, Settings, Soundness, Start, StoredLog, StreamId, Trouble,
 };
 use server_core::{Batch, Published};
 
@@ -129,7 +129,6 @@ pub(crate) struct Node {
 struct Logs {
     directory: PathBuf,
     disk: Arc<LogWriter>,
-    memory: MemoryLog,
     /// The logs that were found at the start, until their streams take them.
     found: Mutex<BTreeMap<StreamId, Vec<LogState>>>,
     settings: Arc<Settings>,
@@ -190,7 +189,6 @@ impl Node {
             logs: Logs {
                 directory,
                 disk: Arc::new(LogWriter::new(log, Weak::clone(me), space.reserve_bytes() / 8)),
-                memory: MemoryLog::default(),
                 found: Mutex::new(found),
                 settings: Arc::new(Settings { syncs_entries, ..Settings::default() }),
                 lazy_interval: (!syncs_entries).then_some(sync.interval),

@@ -8,8 +8,7 @@ use std::time::Duration;
 use clock::Moment;
 use parking_lot::{Mutex, RwLock};
 use raft_group::{
-    Body, Fact, HostEffect, HostInput, Item, Lane, LogChange, Message, RaftLog, RaftMessage, ServerChange, ServerId,
-    StreamId,
+    Body, Fact, HostEffect, HostInput, Item, Lane, Message, RaftMessage, ServerChange, ServerId, StreamId,
 };
 use server_core::Batch;
 
@@ -32,24 +31,28 @@ pub(crate) trait GroupOwner: Send + Sync {
 pub(crate) enum LogKind {
     /// In the log that all groups share.
     Disk,
-    /// In memory.
+    /// In the window of the group alone, whose owner asks for no writes or reads.
     Memory,
 }
 
 #[derive(Default)]
 pub(super) struct Owners {
-    registered: RwLock<HashMap<StreamId, Weak<dyn GroupOwner>>>,
+    registered: RwLock<HashMap<StreamId, (Weak<dyn GroupOwner>, LogKind)>>,
     /// The latest request of each server that has overtaken the meta log. A repetition would delay a new stream.
     early: Mutex<BTreeMap<(StreamId, ServerId), (Moment, Message)>>,
 }
 
 impl Owners {
     pub(super) fn get(&self, stream: StreamId) -> Option<Arc<dyn GroupOwner>> {
-        self.registered.read().get(&stream)?.upgrade()
+        self.registered.read().get(&stream)?.0.upgrade()
+    }
+
+    fn is_on_disk(&self, stream: StreamId) -> bool {
+        self.registered.read().get(&stream).is_some_and(|(_, kind)| *kind == LogKind::Disk)
     }
 
     pub(super) fn all(&self) -> Vec<Arc<dyn GroupOwner>> {
-        self.registered.read().values().filter_map(Weak::upgrade).collect()
+        self.registered.read().values().filter_map(|(owner, _)| owner.upgrade()).collect()
     }
 
     pub(super) fn drop_expired(&self, now: Moment) {
@@ -100,7 +103,7 @@ impl Node {
         owner: Weak<dyn GroupOwner>,
         batch: &mut Batch,
     ) -> Registration {
-        if self.owners.registered.write().insert(stream, Weak::clone(&owner)).is_some() {
+        if self.owners.registered.write().insert(stream, (Weak::clone(&owner), kind)).is_some() {
             self.resign(stream);
         }
         if self.has_failed() {
@@ -147,7 +150,8 @@ impl Node {
             Message::Raft(RaftMessage { body: Body::Append { entries, .. }, .. })
                 if self.logs.is_exhausted.load(Ordering::Relaxed)
                     && !entries.is_empty()
-                    && stream != StreamId::META =>
+                    && stream != StreamId::META
+                    && self.owners.is_on_disk(stream) =>
             {
                 return;
             }
@@ -190,14 +194,8 @@ impl Registration {
             HostEffect::Send(to, message) => _ = node.send(to, Lane::Log, Item::Message(stream, message), batch),
             HostEffect::Note(to, lane, note) => _ = node.send(to, lane, Item::Note(Some(stream), note), batch),
             HostEffect::Report(to, report) => _ = node.send(to, Lane::Log, Item::Report(stream, report), batch),
-            HostEffect::Log(change) => match self.kind {
-                LogKind::Disk => node.logs.disk.submit(change, Some(Weak::clone(&self.owner)), batch),
-                LogKind::Memory => self.write_in_memory(change, batch),
-            },
-            HostEffect::Read(read) => match self.kind {
-                LogKind::Disk => node.workers.read(read, Weak::clone(&self.owner)),
-                LogKind::Memory => self.receive(HostInput::Read(read, node.logs.memory.read(&read)), batch),
-            },
+            HostEffect::Log(change) => node.logs.disk.submit(change, Some(Weak::clone(&self.owner)), batch),
+            HostEffect::Read(read) => node.workers.read(read, Weak::clone(&self.owner)),
             HostEffect::Announce(leadership) => {
                 node.announce(leadership, batch);
                 if leadership.leads {
@@ -215,21 +213,6 @@ impl Registration {
         }
     }
 
-    fn receive(&self, input: HostInput, batch: &mut Batch) {
-        if let Some(owner) = self.owner.upgrade() {
-            owner.receive(input, batch);
-        }
-    }
-
-    fn write_in_memory(&self, change: LogChange, batch: &mut Batch) {
-        // Only a simulated log fails.
-        if self.node.logs.memory.write(std::slice::from_ref(&change)).is_ok()
-            && let LogChange::Write(write) = change
-        {
-            self.receive(HostInput::Written(write.state.identity.peer, write.number), batch);
-        }
-    }
-
     fn record(&self, fact: Fact) {
         let recorded = self.node.soundness.lock().record(&[fact]);
         recorded.unwrap_or_else(|error| self.node.fail(&error));
@@ -239,7 +222,7 @@ impl Registration {
 impl Drop for Registration {
     fn drop(&mut self) {
         let mut registered = self.node.owners.registered.write();
-        if registered.get(&self.stream).is_some_and(|owner| Weak::ptr_eq(owner, &self.owner)) {
+        if registered.get(&self.stream).is_some_and(|(owner, _)| Weak::ptr_eq(owner, &self.owner)) {
             registered.remove(&self.stream);
             drop(registered);
             self.node.resign(self.stream);
