@@ -3,3 +3,6 @@
 mod conditions;
 mod failover;
 mod links;
+mod reading;
+mod requests;
+mod steering;
