@@ -379,6 +379,16 @@ impl RaftGroup {
             let response = RaftMessage { from: message.to, to: from, body, ..message };
             return self.driver.outputs.push_back(Output::Send(server, Message::Raft(response)));
         }
+        if let Body::VoteRequest { is_pre_vote: true, last, .. } = message.body
+            && self.leader.is_none()
+            && message.term > self.driver.node.raft.term
+        {
+            if self.driver.leader().is_some() {
+                self.search.refused = Some(Box::new((server, message.clone())));
+            } else if self.driver.node.raft.raft_log.is_up_to_date(last.index, last.term) {
+                self.search.give_way(&mut self.driver, from, turn);
+            }
+        }
         // It fails only for responses from peers that are no longer members.
         let _ = self.driver.node.step(translate::to_raft(message));
         self.note_role();
@@ -557,6 +567,12 @@ impl RaftGroup {
             self.tick_due = Some(turn.now + TICK);
             self.tick();
             self.note_role();
+        }
+        if self.leader.is_none() {
+            self.search.review_leader(&mut self.driver, turn);
+            if let Some(refused) = self.search.refused.take_if(|_| self.driver.leader().is_none()) {
+                self.handle_raft(turn, refused.0, refused.1);
+            }
         }
         let driver = &mut self.driver;
         let (is_waiting, needed) = match &mut self.leader {

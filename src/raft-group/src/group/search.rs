@@ -3,14 +3,15 @@
 use std::time::Duration;
 
 use clock::Moment;
+use raft::StateRole;
 
 use super::driver::Driver;
 use crate::assignment::Assignment;
 use crate::bugs::Bug;
-use crate::ids::{ServerId, Term};
+use crate::ids::{PeerId, ServerId, Term};
 use crate::liveness::Turn;
 use crate::membership::Role;
-use crate::message::Message;
+use crate::message::{Message, RaftMessage};
 use crate::output::Output;
 
 /// The time between the campaigns of two voters.
@@ -41,6 +42,10 @@ pub(super) struct Search {
     join_pause: Duration,
     /// The lease ends then, unless the leader responds.
     lease_end: Option<Moment>,
+    /// A request for a pre-vote that came during the lease. Its sender may only have noticed the leader's end earlier.
+    pub(super) refused: Option<Box<(ServerId, RaftMessage)>>,
+    /// Whether it has let another candidate go first in this term. Once is enough: that one may be unable to win.
+    has_given_way: bool,
 }
 
 impl Search {
@@ -68,17 +73,37 @@ impl Search {
     }
 
     pub(super) fn handle_leader_heard(&mut self) {
-        self.lease_end = None;
+        (self.lease_end, self.refused) = (None, None);
     }
 
-    pub(super) fn review(&mut self, driver: &mut Driver, assignment: &Assignment, turn: Turn<'_>) {
+    /// Postpones the own campaign for a candidate that gets this replica's pre-vote. Of two candidates, the later member
+    /// withdraws. Otherwise votes split when many groups elect at once, because the servers then lag by more than `STAGGER`.
+    pub(super) fn give_way(&mut self, driver: &mut Driver, candidate: PeerId, turn: Turn<'_>) {
+        let rank = |peer| driver.membership.members.iter().position(|member| member.peer == peer);
+        let gives_way = match driver.node.raft.state {
+            StateRole::Follower => true,
+            StateRole::PreCandidate => rank(candidate) < rank(driver.peer()),
+            StateRole::Candidate | StateRole::Leader => false,
+        };
+        if gives_way && !std::mem::replace(&mut self.has_given_way, true) {
+            driver.forget_leader();
+            self.campaign_due = self.campaign_due.max(Some(turn.now + RETRY));
+        }
+    }
+
+    /// Forgets a leader that is gone or does not respond.
+    pub(super) fn review_leader(&self, driver: &mut Driver, turn: Turn<'_>) {
         if let Some(leader) = driver.leader() {
             let is_gone = !driver.server_of(leader).is_some_and(|server| turn.is_live(server));
             if (is_gone && !Bug::GoneLeaderIgnored.is_on()) || self.lease_end.is_some_and(|end| turn.now >= end) {
                 driver.forget_leader();
             }
         }
+    }
+
+    pub(super) fn review(&mut self, driver: &mut Driver, assignment: &Assignment, turn: Turn<'_>) {
         let term = driver.node.raft.term;
+        self.has_given_way &= term == self.term && driver.leader().is_none();
         if driver.leader().is_some() {
             (self.campaign_due, self.failed_terms, self.quiet_until) = (None, 0, Moment::default());
         } else {

@@ -82,6 +82,19 @@ fn a_reluctant_server_lets_another_one_win() {
 }
 
 #[test]
+fn an_election_does_not_wait_for_the_second_candidate() {
+    for seed in 20..32 {
+        let mut world = idle_world(seed);
+        let (leader, elections) = (world.leader().unwrap(), world.counts["election"]);
+        world.kill(leader);
+        // The followers notice it at different times.
+        world.expect("a new leader", 95 * MS, |world| world.servers.iter().any(|server| server.is_serving()));
+        world.run_for(1000 * MS);
+        assert_eq!(world.counts["election"], elections + 1);
+    }
+}
+
+#[test]
 fn a_leader_whose_disk_hangs_resigns_if_it_cannot_hand_over() {
     let mut world = idle_world(7);
     let leader = world.leader().unwrap();

@@ -25,7 +25,8 @@ pub(super) struct LogWriter {
     log: EngineLog,
     node: Weak<Node>,
     queue: Mutex<Queue>,
-    has_work: Condvar,
+    /// One for each log thread.
+    has_work: [Condvar; 2],
     turn_ended: Condvar,
     /// Bytes after which the free space is measured again, and those written since.
     space_step_bytes: u64,
@@ -64,7 +65,7 @@ impl Queue {
 
 impl LogWriter {
     pub(super) fn new(log: EngineLog, node: Weak<Node>, space_step_bytes: u64) -> Self {
-        let (has_work, turn_ended) = (Condvar::new(), Condvar::new());
+        let (has_work, turn_ended) = (Default::default(), Condvar::new());
         let unmeasured_bytes = AtomicU64::new(0);
         Self { log, node, queue: Mutex::default(), has_work, turn_ended, space_step_bytes, unmeasured_bytes }
     }
@@ -95,7 +96,7 @@ impl LogWriter {
         queue.changes.push(change);
         queue.owners.push(owner);
         if queue.bytes > SMALL_BYTES_MAX && queue.can_write() {
-            self.has_work.notify_one();
+            self.wake_one();
         } else if queue.batch.replace(batch.number()) != Some(batch.number()) {
             batch.touch_owner_last(Arc::clone(self) as _);
         }
@@ -106,10 +107,10 @@ impl LogWriter {
         let mut queue = self.queue.lock();
         while !queue.can_write() {
             if queue.has_stopped && queue.changes.is_empty() {
-                self.has_work.notify_all();
+                self.wake_both();
                 return false;
             }
-            self.has_work.wait(&mut queue);
+            self.has_work[usize::from(log_thread(batch) == Some(1))].wait(&mut queue);
         }
         let written = self.write(queue, node);
         batch.begin(node.clock.now());
@@ -151,6 +152,15 @@ impl LogWriter {
         if node.has_failed() { Written::default() } else { (changes, owners) }
     }
 
+    /// Prefers the first thread, whose memory is then still in the caches.
+    fn wake_one(&self) {
+        self.has_work.iter().any(Condvar::notify_one);
+    }
+
+    fn wake_both(&self) {
+        self.has_work.iter().for_each(|thread| _ = thread.notify_one());
+    }
+
     fn end_turn(&self, mut queue: MutexGuard<'_, Queue>) {
         queue.is_turn_taken = false;
         let (is_wanted, has_work) = (queue.is_turn_wanted, !queue.changes.is_empty());
@@ -158,7 +168,7 @@ impl LogWriter {
         if is_wanted {
             self.turn_ended.notify_one();
         } else if has_work {
-            self.has_work.notify_one();
+            self.wake_one();
         }
     }
 
@@ -184,7 +194,7 @@ impl LogWriter {
     pub(super) fn wait_for_writes(&self) {
         let submitted = self.queue.lock().submitted;
         while self.queue.lock().ended < submitted {
-            self.has_work.notify_one();
+            self.wake_one();
             std::thread::sleep(Duration::from_millis(1));
         }
     }
@@ -192,8 +202,13 @@ impl LogWriter {
     /// Ends the log threads once nothing waits.
     pub(super) fn stop(&self) {
         self.queue.lock().has_stopped = true;
-        self.has_work.notify_all();
+        self.wake_both();
     }
+}
+
+/// Which log thread a batch belongs to, if any.
+fn log_thread(batch: &Batch) -> Option<usize> {
+    LOG_BATCHES.iter().position(|thread| u64::from(*thread) == batch.number() >> 48)
 }
 
 type Written = (Vec<LogChange>, Vec<Option<Weak<dyn GroupOwner>>>);
@@ -217,9 +232,9 @@ impl Owner for LogWriter {
         }
         if !queue.must_sync && queue.bytes <= SMALL_BYTES_MAX && self.log.has_room_for(queue.bytes) {
             confirm(self.write(queue, &node), batch);
-        } else if !LOG_BATCHES.iter().any(|thread| u64::from(*thread) == batch.number() >> 48) {
+        } else if log_thread(batch).is_none() {
             drop(queue);
-            self.has_work.notify_one();
+            self.wake_one();
         }
     }
 }

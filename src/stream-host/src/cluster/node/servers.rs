@@ -376,7 +376,7 @@ impl Node {
         }
         let Some(change) = change else { return };
         if let ServerChange::Gone(id) = change
-            && let Some(other) = servers.others.get(&id)
+            && let Some(other) = servers.others.get(&id).filter(|it| !it.state.is_draining && !it.state.is_foreign)
         {
             tracing::warn!("JetStream server {:?} is gone", other.state.name);
         }
