@@ -23,5 +23,5 @@ pub use input::{Input, InputKind};
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
     ConsumerBackup, ConsumerCounts, DirectGets, HandedOver, Listener, Purged, StateWrites, Stream, StreamParts,
-    SubscriptionChange, TraceResult, WrittenStates, store_config,
+    SubscriptionChange, TraceResult, WrittenStates, store_config, store_state,
 };

@@ -4,6 +4,7 @@
 
 pub(super) mod advisories;
 pub(super) mod envelope;
+pub(super) mod hash;
 pub(super) mod info;
 pub(super) mod lists;
 pub(super) mod members;
