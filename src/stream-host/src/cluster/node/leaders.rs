@@ -44,11 +44,6 @@ impl Node {
         newest.filter(|leader| self.is_live(*leader))
     }
 
-    /// The number of groups that a server leads.
-    pub(crate) fn led_count(&self, server: ServerId) -> usize {
-        self.leaders.read().of(server).count()
-    }
-
     /// The streams that this server leads.
     pub(super) fn led_streams(&self) -> BTreeSet<StreamId> {
         self.leaders.read().of(self.id).map(|claim| claim.stream).collect()

@@ -10,7 +10,6 @@ use protocol::ClosedReason;
 use raft_group::{
     Boot, Evidence, Figures, Fitness, Hello, HostInput, Item, Lane, Liveness, Pulse, RaftLog, ServerChange, ServerId,
 };
-use server_core::Neighbours;
 
 use super::Node;
 use super::link::Link;
@@ -79,7 +78,7 @@ pub(super) struct Servers {
     liveness: Liveness,
     others: BTreeMap<ServerId, Other>,
     /// `None` until the task that connects to other servers has begun.
-    neighbours: Option<Neighbours>,
+    unanswered: Option<Vec<String>>,
     /// How many servers the groups wait for, until they may start.
     expected: Option<usize>,
     is_closed: bool,
@@ -102,7 +101,7 @@ impl Servers {
             has_new_usage: false,
             liveness,
             others: BTreeMap::new(),
-            neighbours: None,
+            unanswered: None,
             expected: None,
             is_closed: false,
         }
@@ -159,13 +158,7 @@ impl Node {
 
     /// The configured routes and gateways that may lead to a server with JetStream, but have no link.
     pub(crate) fn routes_unanswered(&self) -> Vec<String> {
-        let servers = self.servers.lock();
-        servers.neighbours.as_ref().map_or_else(|| vec!["all routes".to_owned()], |it| it.unanswered.clone())
-    }
-
-    /// Whether the configuration may name another server than this one.
-    pub(crate) fn has_other_routes(&self) -> bool {
-        self.servers.lock().neighbours.as_ref().is_none_or(|neighbours| neighbours.has_others)
+        self.servers.lock().unanswered.clone().unwrap_or_else(|| vec!["all routes".to_owned()])
     }
 
     /// Sets the usage of accounts, which the next pulse carries.
@@ -334,10 +327,10 @@ impl Node {
         self.publish(servers, change);
     }
 
-    pub(super) fn note_neighbours(&self, neighbours: Neighbours) {
+    pub(super) fn note_unanswered(&self, unanswered: Vec<String>) {
         let mut servers = self.servers.lock();
-        if servers.neighbours.as_ref() != Some(&neighbours) {
-            servers.neighbours = Some(neighbours);
+        if servers.unanswered.as_ref() != Some(&unanswered) {
+            servers.unanswered = Some(unanswered);
             self.workers.note_servers_changed();
         }
     }
