@@ -291,7 +291,7 @@ fn a_server_that_is_restored_from_an_old_image_is_in_doubt_and_heals() {
     fs::remove_dir_all(&directory).unwrap();
     copy(&image, &directory);
     cluster.restart(0).unwrap();
-    cluster.server(0).wait_for_log("another server remembers a later state").unwrap();
+    crate::links::wait_for_log(cluster.server(0), "another server remembers a later state");
     store(cluster.server(0), "S", 10..=12);
     expect_messages(&cluster, "S", 12);
 }

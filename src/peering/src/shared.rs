@@ -85,9 +85,9 @@ impl Peering {
 
     /// Tells replicated JetStream which servers are gone and which have yet to respond; after [`Self::poll_dials`].
     pub fn inform(&self, host: &dyn FrameHost) {
-        let (refused, unanswered) = self.state.lock().topology.take_frame_news();
+        let (refused, neighbours) = self.state.lock().topology.take_frame_news();
         refused.iter().for_each(|server_id| host.handle_refused(server_id));
-        host.handle_unanswered(unanswered);
+        host.handle_neighbours(neighbours);
     }
 
     /// What clients learn of the cluster.

@@ -25,6 +25,15 @@ pub struct FrameLink {
     pub cluster: String,
 }
 
+/// What is known of the servers that the configuration names.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Neighbours {
+    /// `host:port` of those that are not linked, and may have JetStream.
+    pub unanswered: Vec<String>,
+    /// Whether any of them may be another server than this one.
+    pub has_others: bool,
+}
+
 /// The part of this server that replicates JetStream. No method waits.
 pub trait FrameHost: Debug + Send + Sync {
     /// Takes a new connection.
@@ -33,8 +42,8 @@ pub trait FrameHost: Debug + Send + Sync {
     /// Notes that the connection to a server has closed, and that a new one has failed.
     fn handle_refused(&self, server_id: &str);
 
-    /// Takes `host:port` of the configured routes and the gateways that have no link, but may lead to a JetStream server.
-    fn handle_unanswered(&self, unanswered: Vec<String>);
+    /// Takes the current state of the configured routes and gateways.
+    fn handle_neighbours(&self, neighbours: Neighbours);
 }
 
 /// Reads the frames of one connection.

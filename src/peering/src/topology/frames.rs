@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use protocol::{ClosedReason, PeerInfo};
-use server_core::ConnectionId;
+use server_core::{ConnectionId, Neighbours};
 
 use super::target::{Dial, Goal, Purpose, Target, TargetId, is_same_port, parse_url};
 use super::{Effect, Topology};
@@ -250,24 +250,26 @@ impl Topology {
         }
     }
 
-    /// The servers that were found gone since the last call, and the ports of those that have yet to respond.
-    pub(crate) fn take_frame_news(&mut self) -> (Vec<String>, Vec<String>) {
-        let mut unanswered = Vec::new();
+    /// The servers that were found gone since the last call, and the state of those that the configuration names.
+    pub(crate) fn take_frame_news(&mut self) -> (Vec<String>, Neighbours) {
+        let mut neighbours = Neighbours::default();
         for (target, route) in self.route_targets().filter(|(target, _)| target.is_configured()) {
             if route.server_id.is_empty() && !route.own_addresses.is_empty() {
                 continue;
             }
+            neighbours.has_others = true;
             let is_unrelated = self.servers.get(&route.server_id).is_some_and(|it| !self.shares_jetstream(&it.info));
             if !is_unrelated && !self.frames.is_confirmed(&route.server_id) {
-                unanswered.extend(target.urls().map(options::ServerUrl::authority));
+                neighbours.unanswered.extend(target.urls().map(options::ServerUrl::authority));
             }
         }
         for (target, goal) in self.frame_targets().filter(|(_, goal)| goal.gateway.is_some() && !goal.is_bulk) {
+            neighbours.has_others = true;
             if !goal.is_unrelated && !self.frames.is_confirmed(&goal.server_id) {
-                unanswered.extend(target.urls().map(options::ServerUrl::authority));
+                neighbours.unanswered.extend(target.urls().map(options::ServerUrl::authority));
             }
         }
-        (std::mem::take(&mut self.frames.refused), unanswered)
+        (std::mem::take(&mut self.frames.refused), neighbours)
     }
 
     fn frame_targets(&self) -> impl Iterator<Item = (&Target, &FramesGoal)> {

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use clock::Moment;
 use protocol::Frame;
 use raft_group::{FRAME_KIND, Item, ServerId, decode_content};
-use server_core::{Batch, FrameHost, FrameLink, FrameReceiver};
+use server_core::{Batch, FrameHost, FrameLink, FrameReceiver, Neighbours};
 
 use super::Node;
 use super::link::Link;
@@ -37,8 +37,8 @@ impl FrameHost for Node {
         self.note_refused(server_id);
     }
 
-    fn handle_unanswered(&self, unanswered: Vec<String>) {
-        self.note_unanswered(unanswered);
+    fn handle_neighbours(&self, neighbours: Neighbours) {
+        self.note_neighbours(neighbours);
     }
 }
 

@@ -10,6 +10,7 @@ use protocol::ClosedReason;
 use raft_group::{
     Boot, Evidence, Figures, Fitness, Hello, HostInput, Item, Lane, Liveness, Pulse, RaftLog, ServerChange, ServerId,
 };
+use server_core::Neighbours;
 
 use super::Node;
 use super::link::Link;
@@ -78,7 +79,7 @@ pub(super) struct Servers {
     liveness: Liveness,
     others: BTreeMap<ServerId, Other>,
     /// `None` until the task that connects to other servers has begun.
-    unanswered: Option<Vec<String>>,
+    neighbours: Option<Neighbours>,
     /// How many servers the groups wait for, until they may start.
     expected: Option<usize>,
     is_closed: bool,
@@ -101,7 +102,7 @@ impl Servers {
             has_new_usage: false,
             liveness,
             others: BTreeMap::new(),
-            unanswered: None,
+            neighbours: None,
             expected: None,
             is_closed: false,
         }
@@ -158,7 +159,8 @@ impl Node {
 
     /// The configured routes and gateways that may lead to a server with JetStream, but have no link.
     pub(crate) fn routes_unanswered(&self) -> Vec<String> {
-        self.servers.lock().unanswered.clone().unwrap_or_else(|| vec!["all routes".to_owned()])
+        let servers = self.servers.lock();
+        servers.neighbours.as_ref().map_or_else(|| vec!["all routes".to_owned()], |it| it.unanswered.clone())
     }
 
     /// Sets the usage of accounts, which the next pulse carries.
@@ -327,10 +329,10 @@ impl Node {
         self.publish(servers, change);
     }
 
-    pub(super) fn note_unanswered(&self, unanswered: Vec<String>) {
+    pub(super) fn note_neighbours(&self, neighbours: Neighbours) {
         let mut servers = self.servers.lock();
-        if servers.unanswered.as_ref() != Some(&unanswered) {
-            servers.unanswered = Some(unanswered);
+        if servers.neighbours.as_ref() != Some(&neighbours) {
+            servers.neighbours = Some(neighbours);
             self.workers.note_servers_changed();
         }
     }
