@@ -35,9 +35,11 @@ pub(crate) enum LogKind {
     Memory,
 }
 
+type Registered = (Weak<dyn GroupOwner>, LogKind);
+
 #[derive(Default)]
 pub(super) struct Owners {
-    registered: RwLock<HashMap<StreamId, (Weak<dyn GroupOwner>, LogKind)>>,
+    registered: RwLock<HashMap<StreamId, Registered>>,
     /// The latest request of each server that has overtaken the meta log. A repetition would delay a new stream.
     early: Mutex<BTreeMap<(StreamId, ServerId), (Moment, Message)>>,
 }
