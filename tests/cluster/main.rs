@@ -3,6 +3,7 @@
 mod commands;
 mod conditions;
 mod failover;
+mod life;
 mod links;
 mod monitoring;
 mod reading;
