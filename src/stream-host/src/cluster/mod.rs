@@ -33,7 +33,7 @@ use meta_owner::{MetaInput, MetaOwner};
 
 pub(crate) use follower::Orphan;
 pub use node::NodeError;
-pub(crate) use node::{GroupOwner, LogKind, Node, NodeListener, Registration, ServerState};
+pub(crate) use node::{GroupOwner, LogKind, Node, NodeListener, Registration};
 pub(crate) use replica_events::handle_replica_event;
 
 /// How long a stop waits for other servers to take over, in all and without any of them doing so.

@@ -49,7 +49,6 @@ use self::workers::Workers;
 use crate::sync_pool::Threads;
 
 pub(crate) use self::owners::{GroupOwner, LogKind, Registration};
-pub(crate) use self::servers::ServerState;
 
 /// The numbers of the batches of the node's threads.
 const LOG_BATCHES: [u16; 2] = [u16::MAX - 200, u16::MAX - 199];
