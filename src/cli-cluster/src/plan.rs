@@ -1,10 +1,14 @@
 //! What a command is going to change, printed before it asks.
 
+use std::collections::BTreeMap;
+
 use cli_base::change_report::{ChangeReport, Guard};
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, escaped};
 use cli_base::question::Question;
+use client::JetStream;
+use jetstream_api::plan::PlanRequest;
 
 /// A list of names shows at most this many.
 const NAMES_MAX: usize = 10;
@@ -23,6 +27,32 @@ impl Plan {
 
     pub(crate) fn warn(&mut self, text: impl Into<String>) {
         self.warnings.push(text.into());
+    }
+
+    /// Adds what the meta leader would do when `peer` is removed or evacuated. Returns false on nats-server.
+    pub(crate) async fn add_removal(
+        &mut self,
+        jetstream: &JetStream,
+        (stream, peer): (Option<&str>, &str),
+        evacuate: bool,
+    ) -> Result<bool, CommandError> {
+        let request = PlanRequest { peer: peer.to_owned(), evacuate };
+        let Some(plan) = jetstream.plan_removal(stream, &request).await? else { return Ok(false) };
+        let (mut arrivals, mut remarks) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+        for step in &plan.steps {
+            let title =
+                if stream.is_some() { step.stream.clone() } else { format!("{} > {}", step.account, step.stream) };
+            for server in step.to.iter().filter(|server| !step.from.contains(server)) {
+                arrivals.entry(server).or_default().push(title.clone());
+            }
+            if !step.note.is_empty() {
+                remarks.entry(&step.note).or_default().push(title);
+            }
+        }
+        arrivals.iter().for_each(|(server, all)| self.step(format!("{server} gets a new replica of {}", listed(all))));
+        remarks.iter().for_each(|(note, all)| self.warn(format!("{}: {note}", listed(all))));
+        self.warnings.extend(plan.risks);
+        Ok(true)
     }
 
     /// Prints the plan for people, and asks. Returns whether to carry it out, which is false in a dry run.

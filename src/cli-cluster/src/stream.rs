@@ -98,9 +98,14 @@ async fn remove_peer(args: &PeerArgs, invocation: &mut Invocation) -> Result<(),
     let jetstream = invocation.jetstream().await?;
     let mut plan = Plan::default();
     plan.step(format!("the replica of {stream} on {peer} is removed"));
-    plan.step("another server gets a new replica, if one matches the stream's placement");
+    let is_planned = plan.add_removal(&jetstream, (Some(stream), peer), false).await?;
+    if !is_planned {
+        plan.step("another server gets a new replica, if one matches the stream's placement");
+    }
     let mut question = Question::from(&format!("Remove the replica of the stream {stream} from {peer}?"));
     match replicas_with(&jetstream, stream, peer).await {
+        // Our servers copy the only replica before they remove it.
+        Ok(cluster) if cluster.replicas.is_empty() && is_planned => {}
         Ok(cluster) if cluster.replicas.is_empty() => {
             plan.warn("this is the only replica, so its messages may be lost; 'stream cluster evacuate' keeps them");
         }
@@ -129,7 +134,9 @@ async fn evacuate(args: &PeerArgs, invocation: &mut Invocation) -> Result<(), Co
     let jetstream = invocation.jetstream().await?;
     let cluster = replicas_with(&jetstream, stream, peer).await?;
     let mut plan = Plan::default();
-    plan.step(format!("another server that matches the placement of {stream} gets a new replica, and catches up"));
+    if !plan.add_removal(&jetstream, (Some(stream), peer), true).await? {
+        plan.step(format!("another server that matches the placement of {stream} gets a new replica, and catches up"));
+    }
     if cluster.leader == *peer {
         plan.step(format!("{peer} transfers its leadership"));
     }

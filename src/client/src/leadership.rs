@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use jetstream_api::api_subjects::{ConsumerVerb, StreamVerb};
+use jetstream_api::plan::{Plan, PlanRequest};
 use jetstream_api::recovery::{MetaBegun, StreamHashRequest, StreamHashed, StreamRescueRequest, StreamRescued};
 use jetstream_api::request::{MetaRescueRequest, RemovePeerRequest, ServerRemoveRequest, StepDownRequest};
 use jetstream_api::response::{
@@ -60,6 +61,21 @@ impl JetStream {
         let path = format!("{}.{}", StreamVerb::PeerEvacuate.as_str(), stream_name(stream)?);
         let StreamPeerEvacuated { success: _ } = self.ask(&path, &RemovePeerRequest { peer: peer.to_owned() }).await?;
         Ok(())
+    }
+
+    /// Asks what removing or evacuating a server would do: to one stream or, in the system account, to all.
+    ///
+    /// Returns `None` on nats-server, which does not know the request.
+    ///
+    /// # Errors
+    /// The error that the removal or the evacuation would get.
+    pub async fn plan_removal(&self, stream: Option<&str>, request: &PlanRequest) -> Result<Option<Plan>, Error> {
+        let path = match stream {
+            _ if !self.is_nats_rs() => return Ok(None),
+            Some(stream) => format!("{}.{}", StreamVerb::PeerPlan.as_str(), stream_name(stream)?),
+            None => "SERVER.PLAN".to_owned(),
+        };
+        self.ask(&path, request).await.map(Some)
     }
 
     /// Cancels the change of a stream's replicas. The system account names the stream's account.

@@ -73,6 +73,8 @@ pub enum StreamVerb {
     PeerEvacuate,
     /// `STREAM.CANCEL_MOVE`.
     CancelMove,
+    /// `STREAM.PEER.PLAN`, which nats-server does not have.
+    PeerPlan,
     /// `STREAM.RESCUE`, which nats-server does not have.
     Rescue,
     /// `STREAM.HASH`, which nats-server does not have.
@@ -80,7 +82,7 @@ pub enum StreamVerb {
 }
 
 impl StreamVerb {
-    const ALL: [(Self, &'static str); 15] = [
+    const ALL: [(Self, &'static str); 16] = [
         (Self::Create, "STREAM.CREATE"),
         (Self::Update, "STREAM.UPDATE"),
         (Self::Info, "STREAM.INFO"),
@@ -94,6 +96,7 @@ impl StreamVerb {
         (Self::PeerRemove, "STREAM.PEER.REMOVE"),
         (Self::PeerEvacuate, "STREAM.PEER.EVACUATE"),
         (Self::CancelMove, "STREAM.CANCEL_MOVE"),
+        (Self::PeerPlan, "STREAM.PEER.PLAN"),
         (Self::Rescue, "STREAM.RESCUE"),
         (Self::Hash, "STREAM.HASH"),
     ];
@@ -161,6 +164,8 @@ pub enum SystemVerb {
     ServerRemove,
     /// `SERVER.EVACUATE`.
     ServerEvacuate,
+    /// `SERVER.PLAN`, which nats-server does not have.
+    ServerPlan,
 }
 
 /// A subject to create a consumer on.
@@ -242,6 +247,7 @@ impl<'a> ApiRequest<'a> {
             "META.RESCUE" => return Some(Self::System(SystemVerb::MetaRescue)),
             "META.BEGIN" => return Some(Self::System(SystemVerb::MetaBegin)),
             "SERVER.REMOVE" => return Some(Self::System(SystemVerb::ServerRemove)),
+            "SERVER.PLAN" => return Some(Self::System(SystemVerb::ServerPlan)),
             "SERVER.EVACUATE" => return Some(Self::System(SystemVerb::ServerEvacuate)),
             _ => {}
         }

@@ -2,7 +2,35 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::json::{JsonProblem, decode_fields};
 use crate::omit::is_empty;
+use crate::request::Request;
+use crate::response::ResponseBody;
+
+/// `STREAM.PEER.PLAN.<stream>` and `SERVER.PLAN`: asks what removing or evacuating a server would do. It changes nothing.
+///
+/// It has subjects of its own because nats-server would ignore a flag for a dry run, and carry the request out.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PlanRequest {
+    /// The server's name.
+    pub peer: String,
+    /// Whether the plan is that of `EVACUATE` and not of `REMOVE`.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub evacuate: bool,
+}
+
+impl Request for PlanRequest {
+    const NAME: &'static str = "JSApiPlanRequest";
+}
+
+impl ResponseBody for Plan {
+    const TYPE: &'static str = "io.nats.jetstream.api.v1.plan_response";
+
+    fn decode(text: &[u8]) -> Result<Self, JsonProblem> {
+        decode_fields(text, "Plan")
+    }
+}
 
 /// What a request changes in a cluster, or would change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

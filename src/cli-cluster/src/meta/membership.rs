@@ -71,8 +71,11 @@ impl Leaving {
     }
 
     /// Returns a plan with the moves of its replicas.
-    fn plan(&self) -> Plan {
+    async fn plan(&self, is_evacuation: bool) -> Result<Plan, CommandError> {
         let (name, mut plan) = (&self.peer.name, Plan::default());
+        if plan.add_removal(&self.cluster.jetstream, (None, name), is_evacuation).await? {
+            return Ok(plan);
+        }
         if let Some(streams) = self.those(|_| true) {
             let count = quantity::counted(self.streams.len() as u64, "replica");
             plan.step(format!("other servers take over {count} from {name}: {streams}"));
@@ -81,7 +84,12 @@ impl Leaving {
         if let Some(streams) = self.those(|stream| online.iter().all(|server| stream.replica(server).is_some())) {
             plan.warn(format!("no other server is online that could take over {streams}"));
         }
-        plan
+        if let Some(streams) = self.those(|stream| stream.replicas.len() == 1 && !is_evacuation) {
+            plan.warn(format!(
+                "{name} has the only replica of {streams}; to be sure to keep the messages, evacuate it first"
+            ));
+        }
+        Ok(plan)
     }
 
     /// Waits until the server has no replicas, and the new ones have caught up.
@@ -116,18 +124,13 @@ impl Leaving {
 
 pub(super) async fn remove(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut leaving = Leaving::find(&args.peer, invocation).await?;
-    let (name, mut plan) = (leaving.peer.name.clone(), leaving.plan());
+    let (name, mut plan) = (leaving.peer.name.clone(), leaving.plan(false).await?);
     plan.step(format!(
         "{name} leaves the meta group, which keeps {}",
         quantity::counted(leaving.meta.peers.len() as u64 - 1, "server")
     ));
     if leaving.peer.state != PeerState::Offline {
         plan.step(format!("{name} switches JetStream off"));
-    }
-    if let Some(streams) = leaving.those(|stream| stream.replicas.len() == 1) {
-        plan.warn(format!(
-            "{name} has the only replica of {streams}; to be sure to keep the messages, evacuate it first"
-        ));
     }
     if plan.is_approved(args.guard, &format!("Remove {name} from the cluster?"), invocation).await? {
         leaving.cluster.jetstream.remove_server(&leaving.request()).await?;
@@ -140,7 +143,7 @@ pub(super) async fn remove(args: &Args, invocation: &mut Invocation) -> Result<(
 
 pub(super) async fn evacuate(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut leaving = Leaving::find(&args.peer, invocation).await?;
-    let (name, mut plan) = (leaving.peer.name.clone(), leaving.plan());
+    let (name, mut plan) = (leaving.peer.name.clone(), leaving.plan(true).await?);
     plan.step(format!("{name} deletes each replica when the new one has caught up, and stays in the meta group"));
     let mut sentence =
         format!("started to move all replicas off {name}; 'nats-rs meta assignments' shows the progress");

@@ -199,7 +199,7 @@ impl Planner<'_> {
     }
 
     /// Returns the desired servers with others in the places of those that leave.
-    pub(super) fn substitute(&mut self, record: &StreamRecord, leaving: &[ServerId]) -> Result<Vec<ServerId>, Reasons> {
+    pub(super) fn substitute(&self, record: &StreamRecord, leaving: &[ServerId]) -> Result<Vec<ServerId>, Reasons> {
         let voters = &record.assignment.voters;
         let kept: Vec<_> = voters.iter().copied().filter(|server| !leaving.contains(server)).collect();
         let wanted = Wanted { count: voters.len(), kept: &kept, excluded: leaving, ..Wanted::new(&record.config) };
@@ -241,7 +241,7 @@ impl Planner<'_> {
     }
 
     /// Chooses as many of the wanted servers as there are; `None` if none can be added to the kept ones.
-    fn select_most(&mut self, wanted: Wanted<'_>, cluster: &str) -> Option<Vec<ServerId>> {
+    fn select_most(&self, wanted: Wanted<'_>, cluster: &str) -> Option<Vec<ServerId>> {
         (wanted.kept.len() + 1..=wanted.count)
             .rev()
             .find_map(|count| self.select(Wanted { count, ..wanted }, cluster).ok())

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
+use clock::Rng;
 use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
 use raft_group::{Founder, ServerId};
 
@@ -88,7 +89,7 @@ impl From<Reasons> for ApiError {
 impl Planner<'_> {
     /// Chooses servers in the configured cluster; without one, in `first` or else in any other.
     pub(super) fn select_anywhere(
-        &mut self,
+        &self,
         wanted: Wanted<'_>,
         first: &str,
     ) -> Result<(Arc<str>, Vec<ServerId>), Reasons> {
@@ -103,7 +104,7 @@ impl Planner<'_> {
     }
 
     /// Chooses servers in one cluster.
-    pub(super) fn select(&mut self, wanted: Wanted<'_>, cluster: &str) -> Result<Vec<ServerId>, Reasons> {
+    pub(super) fn select(&self, wanted: Wanted<'_>, cluster: &str) -> Result<Vec<ServerId>, Reasons> {
         let mut reasons = Reasons::default();
         self.try_select(wanted, cluster, &mut reasons).ok_or(reasons)
     }
@@ -113,12 +114,7 @@ impl Planner<'_> {
     }
 
     /// Returns the kept servers, followed by the chosen ones. A minority may be offline, and joins when it returns.
-    pub(super) fn try_select(
-        &mut self,
-        wanted: Wanted<'_>,
-        cluster: &str,
-        reasons: &mut Reasons,
-    ) -> Option<Vec<ServerId>> {
+    pub(super) fn try_select(&self, wanted: Wanted<'_>, cluster: &str, reasons: &mut Reasons) -> Option<Vec<ServerId>> {
         let mut candidates = Vec::new();
         for server in self.table.servers().filter(|it| it.info.cluster == cluster && !it.is_leaving) {
             if wanted.kept.contains(&server.id) || wanted.excluded.contains(&server.id) {
@@ -130,10 +126,12 @@ impl Planner<'_> {
                 // Free space differs a little between any two servers, so it alone would put all R1 streams on one.
                 let count = if wanted.count > 1 { load.groups } else { load.streams };
                 let rank = (is_away, is_new, !self.is_willing(server.id), count, Reverse(room), load.streams);
-                candidates.push((rank, self.rng.next_u64(), server));
+                // The last choice looks random, but a request makes the same one as its dry run.
+                let lot = crc32c::crc32c(wanted.config.name.as_bytes());
+                candidates.push((rank, Rng::seeded(u64::from(lot) ^ server.id.0).next_u64(), server));
             }
         }
-        candidates.sort_by_key(|(rank, random, _)| (*rank, *random));
+        candidates.sort_by_key(|(rank, lot, _)| (*rank, *lot));
 
         let prefix = &self.context.settings.unique_tag;
         let is_unique_asked =

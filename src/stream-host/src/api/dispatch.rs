@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use jetstream_api::ErrorCode;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, strip_domain};
+use jetstream_api::plan::Plan;
 use jetstream_api::recovery::{StreamHashed, StreamRescued};
 use jetstream_api::response::{
     AccountInfoGiven, AccountPurged, ConsumerPeerEvacuated, ConsumerPeerRemoved, ConsumerSteppedDown, ResponseBody,
@@ -143,6 +144,7 @@ fn answer_stream(call: &mut Call<'_>, verb: StreamVerb, name: &str) -> Option<An
         StreamVerb::PeerRemove => refuse::<StreamPeerRemoved>(ErrorCode::ClusterRequired),
         StreamVerb::PeerEvacuate => refuse::<StreamPeerEvacuated>(ErrorCode::ClusterRequired),
         StreamVerb::CancelMove => refuse::<StreamMoveCancelled>(ErrorCode::ClusterRequired),
+        StreamVerb::PeerPlan => refuse::<Plan>(ErrorCode::ClusterRequired),
         StreamVerb::Rescue => refuse::<StreamRescued>(ErrorCode::ClusterRequired),
         StreamVerb::Hash => refuse::<StreamHashed>(ErrorCode::ClusterRequired),
     }
@@ -166,6 +168,7 @@ fn answer_stream_in(cluster: &Cluster, call: &mut Call<'_>, verb: StreamVerb, na
             Ok(account) => members::move_stream(call, cluster, (account.name(), name), false),
             Err(error) => Some(Answer::of::<StreamMoveCancelled>(Err(error))),
         },
+        StreamVerb::PeerPlan => Answer::unless_deferred::<Plan>(members::plan_peer(call, cluster, name)),
         StreamVerb::Rescue => Answer::unless_deferred::<StreamRescued>(members::rescue_stream(call, cluster, name)),
         StreamVerb::Info
         | StreamVerb::Purge

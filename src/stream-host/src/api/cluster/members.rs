@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use jetstream_api::advisory::Event;
 use jetstream_api::api_subjects::SystemVerb;
+use jetstream_api::plan::{Plan, PlanRequest};
 use jetstream_api::recovery::{MetaBegun, StreamRescueRequest, StreamRescued};
 use jetstream_api::request::{
     MetaRescueRequest, RemovePeerRequest, ServerRemoveRequest, StepDownRequest, StreamMoveRequest,
@@ -117,6 +118,37 @@ pub(in crate::api) fn move_stream(
     }))
 }
 
+/// `STREAM.PEER.PLAN`.
+pub(in crate::api) fn plan_peer(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
+    let (account, stream) = (call.admit()?.name().to_owned(), name.to_owned());
+    let request = match call.decode()? {
+        PlanRequest { peer, evacuate: true } => Request::EvacuatePeer { account, stream, peer },
+        PlanRequest { peer, evacuate: false } => Request::RemovePeer { account, stream, peer },
+    };
+    respond_with_plan(call, cluster, request);
+    Ok(())
+}
+
+/// `SERVER.PLAN`.
+fn plan_server(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
+    let PlanRequest { peer, evacuate } = call.decode()?;
+    let server = ServerRemoveRequest { peer, peer_id: String::new() };
+    respond_with_plan(
+        call,
+        cluster,
+        if evacuate { Request::EvacuateServer(server) } else { Request::RemoveServer(server) },
+    );
+    Ok(())
+}
+
+fn respond_with_plan(call: &mut Call<'_>, cluster: &Cluster, request: Request) {
+    let deferred = call.defer();
+    let done = move |response: Result<Done, ApiError>, batch: &mut Batch| {
+        deferred.send(batch, Answer::of(response.map(|done| done.plan.into())));
+    };
+    cluster.preview(request, call.batch, Box::new(done));
+}
+
 /// `STREAM.RESCUE`.
 pub(in crate::api) fn rescue_stream(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
     let account = call.admit()?.name().to_owned();
@@ -150,6 +182,7 @@ pub(in crate::api) fn system(call: &mut Call<'_>, cluster: &Cluster, verb: Syste
         }
         SystemVerb::ServerRemove => submit(call, cluster, server.map(Request::RemoveServer), ServerRemoved::DONE),
         SystemVerb::ServerEvacuate => submit(call, cluster, server.map(Request::EvacuateServer), ServerEvacuated::DONE),
+        SystemVerb::ServerPlan => Answer::unless_deferred::<Plan>(level.and_then(|()| plan_server(call, cluster))),
         SystemVerb::MetaBegin => submit(call, cluster, level.map(|()| Request::Begin), MetaBegun { success: true }),
         SystemVerb::MetaRescue => {
             Answer::unless_deferred::<MetaRescued>(level.and_then(|()| rescue_meta(call, cluster)))

@@ -243,7 +243,9 @@ impl Routing<'_> {
             Request::AccountInfo | Request::StreamNames | Request::StreamList => meta_leader,
             Request::Stream(_, stream) if is_done || stage == Stage::ChecksConsumers => self.leader(account, stream),
             Request::Stream(Verb::Create | Verb::Update | Verb::Delete | Verb::Restore | Verb::Rescue, _)
-            | Request::Stream(Verb::PeerRemove | Verb::PeerEvacuate | Verb::CancelMove, _) => meta_leader,
+            | Request::Stream(Verb::PeerRemove | Verb::PeerEvacuate | Verb::PeerPlan | Verb::CancelMove, _) => {
+                meta_leader
+            }
             Request::Stream(Verb::Hash, _) => self.named_server(),
             Request::Stream(Verb::Info | Verb::Purge | Verb::Snapshot | Verb::LeaderStepDown, stream)
             | Request::Stream(Verb::MsgGet | Verb::MsgDelete, stream)
