@@ -3,6 +3,7 @@
 mod accounts;
 mod adoption;
 mod growth;
+mod moves;
 mod mqtt;
 mod orphans;
 mod restarts;

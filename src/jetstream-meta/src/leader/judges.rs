@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
-use clock::Moment;
 use raft_group::{Arbiter, ArbiterOutput, Message, Report, ServerId, StreamId};
 
 use super::Effect;
@@ -11,6 +11,10 @@ use super::draft::Draft;
 use super::replies::Replies;
 use crate::planner::{Context, label};
 use crate::record::{Phase, StreamRecord};
+
+/// How much longer the founder of a new group has to begin it. A server that starts many streams at once is slow, and a
+/// group that is closed before it has begun makes it slower.
+const FOUNDER_PATIENCE: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
 pub(super) struct Judges(BTreeMap<StreamId, Judge>);
@@ -23,13 +27,16 @@ struct Judge {
 
 impl Judges {
     /// Keeps an arbiter for exactly these streams.
-    pub(super) fn set(&mut self, records: &[Arc<StreamRecord>], draft: &mut Draft, now: Moment) {
+    pub(super) fn set(&mut self, records: &[Arc<StreamRecord>], draft: &mut Draft, context: Context<'_>) {
         let mut old = std::mem::take(&mut self.0);
-        for record in records {
-            let judge = old.remove(&record.id).filter(|judge| *judge.arbiter.assignment() == record.assignment);
-            let new =
-                || Judge { arbiter: Arbiter::new(record.assignment.clone(), now, &mut draft.rng), missing: vec![] };
-            self.0.insert(record.id, judge.unwrap_or_else(new));
+        for StreamRecord { id, assignment, .. } in records.iter().map(Arc::as_ref) {
+            let judge = old.remove(id).filter(|judge| judge.arbiter.assignment() == assignment).unwrap_or_else(|| {
+                let is_beginning = assignment.placed_membership().is_none_or(|placed| placed.index == 0)
+                    && context.peers.founder(assignment.founder.server, context.turn) == Some(assignment.founder);
+                let start = context.turn.now.mono + if is_beginning { FOUNDER_PATIENCE } else { Duration::ZERO };
+                Judge { arbiter: Arbiter::new(assignment.clone(), start, &mut draft.rng), missing: Vec::new() }
+            });
+            self.0.insert(*id, judge);
         }
     }
 
@@ -56,6 +63,10 @@ impl Judges {
     }
 
     pub(super) fn handle_deadline(&mut self, draft: &mut Draft, replies: &mut Replies, context: Context<'_>) {
+        self.0.retain(|stream, _| {
+            let is_closing = || draft.table.stream(*stream).is_some_and(|record| record.phase == Phase::Closing);
+            context.turn.observations.leader(*stream).is_none() || is_closing()
+        });
         for judge in self.0.values_mut() {
             judge.arbiter.handle_deadline(context.turn.now.mono);
             judge.drain(draft, replies, context);

@@ -190,7 +190,7 @@ impl Leader {
         }
         if is_due {
             let leaderless = self.watch.review_streams(&mut self.draft, context, members().as_deref());
-            self.judges.set(&leaderless, &mut self.draft, now);
+            self.judges.set(&leaderless, &mut self.draft, context);
             self.watch.review_slowly(&mut self.draft, context, &mut self.effects);
             self.replies.awaited().into_iter().for_each(|stream| self.review_waiting(context, stream));
             self.offers.expire(now);

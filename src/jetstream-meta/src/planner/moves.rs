@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use jetstream_api::request::StreamMoveRequest;
 use jetstream_api::{ApiError, ErrorCode};
-use raft_group::{Membership, Placed, ServerId};
+use raft_group::{Member, Membership, Placed, Role, ServerId};
 
 use super::placement::{Reasons, Wanted};
 use super::streams::started;
@@ -166,7 +166,13 @@ impl Planner<'_> {
             return Ok(self.put(started(record, true)));
         }
         let placed = assignment.placed.as_ref().map(|placed| &placed.membership);
-        if placed.is_some_and(|placed| !placed.has_quorum(|member| !lost.contains(&member.server))) {
+        let is_left = |member: &Member| member.role == Role::Voter && left.contains(&member.server);
+        if placed.is_some_and(|placed| !placed.members.iter().any(is_left)) {
+            self.plan.risks.push(format!(
+                "stream {} has no complete replica but on {names}, and may lose all messages",
+                label(old)
+            ));
+        } else if placed.is_some_and(|placed| !placed.has_quorum(|member| !lost.contains(&member.server))) {
             self.plan
                 .risks
                 .push(format!("stream {} loses the latest messages if only {names} stored them", label(old)));

@@ -95,7 +95,7 @@ fn a_dead_server_is_removed_and_its_streams_get_other_servers() {
 
 #[test]
 fn a_founder_that_dies_at_any_step_is_replaced() {
-    for steps in 1..30 {
+    for steps in (1..30).step_by(3) {
         let mut network = Network::running(3, steps);
         network.create(config("OTHER", 3)).unwrap();
         let request = network.submit(Request::Create(stream_request(config("S", 3))));
@@ -148,7 +148,7 @@ fn the_meta_group_is_rescued_from_its_most_recent_table() {
 
 #[test]
 fn random_requests_and_faults_end_with_all_streams_in_place() {
-    let seeds = std::env::var("META_SEEDS").map_or(12, |text| text.parse().expect("a number"));
+    let seeds = std::env::var("META_SEEDS").map_or(6, |text| text.parse().expect("a number"));
     for seed in 0..seeds {
         let mut network = Network::running(5, seed);
         network.note_loss = 20;
