@@ -2,8 +2,10 @@
 //!
 //! Requests about the content of a stream and about its consumers use the handlers of a single server, on the stream's leader.
 
+pub(super) mod acknowledgements;
 pub(super) mod advisories;
 pub(super) mod envelope;
+pub(super) mod hash;
 pub(super) mod info;
 pub(super) mod lists;
 pub(super) mod members;
