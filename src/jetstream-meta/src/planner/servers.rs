@@ -33,8 +33,16 @@ impl Planner<'_> {
         let (is_voter, is_leaving) =
             known.or(namesake.as_ref()).map_or((false, false), |it| (it.is_voter, it.is_leaving));
         let record = ServerRecord { id, info: hello.info.clone(), level: hello.level, is_voter, is_leaving };
+        let was_renamed = known.is_some_and(|known| known.info.cluster != hello.info.cluster);
         if known != Some(&record) {
             self.change(Change::PutServer(record));
+        }
+        for record in if was_renamed { self.streams_on(id) } else { Vec::new() } {
+            let is_there =
+                |voter: &ServerId| self.table.server(*voter).is_some_and(|it| it.info.cluster == hello.info.cluster);
+            if record.assignment.voters.iter().all(is_there) {
+                self.put(StreamRecord { cluster: hello.info.cluster.as_str().into(), ..(*record).clone() });
+            }
         }
         if let Some(lost) = namesake {
             tracing::warn!("JetStream cluster server {name} has a new disk; its replicas are rebuilt");

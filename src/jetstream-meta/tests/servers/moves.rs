@@ -166,3 +166,17 @@ fn leaders_return_to_a_server_that_was_away() {
         network.until("leaders on n0", |it| leads(it) >= if is_requested { 10 } else { 5 });
     }
 }
+
+#[test]
+fn streams_follow_a_new_name_of_their_cluster() {
+    let mut network = Network::running(3, 9);
+    network.create(config("S", 1)).unwrap();
+    for at in 0..3 {
+        network.kill(at);
+        network.servers[at].settings.server.cluster = "D".to_owned();
+        network.start(at);
+    }
+    network.until("the name", |it| it.table().servers().all(|server| server.info.cluster == "D"));
+    network.update(config("S", 3)).unwrap();
+    assert_eq!(holding(&mut network, "S"), [0, 1, 2]);
+}

@@ -207,3 +207,23 @@ fn the_meta_leader_steps_down_as_placement_says() {
     assert!(matches!(code(network.response(waiting)), 0 | 10008));
     assert!(!network.create(config("S", 3)).unwrap().is_changed);
 }
+
+/// `META_STREAMS` sets the size. The times show whether a creation gets slower as the table grows.
+#[test]
+#[expect(clippy::disallowed_methods, clippy::print_stdout, reason = "it prints real times")]
+fn a_large_table_is_built_in_steps_and_read_again() {
+    let count: usize = std::env::var("META_STREAMS").map_or(250, |text| text.parse().expect("a number"));
+    let mut network = Network::running(1, 11);
+    for step in 0..5 {
+        let start = std::time::Instant::now();
+        let names = (0..count / 5).map(|number| format!("S{step}-{number}"));
+        let requests: Vec<_> =
+            names.map(|name| network.submit_at(0, Request::Create(stream_request(config(&name, 1))))).collect();
+        requests.into_iter().for_each(|request| _ = network.response(request).unwrap());
+        println!("{} streams: {:?} for the last fifth", network.table().stream_count(), start.elapsed());
+    }
+    let table = network.table();
+    network.kill(0);
+    network.start(0);
+    assert!(network.table().streams().eq(table.streams()) && table.stream_count() == count / 5 * 5);
+}

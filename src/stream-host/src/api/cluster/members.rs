@@ -210,15 +210,13 @@ where
 fn rescue_meta(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
     call.check_not_empty()?;
     let MetaRescueRequest { quorum_needed } = call.decode()?;
-    let table = cluster.table();
-    let count_of = |is_wanted: &dyn Fn(&jetstream_meta::ServerRecord) -> bool| {
-        table.servers().filter(|server| is_wanted(server)).count() as u64
-    };
-    let remaining = count_of(&|server| is_live(cluster, server.id)).max(1);
+    // The table does not list servers with new disks, and is empty until this server knows that it is current.
+    let remaining = 1 + cluster.node().servers().iter().filter(|server| server.is_linked).count() as u64;
+    let voters = cluster.table().servers().filter(|server| server.is_voter).count() as u64;
     if !(1..=remaining).contains(&u64::try_from(quorum_needed).unwrap_or(0)) {
         return Err(ErrorCode::ClusterRescue.because(format!("quorum_needed must be between 1 and {remaining}")));
     }
-    let (prev_quorum, new_quorum) = (count_of(&|server| server.is_voter) / 2 + 1, remaining.min(5) / 2 + 1);
+    let (prev_quorum, new_quorum) = (voters / 2 + 1, remaining.min(5) / 2 + 1);
     let (api, system) = (Arc::clone(call.api), Arc::clone(call.state()));
     call.submit::<MetaRescued>(cluster, Request::RescueMeta, move |deferred, _, batch| {
         let (of, cluster) = this_server(&api.context());
