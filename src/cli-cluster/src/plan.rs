@@ -18,6 +18,8 @@ const NAMES_MAX: usize = 10;
 pub(crate) struct Plan {
     steps: Vec<String>,
     warnings: Vec<String>,
+    /// The streams for which the meta leader finds no other server.
+    pub(crate) staying: Vec<String>,
 }
 
 impl Plan {
@@ -44,6 +46,9 @@ impl Plan {
                 if stream.is_some() { step.stream.clone() } else { format!("{} > {}", step.account, step.stream) };
             for server in step.to.iter().filter(|server| !step.from.contains(server)) {
                 arrivals.entry(server).or_default().push(title.clone());
+            }
+            if step.from == step.to {
+                self.staying.push(title.clone());
             }
             if !step.note.is_empty() {
                 remarks.entry(&step.note).or_default().push(title);

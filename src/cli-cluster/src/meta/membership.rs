@@ -145,13 +145,14 @@ pub(super) async fn evacuate(args: &Args, invocation: &mut Invocation) -> Result
     let mut leaving = Leaving::find(&args.peer, invocation).await?;
     let (name, mut plan) = (leaving.peer.name.clone(), leaving.plan(true).await?);
     plan.step(format!("{name} deletes each replica when the new one has caught up, and stays in the meta group"));
-    let mut sentence =
-        format!("started to move all replicas off {name}; 'nats-rs meta assignments' shows the progress");
+    leaving.streams.retain(|stream| !plan.staying.contains(&stream.title()));
+    let replicas = if plan.staying.is_empty() { "all replicas" } else { "the replicas that have another place" };
+    let mut sentence = format!("started to move {replicas} off {name}; 'nats-rs meta assignments' shows the progress");
     if plan.is_approved(args.guard, Question::of_ours(format!("Move all replicas off {name}?")), invocation).await? {
         leaving.cluster.jetstream.evacuate_server(&leaving.request()).await?;
         if let Some(limit) = args.wait.wait {
             leaving.wait(limit, false, invocation).await?;
-            sentence = format!("moved all replicas off {name}");
+            sentence = format!("moved {replicas} off {name}");
         }
     }
     plan.report(leaving.report("evacuate_server", args.guard, sentence), invocation)
