@@ -90,6 +90,11 @@ impl<'a> Planner<'a> {
         self.context.turn.is_live(server)
     }
 
+    /// Whether a server may be given up. One that is only silent, with its connections open, may just be slow.
+    fn is_disconnected(&self, server: ServerId) -> bool {
+        !self.is_live(server) && self.context.peers.hello(server).is_none()
+    }
+
     /// Returns the current run of a live server.
     fn run_of(&self, server: ServerId) -> Option<Founder> {
         self.context.peers.founder(server, self.context.turn)

@@ -125,7 +125,7 @@ impl Planner<'_> {
     /// Gives up the servers that a stream without a leader waits for.
     pub(crate) fn rescue_stream(&mut self, account: &str, name: &str) -> Result<Done, ApiError> {
         let old = self.find(account, name)?;
-        let missing: Vec<_> = old.assignment.holders.iter().copied().filter(|it| !self.is_live(*it)).collect();
+        let missing: Vec<_> = old.assignment.holders.iter().copied().filter(|it| self.is_disconnected(*it)).collect();
         if self.leader_of(&old).is_some() || old.phase == Phase::Restoring {
             return Err(ErrorCode::ClusterRescue.because("the stream has a leader"));
         }

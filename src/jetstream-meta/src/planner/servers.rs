@@ -115,7 +115,7 @@ impl Planner<'_> {
             };
             if old.phase == Phase::Restoring {
                 self.drop_stream(&old);
-            } else if !self.is_live(id) {
+            } else if self.is_disconnected(id) {
                 moved.push(self.give_up(&old, &[id]).map_err(stuck)?);
             } else if old.assignment.wants(id) {
                 let others: Vec<_> = old.assignment.voters.iter().copied().filter(|other| *other != id).collect();
