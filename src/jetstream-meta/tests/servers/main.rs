@@ -2,6 +2,8 @@
 //!
 //! Streams are bare participants without content, so groups are really begun, placed, moved and judged.
 
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
+
 mod decoders;
 mod healing;
 mod moves;
