@@ -1,8 +1,10 @@
 //! Replicated JetStream on real processes, one file per subject. [`support::Cluster`] starts the servers.
 
 mod commands;
+mod conditions;
 mod failover;
 mod life;
+mod links;
 mod monitoring;
 mod reading;
 mod requests;
