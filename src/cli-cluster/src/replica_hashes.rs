@@ -23,8 +23,6 @@ pub struct ReplicaHash {
     server: String,
     /// Messages that it hashed.
     messages: u64,
-    /// The last entry of the Raft log that it had applied.
-    applied: u64,
     /// The first and last sequences of the ranges in which it differs from the leader.
     differing: Vec<(u64, u64)>,
     /// The same for ranges that changed during every attempt.
@@ -59,59 +57,77 @@ pub async fn compare(jetstream: &JetStream, info: &StreamInfo) -> Result<Vec<Rep
     let mut rows: Vec<ReplicaHash> =
         members(cluster).filter(|(_, state)| *state != PeerState::Offline).map(row).collect();
     let Some((leader, followers)) = rows.split_first_mut() else { return Ok(rows) };
-    let hash = async |server: &str, first_seq, last_seq| {
-        let request = StreamHashRequest { server: server.to_owned(), first_seq, last_seq };
-        jetstream.hash_replica(&info.config.name, &request).await
-    };
+    let stream = info.config.name.as_str();
     let mut first = 1;
     while first <= info.state.last_seq {
-        let page = hash(&leader.server, first, info.state.last_seq).await?;
-        let last = page.last_seq.max(first);
-        leader.add(&page);
+        let page = hash(jetstream, stream, &leader.server, (first, info.state.last_seq)).await?;
+        let range = (first, page.last_seq.max(first));
+        leader.messages = leader.messages.saturating_add(page.messages);
         for follower in followers.iter_mut().filter(|follower| follower.error.is_none()) {
             let mut expected = page.clone();
+            // The entries that both had applied at the first attempt.
+            let mut entries = None;
             for attempt in 1..=ATTEMPTS_MAX {
-                let found = match hash(&follower.server, first, last).await {
+                let found = match hash(jetstream, stream, &follower.server, range).await {
                     Ok(found) => found,
                     Err(error) => {
-                        follower.error = Some(CommandError::from(error).summary());
+                        follower.error = Some(error.summary());
                         break;
                     }
                 };
-                let is_equal = (found.last_seq, &found.sha256) == (expected.last_seq, &expected.sha256);
-                if !is_equal && found.applied != expected.applied && attempt < ATTEMPTS_MAX {
-                    tokio::time::sleep(ATTEMPT_INTERVAL).await;
-                    expected = hash(&leader.server, first, last).await?;
-                    continue;
+                let applied = (expected.applied, found.applied);
+                let is_idle = *entries.get_or_insert(applied) == applied;
+                match verdict(&expected, &found, (attempt == ATTEMPTS_MAX).then_some(is_idle)) {
+                    Some(Verdict::Equal) => {}
+                    Some(Verdict::Different) => follower.differing.push(range),
+                    Some(Verdict::Changing) => follower.changing.push(range),
+                    None => {
+                        tokio::time::sleep(ATTEMPT_INTERVAL).await;
+                        expected = hash(jetstream, stream, &leader.server, range).await?;
+                        continue;
+                    }
                 }
-                follower.add(&found);
-                if !is_equal {
-                    let list = if found.applied == expected.applied {
-                        &mut follower.differing
-                    } else {
-                        &mut follower.changing
-                    };
-                    list.push((first, last));
-                }
+                follower.messages = follower.messages.saturating_add(found.messages);
                 break;
             }
         }
-        let Some(next) = last.checked_add(1) else { break };
+        let Some(next) = range.1.checked_add(1) else { break };
         first = next;
     }
     Ok(rows)
 }
 
-impl ReplicaHash {
-    fn add(&mut self, page: &StreamHashed) {
-        (self.messages, self.applied) = (self.messages.saturating_add(page.messages), page.applied);
+async fn hash(
+    jetstream: &JetStream,
+    stream: &str,
+    server: &str,
+    (first_seq, last_seq): (u64, u64),
+) -> Result<StreamHashed, CommandError> {
+    Ok(jetstream.hash_replica(stream, &StreamHashRequest { server: server.to_owned(), first_seq, last_seq }).await?)
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum Verdict {
+    Equal,
+    Different,
+    Changing,
+}
+
+/// Compares two pages; `None` if another attempt is needed. At the last one, `stayed_idle` says whether neither replica has
+/// applied an entry since the first. Idle replicas may name different entries, since some entries change no store.
+fn verdict(expected: &StreamHashed, found: &StreamHashed, stayed_idle: Option<bool>) -> Option<Verdict> {
+    match stayed_idle {
+        _ if (found.last_seq, &found.sha256) == (expected.last_seq, &expected.sha256) => Some(Verdict::Equal),
+        _ if found.applied == expected.applied => Some(Verdict::Different),
+        Some(is_idle) => Some(if is_idle { Verdict::Different } else { Verdict::Changing }),
+        None => None,
     }
 }
 
 /// Returns the results as a table.
 #[must_use]
 pub fn table(rows: &[ReplicaHash]) -> Block {
-    let mut table = Table::titled("Replicas").text("Server").number("Messages").number("Applied").text("Content");
+    let mut table = Table::titled("Replicas").text("Server").number("Messages").text("Content");
     for (index, row) in rows.iter().enumerate() {
         let content = match (&row.error, row.differing.as_slice(), row.changing.as_slice()) {
             _ if index == 0 => "leader".to_owned(),
@@ -120,11 +136,27 @@ pub fn table(rows: &[ReplicaHash]) -> Block {
             (None, [], changing) => format!("equal, except {}, which kept changing", ranges(changing)),
             (None, differing, _) => format!("differs in {}", ranges(differing)),
         };
-        table.push([row.server.clone(), quantity::count(row.messages), quantity::count(row.applied), content]);
+        table.push([row.server.clone(), quantity::count(row.messages), content]);
     }
     Block::Table(table)
 }
 
 fn ranges(ranges: &[(u64, u64)]) -> String {
     format!("sequences {}", crate::plan::listed(ranges.iter().map(|(first, last)| format!("{first}-{last}"))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pages_differ_only_if_no_entry_in_flight_explains_it() {
+        let page =
+            |sha256: &str, applied| StreamHashed { sha256: sha256.to_owned(), applied, ..StreamHashed::default() };
+        assert_eq!(verdict(&page("a", 7), &page("a", 5), None), Some(Verdict::Equal));
+        assert_eq!(verdict(&page("a", 7), &page("b", 7), None), Some(Verdict::Different));
+        assert_eq!(verdict(&page("a", 7), &page("b", 5), None), None);
+        assert_eq!(verdict(&page("a", 7), &page("b", 5), Some(true)), Some(Verdict::Different));
+        assert_eq!(verdict(&page("a", 7), &page("b", 5), Some(false)), Some(Verdict::Changing));
+    }
 }

@@ -98,7 +98,7 @@ async fn remove_peer(args: &PeerArgs, invocation: &mut Invocation) -> Result<(),
     let jetstream = invocation.jetstream().await?;
     let mut plan = Plan::default();
     plan.step(format!("the replica of {stream} on {peer} is removed"));
-    plan.step("another server gets a new replica, if one matches the stream's placement");
+    plan.step("another server that matches the stream's placement gets a new replica");
     let mut question = Question::from(&format!("Remove the replica of the stream {stream} from {peer}?"));
     match replicas_with(&jetstream, stream, peer).await {
         Ok(cluster) if cluster.replicas.is_empty() => {

@@ -38,13 +38,13 @@ impl Cluster {
     pub(crate) async fn survey(invocation: &Invocation, options: JszOptions) -> Result<Self, CommandError> {
         let jetstream = invocation.jetstream().await?;
         let source = ServerSource::Connection(jetstream.connection().clone());
-        let survey = Survey::take(&source, &options).await.map_err(system_error)?;
+        let named = Some(invocation.context()?.jetstream.domain).filter(|domain| !domain.is_empty());
+        let survey = Survey::take(&source, &options, named.as_deref()).await.map_err(system_error)?;
         if survey.is_empty() {
             return Err(no_answer());
         }
         let own = jetstream.connection().client().server_info().server_id;
         let connected = survey.servers().iter().find(|(server, _)| server.id == own);
-        let named = Some(invocation.context()?.jetstream.domain).filter(|domain| !domain.is_empty());
         let domain = named.or_else(|| connected.map(|(_, jsz)| jsz.config.domain.clone()));
         Ok(Self { jetstream, source, survey, domain, options })
     }
@@ -97,7 +97,8 @@ pub(crate) fn leaderless(meta: &MetaGroup) -> CommandError {
             .hint("start these servers, or begin without them: nats-rs meta begin");
     }
     match meta.names(true).as_slice() {
-        [] => unavailable("the meta group has no leader".to_owned()).hint("an election may be in progress; try again"),
+        [] => unavailable("the meta group has no leader".to_owned())
+            .hint("try again after the election; if most servers have lost their disks: nats-rs meta rescue --dry-run"),
         offline => unavailable(format!("the meta group has no leader; offline: {}", offline.join(", ")))
             .hint("start these servers; if they are lost for good: nats-rs meta rescue --dry-run"),
     }

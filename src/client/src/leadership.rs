@@ -120,8 +120,8 @@ impl JetStream {
     ///
     /// # Errors
     /// The error of a server if none agrees.
-    pub async fn rescue_meta(&self, servers: usize) -> Result<(), Error> {
-        let request = MetaRescueRequest { quorum_needed: i64::try_from(servers).unwrap_or(i64::MAX) };
+    pub async fn rescue_meta(&self, servers: usize, quorum: u64) -> Result<(), Error> {
+        let request = MetaRescueRequest { quorum_needed: i64::try_from(quorum).unwrap_or(i64::MAX) };
         self.ask_all::<MetaRescued>("META.RESCUE", json::encode(&request), servers).await
     }
 

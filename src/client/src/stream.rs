@@ -240,14 +240,46 @@ impl JetStream {
         payload: bytes::Bytes,
     ) -> Result<PubAck, Error> {
         self.require_headers(headers.as_ref()).await?;
-        let answer = self.connection().request(subject, headers, payload).await?;
+        let answer = self.request_across_elections(subject, headers, payload).await?;
         let unreadable = |source| Error::ApiAnswer { subject: subject.to_owned(), source };
         match PubAckResponse::decode(&answer.payload).map_err(unreadable)? {
             PubAckResponse { error: Some(error), .. } => Err(Error::Api { error }),
             PubAckResponse { error: None, ack } => Ok(ack.unwrap_or_default()),
         }
     }
+
+    /// Sends a message for a stream. In a cluster, it is sent again if that cannot store it twice: while no leader receives
+    /// it, and after a timeout if it has an ID.
+    async fn request_across_elections(
+        &self,
+        subject: &str,
+        headers: Option<HeaderMap>,
+        payload: bytes::Bytes,
+    ) -> Result<async_nats::Message, Error> {
+        let has_id = headers.as_ref().is_some_and(|headers| headers.get(async_nats::header::NATS_MESSAGE_ID).is_some());
+        let (mut unreceived, mut unanswered) = (0, 0);
+        loop {
+            let result = self.connection().request(subject, headers.clone(), payload.clone()).await;
+            match &result {
+                Err(Error::NoResponders { .. }) if unreceived < UNRECEIVED_MAX && !self.is_single_server() => {
+                    unreceived += 1
+                }
+                Err(Error::RequestTimeout { .. })
+                    if has_id && unanswered < UNANSWERED_MAX && !self.is_single_server() =>
+                {
+                    unanswered += 1;
+                }
+                Ok(_) | Err(_) => return result,
+            }
+            tokio::time::sleep(RESEND_INTERVAL).await;
+        }
+    }
 }
+
+/// How often a message is sent again that no stream received, and one with an ID that got no acknowledgement.
+const UNRECEIVED_MAX: u32 = 30;
+const UNANSWERED_MAX: u32 = 2;
+const RESEND_INTERVAL: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// A request for the first message from a sequence on whose subject matches.
 fn next_from(seq: u64, subject: &str) -> MsgGetRequest {

@@ -18,7 +18,16 @@ pub(super) struct Outgoing {
 pub(super) async fn store(jetstream: &JetStream, message: Outgoing) -> Result<PubAck, CommandError> {
     let Outgoing { subject, headers, payload } = message;
     let ack = jetstream.publish(&subject, headers, payload).await;
-    ack.map_err(|error| unstored(&subject, error))
+    ack.map_err(|error| {
+        let hint = if matches!(error, client::Error::NoResponders { .. }) {
+            Some("a stream also receives nothing while it has no quorum; 'nats-rs stream report' shows its replicas")
+        } else if matches!(error, client::Error::RequestTimeout { .. }) {
+            Some("the message may have been stored; with -H 'Nats-Msg-Id:{{ID}}', messages are sent again after a failover")
+        } else {
+            None
+        };
+        hint.filter(|_| jetstream.check_is_cluster().is_ok()).into_iter().fold(unstored(&subject, error), CommandError::hint)
+    })
 }
 
 /// The one line about a stored message.

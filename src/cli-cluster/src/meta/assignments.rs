@@ -4,7 +4,7 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table, View};
 use cli_base::quantity;
-use client::survey::{PlacedStream, Survey};
+use client::survey::{PeerState, PlacedStream, Survey};
 use monitor::Orphan;
 use serde::Serialize;
 
@@ -92,7 +92,7 @@ fn remarks(stream: &PlacedStream) -> Vec<String> {
     if !stream.desired.is_empty() {
         remarks.push(format!("moves to {}: {}", stream.desired.join(", "), stream.progress));
     }
-    for replica in stream.replicas.iter().filter(|replica| !replica.state.is_current()) {
+    for replica in stream.replicas.iter().filter(|it| !it.state.is_current() && it.state != PeerState::Unknown) {
         let why = if replica.condition.is_empty() { replica.state.to_string() } else { replica.condition.clone() };
         remarks.push(format!("{}: {why}", replica.server));
     }

@@ -33,11 +33,16 @@ pub(super) async fn rescue(args: &Args, invocation: &mut Invocation) -> Result<(
         logs if logs.is_empty() => plan.step(format!("the meta group continues with {}", listed(&remaining))),
         logs => plan.step(format!("the meta group continues from the most up-to-date of {logs}")),
     }
+    // Our servers begin a new meta group, for which one of the old members is enough.
+    let mut quorum = 1;
     if !cluster.jetstream.is_nats_rs() {
-        plan.step(format!("nats-server lowers the quorum to {} for 5 minutes", remaining.len()));
+        quorum = meta.quorum_needed.clamp(1, (remaining.len() as u64).max(1));
+        plan.step(format!("nats-server lowers the quorum to {quorum} for 5 minutes"));
         plan.warn("remove the missing servers within that time, with 'nats-rs meta peer-remove'");
     }
-    if !missing.is_empty() {
+    if missing.is_empty() {
+        plan.warn("if disks were lost, the last creations, changes and deletions of streams may be lost with them");
+    } else {
         let missing = listed(&missing);
         plan.warn(format!("what only {missing} stored is lost: the last creations, changes and deletions of streams"));
         plan.warn(format!("make sure that {missing} no longer run, or there will be two clusters"));
@@ -57,8 +62,8 @@ pub(super) async fn rescue(args: &Args, invocation: &mut Invocation) -> Result<(
         plan.warn(format!("these streams have no replica on the remaining servers: {}", listed(&lost)));
     }
     let mut sentence = "rescued the meta group".to_owned();
-    if plan.is_approved(args.guard, &format!("Continue with {} alone?", listed(&remaining)), invocation).await? {
-        cluster.jetstream.rescue_meta(remaining.len()).await?;
+    if plan.is_approved(args.guard, &format!("Continue with {}?", listed(&remaining)), invocation).await? {
+        cluster.jetstream.rescue_meta(remaining.len(), quorum).await?;
         sentence += &elected(&mut cluster, invocation).await?;
     }
     let change = ChangeReport::new("rescue", args.guard.is_dry(), sentence);

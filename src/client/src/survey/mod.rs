@@ -133,9 +133,17 @@ impl Survey {
 
     /// Queries all servers.
     ///
+    /// Servers count others for a while after those were killed or restarted. So the timeout is only waited for if a member
+    /// is missing that no server reports as offline, or if `domain` has not responded.
+    ///
     /// # Errors
     /// As of [`ServerSource::ask`].
-    pub async fn take(source: &ServerSource, options: &JszOptions) -> Result<Self, Error> {
+    pub async fn take(source: &ServerSource, options: &JszOptions, domain: Option<&str>) -> Result<Self, Error> {
+        let any = ServerSelection::Matching(monitor::ServerFilter::default());
+        let quick = Self::new(source.ask(ServerRequest::Jsz, options, &any, None).await?);
+        if quick.is_empty() || quick.is_conclusive(domain) {
+            return Ok(quick);
+        }
         Ok(Self::new(source.ask(ServerRequest::Jsz, options, &ServerSelection::All, None).await?))
     }
 
@@ -182,6 +190,18 @@ impl Survey {
             reports.extend(answers.into_iter().filter_map(|answer| Some((answer.server, answer.report.ok()?))));
         }
         Ok(self.groups(&reports, true))
+    }
+
+    fn is_conclusive(&self, domain: Option<&str>) -> bool {
+        let views = || self.servers.iter().filter_map(|(_, jsz)| jsz.meta_cluster.as_ref());
+        let is_offline = |name: &str| {
+            views()
+                .flat_map(|meta| &meta.replicas)
+                .any(|peer| peer.offline && member_name(&peer.name, &peer.peer) == name)
+        };
+        let groups = self.meta_groups();
+        groups.iter().any(|group| domain.is_none_or(|domain| group.domain == domain))
+            && groups.iter().all(|group| group.size > 0 && group.names(true).into_iter().all(is_offline))
     }
 
     fn responds(&self, domain: &str, server: &str) -> bool {

@@ -114,7 +114,14 @@ impl RaftGroup {
                 *name = member_name(&peer.name, id);
             }
         }
-        names.extend(views.iter().map(|(server, info)| (info.status.id.as_str(), *server)));
+        for (server, info) in views {
+            // A server that has not joined the cluster has no peer ID yet.
+            if !info.status.id.is_empty() {
+                names.insert(&info.status.id, server);
+            } else if !names.values().any(|name| name == server) {
+                names.insert(server, server);
+            }
+        }
         if leads(best) {
             names.retain(|id, _| *id == best.status.id || best.log.peers.contains_key(*id));
         }
