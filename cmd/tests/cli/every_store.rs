@@ -83,7 +83,8 @@ const ON_BACKUPS: &[&str] = &[
 
 /// Commands that are not walked through: they need a server, measure the disk, or have tests of their own because they
 /// take what another command has made.
-const ELSEWHERE: &[&str] = &["backup create", "backup restore", "store bench", "store repair apply"];
+const ELSEWHERE: &[&str] =
+    &["backup create", "backup restore", "raft info", "raft peers", "store bench", "store repair apply"];
 
 /// What tells times or speeds of its own.
 const TIMED: &[&str] = &["store watch", "store repair plan", "store recovery-estimate"];

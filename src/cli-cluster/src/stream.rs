@@ -150,7 +150,8 @@ async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) -> Result<(
     let jetstream = invocation.jetstream().await?;
     let cluster = jetstream.stream(stream).await?.cluster.unwrap_or_default();
     jetstream.check_is_cluster()?;
-    let desired = cluster.desired.ok_or_else(not_moving)?;
+    // An evacuation has no origin to return to.
+    let desired = cluster.desired.filter(|desired| desired.origin.is_some()).ok_or_else(not_moving)?;
     let plan = cancelling(stream, desired.replicas.iter().map(|peer| peer.name.as_str()));
     let mut sentence = format!("cancelled the move of the stream {stream}");
     if plan
