@@ -29,8 +29,7 @@ fn every_server_reads_what_was_acknowledged_and_consumers_work_through_it() {
         assert_eq!(got["message"]["seq"], sequence);
         await_direct(&mut client, "S", "s", &payload);
         retry("a confirmed acknowledgement", || {
-            let pulled =
-                client.request("$JS.API.CONSUMER.MSG.NEXT.S.C", &[], br#"{"batch":1,"expires":1000000000}"#)?;
+            let pulled = client.pull("S", "C", &json!({"expires": 1_000_000_000}))?;
             assert!(pulled.status().is_some() || pulled.payload == payload.as_bytes(), "{pulled:?}");
             let confirmed =
                 pulled.status().is_none() && client.request(&pulled.reply, &[], b"+ACK")?.status().is_none();
@@ -59,7 +58,7 @@ fn an_acknowledgement_during_an_election_is_not_lost() {
         let (here, third) = ((leader + 1) % 3, (leader + 2) % 3);
         let mut client = cluster.client(here).unwrap();
         store(&mut client, "s", &round.to_string());
-        let pulled = client.request("$JS.API.CONSUMER.MSG.NEXT.S.C", &[], br#"{"expires":5000000000}"#).unwrap();
+        let pulled = client.pull("S", "C", &json!({"expires": 2_000_000_000})).unwrap();
         cluster.pause(third).unwrap();
         cluster.kill(leader).unwrap();
         let is_leaderless = || {

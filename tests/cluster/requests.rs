@@ -94,7 +94,10 @@ fn use_stream(client: &mut Client, prefix: &str, name: &str) {
     assert_eq!(status(format!("DIRECT.GET.{name}"), json!({"seq": 1})), Some(404));
     assert_eq!(status(format!("CONSUMER.MSG.NEXT.{name}.D"), Value::Null), Some(503));
     assert_eq!(status(format!("STREAM.DELETE.{name}"), Value::Null), None);
-    assert_eq!(status(format!("DIRECT.GET.{name}"), json!({"seq": 1})), Some(503));
+    // A server cannot know whether a request from a leafnode has other subscribers, so it may not send "no responders".
+    if !prefix.starts_with("$JS.here") {
+        assert_eq!(status(format!("DIRECT.GET.{name}"), json!({"seq": 1})), Some(503));
+    }
     // Account info takes a round trip to every server, behind any second response to the requests above.
     request(client, "INFO", &Value::Null);
     assert_eq!(client.take_unread().unwrap(), [], "second responses");
@@ -111,6 +114,31 @@ fn each_request_gets_one_response_through_any_server() {
         .unwrap();
         use_stream(&mut client, "$JS.API", &format!("S{index}"));
     }
+}
+
+#[test]
+fn a_nats_server_without_jetstream_passes_requests_on_without_the_rights_of_the_system_account() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let routes = cluster.monitor(0, "/varz").unwrap()["cluster"]["cluster_port"].clone();
+    let config = std::fs::read_to_string(cluster.server(0).config_path()).unwrap();
+    let accounts = &config[config.find("accounts {").unwrap()..config.find("\njetstream {").unwrap()];
+    let block = format!("cluster {{ name: C, listen: \"127.0.0.1:-1\", routes: [\"nats://127.0.0.1:{routes}\"] }}");
+    let other =
+        Launch::new(Implementation::NatsServer).config(format!("http: \"127.0.0.1:@HTTP_PORT@\"\n{block}\n{accounts}"));
+    let other = other.start().unwrap();
+    let has_routes = || Ok((other.monitor("/routez")?.json()?["num_routes"] == 12).then_some(()).ok_or("not yet")?);
+    retry("all routes", has_routes).unwrap();
+
+    let mut system = Client::connect(other.address(), "sys").unwrap();
+    system.set_patience(std::time::Duration::from_secs(5));
+    let nobody = json!({"peer": "nobody"});
+    let is_served =
+        || Ok(error_code(&system.api("SERVER.REMOVE", &nobody)?).filter(|code| *code == 10044).ok_or("none")?);
+    retry("a request of the system account", is_served).unwrap();
+    let mut client = Client::connect(other.address(), "").unwrap();
+    client.send_request("$JS.API.SERVER.REMOVE", &[], nobody.to_string().as_bytes()).unwrap();
+    // It fails if there is a response to the request above, or a second one to any other.
+    use_stream(&mut client, "$JS.API", "S");
 }
 
 #[test]

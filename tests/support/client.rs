@@ -111,6 +111,17 @@ impl Client {
         self.wait_for(&format!("a response to {subject}"), |message| message.sid == "0" && message.subject == reply)
     }
 
+    /// Sends a pull request for one message, and waits for that message or a status.
+    ///
+    /// # Errors
+    /// As of [`Client::response`].
+    pub fn pull(&mut self, stream: &str, consumer: &str, body: &Value) -> Result<Message> {
+        let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}");
+        let reply = self.send_request(&subject, &[], body.to_string().as_bytes())?;
+        // A message has the subject under which it was stored.
+        self.wait_for(&subject, |message| message.sid == "0" && (message.subject == reply || !message.reply.is_empty()))
+    }
+
     /// Sends a request to `$JS.API.<request>`; `Value::Null` is an empty body.
     ///
     /// # Errors

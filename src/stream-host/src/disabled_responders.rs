@@ -38,6 +38,9 @@ impl InternalReceiver for ClosedDoor {
         {
             return;
         }
+        if self.is_system && is_of_other_account(message) {
+            return;
+        }
         if self.is_for_all || api::route(&self.context, None, batch, message) {
             self.context.requests.push(None, message);
         }
@@ -50,6 +53,16 @@ impl InternalReceiver for ClosedDoor {
     fn is_fallback(&self) -> bool {
         true
     }
+}
+
+/// Whether a message in the system account is the request of a user in another account, who has no rights there.
+///
+/// A nats-server without JetStream imports all requests into the system account. They also arrive in their own account.
+fn is_of_other_account(message: &InternalDelivery<'_>) -> bool {
+    store::header_value(message.headers, "Nats-Request-Info").is_some_and(|info| {
+        let info: serde_json::Value = serde_json::from_slice(info).unwrap_or_default();
+        info["acc"] != message.account.name.as_str()
+    })
 }
 
 fn close(state: &AccountState, subscriptions: &mut Vec<SubscriptionRef>) {

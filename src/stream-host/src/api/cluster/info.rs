@@ -36,7 +36,7 @@ pub(crate) fn cluster_info(cluster: &Cluster, record: &StreamRecord, status: Opt
     (info.system_account, info.traffic_account) = (true, cluster.system_account_name());
     info.leader_since = status.and_then(|status| status.leader_since);
     info.replicas = describe(cluster, &table, servers, group);
-    info.desired = record.origin.as_ref().map(|origin| desired(cluster, &table, record, origin, group));
+    info.desired = record.origin.as_ref().map(|origin| desired(cluster, &table, record, origin, status));
     info
 }
 
@@ -85,9 +85,13 @@ fn desired(
     table: &Table,
     record: &StreamRecord,
     origin: &Origin,
-    group: Option<&GroupStatus>,
+    status: Option<&ReplicaStatus>,
 ) -> DesiredClusterInfo {
-    let voters = &record.assignment.voters;
+    let (voters, group) = (&record.assignment.voters, status.and_then(|status| status.raft.as_ref()));
+    let transfer = |peer: &PeerInfo| {
+        let server = table.server_named(&peer.peer)?.id;
+        status?.sync.sending.iter().find(|(to, _)| *to == server).map(|(_, progress)| progress)
+    };
     let replicas = describe(cluster, table, voters.iter().copied().collect(), group);
     let votes = |server: &ServerId| {
         let mut members = group.into_iter().flat_map(|group| &group.members);
@@ -97,7 +101,12 @@ fn desired(
     let (r#type, description) = match (awaited.iter().find(|peer| peer.offline), awaited.first()) {
         (Some(peer), _) => ("unavailable", format!("waiting for {}, which is offline", peer.name)),
         (None, Some(peer)) if peer.pending => ("membership", format!("waiting for {} to join", peer.name)),
-        (None, Some(peer)) => ("catchup", format!("{} is catching up, {} entries behind", peer.name, peer.lag)),
+        (None, Some(peer)) => match transfer(peer) {
+            Some(sent) => {
+                ("catchup", format!("{} has received {} of {} bytes", peer.name, sent.done_bytes, sent.total_bytes))
+            }
+            None => ("catchup", format!("{} is catching up, {} entries behind", peer.name, peer.lag)),
+        },
         (None, None) => ("membership", "the new replicas vote, and the old ones are being removed".to_owned()),
     };
     DesiredClusterInfo {

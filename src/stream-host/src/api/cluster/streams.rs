@@ -7,7 +7,7 @@ use std::sync::Arc;
 use jetstream_api::advisory::Action;
 use jetstream_api::request::{StreamConfigRequest, check_empty};
 use jetstream_api::response::{AccountPurged, ResponseBody, StreamCreated, StreamDeleted, StreamUpdated};
-use jetstream_api::{ApiError, ErrorCode, changes_consumer_limits};
+use jetstream_api::{ApiError, ErrorCode, StreamInfo, changes_consumer_limits};
 use jetstream_meta::{Done, Request, StreamRequest};
 use server_core::Batch;
 
@@ -119,7 +119,7 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
 pub(super) fn updated(call: &mut Call<'_>, account: &JsAccount, name: &str) -> Outcome<StreamUpdated> {
     let info = stream::described(call, &stream::find(account, name)?)?;
     call.api.announce_stream(call.batch, account.state(), name, Action::Modify);
-    Ok(StreamUpdated { info: Some(info) }.into())
+    Ok(StreamUpdated { info: Some(StreamInfo { domain: String::new(), ..info }) }.into())
 }
 
 /// `STREAM.DELETE`.

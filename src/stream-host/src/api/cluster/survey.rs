@@ -146,7 +146,7 @@ impl Api {
             };
             if let Some(info) = owner.look(batch, |stream| stream.info(false, now)) {
                 let members = cluster_info(cluster, record, owner.replica_status(batch).as_ref());
-                findings.infos.push(StreamInfo { cluster: Some(members), ..info });
+                findings.infos.push(StreamInfo { cluster: Some(members), domain: String::new(), ..info });
             }
         }
         if let Some(account) = self.account(&question.account).filter(|_| question.wants_counts) {
