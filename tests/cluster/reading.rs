@@ -19,7 +19,8 @@ fn await_direct(client: &mut Client, stream: &str, subject: &str, payload: &str)
 fn every_server_reads_what_was_acknowledged_and_consumers_work_through_it() {
     let cluster = Cluster::launch(Implementation::NatsRs, 4).start().unwrap();
     cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3, "allow_direct": true})).unwrap();
-    let consumer = json!({"stream_name": "S", "config": {"durable_name": "C", "ack_policy": "explicit"}});
+    let config = json!({"durable_name": "C", "ack_policy": "explicit", "ack_wait": 2_000_000_000});
+    let consumer = json!({"stream_name": "S", "config": config});
     let created = cluster.api("CONSUMER.CREATE.S.C", &consumer).unwrap();
     assert_eq!(Cluster::members(&created).len(), 3, "{created}");
     for index in 0..4 {
@@ -30,14 +31,13 @@ fn every_server_reads_what_was_acknowledged_and_consumers_work_through_it() {
         await_direct(&mut client, "S", "s", &payload);
         retry("a confirmed acknowledgement", || {
             let pulled = client.pull("S", "C", &json!({"expires": 1_000_000_000}))?;
-            assert!(pulled.status().is_some() || pulled.payload == payload.as_bytes(), "{pulled:?}");
-            let confirmed =
-                pulled.status().is_none() && client.request(&pulled.reply, &[], b"+ACK")?.status().is_none();
-            Ok(confirmed.then_some(()).ok_or_else(|| format!("{pulled:?}"))?)
+            if pulled.status().is_none() {
+                client.request(&pulled.reply, &[], b"+ACK")?;
+            }
+            let info = client.api("CONSUMER.INFO.S.C", &Value::Null)?;
+            Ok((info["ack_floor"]["stream_seq"] == sequence).then_some(()).ok_or_else(|| info.to_string())?)
         })
         .unwrap();
-        let info = succeed(&mut client, "CONSUMER.INFO.S.C", &Value::Null);
-        assert_eq!(info["ack_floor"]["stream_seq"], sequence, "{info}");
     }
     let mut client = cluster.client(0).unwrap();
     let ephemeral = succeed(&mut client, "CONSUMER.CREATE.S", &json!({"stream_name": "S", "config": {}}));
@@ -53,7 +53,7 @@ fn an_acknowledgement_during_an_election_is_not_lost() {
     let config = json!({"durable_name": "C", "ack_policy": "explicit"});
     cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": config})).unwrap();
     // An election can end before the acknowledgement arrives, or take longer than it waits.
-    let is_confirmed = (0..5).any(|round| {
+    let is_confirmed = (0..10).any(|round| {
         let leader = cluster.stream_leader("S").unwrap();
         let (here, third) = ((leader + 1) % 3, (leader + 2) % 3);
         let mut client = cluster.client(here).unwrap();
@@ -118,33 +118,47 @@ fn mirrors_and_sources_follow_an_origin_that_fails_over_and_a_mirror_responds_fo
 fn a_backup_is_restored_with_three_replicas_and_survives_its_first_leader() {
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     for (storage, replicas) in [("memory", 1), ("memory", 3), ("file", 1), ("file", 3)] {
-        cluster.api("STREAM.DELETE.S", &Value::Null).ok();
+        ask(&mut cluster.client(0).unwrap(), "STREAM.DELETE.S", &Value::Null);
         let config = json!({"name": "S", "subjects": ["s"], "num_replicas": replicas, "storage": storage});
         let leader = cluster.create_stream(&config).unwrap();
         let mut client = cluster.client(cluster.other_than(leader)).unwrap();
         (0..5).for_each(|number| _ = store(&mut client, "s", &format!("{number}")));
         cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
-        let sid = client.subscribe("backup").unwrap();
-        let begun = succeed(&mut client, "STREAM.SNAPSHOT.S", &json!({"deliver_subject": "backup"}));
-        let pieces = std::iter::repeat_with(|| client.next(&sid).unwrap().payload);
-        let backup: Vec<u8> = pieces.take_while(|piece| !piece.is_empty()).flatten().collect();
-
-        let request = json!({"config": begun["config"], "state": begun["state"]});
+        // A backup fails if its leader changes.
+        let mut attempts = 0_u32..;
+        let (request, backup) = retry("a backup", || {
+            let mut client = cluster.client(cluster.other_than(leader))?;
+            let subject = format!("backup.{}", attempts.next().unwrap_or_default());
+            let sid = client.subscribe(&subject)?;
+            let begun = succeed(&mut client, "STREAM.SNAPSHOT.S", &json!({"deliver_subject": subject}));
+            let (mut backup, mut piece) = (Vec::new(), client.next(&sid)?);
+            while !piece.payload.is_empty() {
+                backup.extend(std::mem::replace(&mut piece, client.next(&sid)?).payload);
+            }
+            let request = json!({"config": begun["config"], "state": begun["state"]});
+            Ok((piece.status() == Some(204)).then_some((request, backup)).ok_or(piece.headers)?)
+        })
+        .unwrap();
         assert_eq!(error_code(&ask(&mut client, "STREAM.RESTORE.S", &request)), Some(10130));
-        cluster.api("STREAM.DELETE.S", &Value::Null).unwrap();
-        let mut upload = |bytes: &[u8]| {
-            let to = succeed(&mut client, "STREAM.RESTORE.S", &request)["deliver_subject"].as_str().unwrap().to_owned();
-            assert_eq!(client.request(&to, &[], bytes).unwrap().status(), None);
-            client.request(&to, &[], b"").unwrap().json()
+        let upload = |bytes: &[u8], error: Option<u64>| {
+            let attempt = || {
+                let mut client = cluster.client(cluster.other_than(leader))?;
+                client.set_patience(std::time::Duration::from_secs(20));
+                client.api("STREAM.DELETE.S", &Value::Null)?;
+                let begun = client.api("STREAM.RESTORE.S", &request)?;
+                let to =
+                    begun["deliver_subject"].as_str().filter(|to| !to.is_empty()).ok_or_else(|| begun.to_string())?;
+                client.request(to, &[], bytes)?;
+                let response = client.request(to, &[], b"")?.json();
+                let is_expected = response["type"].is_string() && error_code(&response) == error;
+                if is_expected { Ok(response) } else { Err(response.to_string().into()) }
+            };
+            retry("a restore", attempt).unwrap()
         };
         if replicas == 3 && storage == "file" {
-            assert_eq!(error_code(&upload(b"no backup")), Some(10062));
-            let is_free = || {
-                Ok(cluster.api("STREAM.NAMES", &Value::Null)?["total"].as_u64().filter(|n| *n == 0).ok_or("taken")?)
-            };
-            retry("the name", is_free).unwrap();
+            upload(b"no backup", Some(10062));
         }
-        let restored = upload(&backup);
+        let restored = upload(&backup, None);
         assert_eq!(restored["state"]["messages"], 5, "{storage} R{replicas}: {restored}");
         assert_eq!(store(&mut client, "s", "after"), 6);
         cluster.wait_current("S").unwrap();

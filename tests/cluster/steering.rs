@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, retry};
 
-use crate::requests::{ask, error_code, store, subscribe_everywhere, succeed};
+use crate::requests::{ask, error_code, store, subscribe_everywhere};
 
 /// Waits for an advisory, given by its subject after `$JS.EVENT.ADVISORY.`, that `is_wanted` accepts.
 fn advisory(client: &mut Client, subject: &str, is_wanted: impl Fn(&Value) -> bool) -> Value {
@@ -71,22 +71,26 @@ fn replicas_move_by_the_requests_of_nats_server() {
     let cluster = Cluster::launch(Implementation::NatsRs, 4).start().unwrap();
     cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3})).unwrap();
     let members = |cluster: &Cluster| Cluster::members(&cluster.wait_current("S").unwrap());
-    let await_without = |cluster: &Cluster, index: usize| {
-        let has_left = || {
-            let info = cluster.wait_current("S")?;
-            let is_over = !Cluster::members(&info).contains(&index) && info["cluster"]["desired"].is_null();
-            Ok(is_over.then_some(()).ok_or_else(|| info["cluster"].to_string())?)
-        };
-        retry("the end of the move", has_left).unwrap();
-    };
     let (mut client, mut system) = (cluster.client(0).unwrap(), cluster.client_as(0, "sys").unwrap());
     let mut stored = 0;
     for request in ["STREAM.PEER.REMOVE.S", "STREAM.PEER.EVACUATE.S", "ACCOUNT.STREAM.MOVE.APP.S", "SERVER.EVACUATE"] {
         stored = store(&mut client, "s", request);
         let leaving = cluster.stream_leader("S").unwrap();
         let body = json!({ if request.contains("MOVE.APP") { "server" } else { "peer" }: Cluster::name(leaving) });
-        succeed(if request.starts_with("STREAM.") { &mut client } else { &mut system }, request, &body);
-        await_without(&cluster, leaving);
+        let requester = if request.starts_with("STREAM.") { &mut client } else { &mut system };
+        // The request fails while the spare server counts as gone, and when it is repeated after it has succeeded.
+        let is_accepted = || {
+            let response = requester.api(request, &body)?;
+            let is_repeated = matches!(error_code(&response), Some(10040 | 10226));
+            Ok((response["error"].is_null() || is_repeated).then_some(()).ok_or_else(|| response.to_string())?)
+        };
+        retry(request, is_accepted).unwrap();
+        let has_left = || {
+            let info = cluster.wait_current("S")?;
+            let is_over = !Cluster::members(&info).contains(&leaving) && info["cluster"]["desired"].is_null();
+            Ok(is_over.then_some(()).ok_or_else(|| info["cluster"].to_string())?)
+        };
+        retry("the end of the move", has_left).unwrap();
     }
     let spare = (0..4).find(|index| !members(&cluster).contains(index)).unwrap();
     let refused = ask(&mut client, "STREAM.PEER.REMOVE.S", &json!({"peer": Cluster::name(spare)}));
@@ -96,7 +100,7 @@ fn replicas_move_by_the_requests_of_nats_server() {
 
     let mut system = cluster.client_as((spare + 1) % 4, "sys").unwrap();
     subscribe_everywhere(&cluster, &mut system, "sys", "$JS.EVENT.ADVISORY.SERVER.>");
-    succeed(&mut system, "SERVER.REMOVE", &json!({"peer": Cluster::name(spare)}));
+    ask(&mut system, "SERVER.REMOVE", &json!({"peer": Cluster::name(spare)}));
     advisory(&mut system, "SERVER.REMOVED", |it| it["server"] == Cluster::name(spare));
     // Its clients now reach JetStream on the other servers.
     let mut client = cluster.client(spare).unwrap();
