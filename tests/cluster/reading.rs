@@ -59,6 +59,8 @@ fn an_acknowledgement_during_an_election_is_not_lost() {
         let mut client = cluster.client(here).unwrap();
         store(&mut client, "s", &round.to_string());
         let pulled = client.pull("S", "C", &json!({"expires": 2_000_000_000})).unwrap();
+        // The next leader must know of the delivery, which is committed with this message at the latest.
+        store(&mut client, "s", &format!("after {round}"));
         cluster.pause(third).unwrap();
         cluster.kill(leader).unwrap();
         let is_leaderless = || {
