@@ -106,11 +106,6 @@ impl AccountUsage {
         Self { own: Usage::default(), shares: Default::default(), server }
     }
 
-    /// Bytes in use by the account.
-    pub(crate) fn bytes(&self, storage: StorageType) -> u64 {
-        self.own.bytes(storage)
-    }
-
     /// Use by all accounts.
     pub(crate) fn server(&self) -> &Usage {
         &self.server

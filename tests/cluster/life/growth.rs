@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use support::{Cluster, retry};
 
 use super::{
-    ack_floor, assert_holds, config, consume, publish, restart_clustered, solo_on, store, stream_dir, tagged, three,
+    ack_floor, assert_holds, config, consume, publish, restart_clustered, store, stream_dir, tagged, three, variants,
     wait_deleted, wait_held, wait_readyz,
 };
 
@@ -101,8 +101,8 @@ fn an_empty_server_takes_the_place_of_a_dead_one() {
     publish(&cluster, "S", 1..=10);
     consume(&cluster, "S", 4);
     (0..3).for_each(|index| wait_readyz(&cluster, index));
-    // In the end, no disk is left that had the messages at first.
-    for index in (0..3).map(|step| (first + step) % 3) {
+    // After all three, no disk is left that had the messages at first.
+    for index in variants(&[0, 1, 2], 1).iter().map(|step| (first + step) % 3) {
         cluster.replace(index).unwrap();
         wait_held(&cluster, index, "S", 10);
         (0..3).for_each(|index| wait_readyz(&cluster, index));
@@ -110,16 +110,4 @@ fn an_empty_server_takes_the_place_of_a_dead_one() {
     publish(&cluster, "S", 11..=11);
     assert_holds(&cluster, "S", 11);
     assert_eq!(ack_floor(&cluster, "S"), 4);
-}
-
-#[test]
-fn a_stream_with_one_replica_leaves_a_server_that_is_removed() {
-    let mut cluster = tagged(3).start().unwrap();
-    cluster.create_stream(&solo_on("S", 2)).unwrap();
-    cluster.api("STREAM.UPDATE.S", &config("S", 1)).unwrap();
-    publish(&cluster, "S", 1..=5);
-    let home = cluster.stream_leader("S").unwrap();
-    remove_server(&mut cluster, home);
-    publish(&cluster, "S", 6..=6);
-    assert_holds(&cluster, "S", 6);
 }

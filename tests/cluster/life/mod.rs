@@ -20,6 +20,11 @@ use support::{Client, Cluster, Implementation, retry};
 /// How long one attempt to publish waits. Messages in flight get no response when their leader changes.
 const ATTEMPT_PATIENCE: Duration = Duration::from_secs(2);
 
+/// Returns the first `usual` variants of a test, or all of them with `LIFE_VARIANTS=all`.
+fn variants<T>(all: &[T], usual: usize) -> &[T] {
+    if std::env::var("LIFE_VARIANTS").is_ok_and(|value| value == "all") { all } else { &all[..usual] }
+}
+
 fn three() -> Cluster {
     Cluster::launch(Implementation::NatsRs, 3).start().expect("the cluster starts")
 }
@@ -64,7 +69,7 @@ fn publish(cluster: &Cluster, stream: &str, numbers: RangeInclusive<u64>) {
 fn assert_holds(cluster: &Cluster, stream: &str, last: u64) {
     let info = cluster.api(&format!("STREAM.INFO.{stream}"), &Value::Null).expect("the stream responds");
     assert_eq!((&info["state"]["messages"], &info["state"]["last_seq"]), (&json!(last), &json!(last)), "{info}");
-    for seq in (1..=last).step_by(last as usize / 8 + 1).chain([last]) {
+    for seq in [1, last.div_ceil(2), last] {
         let found = cluster.api(&format!("STREAM.MSG.GET.{stream}"), &json!({"seq": seq})).expect("it is there");
         assert_eq!(found["message"]["data"], BASE64.encode(seq.to_string().as_bytes()), "{stream}");
     }

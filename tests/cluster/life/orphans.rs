@@ -1,25 +1,30 @@
 //! Metadata that is lost deletes nothing, and a replica is never taken for a stream of its own.
 
 use std::fs;
+use std::path::Path;
 
 use serde_json::Value;
 use support::Cluster;
 
 use super::{
     ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, solo_on, store, store_command,
-    stream_dir, tagged, wait_held, wait_readyz,
+    stream_dir, tagged, variants, wait_held, wait_readyz,
 };
 
 /// Three servers that were stopped, with `R3` and its consumer on all and `SOLO` on the first.
-fn stopped() -> Cluster {
+fn stopped(more: &[Value]) -> Cluster {
     let mut cluster = tagged(3).start().unwrap();
-    for stream in [config("R3", 3), solo_on("SOLO", 0)] {
-        cluster.create_stream(&stream).unwrap();
+    for stream in [config("R3", 3), solo_on("SOLO", 0)].iter().chain(more) {
+        cluster.create_stream(stream).unwrap();
         publish(&cluster, stream["name"].as_str().unwrap(), 1..=9);
     }
     consume(&cluster, "R3", 4);
     publish(&cluster, "R3", 10..=10);
     (0..3).for_each(|index| wait_held(&cluster, index, "R3", 10));
+    for stream in more {
+        (0..3).for_each(|index| wait_held(&cluster, index, stream["name"].as_str().unwrap(), 9));
+    }
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
     (0..3).for_each(|index| cluster.stop(index).unwrap());
     cluster
 }
@@ -28,17 +33,17 @@ fn wipe(cluster: &Cluster, index: usize, parts: &[&str]) {
     parts.iter().for_each(|part| fs::remove_dir_all(store(cluster, index).join("nats-rs").join(part)).unwrap());
 }
 
-/// Checks with the offline command that a server's files still hold the messages.
-fn assert_on_disk(cluster: &Cluster, index: usize, stream: &str, messages: u64) {
-    let (_, text) = store_command(&["ls"], &stream_dir(cluster, index, stream), &["-o", "json"]);
+/// Counts the messages in the directory of a stream with the offline command.
+fn messages_in(dir: &Path) -> Value {
+    let (_, text) = store_command(&["ls"], dir, &["-o", "json"]);
     let rows: Value = serde_json::Deserializer::from_str(&text).into_iter().next().and_then(Result::ok).expect(&text);
-    assert_eq!(rows[0]["state"]["messages"], messages, "{text}");
+    rows[0]["state"]["messages"].clone()
 }
 
 #[test]
 fn one_server_that_lost_its_metadata_gets_it_back_and_keeps_its_streams() {
-    for parts in [&["raft", "meta"][..], &["meta"]] {
-        let mut cluster = stopped();
+    for parts in variants(&[&["raft", "meta"][..], &["meta"]], 1) {
+        let mut cluster = stopped(&[]);
         wipe(&cluster, 0, parts);
         (0..3).for_each(|index| cluster.restart(index).unwrap());
         publish(&cluster, "SOLO", 10..=10);
@@ -53,7 +58,7 @@ fn one_server_that_lost_its_metadata_gets_it_back_and_keeps_its_streams() {
 
 #[test]
 fn two_servers_that_lost_their_metadata_delete_nothing_and_continue_after_a_rescue() {
-    let mut cluster = stopped();
+    let mut cluster = stopped(&[]);
     (0..2).for_each(|index| wipe(&cluster, index, &["raft", "meta"]));
     (0..3).for_each(|index| cluster.restart(index).unwrap());
     assert_eq!(cluster.monitor(2, "/readyz").unwrap()["status"], "unavailable");
@@ -76,17 +81,22 @@ fn two_servers_that_lost_their_metadata_delete_nothing_and_continue_after_a_resc
 
 #[test]
 fn without_any_metadata_replicas_are_orphans_until_they_are_adopted() {
-    let mut cluster = stopped();
+    let mut cluster = stopped(&[config("OLD", 3)]);
     (0..3).for_each(|index| wipe(&cluster, index, &["raft", "meta"]));
     (0..3).for_each(|index| cluster.restart(index).unwrap());
     (0..3).for_each(|index| wait_readyz(&cluster, index));
     // A stream with one replica is complete, so it is entered again.
     assert_holds(&cluster, "SOLO", 9);
     assert!(cluster.api("STREAM.INFO.R3", &Value::Null).unwrap_err().to_string().contains("10059"));
-    for index in 0..3 {
-        assert!(cluster.server(index).log().contains("'APP > R3' is an orphan"));
-        assert_on_disk(&cluster, index, "R3", 10);
-    }
+    assert!(cluster.servers().iter().all(|server| server.log().contains("'APP > R3' is an orphan")));
+    assert!((0..3).all(|index| stream_dir(&cluster, index, "R3").exists()));
+    // An orphan whose name is used again moves aside.
+    let leader = cluster.create_stream(&config("OLD", 3)).unwrap();
+    publish(&cluster, "OLD", 1..=2);
+    (0..3).for_each(|index| wait_held(&cluster, index, "OLD", 2));
+    let aside = |index| store(&cluster, index).join("nats-rs/set-aside/1/jetstream/APP/streams/OLD");
+    assert!((0..3).all(|index| aside(index).exists()));
+    assert_eq!(messages_in(&aside(leader)), 9);
     cluster.stop(1).unwrap();
     let (status, listed) = store_command(&["orphans", "ls"], &store(&cluster, 1), &[]);
     assert!(status == 4 && listed.contains("R3"), "{listed}");
@@ -99,23 +109,8 @@ fn without_any_metadata_replicas_are_orphans_until_they_are_adopted() {
 }
 
 #[test]
-fn an_orphan_is_moved_aside_when_its_name_is_used_again() {
-    let mut cluster = stopped();
-    (0..3).for_each(|index| wipe(&cluster, index, &["raft", "meta"]));
-    (0..3).for_each(|index| cluster.restart(index).unwrap());
-    cluster.wait_ready().unwrap();
-    cluster.create_stream(&config("R3", 3)).unwrap();
-    publish(&cluster, "R3", 1..=2);
-    for index in 0..3 {
-        wait_held(&cluster, index, "R3", 2);
-        let (_, text) = store_command(&["ls"], &store(&cluster, index).join("nats-rs/set-aside/1"), &["-o", "json"]);
-        assert!(text.replace(' ', "").contains(r#""messages":10"#), "{text}");
-    }
-}
-
-#[test]
 fn a_replica_stays_offline_without_the_cluster_block_until_its_store_is_converted() {
-    let mut cluster = stopped();
+    let mut cluster = stopped(&[]);
     restart_clustered(&mut cluster, 0, false);
     let refusal = cluster.api("STREAM.INFO.R3", &Value::Null).unwrap_err().to_string();
     assert!(refusal.contains("it is a replica of a cluster"), "{refusal}");

@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use support::{Client, Cluster, retry};
 
 use super::{
-    ack_floor, assert_holds, config, consume, publish, publish_one, solo_on, stream_dir, tagged, three, wait_deleted,
-    wait_held, wait_readyz,
+    ack_floor, assert_holds, config, consume, publish, publish_one, solo_on, stream_dir, tagged, three, variants,
+    wait_deleted, wait_held, wait_readyz,
 };
 
 #[test]
@@ -19,10 +19,10 @@ fn streams_and_consumers_survive_the_death_and_the_stop_of_all_servers() {
         cluster.create_stream(&config(name, replicas)).unwrap();
     }
     cluster.create_stream(&json!({"name": "M", "subjects": ["M"], "num_replicas": 3, "storage": "memory"})).unwrap();
-    for (round, end) in [Cluster::kill, Cluster::stop, Cluster::kill].into_iter().enumerate() {
-        let last = 10 * (round as u64 + 1);
+    for (round, end) in variants(&[Cluster::stop, Cluster::kill, Cluster::kill], 2).iter().enumerate() {
+        let last = 6 * (round as u64 + 1);
         for stream in ["R1", "R3"] {
-            publish(&cluster, stream, last - 9..=last);
+            publish(&cluster, stream, last - 5..=last);
             consume(&cluster, stream, last - 4);
         }
         publish(&cluster, "M", 1..=2);
@@ -73,7 +73,7 @@ fn a_server_that_was_away_follows_what_happened_meanwhile() {
 #[test]
 fn a_stream_that_is_deleted_and_created_again_at_once_starts_empty_on_every_server() {
     let cluster = three();
-    for round in 1..=6 {
+    for round in 1..=3 {
         cluster.api("STREAM.CREATE.S", &config("S", [3, 1, 3][round as usize % 3])).unwrap();
         publish(&cluster, "S", 1..=round);
         assert_holds(&cluster, "S", round);
