@@ -229,11 +229,9 @@ macro_rules! applied {
 
 impl StreamStore for LeaderStore {
     applied! {
-        fn load_seq(&mut self, seq: u64) -> Result<Option<StoredMessage>>;
         fn load_next(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;
         fn load_previous(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>>;
         fn load_last(&mut self, filter: &Filter) -> Result<Option<StoredMessage>>;
-        fn load_seq_into(&mut self, seq: u64, message: &mut StoredMessage) -> Result<bool>;
         fn load_last_into(&mut self, filter: &Filter, message: &mut StoredMessage) -> Result<bool>;
         fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool>;
         fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
@@ -260,6 +258,25 @@ impl StreamStore for LeaderStore {
         ref fn utilization(&self) -> Utilization;
         ref fn subject_totals(&self, filter: &Filter) -> Vec<(Vec<u8>, u64)>;
         ref fn obstacle(&self) -> Option<String>;
+    }
+
+    fn load_seq(&mut self, seq: u64) -> Result<Option<StoredMessage>> {
+        let mut message = StoredMessage::default();
+        Ok(self.load_seq_into(seq, &mut message)?.then_some(message))
+    }
+
+    /// What follows from a new message, such as republishing, does not wait for the repair of another one.
+    fn load_seq_into(&mut self, seq: u64, message: &mut StoredMessage) -> Result<bool> {
+        let store = self.applied.store_mut();
+        match store.load_seq_into(seq, message) {
+            Err(Error::Missing { .. }) if store.missing().is_some_and(|missing| !missing.contains(seq)) => {
+                store.set_allows_gaps(true);
+                let loaded = store.load_seq_into(seq, message);
+                store.set_allows_gaps(false);
+                loaded
+            }
+            loaded => loaded,
+        }
     }
 
     fn holds_rounds_together(&self) -> bool {

@@ -363,7 +363,9 @@ impl Replica {
             (Stage::Failed(_), _) => ReplicaRole::Failed,
             (_, Contents::Ended) => ReplicaRole::Released,
             (_, Contents::Leading(_)) => ReplicaRole::Leading,
-            (_, Contents::Following(_)) => ReplicaRole::Following { is_current: self.currency.is_current() },
+            (_, Contents::Following(_)) => {
+                ReplicaRole::Following { is_current: self.currency.is_current() && !self.lacks_messages() }
+            }
             (_, Contents::Empty | Contents::Marked(_) | Contents::Unmarked) => {
                 ReplicaRole::Following { is_current: false }
             }

@@ -85,6 +85,17 @@ fn a_consumer_skips_no_message_that_is_damaged_on_the_leader() {
 }
 
 #[test]
+fn a_direct_get_never_takes_a_damaged_message_for_a_deleted_one() {
+    for (at, request) in [(0, r#"{"seq":30}"#), (1, r#"{"seq":30}"#), (1, r#"{"seq":30,"next_by_subj":"s.2"}"#)] {
+        let mut trio = filled();
+        damage(&trio, 30, &[at]);
+        assert_eq!(trio.get(at, request), "NATS/1.0 503\r\n\r\n");
+        trio.pass(Duration::from_secs(2));
+        assert!(trio.get(at, request).contains("Nats-Sequence: 30\r\n"));
+    }
+}
+
+#[test]
 fn a_record_is_lost_only_when_every_replica_has_found_it_damaged() {
     let mut trio = filled();
     damage(&trio, 41, &[0, 1]);

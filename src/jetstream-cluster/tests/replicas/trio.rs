@@ -185,6 +185,17 @@ impl Trio {
         self.with(at, |replica, _, turn| replica.handle(&input, turn));
     }
 
+    /// Returns the headers of a replica's response to a direct get.
+    pub(crate) fn get(&mut self, at: usize, request: &str) -> String {
+        let (subject, payload) = (b"$JS.API.DIRECT.GET.S", request.as_bytes());
+        let input = Input { kind: InputKind::DirectGet, subject, reply: b"r", headers: b"", payload };
+        let get = |replica: &mut Replica, _: &Liveness, turn: &mut Turn<'_>| {
+            replica.handle(&input, turn);
+            turn.outputs.iter().map(|message| text(message.headers())).collect()
+        };
+        self.with(at, get).expect("it runs")
+    }
+
     pub(crate) fn applied(&mut self, at: usize) -> &mut Applied {
         self.servers[at].replica.as_mut().and_then(Replica::applied_mut).expect("its files are open")
     }

@@ -28,6 +28,7 @@ const BAD: Status = "408 Bad Request";
 const MALFORMED: Status = "408 Malformed Request";
 const NOT_FOUND: Status = "404 Message Not Found";
 const NO_RESULTS: Status = "404 No Results";
+const UNAVAILABLE: Status = "503";
 
 /// How far the answer to a batch is.
 #[derive(Debug, Clone, Copy, Default)]
@@ -149,7 +150,7 @@ impl DirectGets<'_> {
 
     /// The last message of one subject, as readers of buckets ask for it.
     fn get_last(&mut self, key: &[u8], reply: &[u8], turn: &mut Turn<'_>) -> Result<(), Status> {
-        if !self.store.load_last_into(&Filter::new(key), self.loaded).unwrap_or(false) {
+        if !is_found(self.store.load_last_into(&Filter::new(key), self.loaded))? {
             return Err(NOT_FOUND);
         }
         self.send_loaded(reply, None, false, turn);
@@ -183,12 +184,12 @@ impl DirectGets<'_> {
         let has_next = !request.next_by_subj.is_empty();
         let found = if has_next {
             let filter = Filter::new(request.next_by_subj.as_bytes());
-            self.store.load_next_into(&[filter], seq, self.loaded).unwrap_or(false)
+            is_found(self.store.load_next_into(&[filter], seq, self.loaded))?
         } else if seq > 0 {
-            self.store.load_seq_into(seq, self.loaded).unwrap_or(false)
+            is_found(self.store.load_seq_into(seq, self.loaded))?
         } else {
             let filter = Filter::new(request.last_by_subj.as_bytes());
-            self.store.load_last_into(&filter, self.loaded).unwrap_or(false)
+            is_found(self.store.load_last_into(&filter, self.loaded))?
         };
         if !found {
             return Err(NOT_FOUND);
@@ -200,7 +201,7 @@ impl DirectGets<'_> {
     /// The sequence to begin at; 0 if none is asked for.
     fn start_of(&mut self, request: &MsgGetRequest) -> Result<u64, Status> {
         match request.start_time {
-            Some(time) => self.store.seq_from_time(time).map_err(|_| NOT_FOUND),
+            Some(time) => self.store.seq_from_time(time).map_err(|error| status_of(&error, NOT_FOUND)),
             None => Ok(request.seq),
         }
     }
@@ -209,10 +210,10 @@ impl DirectGets<'_> {
         let mut seq = self.start_of(request)?;
         let filters = [Filter::new(request.next_by_subj.as_bytes())];
         let bytes_max = bytes_max(request, turn);
-        let pending = self.store.count_matches(&filters, seq).map_err(|_| NOT_FOUND)?;
+        let pending = self.store.count_matches(&filters, seq).map_err(|error| status_of(&error, NOT_FOUND))?;
         let mut progress = Progress { pending, ..Progress::default() };
         while progress.sent < u64::try_from(request.batch).unwrap_or(0) {
-            if !self.store.load_next_into(&filters, seq, self.loaded).unwrap_or(false) {
+            if !is_found(self.store.load_next_into(&filters, seq, self.loaded))? {
                 if progress.sent > 0 && request.batch > 1 {
                     break;
                 }
@@ -231,7 +232,7 @@ impl DirectGets<'_> {
     fn get_multi(&mut self, request: &MsgGetRequest, reply: &[u8], turn: &mut Turn<'_>) -> Result<(), Status> {
         let mut to = request.up_to_seq;
         if let Some(time) = request.up_to_time {
-            let behind = self.store.seq_from_time(time).map_err(|_| NO_RESULTS)?;
+            let behind = self.store.seq_from_time(time).map_err(|error| status_of(&error, NO_RESULTS))?;
             if behind <= self.store.state().first_seq {
                 return Err(NO_RESULTS);
             }
@@ -249,7 +250,7 @@ impl DirectGets<'_> {
         let mut seqs = match self.store.multi_last(&filters, to, MULTI_MAX) {
             Ok(seqs) => seqs,
             Err(store::Error::TooManyResults { .. }) => return Err("413 Too Many Results"),
-            Err(_) => return Err(NOT_FOUND),
+            Err(error) => return Err(status_of(&error, NOT_FOUND)),
         };
         seqs.retain(|seq| *seq >= request.seq);
         if seqs.is_empty() {
@@ -258,7 +259,7 @@ impl DirectGets<'_> {
         let bytes_max = bytes_max(request, turn);
         let mut progress = Progress { pending: seqs.len() as u64, ..Progress::default() };
         for seq in seqs {
-            if !self.store.load_seq_into(seq, self.loaded).unwrap_or(false) {
+            if !is_found(self.store.load_seq_into(seq, self.loaded))? {
                 return Err(NOT_FOUND);
             }
             progress.pending -= 1;
@@ -328,6 +329,15 @@ fn bytes_max(request: &MsgGetRequest, turn: &Turn<'_>) -> usize {
         // A negative limit is reached with the first message.
         Err(_) => 0,
     }
+}
+
+/// The status for a read that has failed. A replica that is being repaired must not claim that a message does not exist.
+fn status_of(error: &store::Error, otherwise: Status) -> Status {
+    if matches!(error, store::Error::Missing { .. }) { UNAVAILABLE } else { otherwise }
+}
+
+fn is_found(loaded: store::Result<bool>) -> Result<bool, Status> {
+    loaded.or_else(|error| if status_of(&error, NOT_FOUND) == UNAVAILABLE { Err(UNAVAILABLE) } else { Ok(false) })
 }
 
 fn send_status(reply: &[u8], status: Status, turn: &mut Turn<'_>) {

@@ -235,7 +235,11 @@ impl Stream {
             self.publishing.schedules.by_time.iter().filter(is_due).take(budget).copied().collect();
         due.sort_unstable_by_key(|(_, seq)| *seq);
         for (due_at, seq) in due {
-            let schedule = self.store.load_seq(seq).ok().flatten();
+            let schedule = match self.store.load_seq(seq) {
+                // It stays due until the replica is repaired.
+                Err(store::Error::Missing { .. }) => return,
+                loaded => loaded.ok().flatten(),
+            };
             let published = schedule.and_then(|schedule| self.run_schedule(&schedule, due_at, turn));
             if published.is_none() {
                 self.publishing.schedules.remove_seq(seq);
@@ -253,7 +257,10 @@ impl Stream {
         }
         let source = Some(fields.source).filter(|source| !source.is_empty());
         // Without a message on the source, the schedule's own content is published.
-        let source = source.and_then(|source| self.store.load_last(&Filter::new(source)).ok().flatten());
+        let source = match source.map(|source| self.store.load_last(&Filter::new(source))) {
+            Some(Err(store::Error::Missing { .. })) => return Some(()),
+            loaded => loaded.and_then(Result::ok).flatten(),
+        };
         let content = source.as_ref().unwrap_or(message);
         let mut block = header_block::without(&content.headers, is_left_out);
         header_block::add(&mut block, headers::SCHEDULER, &message.subject);
