@@ -48,6 +48,10 @@ pub(super) fn supply(group: GroupId, seqs: &SequenceSet, context: &mut Context<'
     let is_sound = context.is_member() && context.group.identity().group == group;
     let Some(applied) = context.applied.as_deref_mut().filter(|_| is_sound) else { return Supply::default() };
     let mut supply = Supply { index: applied.settled().index, ..Supply::default() };
+    if applied.last() == applied.settled() {
+        // The log's own entries count too.
+        supply.index = supply.index.max(context.group.applied_index());
+    }
     let (store, mut len) = (applied.store_mut(), 0);
     store.set_allows_gaps(true);
     for seq in seqs.iter().take(ASKED_MAX) {

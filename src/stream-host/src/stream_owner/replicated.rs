@@ -87,7 +87,15 @@ impl StreamOwner {
 
     /// Lets `act` read the applied state of a leader or follower; `None` for a solo stream, and while the files are closed.
     pub(crate) fn with_applied<T>(&self, batch: &mut Batch, act: impl FnOnce(&mut Applied) -> T) -> Option<T> {
-        self.look_at_replica(batch, |hosted, _| hosted.replica.applied_mut().map(act))
+        let (result, is_damaged) = self.look_at_replica(batch, |hosted, _| {
+            let applied = hosted.replica.applied_mut()?;
+            Some((act(applied), applied.store().has_damaged_blocks()))
+        })?;
+        if is_damaged {
+            // The read may have found it, and an idle replica takes no step by itself.
+            self.with_replica(batch, |_, _| ());
+        }
+        Some(result)
     }
 
     /// Verifies blocks of a replica, which then repairs what is damaged; `None` while its files are closed.
