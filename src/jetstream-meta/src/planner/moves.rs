@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use jetstream_api::request::StreamMoveRequest;
 use jetstream_api::{ApiError, ErrorCode};
-use raft_group::{Membership, Placed, ServerId};
+use raft_group::{Member, Membership, Placed, Role, ServerId};
 
 use super::placement::{Reasons, Wanted};
 use super::streams::started;
@@ -125,7 +125,7 @@ impl Planner<'_> {
     /// Gives up the servers that a stream without a leader waits for.
     pub(crate) fn rescue_stream(&mut self, account: &str, name: &str) -> Result<Done, ApiError> {
         let old = self.find(account, name)?;
-        let missing: Vec<_> = old.assignment.holders.iter().copied().filter(|it| !self.is_live(*it)).collect();
+        let missing: Vec<_> = old.assignment.holders.iter().copied().filter(|it| self.is_disconnected(*it)).collect();
         if self.leader_of(&old).is_some() || old.phase == Phase::Restoring {
             return Err(ErrorCode::ClusterRescue.because("the stream has a leader"));
         }
@@ -166,7 +166,13 @@ impl Planner<'_> {
             return Ok(self.put(started(record, true)));
         }
         let placed = assignment.placed.as_ref().map(|placed| &placed.membership);
-        if placed.is_some_and(|placed| !placed.has_quorum(|member| !lost.contains(&member.server))) {
+        let is_left = |member: &Member| member.role == Role::Voter && left.contains(&member.server);
+        if placed.is_some_and(|placed| !placed.members.iter().any(is_left)) {
+            self.plan.risks.push(format!(
+                "stream {} has no complete replica but on {names}, and may lose all messages",
+                label(old)
+            ));
+        } else if placed.is_some_and(|placed| !placed.has_quorum(|member| !lost.contains(&member.server))) {
             self.plan
                 .risks
                 .push(format!("stream {} loses the latest messages if only {names} stored them", label(old)));
@@ -199,7 +205,7 @@ impl Planner<'_> {
     }
 
     /// Returns the desired servers with others in the places of those that leave.
-    pub(super) fn substitute(&mut self, record: &StreamRecord, leaving: &[ServerId]) -> Result<Vec<ServerId>, Reasons> {
+    pub(super) fn substitute(&self, record: &StreamRecord, leaving: &[ServerId]) -> Result<Vec<ServerId>, Reasons> {
         let voters = &record.assignment.voters;
         let kept: Vec<_> = voters.iter().copied().filter(|server| !leaving.contains(server)).collect();
         let wanted = Wanted { count: voters.len(), kept: &kept, excluded: leaving, ..Wanted::new(&record.config) };
@@ -241,7 +247,7 @@ impl Planner<'_> {
     }
 
     /// Chooses as many of the wanted servers as there are; `None` if none can be added to the kept ones.
-    fn select_most(&mut self, wanted: Wanted<'_>, cluster: &str) -> Option<Vec<ServerId>> {
+    fn select_most(&self, wanted: Wanted<'_>, cluster: &str) -> Option<Vec<ServerId>> {
         (wanted.kept.len() + 1..=wanted.count)
             .rev()
             .find_map(|count| self.select(Wanted { count, ..wanted }, cluster).ok())
