@@ -1,8 +1,10 @@
 //! Replicated JetStream on real processes, one file per subject. [`support::Cluster`] starts the servers.
 
+mod application;
 mod commands;
 mod conditions;
 mod failover;
+mod healing;
 mod life;
 mod links;
 mod monitoring;
