@@ -126,6 +126,12 @@ impl Leader {
         Ok(())
     }
 
+    /// Frees the memory that only a busy stream needs.
+    pub fn rest(&mut self) {
+        self.stream.rest_if_idle(Some(self.stream.assigned()));
+        self.store().shrink();
+    }
+
     /// Ends the leadership, as [`Stream::resign`]. Returns the replica, and the subscriptions of mirrors and sources that end.
     pub fn resign(mut self, turn: &mut Turn<'_>) -> (Applied, Vec<SubscriptionChange>) {
         self.stream.resign(turn);

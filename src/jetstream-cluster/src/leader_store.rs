@@ -182,6 +182,11 @@ impl LeaderStore {
         Ok(true)
     }
 
+    /// Frees the room that is kept for the next round.
+    pub(crate) fn shrink(&self) {
+        self.recorder.round().shrink();
+    }
+
     pub(crate) fn record(&self, change: &Change<'_>) -> Position {
         self.recorder.round().record(change)
     }

@@ -120,6 +120,11 @@ impl Round {
         std::mem::take(&mut self.full)
     }
 
+    /// Frees the room that is kept for the next round.
+    pub(crate) fn shrink(&mut self) {
+        self.entry.shrink_to_fit();
+    }
+
     fn advance(&mut self, now: Timestamp) {
         if now <= self.time {
             return;

@@ -57,10 +57,7 @@ impl Replica {
         let awaits_mark = applied.store().blocks_awaiting_mark() > 0;
         if self.upkeep.rest_at.take_if(|at| *at <= now.mono).is_some() {
             applied.store_mut().drop_caches();
-            if let Some(leading) = self.contents.leading() {
-                let stream = leading.leader.stream();
-                stream.rest_if_idle(Some(stream.assigned()));
-            }
+            self.contents.leading().into_iter().for_each(|leading| leading.leader.rest());
             self.outputs.shrink_to_fit();
             self.currency.shrink();
         }
