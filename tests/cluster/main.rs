@@ -1,3 +1,6 @@
 //! Replicated JetStream on real processes, one file per subject. [`support::Cluster`] starts the servers.
 
+mod application;
 mod failover;
+mod features;
+mod load;

@@ -10,6 +10,7 @@ mod monitoring;
 mod normal;
 mod order;
 mod player;
+mod replicated;
 mod script;
 
 use std::path::{Path, PathBuf};
