@@ -236,7 +236,8 @@ impl RaftGroup {
 
     /// Hands the leadership to the most up-to-date voter whose server qualifies, and returns that server.
     ///
-    /// The leader stops accepting messages and first finishes those in flight. After a second it continues to lead.
+    /// The leader stops accepting messages and first finishes those in flight. After a second it continues to lead,
+    /// unless its server is reluctant and its own log is still not written: then it resigns.
     ///
     /// # Errors
     /// [`Refusal::NotLeader`], [`Refusal::Transferring`], [`Refusal::NoSuccessor`].
@@ -264,6 +265,11 @@ impl RaftGroup {
     /// Notes that the data of the leader's mark has arrived and is synced. It replaces any fetched before.
     pub fn handle_mark_fetched(&mut self, mark: Mark) {
         self.fetched = Some(mark);
+    }
+
+    /// Notes that the data of the fetched mark is no longer ready, so that it is not installed.
+    pub fn forget_fetched_mark(&mut self) {
+        self.fetched = None;
     }
 
     /// Ends an [`Output::SendMark`], with the mark that `peer` has fetched, or with `None` after a failure.
