@@ -4,3 +4,6 @@ mod application;
 mod failover;
 mod features;
 mod load;
+mod reading;
+mod requests;
+mod steering;
