@@ -319,31 +319,30 @@ fn three() -> Cluster {
 }
 
 fn kill_the_leader(cluster: &mut Cluster, streams: &[&str]) {
-    for stream in streams {
+    side_by_side(streams, |stream| {
         cluster.wait_current(stream).unwrap();
         move_leader(cluster, stream, 0);
-    }
+    });
     cluster.kill(0).unwrap();
 }
 
 fn restart_all(cluster: &mut Cluster, end: fn(&mut Cluster, usize) -> support::Result<()>) {
-    (0..3).for_each(|server| end(cluster, server).unwrap());
+    cluster.running().into_iter().for_each(|server| end(cluster, server).unwrap());
     (0..3).for_each(|server| cluster.restart(server).unwrap());
 }
 
 /// Changes the number of replicas, and waits until the streams have it.
 fn scale(cluster: &Cluster, streams: &[&str], replicas: u64) {
-    for stream in streams {
+    side_by_side(streams, |stream| {
         let mut config = cluster.api(&format!("STREAM.INFO.{stream}"), &Value::Null).unwrap()["config"].clone();
         config["num_replicas"] = json!(replicas);
         cluster.api(&format!("STREAM.UPDATE.{stream}"), &config).unwrap();
-    }
-    streams.iter().for_each(|stream| _ = cluster.wait_current(stream).unwrap());
+        cluster.wait_current(stream).unwrap();
+    });
 }
 
-#[test]
-fn file_streams_survive_the_kill_of_their_leader() {
-    survive(three(), &json!({"num_replicas": 3}), kill_the_leader);
+fn side_by_side(streams: &[&str], act: impl Fn(&str) + Sync) {
+    thread::scope(|scope| streams.iter().for_each(|stream| _ = scope.spawn(|| act(stream))));
 }
 
 #[test]
@@ -352,29 +351,20 @@ fn memory_streams_survive_the_kill_of_their_leader() {
 }
 
 #[test]
-fn streams_survive_the_kill_of_all_servers() {
-    survive(three(), &json!({"num_replicas": 3}), |cluster, _| restart_all(cluster, Cluster::kill));
-}
-
-#[test]
-fn encrypted_and_compressed_streams_survive_a_stop_of_all_servers() {
-    let cluster = Cluster::launch(Implementation::NatsRs, 3).jetstream("key: secret").start().unwrap();
-    survive(cluster, &json!({"num_replicas": 3, "compression": "s2"}), |cluster, _| {
-        restart_all(cluster, Cluster::stop)
-    });
-}
-
-#[test]
-fn streams_with_one_replica_are_scaled_up_and_lose_their_leader() {
-    survive(three(), &json!({"num_replicas": 1}), |cluster, streams| {
-        scale(cluster, streams, 3);
-        kill_the_leader(cluster, streams);
-    });
-}
-
-#[test]
-fn streams_are_scaled_down_to_one_replica_and_restart() {
+fn file_streams_survive_the_kill_of_their_leader_and_then_of_all_servers() {
     survive(three(), &json!({"num_replicas": 3}), |cluster, streams| {
+        kill_the_leader(cluster, streams);
+        streams.iter().for_each(|stream| _ = cluster.stream_leader(stream).unwrap());
+        restart_all(cluster, Cluster::kill);
+    });
+}
+
+#[test]
+fn encrypted_and_compressed_streams_are_scaled_up_and_down_between_restarts() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).jetstream("key: secret").start().unwrap();
+    survive(cluster, &json!({"num_replicas": 1, "compression": "s2"}), |cluster, streams| {
+        scale(cluster, streams, 3);
+        restart_all(cluster, Cluster::stop);
         scale(cluster, streams, 1);
         restart_all(cluster, Cluster::kill);
     });

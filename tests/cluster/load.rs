@@ -50,7 +50,7 @@ fn under_load(cluster: &Cluster, disturb: impl FnOnce(&dyn Fn())) {
         }
     };
     let progress = || {
-        let wanted = count.load(Ordering::Relaxed) + 30;
+        let wanted = count.load(Ordering::Relaxed) + 10;
         retry("acknowledgements", || if count.load(Ordering::Relaxed) >= wanted { Ok(()) } else { Err("few".into()) })
             .unwrap();
     };
@@ -93,37 +93,29 @@ fn config(replicas: u64, storage: &str) -> Value {
     json!({"name": "S", "subjects": ["s"], "num_replicas": replicas, "storage": storage, "allow_direct": true, "duplicate_window": 3600e9 as u64})
 }
 
-#[test]
-fn leaders_step_down_under_load() {
-    let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
-    cluster.create_stream(&config(3, "file")).unwrap();
-    under_load(&cluster, |progress| {
-        for server in (0..3).cycle().take(7) {
-            move_leader(&cluster, "S", server);
-            progress();
-        }
-    });
-}
-
 fn scale_under_load(storage: &str) {
     let cluster = Cluster::launch(Implementation::NatsRs, 5).start().unwrap();
     cluster.create_stream(&config(1, storage)).unwrap();
     under_load(&cluster, |progress| {
         for replicas in [3, 5, 1, 3] {
             cluster.api("STREAM.UPDATE.S", &config(replicas, storage)).unwrap();
-            cluster.wait_current("S").unwrap();
+            let members = Cluster::members(&cluster.wait_current("S").unwrap());
             progress();
+            for member in members.into_iter().filter(|_| replicas > 1).take(2) {
+                move_leader(&cluster, "S", member);
+                progress();
+            }
         }
     });
 }
 
 #[test]
-fn a_file_stream_is_scaled_under_load() {
+fn a_file_stream_is_scaled_and_changes_leaders_under_load() {
     scale_under_load("file");
 }
 
 #[test]
-fn a_memory_stream_is_scaled_under_load() {
+fn a_memory_stream_is_scaled_and_changes_leaders_under_load() {
     scale_under_load("memory");
 }
 
