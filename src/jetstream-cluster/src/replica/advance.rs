@@ -43,6 +43,7 @@ impl Replica {
         let delivered = self.lead(turn)?;
         let mut has_changed = self.drain(servers, turn)?;
         self.review_currency(servers, turn);
+        self.note_term(turn.now.mono);
         // Last, because any read may have found damage.
         has_changed |= self.sync_stores(servers, turn.now.mono);
         if let Some(leading) = self.contents.leading() {

@@ -19,6 +19,8 @@ const MARK_LOOK: Duration = Duration::from_secs(10);
 #[derive(Debug, Default)]
 pub(super) struct UpkeepPace {
     is_asked: bool,
+    /// The term of the last step. An election fills buffers, also if no entry with changes follows.
+    term: raft_group::Term,
     /// Bytes of entries since the store was last written and asked whether a mark is due.
     unchecked_bytes: u64,
     /// When the caches are freed unless an entry comes first.
@@ -58,11 +60,21 @@ impl Replica {
         if self.upkeep.rest_at.take_if(|at| *at <= now.mono).is_some() {
             applied.store_mut().drop_caches();
             self.contents.leading().into_iter().for_each(|leading| leading.leader.rest());
+            self.group_mut().into_iter().for_each(raft_group::RaftGroup::rest);
             self.outputs.shrink_to_fit();
             self.currency.shrink();
         }
         let wait = self.upkeep.rest_at.map(|at| at.since(now.mono)).into_iter().chain(awaits_mark.then_some(MARK_LOOK));
         Ok(wait.min().map_or(Upkeep::Done, |wait| Upkeep::At(now.wall + wait)))
+    }
+
+    /// Has the buffers of an election freed.
+    pub(super) fn note_term(&mut self, now: Moment) {
+        let term = self.group().map_or(0, raft_group::RaftGroup::term);
+        if std::mem::replace(&mut self.upkeep.term, term) != term {
+            self.upkeep.ask(&mut self.outputs);
+            self.upkeep.rest_at = Some(now + REST_DELAY);
+        }
     }
 
     /// Counts an entry that was applied. After many bytes, writes them and checks whether a mark is due.

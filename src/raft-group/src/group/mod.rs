@@ -195,6 +195,14 @@ impl RaftGroup {
                 && membership.has_quorum(|it| !is_low(it) && turn.is_live(it.server))
     }
 
+    /// Frees the buffers that only a busy group needs.
+    pub fn rest(&mut self) {
+        let raft = &mut self.driver.node.raft;
+        raft.maybe_free_inflight_buffers();
+        raft.raft_log.unstable.entries.shrink_to_fit();
+        self.driver.outputs.shrink_to_fit();
+    }
+
     /// Returns the number of entries that are appended but not applied.
     #[must_use]
     pub fn entries_in_flight(&self) -> u64 {

@@ -53,7 +53,7 @@ impl StreamOwner {
         stream.stop_sourcing();
         self.apply_subscription_changes(&mut stream);
         self.account.usage().uncount(&self.usage, stream.config().storage);
-        let applied = settings.home(&spec).adopt(stream, &mut self.turn(batch, outputs));
+        let applied = settings.home(&spec).adopt(*stream, &mut self.turn(batch, outputs));
         let hosted = applied.and_then(|(applied, _)| replicated::host(&self.context, spec, Some(applied)));
         let mut hosted = hosted.inspect_err(|_| self.role.set(Role::Ended))?;
         hosted.awaits_lead_until = Some(hosted.now(batch) + LEAD_WAIT_MAX);
@@ -83,7 +83,7 @@ impl StreamOwner {
     }
 
     /// Runs the stream that has left its group.
-    pub(super) fn continue_solo(&self, running: &mut Running, mut stream: Stream, batch: &mut Batch) {
+    pub(super) fn continue_solo(&self, running: &mut Running, mut stream: Box<Stream>, batch: &mut Batch) {
         let Some(mut hosted) = running.replica.take() else { return };
         stream.take_usage_change();
         self.count_usage(&mut hosted, stream.held_bytes());

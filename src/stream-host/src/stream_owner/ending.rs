@@ -31,7 +31,7 @@ impl StreamOwner {
         self.apply_subscription_changes(&mut stream);
         self.listening.clear();
         self.account.usage().uncount(&self.usage, stream.config().storage);
-        Some(stream)
+        Some(*stream)
     }
 
     /// Stops the stream: everything is durable on return, and written so that a start need not read it all.

@@ -98,7 +98,7 @@ enum Ended {
 /// The stream and the working space of whoever runs it.
 struct Running {
     /// The solo stream. While there is a replica, it counts as gone.
-    stream: Result<Stream, Ended>,
+    stream: Result<Box<Stream>, Ended>,
     replica: Option<Box<Hosted>>,
     /// What is passed on when the claim is released.
     events: Vec<ReplicaEvent>,
@@ -184,12 +184,12 @@ impl StreamOwner {
     /// The owner of a stream that nobody publishes to yet, see [`StreamOwner::subscribe`].
     pub(crate) fn new(stream: Stream, account: Arc<JsAccount>, context: Arc<JetStreamContext>) -> Arc<Self> {
         let (config, created) = (stream.config().clone(), stream.created());
-        Self::with(Ok(stream), (config, created), account, context)
+        Self::with(Ok(Box::new(stream)), (Arc::new(config), created), account, context)
     }
 
     fn with(
-        stream: Result<Stream, Ended>,
-        (config, created): (StreamConfig, Timestamp),
+        stream: Result<Box<Stream>, Ended>,
+        (config, created): (Arc<StreamConfig>, Timestamp),
         account: Arc<JsAccount>,
         context: Arc<JetStreamContext>,
     ) -> Arc<Self> {
@@ -215,7 +215,7 @@ impl StreamOwner {
             me: Weak::clone(me),
             name: config.name.clone(),
             created,
-            config: ArcSwap::from_pointee(config),
+            config: ArcSwap::new(config),
             account,
             context,
             inbox: Mutex::default(),
@@ -308,7 +308,7 @@ impl StreamOwner {
     pub(crate) fn look<T>(&self, batch: &mut Batch, act: impl FnOnce(&Stream) -> T) -> Option<T> {
         self.look_at_running(batch, |running, batch| match &mut running.replica {
             Some(hosted) => hosted.leader(batch).map(|leader| act(leader.stream())),
-            None => running.stream.as_ref().ok().map(act),
+            None => running.stream.as_deref().ok().map(act),
         })
     }
 

@@ -7,7 +7,7 @@ use std::sync::{Arc, Weak};
 
 use clock::Moment;
 use jetstream::{Delivered, Outputs, TraceResult, Turn};
-use jetstream_api::{ApiError, ErrorCode};
+use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_cluster::{Leader, Replica, ReplicaOutput, ReplicaRole, WorkDone};
 use raft_group::{HostInput, Placed, ReadId};
 use server_core::Batch;
@@ -88,6 +88,13 @@ impl Hosted {
     pub(super) fn leader(&mut self, batch: &mut Batch) -> Option<&mut Leader> {
         let now = self.now(batch);
         self.replica.leader(&self.node.liveness(), now)
+    }
+
+    /// Returns the configuration in force. Mostly it is that of the meta log, which needs no memory of its own.
+    pub(super) fn config(&mut self) -> Arc<StreamConfig> {
+        let wanted = Arc::clone(&self.replica.spec().config);
+        let config = self.replica.config();
+        if *config == *wanted { wanted } else { Arc::new(config.clone()) }
     }
 
     fn is_accepting(&mut self) -> bool {
@@ -254,7 +261,7 @@ impl StreamOwner {
             }
         }
         if let Some(stream) = solo {
-            return self.continue_solo(running, *stream, batch);
+            return self.continue_solo(running, stream, batch);
         }
         self.follow_role(hosted);
         let held_bytes = hosted.replica.held_bytes();
@@ -284,12 +291,12 @@ impl StreamOwner {
         if std::mem::replace(&mut hosted.compared, state) == state && !has_waited {
             return;
         }
-        let (old, config) = (self.config(), hosted.replica.config());
-        if *old != *config {
-            self.config.store(Arc::new(config.clone()));
+        let (old, config) = (self.config(), hosted.config());
+        if old != config {
+            self.config.store(Arc::clone(&config));
             // An owner that has left the account has given its reservation back.
             if let Some(me) = self.account.stream(&self.name).filter(|owner| std::ptr::eq(&**owner, self)) {
-                self.account.note_updated(&me, &old, config);
+                self.account.note_updated(&me, &old, &config);
             }
         }
         if leads {

@@ -33,7 +33,7 @@ impl StreamOwner {
     ) -> Result<Arc<Self>, LocalFault> {
         let (created, id) = (spec.created, spec.assignment.stream);
         let mut hosted = host(&context, spec, None)?;
-        let owner = Self::with(Err(Ended::Gone), (hosted.replica.config().clone(), created), account, context);
+        let owner = Self::with(Err(Ended::Gone), (hosted.config(), created), account, context);
         owner.role.set(Role::Follower { is_current: false });
         owner.stream_id.store(id.0, Ordering::Relaxed);
         // Until the start.
