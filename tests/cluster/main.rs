@@ -1,11 +1,10 @@
 //! Replicated JetStream on real processes, one file per subject. [`support::Cluster`] starts the servers.
 
 mod application;
+mod commands;
 mod failover;
 mod features;
 mod load;
-mod commands;
-mod failover;
 mod monitoring;
 mod reading;
 mod requests;
