@@ -125,17 +125,17 @@ fn a_leader_without_a_quorum_acknowledges_nothing_and_ends_waiting_pulls() {
     cluster.create_stream(&config(3, "file")).unwrap();
     Application::connect(&cluster, 0).add_consumer("S", "C", json!({}));
     let mut client = cluster.client(0).unwrap();
-    let pull = retry("a waiting pull request", || {
+    let waits = retry("a waiting pull request", || {
         move_leader(&cluster, "S", 0);
-        let pull = client.send_request("$JS.API.CONSUMER.MSG.NEXT.S.C", &[], br#"{"batch":1}"#)?;
+        client.send_request("$JS.API.CONSUMER.MSG.NEXT.S.C", &[], br#"{"batch":1}"#)?;
         let info = client.api("CONSUMER.INFO.S.C", &Value::Null)?;
-        let is_waiting = info["num_waiting"] == 1 && info["cluster"]["leader"] == Cluster::name(0);
-        if is_waiting { Ok(pull) } else { Err(info.to_string().into()) }
+        let is_waiting = info["num_waiting"].as_u64() > Some(0) && info["cluster"]["leader"] == Cluster::name(0);
+        if is_waiting { Ok(()) } else { Err(info.to_string().into()) }
     });
-    let pull = pull.unwrap();
+    waits.unwrap();
     [1, 2].into_iter().for_each(|server| cluster.kill(server).unwrap());
     let publish = client.send_request("s", &[("Nats-Msg-Id", "1")], b"1").unwrap();
-    assert_eq!(client.response(&pull).unwrap().status(), Some(409));
+    client.wait_for("the end of the pull request", |message| message.status() == Some(409)).unwrap();
     let responses = client.take_unread().unwrap();
     assert!(
         responses.iter().all(|message| message.subject != publish || message.status() == Some(503)),

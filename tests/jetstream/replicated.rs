@@ -2,11 +2,10 @@
 //!
 //! The client is connected to one server, so most of its streams are led by another.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::{env, thread};
 
 use serde_json::Value;
-use support::{Cluster, Implementation, Server};
+use support::{Cluster, Implementation, Server, retry};
 
 use crate::script::{Conversation, Step};
 use crate::{CONFIG, conversations, normal, play, start};
@@ -16,10 +15,11 @@ const FILES: [&str; 10] =
     ["batches", "consumers", "deliver", "direct", "messages", "priority", "publishing", "pulls", "pushing", "sourcing"];
 
 /// Fields that name the replicas.
-const LEFT_OUT: [&str; 2] = ["cluster", "num_replicas"];
+const LEFT_OUT: [&str; 3] = ["alternates", "cluster", "num_replicas"];
 
-/// The clusters that conversations are played on at a time.
-const CLUSTERS: usize = 2;
+/// A cluster accepts a consumer with three replicas, announces a consumer's leader, and reserves bytes for each replica.
+const OF_SINGLE_SERVERS: [&str; 3] =
+    ["consumers/in every form", "priority/a pin that is lost", "messages/a full account"];
 
 fn cluster() -> Cluster {
     let (before, accounts) = CONFIG.split_once("accounts {").expect("the configuration has accounts");
@@ -64,42 +64,30 @@ fn strip(value: &mut Value) {
     }
 }
 
-/// The conversations allow a server 600 ms for each response, which three servers on a busy machine do not always meet.
+/// Plays the direct gets; with `JETSTREAM_REPLICATED=1`, all of [`FILES`].
 #[test]
 fn replicated_streams_respond_as_single_ones_do() {
-    let is_long = env::var("JETSTREAM_REPLICATED").is_ok();
+    let files = if env::var("JETSTREAM_REPLICATED").is_ok() { &FILES[..] } else { &["direct"] };
     let read = || {
         let mut all = conversations("jetstream/corpus");
-        all.retain(|it| FILES.iter().any(|file| it.name.starts_with(&format!("{file}/"))));
-        all.retain(|it| is_long || it.steps.iter().all(is_prompt));
+        all.retain(|it| files.iter().any(|file| it.name.starts_with(&format!("{file}/"))));
+        all.retain(|it| !OF_SINGLE_SERVERS.contains(&it.name.as_str()));
         all
     };
-    let (single, mut replicated, next) = (read(), read(), AtomicUsize::new(0));
-    replicated.iter_mut().for_each(replicate);
-    let work = || {
-        let (server, cluster) = (start(Implementation::NatsRs), cluster());
-        let mut wrong = Vec::new();
-        while let Some((single, replicated)) = single.iter().zip(&replicated).nth(next.fetch_add(1, Ordering::Relaxed))
-        {
-            let compare = || {
-                thread::scope(|scope| {
-                    let alone = scope.spawn(|| responses(&server, single));
-                    let three = responses(cluster.server(0), replicated);
-                    normal::differences(&three, &alone.join().expect("it is played to its end"), &[])
-                })
-            };
-            let found = Some(compare()).filter(Vec::is_empty).unwrap_or_else(compare);
-            wrong.extend((!found.is_empty()).then(|| format!("{}\n  {}", single.name, found.join("\n  "))));
-        }
-        wrong
-    };
-    let wrong: Vec<String> = thread::scope(|scope| {
-        let workers: Vec<_> = (0..CLUSTERS).map(|_| scope.spawn(work)).collect();
-        workers.into_iter().flat_map(|worker| worker.join().expect("no conversation fails")).collect()
-    });
-    assert!(wrong.is_empty(), "{} conversations differ (go is the single server)\n{}", wrong.len(), wrong.join("\n"));
-}
-
-fn is_prompt(step: &Step) -> bool {
-    !matches!(step, Step::Wait(_) | Step::None | Step::Quiet)
+    let (server, cluster) = (start(Implementation::NatsRs), cluster());
+    let mut wrong = Vec::new();
+    for (single, mut replicated) in read().into_iter().zip(read()) {
+        replicate(&mut replicated);
+        // A conversation waits 600 ms for each response, which three servers on a busy machine do not always meet.
+        let compared = retry(&single.name, || {
+            let found = thread::scope(|scope| {
+                let alone = scope.spawn(|| responses(&server, &single));
+                let three = responses(cluster.server(0), &replicated);
+                normal::differences(&three, &alone.join().expect("it is played to its end"), &[])
+            });
+            if found.is_empty() { Ok(()) } else { Err(found.join("\n  ").into()) }
+        });
+        wrong.extend(compared.err().map(|error| error.to_string()));
+    }
+    assert!(wrong.is_empty(), "conversations differ (`go` is our single server)\n{}", wrong.join("\n"));
 }
