@@ -64,14 +64,16 @@ fn strip(value: &mut Value) {
     }
 }
 
-/// Plays the direct gets; with `JETSTREAM_REPLICATED=1`, all of [`FILES`].
+/// Plays the short direct gets; with `JETSTREAM_REPLICATED=1`, all of [`FILES`].
 #[test]
 fn replicated_streams_respond_as_single_ones_do() {
-    let files = if env::var("JETSTREAM_REPLICATED").is_ok() { &FILES[..] } else { &["direct"] };
+    let is_long = env::var("JETSTREAM_REPLICATED").is_ok();
+    let files = if is_long { &FILES[..] } else { &["direct"] };
     let read = || {
         let mut all = conversations("jetstream/corpus");
         all.retain(|it| files.iter().any(|file| it.name.starts_with(&format!("{file}/"))));
         all.retain(|it| !OF_SINGLE_SERVERS.contains(&it.name.as_str()));
+        all.retain(|it| is_long || it.name != "direct/too many");
         all
     };
     let (server, cluster) = (start(Implementation::NatsRs), cluster());
