@@ -2,8 +2,11 @@
 
 mod application;
 mod commands;
+mod conditions;
 mod failover;
 mod features;
+mod life;
+mod links;
 mod load;
 mod monitoring;
 mod reading;

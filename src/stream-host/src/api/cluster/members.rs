@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use jetstream_api::advisory::Event;
 use jetstream_api::api_subjects::SystemVerb;
+use jetstream_api::plan::{Plan, PlanRequest};
 use jetstream_api::recovery::{MetaBegun, StreamRescueRequest, StreamRescued};
 use jetstream_api::request::{
     MetaRescueRequest, RemovePeerRequest, ServerRemoveRequest, StepDownRequest, StreamMoveRequest,
@@ -109,6 +110,37 @@ pub(in crate::api) fn move_stream(
     }))
 }
 
+/// `STREAM.PEER.PLAN`.
+pub(in crate::api) fn plan_peer(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
+    let (account, stream) = (call.admit()?.name().to_owned(), name.to_owned());
+    let request = match call.decode()? {
+        PlanRequest { peer, evacuate: true } => Request::EvacuatePeer { account, stream, peer },
+        PlanRequest { peer, evacuate: false } => Request::RemovePeer { account, stream, peer },
+    };
+    respond_with_plan(call, cluster, request);
+    Ok(())
+}
+
+/// `SERVER.PLAN`.
+fn plan_server(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
+    let PlanRequest { peer, evacuate } = call.decode()?;
+    let server = ServerRemoveRequest { peer, peer_id: String::new() };
+    respond_with_plan(
+        call,
+        cluster,
+        if evacuate { Request::EvacuateServer(server) } else { Request::RemoveServer(server) },
+    );
+    Ok(())
+}
+
+fn respond_with_plan(call: &mut Call<'_>, cluster: &Cluster, request: Request) {
+    let deferred = call.defer();
+    let done = move |response: Result<Done, ApiError>, batch: &mut Batch| {
+        deferred.send(batch, Answer::of(response.map(|done| done.plan.into())));
+    };
+    cluster.preview(request, call.batch, Box::new(done));
+}
+
 /// `STREAM.CANCEL_MOVE` and `ACCOUNT.STREAM.CANCEL_MOVE`. The caller has checked that the requester may act for `account`.
 pub(in crate::api) fn cancel_move(
     call: &mut Call<'_>,
@@ -159,6 +191,7 @@ pub(in crate::api) fn system(call: &mut Call<'_>, cluster: &Cluster, verb: Syste
         }
         SystemVerb::ServerRemove => submit(call, cluster, server.map(Request::RemoveServer), ServerRemoved::DONE),
         SystemVerb::ServerEvacuate => submit(call, cluster, server.map(Request::EvacuateServer), ServerEvacuated::DONE),
+        SystemVerb::ServerPlan => Answer::unless_deferred::<Plan>(level.and_then(|()| plan_server(call, cluster))),
         SystemVerb::MetaBegin => submit(call, cluster, level.map(|()| Request::Begin), MetaBegun { success: true }),
         SystemVerb::MetaRescue => {
             Answer::unless_deferred::<MetaRescued>(level.and_then(|()| rescue_meta(call, cluster)))
@@ -177,15 +210,13 @@ where
 fn rescue_meta(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
     call.check_not_empty()?;
     let MetaRescueRequest { quorum_needed } = call.decode()?;
-    let table = cluster.table();
-    let count_of = |is_wanted: &dyn Fn(&jetstream_meta::ServerRecord) -> bool| {
-        table.servers().filter(|server| is_wanted(server)).count() as u64
-    };
-    let remaining = count_of(&|server| is_live(cluster, server.id)).max(1);
+    // The table does not list servers with new disks, and is empty until this server knows that it is current.
+    let remaining = 1 + cluster.node().servers().iter().filter(|server| server.is_linked).count() as u64;
+    let voters = cluster.table().servers().filter(|server| server.is_voter).count() as u64;
     if !(1..=remaining).contains(&u64::try_from(quorum_needed).unwrap_or(0)) {
         return Err(ErrorCode::ClusterRescue.because(format!("quorum_needed must be between 1 and {remaining}")));
     }
-    let (prev_quorum, new_quorum) = (count_of(&|server| server.is_voter) / 2 + 1, remaining.min(5) / 2 + 1);
+    let (prev_quorum, new_quorum) = (voters / 2 + 1, remaining.min(5) / 2 + 1);
     let (api, system) = (Arc::clone(call.api), Arc::clone(call.state()));
     call.submit::<MetaRescued>(cluster, Request::RescueMeta, move |deferred, _, batch| {
         let (of, cluster) = this_server(&api.context());

@@ -163,11 +163,6 @@ impl Node {
         servers.neighbours.as_ref().map_or_else(|| vec!["all routes".to_owned()], |it| it.unanswered.clone())
     }
 
-    /// Whether the configuration may name another server than this one.
-    pub(crate) fn has_other_routes(&self) -> bool {
-        self.servers.lock().neighbours.as_ref().is_none_or(|neighbours| neighbours.has_others)
-    }
-
     /// Sets the usage of accounts, which the next pulse carries.
     pub(crate) fn set_usage(&self, usage: Bytes) {
         let mut servers = self.servers.lock();
@@ -376,7 +371,7 @@ impl Node {
         }
         let Some(change) = change else { return };
         if let ServerChange::Gone(id) = change
-            && let Some(other) = servers.others.get(&id)
+            && let Some(other) = servers.others.get(&id).filter(|it| !it.state.is_draining && !it.state.is_foreign)
         {
             tracing::warn!("JetStream server {:?} is gone", other.state.name);
         }
