@@ -8,9 +8,11 @@ use server_core::Batch;
 
 use super::call::Api;
 
+type Run = Box<dyn FnOnce(&Arc<Api>, &mut Batch) + Send>;
+
 /// Something that an API thread does. Unlike the thread that asks for it, that one may wait for a stream.
 pub(super) struct Task {
-    pub(super) run: Box<dyn FnOnce(&Arc<Api>, &mut Batch) + Send>,
+    pub(super) run: Run,
     /// The memory that it holds.
     pub(super) bytes: usize,
 }
