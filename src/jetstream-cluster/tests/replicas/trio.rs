@@ -286,6 +286,7 @@ impl Trio {
         }
     }
 
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the other outputs are for clients and the meta group")]
     fn perform(&mut self, at: usize, output: ReplicaOutput) {
         match output {
             ReplicaOutput::Host(effect) => self.perform_effect(at, effect),
