@@ -100,7 +100,7 @@ async fn remove_peer(args: &PeerArgs, invocation: &mut Invocation) -> Result<(),
     plan.step(format!("the replica of {stream} on {peer} is removed"));
     let is_planned = plan.add_removal(&jetstream, (Some(stream), peer), false).await?;
     if !is_planned {
-        plan.step("another server gets a new replica, if one matches the stream's placement");
+        plan.step("another server that matches the stream's placement gets a new replica");
     }
     let mut question = Question::from(&format!("Remove the replica of the stream {stream} from {peer}?"));
     match replicas_with(&jetstream, stream, peer).await {
@@ -157,7 +157,8 @@ async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) -> Result<(
     let jetstream = invocation.jetstream().await?;
     let cluster = jetstream.stream(stream).await?.cluster.unwrap_or_default();
     jetstream.check_is_cluster()?;
-    let desired = cluster.desired.ok_or_else(not_moving)?;
+    // An evacuation has no origin to return to.
+    let desired = cluster.desired.filter(|desired| desired.origin.is_some()).ok_or_else(not_moving)?;
     let plan = cancelling(stream, desired.replicas.iter().map(|peer| peer.name.as_str()));
     let mut sentence = format!("cancelled the move of the stream {stream}");
     if plan
