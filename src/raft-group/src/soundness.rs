@@ -207,8 +207,10 @@ impl Soundness {
     /// The file cannot be written; all groups must stop.
     pub fn handle_pulse(&mut self, pulse: &Pulse) -> Result<bool> {
         let Some((boot, position)) = pulse.remembered else { return Ok(false) };
-        let is_evidence =
-            (self.record.meta_sound_since..self.record.boot).contains(&boot) && position > self.position_at_start;
+        // Boot numbers only go back if the disk is an image and the clock was set back.
+        let is_forgotten = boot > self.record.boot && self.evidence != Some(Evidence::PeerRemembersMore);
+        let is_evidence = is_forgotten
+            || ((self.record.meta_sound_since..self.record.boot).contains(&boot) && position > self.position_at_start);
         if is_evidence {
             (self.record.sound_since, self.record.meta_sound_since) = (self.record.boot, self.record.boot);
             self.evidence = Some(Evidence::PeerRemembersMore);

@@ -158,7 +158,8 @@ impl World {
             return Some(ClientRequest::PurgeBelow(seq / 2)).filter(|_| seq / 2 > 1);
         }
         history.doomed.insert(seq);
-        Some(ClientRequest::Delete { seq, erases: kind == 1 })
+        // The random bytes of an erasure would make the length of a compressed block differ between two runs.
+        Some(ClientRequest::Delete { seq, erases: kind == 1 && record.name() != "RING" })
     }
 
     /// Pulls messages, once the consumer exists.

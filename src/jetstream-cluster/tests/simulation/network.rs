@@ -41,8 +41,8 @@ impl World {
         }
         let mut frame = Vec::with_capacity(128);
         encode_frame(&[item], &mut frame);
-        // Its length and checksum.
-        self.mix_bytes(&frame[..8]);
+        // Its length and checksum. Blocks are left out: erased records are filled from the system's random source.
+        self.mix_bytes(if lane == Lane::Log { &frame[..8] } else { &[] });
         let delay = if self.links[from][to].is_slow { self.between(MS, 150 * MS) } else { self.between(100, 2 * MS) };
         let link = &mut self.links[from][to];
         let arrival = &mut link.last_arrival[usize::from(lane == Lane::Bulk)];

@@ -3,12 +3,13 @@
 use std::collections::VecDeque;
 
 use clock::Timestamp;
+use disk::OpenMode;
 
 use super::backing::FileBacking;
 use super::recovery::{Recovery, Survey};
 use super::{FileStore, StoreLocation};
 use crate::blocks::{Backing, Block, BlockStore, Books, Edge, MissingBlocks};
-use crate::config::StoreConfig;
+use crate::config::{Durability, StoreConfig};
 use crate::error::{Error, Result};
 use crate::expiry::{ExpiryQueue, message_ttl};
 use crate::format::checksum::CHECKSUM_LEN;
@@ -43,6 +44,9 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
         index => from_blocks(backing, config, &numbers, (index.as_ref(), high_water.as_ref()), fit),
     }?;
     store.note_renamed(renamed);
+    if fit != Fit::Whole && store.config().durability == Durability::Synced {
+        sync_tail(&store, high_water.as_ref().map_or(0, |mark| mark.seq))?;
+    }
     heed_high_water(&mut store, known, high_water)?;
     if !is_told {
         heed_witnesses(&mut store);
@@ -64,6 +68,22 @@ pub(super) fn create(location: StoreLocation, config: StoreConfig) -> Result<Fil
     let mut store = BlockStore::from_books(config, backing, Books { blocks, ..Books::default() });
     store.take_side_files(None, None);
     Ok(store)
+}
+
+/// Syncs the blocks after the last sequence that is known to be durable. A killed server may have only written them, and from now
+/// on their messages are delivered, and acknowledged as duplicates.
+fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
+    /// More blocks than one sync ever waits for.
+    const BLOCKS_MAX: usize = 16;
+    let (backing, mut has_synced) = (store.backing(), false);
+    for block in store.blocks.iter().rev().take(BLOCKS_MAX).take_while(|block| block.last.seq > durable_seq) {
+        match backing.disk().open(&backing.block_path(block.number), OpenMode::Read) {
+            Err(error) if error.is_not_found() => continue,
+            file => file?.sync_data()?,
+        }
+        has_synced = true;
+    }
+    if has_synced { Ok(backing.disk().sync_dir(&backing.msgs_dir())?) } else { Ok(()) }
 }
 
 /// Reports what is missing at the end if the store had come further than it is.
