@@ -330,6 +330,11 @@ impl<B: Backing> BlockStore<B> {
         self.last
     }
 
+    /// The numbers of the blocks that end after `seq`, the last one first.
+    pub(crate) fn last_blocks_after(&self, seq: u64) -> impl Iterator<Item = u64> + '_ {
+        self.blocks.iter().rev().take_while(move |block| block.last.seq > seq).map(|block| block.number)
+    }
+
     /// Takes a message off the books of which a tombstone on disk tells that it is deleted.
     pub(crate) fn forget_deleted(&mut self, seq: u64) -> Result<()> {
         if let Some(index) = self.live_block(seq)? {

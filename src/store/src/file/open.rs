@@ -76,8 +76,8 @@ fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
     /// More blocks than one sync ever waits for.
     const BLOCKS_MAX: usize = 16;
     let (backing, mut has_synced) = (store.backing(), false);
-    for block in store.blocks.iter().rev().take(BLOCKS_MAX).take_while(|block| block.last.seq > durable_seq) {
-        match backing.disk().open(&backing.block_path(block.number), OpenMode::Read) {
+    for number in store.last_blocks_after(durable_seq).take(BLOCKS_MAX) {
+        match backing.disk().open(&backing.block_path(number), OpenMode::Read) {
             Err(error) if error.is_not_found() => continue,
             file => file?.sync_data()?,
         }
