@@ -7,30 +7,29 @@ use raft_group::Bug;
 
 use crate::{SEEDS, attempt, side_by_side};
 
-/// A bug, a seed that finds it, and the violations of which one must result.
-const BUGS: [(Bug, u64, &[&str]); 25] = [
+/// A bug, a seed that finds it, and the violations of which one must result. Two more do no harm that clients see here, and are
+/// found by the simulation of `raft-group`.
+const BUGS: [(Bug, u64, &[&str]); 23] = [
     (Bug::RespondsBeforeSync, 0, &["before its sync"]),
     (Bug::VoteNotStored, 0, &["vote before its sync"]),
     (Bug::CommitNotStored, 0, &["no quorum knows"]),
-    (Bug::DoubtIgnored, 2, &["should be in doubt"]),
+    (Bug::DoubtIgnored, 12, &["should be in doubt"]),
     (Bug::GoneLeaderIgnored, 0, &["too late"]),
-    (Bug::IdleLeaderSilent, 48, &["too late"]),
     (Bug::ReadsWithoutQuorum, 28, &["a read of key"]),
-    (Bug::ServesBeforeOwnTerm, 3, &["is lost", "assigned twice", "is back"]),
+    (Bug::ServesBeforeOwnTerm, 9, &["is lost", "assigned twice", "is back"]),
     (Bug::ServesBeforePlaced, 0, &["before it is placed"]),
-    (Bug::AcceptsDuringTransfer, 29, &["too late"]),
     (Bug::JointStateKept, 0, &["too late"]),
     (Bug::PlacedTooEarly, 0, &["no quorum knows"]),
-    (Bug::CompactsBeyondMark, 0, &["doubt without a cause"]),
-    (Bug::ClosingNotStored, 0, &["closing is reported before", "that it has closed"]),
-    (Bug::BeginsWithoutClosing, 7, &["is still open"]),
-    (Bug::ShortestLogBegins, 13, &["is lost", "assigned twice"]),
-    (Bug::TailNotApplied, 7, &["is lost", "assigned twice"]),
-    (Bug::ServesWithoutQuorum, 24, &["without a quorum"]),
+    (Bug::CompactsBeyondMark, 9, &["doubt without a cause"]),
+    (Bug::ClosingNotStored, 11, &["closing is reported before", "that it has closed"]),
+    (Bug::BeginsWithoutClosing, 11, &["is still open"]),
+    (Bug::ShortestLogBegins, 18, &["is lost", "assigned twice"]),
+    (Bug::TailNotApplied, 16, &["is lost", "assigned twice"]),
+    (Bug::ServesWithoutQuorum, 30, &["without a quorum"]),
     (Bug::DeletesBeforePlaced, 8, &["without evidence"]),
-    (Bug::OlderTableFollowed, 2, &["older table"]),
-    (Bug::CompactsBeforeMarkIsDurable, 0, &["doubt without a cause"]),
-    (Bug::IdsNotInMark, 9, &["stored twice"]),
+    (Bug::OlderTableFollowed, 0, &["older table"]),
+    (Bug::CompactsBeforeMarkIsDurable, 53, &["doubt without a cause"]),
+    (Bug::IdsNotInMark, 36, &["stored twice"]),
     (Bug::ConsumersNotInMark, 0, &["replicas differ", "consumer is lost"]),
     (Bug::AcknowledgementsNotApplied, 0, &["is forgotten"]),
     (Bug::ExpiresByOwnClock, 0, &["replicas differ"]),

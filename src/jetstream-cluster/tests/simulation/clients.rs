@@ -226,6 +226,11 @@ impl World {
                     history.acknowledge(seq - back, publish - back as usize, epoch, now);
                 }
                 history.last_write = now;
+                // A leader that was replaced must not miss this message.
+                let read = ClientRequest::Read(history.publishes[publish].key, seq);
+                for other in self.leaders_of(stream).into_iter().filter(|other| *other != slot) {
+                    self.schedule_input(other, 100, Input::Client(stream, vec![read.clone()]));
+                }
                 "acknowledged messages"
             }
             "pulled" if !reply.is_empty() => {
