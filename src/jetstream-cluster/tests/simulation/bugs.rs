@@ -15,7 +15,7 @@ const BUGS: [(Bug, u64, &[&str]); 23] = [
     (Bug::CommitNotStored, 0, &["no quorum knows"]),
     (Bug::DoubtIgnored, 12, &["should be in doubt"]),
     (Bug::GoneLeaderIgnored, 0, &["too late"]),
-    (Bug::ReadsWithoutQuorum, 28, &["a read of key"]),
+    (Bug::ReadsWithoutQuorum, 4, &["a read of key"]),
     (Bug::ServesBeforeOwnTerm, 9, &["is lost", "assigned twice", "is back"]),
     (Bug::ServesBeforePlaced, 0, &["before it is placed"]),
     (Bug::JointStateKept, 0, &["too late"]),
