@@ -30,8 +30,6 @@ pub struct FrameLink {
 pub struct Neighbours {
     /// `host:port` of those that are not linked, and may have JetStream.
     pub unanswered: Vec<String>,
-    /// Whether any of them may be another server than this one.
-    pub has_others: bool,
 }
 
 /// The part of this server that replicates JetStream. No method waits.

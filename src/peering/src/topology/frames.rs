@@ -257,14 +257,12 @@ impl Topology {
             if route.server_id.is_empty() && !route.own_addresses.is_empty() {
                 continue;
             }
-            neighbours.has_others = true;
             let is_unrelated = self.servers.get(&route.server_id).is_some_and(|it| !self.shares_jetstream(&it.info));
             if !is_unrelated && !self.frames.is_confirmed(&route.server_id) {
                 neighbours.unanswered.extend(target.urls().map(options::ServerUrl::authority));
             }
         }
         for (target, goal) in self.frame_targets().filter(|(_, goal)| goal.gateway.is_some() && !goal.is_bulk) {
-            neighbours.has_others = true;
             if !goal.is_unrelated && !self.frames.is_confirmed(&goal.server_id) {
                 neighbours.unanswered.extend(target.urls().map(options::ServerUrl::authority));
             }

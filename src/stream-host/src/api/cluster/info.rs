@@ -7,7 +7,7 @@ use jetstream_api::{
     PeerInfo, RetentionPolicy, StreamAlternate, StreamConfig,
 };
 use jetstream_cluster::ReplicaStatus;
-use jetstream_meta::{Origin, StreamRecord, Table};
+use jetstream_meta::{StreamRecord, Table};
 use raft_group::{GroupStatus, Role, ServerId};
 
 use super::routing::{is_live, leader_of};
@@ -36,8 +36,14 @@ pub(crate) fn cluster_info(cluster: &Cluster, record: &StreamRecord, status: Opt
     (info.system_account, info.traffic_account) = (true, cluster.system_account_name());
     info.leader_since = status.and_then(|status| status.leader_since);
     info.replicas = describe(cluster, &table, servers, group);
-    info.desired = record.origin.as_ref().map(|origin| desired(cluster, &table, record, origin, status));
+    info.desired = is_changing(record).then(|| desired(cluster, &table, record, status));
     info
+}
+
+/// Whether a stream is being moved or scaled, or one of its replicas is leaving a server. The last has no origin to return to.
+fn is_changing(record: &StreamRecord) -> bool {
+    let mut placed = record.assignment.placed_membership().into_iter().flat_map(|placed| &placed.members);
+    record.origin.is_some() || placed.any(|member| !record.assignment.wants(member.server))
 }
 
 /// The members of a group on the other servers.
@@ -84,7 +90,6 @@ fn desired(
     cluster: &Cluster,
     table: &Table,
     record: &StreamRecord,
-    origin: &Origin,
     status: Option<&ReplicaStatus>,
 ) -> DesiredClusterInfo {
     let (voters, group) = (&record.assignment.voters, status.and_then(|status| status.raft.as_ref()));
@@ -112,7 +117,7 @@ fn desired(
     DesiredClusterInfo {
         name: record.cluster.to_string(),
         replicas,
-        origin: Some(DesiredClusterInfoOrigin {
+        origin: record.origin.as_ref().map(|origin| DesiredClusterInfoOrigin {
             replicas: origin.replicas,
             placement: origin.placement.clone(),
             retention: None,
