@@ -276,9 +276,11 @@ impl Replica {
 
     /// Takes a message of a client. A follower responds to direct gets, and turns away what is meant for the leader.
     pub fn handle(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
+        // With `no_ack`, the reply subject of a message belongs to a service that listens on the stream's subjects.
+        let may_respond = !(input.reply.is_empty() || (input.kind == InputKind::Publish && self.spec.config.no_ack));
         match &mut self.contents {
             Contents::Leading(_) if self.lacks_space && input.kind == InputKind::Publish => {
-                if !input.reply.is_empty() {
+                if may_respond {
                     let error = ErrorCode::StorageResourcesExceeded.error();
                     let response = json::encode(&PubAckResponse::refused(&self.spec.config.name, error));
                     turn.outputs.send(input.reply, b"", b"", &response);
@@ -291,7 +293,9 @@ impl Replica {
                 self.outputs.extend(self.currency.handle_get(applied, (input, is_behind, last), turn));
             }
             Contents::Empty | Contents::Marked(_) | Contents::Unmarked | Contents::Following(_) | Contents::Ended => {
-                turn_away(input, turn);
+                if may_respond {
+                    turn_away(input, turn);
+                }
             }
         }
     }
@@ -461,7 +465,5 @@ fn turn_away(input: &Input<'_>, turn: &mut Turn<'_>) {
         // Clients take any response to an acknowledgement as its confirmation.
         InputKind::Ack | InputKind::FlowReply | InputKind::Heard(_) => return,
     };
-    if !input.reply.is_empty() {
-        turn.outputs.send(input.reply, b"", status, b"");
-    }
+    turn.outputs.send(input.reply, b"", status, b"");
 }
