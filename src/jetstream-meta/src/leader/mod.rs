@@ -93,7 +93,9 @@ impl Leader {
             Ok(decided) => decided,
             Err(error) => return self.replies.after_spread(revision, Effect::Respond(id, Err(error))),
         };
-        self.watch.start_transfers(&transfers, now, &mut self.effects);
+        for Transfer { stream, from, to } in transfers {
+            self.effects.push_back(Effect::Note(from, Note::TransferLeader { stream, to }));
+        }
         done.plan.risks.iter().for_each(|risk| tracing::warn!("JetStream cluster, on request: {risk}"));
         for record in done.streams.iter().filter(|record| self.draft.table.stream(record.id).is_none()) {
             self.replies.fail(record.id, revision, &ErrorCode::StreamNotFound.error());
@@ -191,7 +193,7 @@ impl Leader {
         if is_due {
             let leaderless = self.watch.review_streams(&mut self.draft, context, members().as_deref());
             self.judges.set(&leaderless, &mut self.draft, context);
-            self.watch.review_slowly(&mut self.draft, context, &mut self.effects);
+            self.watch.review_slowly(&mut self.draft, context);
             self.replies.awaited().into_iter().for_each(|stream| self.review_waiting(context, stream));
             self.offers.expire(now);
         }
@@ -260,7 +262,7 @@ fn plan(
         Request::EvacuateServer(request) => planner.evacuate_server(request)?,
         Request::RescueStream { account, stream } => planner.rescue_stream(account, stream)?,
         Request::Balance { account } => {
-            let transfers = planner.balance(account.as_deref(), true, |_| true);
+            let transfers = planner.balance(account.as_deref());
             return Ok((Done { is_changed: !transfers.is_empty(), ..planner.done(Vec::new()) }, transfers));
         }
         // They change no table, and `Meta` handles them.

@@ -8,13 +8,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Moment;
-use raft_group::{ServerId, StreamId};
+use raft_group::ServerId;
 
 use super::Effect;
 use super::draft::Draft;
 use crate::change::Change;
 use crate::note::Note;
-use crate::planner::{Context, Planner, Transfer, label};
+use crate::planner::{Context, Planner, label};
 use crate::record::{Phase, StreamRecord};
 
 const PAUSE_MIN: Duration = Duration::from_millis(500);
@@ -27,10 +27,7 @@ const AFTER_NEWS: Duration = Duration::from_millis(250);
 /// A restore whose server is gone for this long is abandoned.
 const RESTORE_SILENCE_MAX: Duration = Duration::from_secs(10);
 
-const BALANCE_PAUSE: Duration = Duration::from_secs(10);
-const BALANCE_TRANSFERS_MAX: usize = 256;
-/// How long a leader stays where balancing has put it.
-const BALANCE_REST: Duration = Duration::from_secs(300);
+const FORGET_PAUSE: Duration = Duration::from_secs(10);
 
 /// Evidence of deletions is kept for this long, and for at most this many streams. Without it, files become orphans.
 const DROPPED_AGE_MAX: Duration = Duration::from_secs(30 * 24 * 3600);
@@ -38,18 +35,16 @@ const DROPPED_MAX: usize = 200_000;
 
 pub(super) struct Watch {
     pub(super) due: Moment,
-    balance_due: Moment,
+    forget_due: Moment,
     /// Servers that are gone, since this leader noticed.
     gone: BTreeMap<ServerId, Moment>,
-    balanced: BTreeMap<StreamId, Moment>,
     /// Why live servers are not admitted.
     pub(super) refused: BTreeMap<ServerId, String>,
 }
 
 impl Watch {
     pub(super) fn new(now: Moment) -> Self {
-        let (gone, balanced, refused) = Default::default();
-        Self { due: now, balance_due: now + BALANCE_PAUSE, gone, balanced, refused }
+        Self { due: now, forget_due: now + FORGET_PAUSE, gone: BTreeMap::new(), refused: BTreeMap::new() }
     }
 
     pub(super) fn handle_news(&mut self, now: Moment) {
@@ -131,15 +126,14 @@ impl Watch {
         leaderless
     }
 
-    /// Balances leaders and forgets old deletions, if that is due.
-    pub(super) fn review_slowly(&mut self, draft: &mut Draft, context: Context<'_>, effects: &mut VecDeque<Effect>) {
+    /// Forgets old deletions, if that is due.
+    pub(super) fn review_slowly(&mut self, draft: &mut Draft, context: Context<'_>) {
         let now = context.turn.now;
-        if now.mono < self.balance_due {
+        if now.mono < self.forget_due {
             return;
         }
-        self.balance_due = now.mono + BALANCE_PAUSE;
-        self.balanced.retain(|_, since| now.mono < *since + BALANCE_REST);
-        let mut transfers = draft.decide(context, |planner: &mut Planner<'_>| {
+        self.forget_due = now.mono + FORGET_PAUSE;
+        draft.decide(context, |planner: &mut Planner<'_>| {
             let table = planner.table.clone();
             let surplus = table.all_dropped().len().saturating_sub(DROPPED_MAX);
             // They are ordered by creation, so an expired one may wait for a stream that was deleted after it.
@@ -147,17 +141,7 @@ impl Watch {
             for (_, dropped) in table.all_dropped().enumerate().take_while(|(at, dropped)| is_old(*at, dropped.time)) {
                 planner.change(Change::Forget(dropped.id));
             }
-            planner.balance(None, false, |stream| !self.balanced.contains_key(&stream))
         });
-        transfers.truncate(BALANCE_TRANSFERS_MAX);
-        self.start_transfers(&transfers, now.mono, effects);
-    }
-
-    pub(super) fn start_transfers(&mut self, transfers: &[Transfer], now: Moment, effects: &mut VecDeque<Effect>) {
-        for &Transfer { stream, from, to } in transfers {
-            self.balanced.insert(stream, now);
-            effects.push_back(Effect::Note(from, Note::TransferLeader { stream, to }));
-        }
     }
 
     fn gone_for(&self, span: Duration, now: Moment) -> Vec<ServerId> {

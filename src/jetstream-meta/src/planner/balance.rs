@@ -11,9 +11,6 @@ use crate::record::StreamRecord;
 /// One leadership. Any number of replicas divides it.
 const WHOLE: i64 = 60;
 
-/// A server is relieved without a request only if it leads a fifth more than its share, and at least this many more.
-const SURPLUS_MIN: i64 = 4 * WHOLE;
-
 /// A leadership that is to be handed over.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Transfer {
@@ -22,24 +19,11 @@ pub(crate) struct Transfer {
     pub(crate) to: ServerId,
 }
 
-#[derive(Clone, Copy, Default)]
-struct Count {
-    share: i64,
-    surplus: i64,
-}
-
 impl Planner<'_> {
     /// Returns transfers that bring each server near its share of the leaderships of `account`, or of all accounts.
-    ///
-    /// Unless `is_requested`, only overloaded servers hand over. Only streams that `may_move` do.
-    pub(crate) fn balance(
-        &mut self,
-        account: Option<&str>,
-        is_requested: bool,
-        may_move: impl Fn(StreamId) -> bool,
-    ) -> Vec<Transfer> {
+    pub(crate) fn balance(&mut self, account: Option<&str>) -> Vec<Transfer> {
         let table = self.table.clone();
-        let mut counts: BTreeMap<ServerId, Count> = BTreeMap::new();
+        let mut surpluses: BTreeMap<ServerId, i64> = BTreeMap::new();
         let mut groups: Vec<(&Arc<StreamRecord>, ServerId)> = Vec::new();
         let is_able = |server: &&ServerId| self.is_live(**server) && self.is_willing(**server);
         let able: Vec<_> = table.servers().map(|server| &server.id).filter(is_able).copied().collect();
@@ -51,22 +35,18 @@ impl Planner<'_> {
             let Some(leader) = self.leader_of(record).filter(|_| record.assignment.is_complete()) else { continue };
             let candidates = candidates(record);
             for server in &candidates {
-                let (count, share) = (counts.entry(*server).or_default(), WHOLE / candidates.len() as i64);
-                (count.share, count.surplus) = (count.share + share, count.surplus - share);
+                *surpluses.entry(*server).or_default() -= WHOLE / candidates.len() as i64;
             }
-            counts.entry(leader).or_default().surplus += WHOLE;
+            *surpluses.entry(leader).or_default() += WHOLE;
             groups.push((record, leader));
         }
-        let is_overloaded = |count: &Count| is_requested || count.surplus > SURPLUS_MIN.max(count.share / 5);
-        let givers: Vec<_> =
-            counts.iter().filter(|(_, count)| is_overloaded(count)).map(|(server, _)| *server).collect();
         let mut transfers = Vec::new();
-        for (record, from) in groups.into_iter().filter(|(record, from)| givers.contains(from) && may_move(record.id)) {
-            let surplus = |server: &ServerId| counts.get(server).map_or(0, |count| count.surplus);
+        for (record, from) in groups {
+            let surplus = |server: &ServerId| surpluses.get(server).copied().unwrap_or(0);
             let to = candidates(record).into_iter().min_by_key(surplus);
             if let Some(to) = to.filter(|to| surplus(&from) > 0 && surplus(&from) - surplus(to) > WHOLE) {
-                counts.entry(from).or_default().surplus -= WHOLE;
-                counts.entry(to).or_default().surplus += WHOLE;
+                *surpluses.entry(from).or_default() -= WHOLE;
+                *surpluses.entry(to).or_default() += WHOLE;
                 self.add_step(record, &[from], &[to], "");
                 transfers.push(Transfer { stream: record.id, from, to });
             }

@@ -148,23 +148,19 @@ fn a_cluster_shrinks_to_one_server_and_grows_again() {
 }
 
 #[test]
-fn leaders_return_to_a_server_that_was_away() {
-    for is_requested in [true, false] {
-        let mut network = Network::running(3, 8);
-        (0..30).for_each(|number| _ = network.create(config(&format!("S{number}"), 3)).unwrap());
-        network.kill(0);
-        network.settle();
-        network.start(0);
-        network.settle();
-        let id = network.process(0).id();
-        let leads = |it: &Network| it.shared.leaders.count(id);
-        assert_eq!(leads(&network), 0);
-        if is_requested {
-            network.pass(Duration::from_secs(1));
-            assert_eq!(network.request(Request::Balance { account: None }).unwrap().plan.steps.len(), 10);
-        }
-        network.until("leaders on n0", |it| leads(it) >= if is_requested { 10 } else { 5 });
-    }
+fn leaders_return_to_a_server_that_was_away_only_on_request() {
+    let mut network = Network::running(3, 8);
+    (0..30).for_each(|number| _ = network.create(config(&format!("S{number}"), 3)).unwrap());
+    network.kill(0);
+    network.settle();
+    network.start(0);
+    network.settle();
+    network.pass(Duration::from_secs(30));
+    let id = network.process(0).id();
+    let leads = |it: &Network| it.shared.leaders.count(id);
+    assert_eq!(leads(&network), 0);
+    assert_eq!(network.request(Request::Balance { account: None }).unwrap().plan.steps.len(), 10);
+    network.until("leaders on n0", |it| leads(it) >= 10);
 }
 
 #[test]
