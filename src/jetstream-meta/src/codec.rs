@@ -191,16 +191,19 @@ macro_rules! ids {
 
 ids!(ServerId, StreamId, GroupId, Boot, ClusterId, RequestId);
 
+type Groups = std::ops::Range<GroupId>;
+
 structs! {
     LogPoint { term, index }
     Founder { server, boot }
     Placed { group, membership }
-    Assignment { stream, group, founder, version, voters, learners, evicted, holders, placed }
+    Assignment { stream, group, founder, version, voters, learners, evicted, holders, placed, forgotten }
+    Groups { start, end }
     Placement { cluster, tags, preferred }
     ApiError { code, err_code, description }
     Origin { servers, cluster, replicas, placement, is_move }
     StreamRecord { id, account, group_name, created, config, config_version, cluster, assignment, is_solo, phase, origin }
-    Dropped { id, account, name, created, time }
+    Dropped { id, account, name, created, time, only_on }
     ServerInfo { name, cluster, domain, tags, memory_bytes_max, file_bytes_max }
     ServerRecord { id, info, level, is_voter, is_leaving }
     Offer { account, config, created, servers, last_sequence }

@@ -100,6 +100,12 @@ impl StreamRecord {
         self.assignment.releases(server)
     }
 
+    /// Whether the record is enough to delete a running replica on `server`. After a rescue, its files are judged instead.
+    #[must_use]
+    pub fn releases_unseen(&self, server: ServerId) -> bool {
+        self.releases(server) && self.assignment.forgotten.is_none()
+    }
+
     /// Whether the last report of the current group has a voter on `server`.
     pub(crate) fn has_placed_voter(&self, server: ServerId) -> bool {
         let mut members = self.assignment.placed_membership().into_iter().flat_map(|placed| &placed.members);
@@ -129,6 +135,16 @@ pub struct Dropped {
     pub created: Timestamp,
     /// When it was deleted.
     pub time: Timestamp,
+    /// After a rescue of the meta group, the only servers that delete. Others may have messages that the table never knew.
+    pub only_on: Option<Vec<ServerId>>,
+}
+
+impl Dropped {
+    /// Whether `server` deletes its files and logs of the stream.
+    #[must_use]
+    pub fn releases(&self, server: ServerId) -> bool {
+        self.only_on.as_ref().is_none_or(|servers| servers.contains(&server))
+    }
 }
 
 /// What a server's configuration says about it.

@@ -76,6 +76,7 @@ impl StoredStream {
     ///
     /// `has_taken_part` says that the server has, or had in this run, a log of the stream under its present ID. Without
     /// one, a placement that does not list the server proves nothing: the server may have lost its ID with its log.
+    /// The log must also satisfy [`Assignment::supersedes_log`](raft_group::Assignment::supersedes_log).
     #[must_use]
     pub fn judge(&self, table: &Table, server: ServerId, has_taken_part: bool) -> Verdict {
         let record = table.find(&self.account, &self.name);
@@ -98,7 +99,9 @@ impl StoredStream {
             Some(record) if record.created == created && record.releases(server) && has_taken_part => Verdict::Delete,
             Some(record) if record.created == created && is_needed => Verdict::Follow,
             Some(record) if record.created == created => orphan("the cluster has placed it on other servers"),
-            _ if table.find_dropped(&self.account, &self.name, created).is_some() => Verdict::Delete,
+            _ if table.find_dropped(&self.account, &self.name, created).is_some_and(|it| it.releases(server)) => {
+                Verdict::Delete
+            }
             Some(_) if is_needed => Verdict::SetAside,
             Some(_) => orphan("the cluster has another stream of this name"),
             None if self.adoption.is_some() => Verdict::Offer,

@@ -1,7 +1,10 @@
 //! What the meta log says about a stream.
 
+use std::ops::Range;
+
 use crate::bugs::Bug;
 use crate::ids::{Boot, GroupId, ServerId, StreamId};
+use crate::log::LogState;
 use crate::membership::Membership;
 
 /// The server that begins a group.
@@ -23,7 +26,7 @@ pub struct Placed {
 }
 
 /// Where a stream is and where it should be. A server never passes an older one after a newer one, not even after a
-/// restart.
+/// restart, except after [`Assignment::rescue`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assignment {
     /// The stream.
@@ -44,14 +47,40 @@ pub struct Assignment {
     pub holders: Vec<ServerId>,
     /// The last report, possibly of an earlier group. A group serves only once it is placed.
     pub placed: Option<Placed>,
+    /// The groups whose history a rescue of the meta group may have lost; `None` without a rescue.
+    pub forgotten: Option<Range<GroupId>>,
 }
 
 impl Assignment {
     /// Returns the assignment of a new stream.
     #[must_use]
     pub fn new(stream: StreamId, group: GroupId, founder: Founder, voters: Vec<ServerId>) -> Self {
-        let holders = voters.clone();
-        Self { stream, group, founder, version: 0, voters, learners: vec![], evicted: vec![], holders, placed: None }
+        let (holders, learners, evicted) = (voters.clone(), vec![], vec![]);
+        Self { stream, group, founder, version: 0, voters, learners, evicted, holders, placed: None, forgotten: None }
+    }
+
+    /// Notes that this assignment may be outdated, and that groups are numbered from `next` on.
+    ///
+    /// `version` is above any that was lost, so no earlier report is evidence for a deletion.
+    pub fn rescue(&mut self, version: u64, next: GroupId) {
+        let start = self.forgotten.as_ref().map_or(self.group, |earlier| earlier.start.min(self.group));
+        (self.version, self.forgotten) = (version, Some(start..next));
+    }
+
+    /// Whether the current group continues the history of `group`, so that it may delete or replace its replicas.
+    ///
+    /// Group 0 stands for a store without a mark. After a rescue, it may have run alone with the newest messages.
+    #[must_use]
+    pub fn supersedes(&self, group: GroupId) -> bool {
+        self.forgotten.as_ref().is_none_or(|forgotten| {
+            group == self.group || (group != GroupId::default() && group < self.group && !forgotten.contains(&group))
+        })
+    }
+
+    /// Whether a log shows that the current group [supersedes](Self::supersedes) the store beside it.
+    #[must_use]
+    pub fn supersedes_log(&self, log: &LogState) -> bool {
+        self.forgotten.is_none() || (log.last > 0 && self.supersedes(log.identity.group))
     }
 
     /// Changes the desired replicas.
@@ -80,6 +109,12 @@ impl Assignment {
         let is_old = self.placed_membership().is_some_and(|last| last.index >= placed.membership.index);
         if placed.group != self.group || is_old {
             return false;
+        }
+        // The group has had a leader since the rescue, so its own log has all its history.
+        if let Some(forgotten) = self.forgotten.as_mut().filter(|forgotten| forgotten.start == placed.group)
+            && placed.membership.version == self.version
+        {
+            forgotten.start = GroupId(placed.group.0.saturating_add(1));
         }
         self.placed = Some(placed);
         // These servers delete their replicas and no longer respond, so the arbiter must not wait for them.
@@ -127,7 +162,7 @@ impl Assignment {
         self.placed.as_ref().filter(|placed| placed.group == self.group).map(|placed| &placed.membership)
     }
 
-    /// Whether this is the evidence on which `server` deletes its replica.
+    /// Whether this is the evidence on which `server` deletes its replica, if the group [supersedes](Self::supersedes) that.
     #[must_use]
     pub fn releases(&self, server: ServerId) -> bool {
         !self.wants(server)

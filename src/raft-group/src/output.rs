@@ -47,4 +47,7 @@ pub enum Output {
     Record(Fact),
     /// Delete the store and its mark, durably: the meta log has placed the stream elsewhere.
     Delete,
+    /// Move the store and its mark out of the way, durably, and continue with an empty one. They may have entries that a
+    /// rescue of the meta group has lost.
+    SetAside,
 }

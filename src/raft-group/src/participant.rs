@@ -122,6 +122,16 @@ impl Participant {
 
     /// Takes a message from another server, or a query from the arbiter on this one.
     pub fn handle_message(&mut self, turn: Turn<'_>, from: ServerId, message: Message) {
+        // A leader has accepted the new peer and will replace the store. Until now, an arbiter could still choose it.
+        if let (Message::Raft(message), Some(group)) = (&message, &self.group)
+            && message.to == group.identity().peer
+            && !group.has_content()
+            && self.must_keep_store()
+        {
+            self.apply_retired();
+            self.retired = None;
+            self.outputs.push_back(Output::SetAside);
+        }
         let current = self.group.as_mut().filter(|_| from != self.own.server);
         let peer_in = |group| current.filter(|current| current.identity().group == group);
         match message {
@@ -199,6 +209,18 @@ impl Participant {
             retired.summary.is_sound = false;
         }
         self.follow_assignment();
+    }
+
+    /// Applies the whole log of a replica that waits to join a group, for a stream that continues without one.
+    ///
+    /// Returns false, and does nothing, if the replica takes part in its group or is about to begin it.
+    pub fn stop_joining(&mut self) -> bool {
+        let is_joining = self.beginning.is_none() && self.group.as_ref().is_none_or(|group| !group.has_content());
+        if is_joining {
+            self.retire();
+            self.apply_retired();
+        }
+        is_joining
     }
 
     /// Ends the participant and returns its last outputs, which remove its logs. The store stays.
@@ -313,8 +335,10 @@ impl Participant {
         }
         let has_begun = self.begun >= assignment.group || assignment.placed_membership().is_some_and(|it| it.index > 0);
         if is_released {
-            self.remove_old_logs();
-            self.outputs.extend(self.retired.take().map(|_| Output::Delete));
+            if !self.must_keep_store() {
+                self.remove_old_logs();
+                self.outputs.extend(self.retired.take().map(|_| Output::Delete));
+            }
         } else if is_open && assignment.founder == self.own && !has_begun {
             self.begin(assignment.group);
         } else if is_open && self.beginning.is_none() && assignment.wants(self.own.server) {
@@ -326,10 +350,24 @@ impl Participant {
     fn begin(&mut self, group: GroupId) {
         self.begun = group;
         let membership = Membership::founding(group, self.own.server);
-        let Some(retired) = &mut self.retired else {
+        if self.retired.is_none() {
             return self.start_peer(PeerId::founder(group), (LogPoint::default(), membership));
-        };
-        // Any of these entries may have been acknowledged.
+        }
+        self.apply_retired();
+        // The log begins after index 1, so that all other members fetch a mark.
+        let mark = Mark { group, point: LogPoint { term: 1, index: 1 }, membership };
+        self.outputs.push_back(Output::MakeMark(mark.clone()));
+        self.beginning = Some(mark);
+    }
+
+    /// Whether the store may have messages that the current group has never seen.
+    fn must_keep_store(&self) -> bool {
+        self.retired.as_ref().is_some_and(|retired| !self.assignment.supersedes(retired.summary.group))
+    }
+
+    /// Applies the rest of the retired log. Any of these entries may have been acknowledged.
+    fn apply_retired(&mut self) {
+        let Some(retired) = &mut self.retired else { return };
         for Entry { point, payload } in retired.unapplied.drain(..).filter(|_| !Bug::TailNotApplied.is_on()) {
             if let Payload::Data(data) = payload
                 && !data.is_empty()
@@ -337,10 +375,6 @@ impl Participant {
                 self.outputs.push_back(Output::Apply(point, data));
             }
         }
-        // The log begins after index 1, so that all other members fetch a mark.
-        let mark = Mark { group, point: LogPoint { term: 1, index: 1 }, membership };
-        self.outputs.push_back(Output::MakeMark(mark.clone()));
-        self.beginning = Some(mark);
     }
 
     fn start_peer(&mut self, peer: PeerId, base: (LogPoint, Membership)) {

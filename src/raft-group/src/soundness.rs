@@ -198,6 +198,11 @@ impl Soundness {
         self.record.closed.get(&stream).copied().unwrap_or_default()
     }
 
+    /// Returns the streams of which this server has closed a group.
+    pub fn closed_streams(&self) -> impl Iterator<Item = StreamId> {
+        self.record.closed.keys().copied()
+    }
+
     /// Compares what another server remembers of an earlier run with the log that this run found.
     ///
     /// Returns true if that puts all earlier logs in doubt. The caller then calls

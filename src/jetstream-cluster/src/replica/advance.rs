@@ -38,6 +38,11 @@ impl Replica {
             Stage::Failing(_) | Stage::Failed(_) => return Ok(Delivered::Idle),
         }
         self.drain(servers, turn)?;
+        // No leader and no arbiter helps the last member if it is in doubt, and no other server has more.
+        if self.spec.is_solo && self.works == 0 && self.participant.as_mut().is_some_and(|it| it.stop_joining()) {
+            self.drain(servers, turn)?;
+            return self.close_in_doubt(turn).map(|()| Delivered::More);
+        }
         let is_closing = self.review_ending();
         self.start_mark(turn.now.mono)?;
         let delivered = self.lead(turn)?;
@@ -110,7 +115,12 @@ impl Replica {
     fn perform(&mut self, output: Output, servers: &Liveness, turn: &mut Turn<'_>) -> Result<bool, LocalFault> {
         let has_changed = matches!(
             output,
-            Output::Apply(..) | Output::Serving(_) | Output::MakeMark(_) | Output::InstallMark(_) | Output::Delete
+            Output::Apply(..)
+                | Output::Serving(_)
+                | Output::MakeMark(_)
+                | Output::InstallMark(_)
+                | Output::Delete
+                | Output::SetAside
         );
         match output {
             Output::Apply(point, bytes) => self.apply(point, &bytes, turn)?,
@@ -126,6 +136,7 @@ impl Replica {
             }
             Output::SendMark { to, .. } => self.sync.push(SyncInput::SendMark(to)),
             Output::InstallMark(mark) => self.install(mark, turn)?,
+            Output::SetAside => self.set_aside()?,
             Output::Delete => {
                 (self.contents, self.sync) = (Contents::Empty, StoreSync::default());
                 self.marks.reset(None);
@@ -170,7 +181,8 @@ impl Replica {
             | Output::SendMark { .. }
             | Output::InstallMark(_)
             | Output::MakeMark(_)
-            | Output::Delete => return,
+            | Output::Delete
+            | Output::SetAside => return,
         };
         self.outputs.push_back(ReplicaOutput::Host(effect));
     }

@@ -53,6 +53,25 @@ impl Replica {
         self.home.delete()
     }
 
+    /// Moves the files out of the way of a group that has never seen them, and continues empty.
+    pub(super) fn set_aside(&mut self) -> Result<(), LocalFault> {
+        self.sync = StoreSync::default();
+        if let Some(applied) = self.contents.take() {
+            self.home.stop(applied, &self.marks.latest().map(Group::of).unwrap_or_default())?;
+        }
+        self.marks.reset(None);
+        if !self.is_in_memory() {
+            let place = self.home.directory.set_aside(&self.home.account, self.home.name())?;
+            tracing::warn!(
+                "The files of '{}' may have messages that a rescue of the meta group has lost; they were moved to {}",
+                self.label(),
+                place.display()
+            );
+        }
+        self.contents = Contents::Empty;
+        self.contents.open_known(&self.home, &self.spec.config)
+    }
+
     /// Whether the stream is to continue without its group, so that the leader accepts nothing more.
     pub(super) fn is_ending(&self) -> bool {
         self.spec.is_solo && self.group().is_some_and(|group| group.membership().members.len() == 1)
@@ -71,10 +90,25 @@ impl Replica {
             // In memory, no outcome follows that would cause another step.
             return self.is_in_memory();
         }
+        self.close();
+        true
+    }
+
+    /// Takes the first two steps for a last member that is in doubt, and has applied what is left of its log.
+    pub(super) fn close_in_doubt(&mut self, turn: &mut Turn<'_>) -> Result<(), LocalFault> {
+        let (group, has_files) = (self.marks.latest().map(Group::of).unwrap_or_default(), !self.is_in_memory());
+        let applied = self.contents.open(&self.home, &self.spec.config, turn)?;
+        if has_files {
+            applied.mark_now(&group)?;
+        }
+        self.close();
+        Ok(())
+    }
+
+    fn close(&mut self) {
         let fact = Fact::Closed(self.spec.assignment.stream, self.spec.assignment.group);
         self.outputs.push_back(ReplicaOutput::Host(HostEffect::Record(fact)));
         self.stage = Stage::Closed;
-        true
     }
 
     /// Turns the replica of a closed group into a stream of its own.

@@ -1,11 +1,13 @@
 //! Replicas find damage and differences, and repair them from each other.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Rng;
 use disk::Disk;
 use jetstream::{Input, InputKind};
+use raft_group::{Evidence, Fact, Founder, GroupId, RaftLog};
 use store::Removal;
 
 use crate::cluster::{START, config, consumer};
@@ -168,4 +170,46 @@ fn any_damage_to_the_files_of_one_replica_heals() {
         assert_eq!(trio.status(at).damaged_msgs, 0, "seed {seed}");
         trio.wait_until_equal();
     }
+}
+
+#[test]
+fn the_last_member_continues_alone_although_it_is_in_doubt() {
+    for count in [3, 100] {
+        let mut trio = Trio::new(config(""));
+        trio.publish(count);
+        let server = &mut trio.servers[0];
+        let doubt = Fact::Doubt(server.log.states()[0].identity.peer, Evidence::MachineRestarted);
+        server.soundness.record(&[doubt]).unwrap();
+        Arc::make_mut(&mut trio.spec.assignment).reassign(vec![server.soundness.server()], Vec::new());
+        trio.spec.is_solo = true;
+        (0..3).for_each(|at| trio.cut_power(at));
+        trio.start(0);
+        trio.wait_until(|trio| trio.solo_msgs.is_some());
+        assert_eq!(trio.solo_msgs, Some(count));
+    }
+}
+
+#[test]
+fn files_that_a_rescue_has_forgotten_are_set_aside_before_a_mark_replaces_them() {
+    let mut trio = filled();
+    trio.publish(3);
+    (0..3).for_each(|at| trio.cut_power(at));
+    // The first server begins again without the stream's files.
+    trio.servers[0].log = raft_group::MemoryLog::simulated();
+    let directory = store::StoreDirectory::new(Arc::new(trio.servers[0].disk.clone()), Path::new("/data"), None);
+    directory.delete_stream("A", "S").unwrap();
+    (0..3).for_each(|at| trio.start(at));
+    let founder = Founder { server: trio.servers[0].soundness.server(), boot: trio.servers[0].soundness.boot() };
+    let assignment = Arc::make_mut(&mut trio.spec.assignment);
+    assignment.rescue(10, GroupId(10));
+    assignment.begin_again(&assignment.clone(), GroupId(11), founder);
+    trio.servers.iter_mut().flat_map(|it| &mut it.replica).for_each(|it| it.handle_spec(trio.spec.clone()));
+    assert_eq!(trio.wait_until_equal().messages.len(), 0);
+
+    let block =
+        |number| Path::new("/data/nats-rs/set-aside/1").join(Trio::block(number).strip_prefix("/data").unwrap());
+    let kept: Vec<u8> = (1..20).filter_map(|number| trio.servers[1].disk.contents(&block(number))).flatten().collect();
+    let kept = String::from_utf8_lossy(&kept);
+    assert_eq!((1..=103).find(|seq| !kept.contains(&payload(*seq))), None);
+    assert!(trio.servers[2].disk.exists(&block(1)).unwrap());
 }

@@ -32,7 +32,7 @@ pub(crate) struct Server {
     pub(crate) disk: SimDisk,
     pub(crate) log: MemoryLog,
     pub(crate) replica: Option<Replica>,
-    soundness: Soundness,
+    pub(crate) soundness: Soundness,
     liveness: Liveness,
 }
 
@@ -59,7 +59,9 @@ pub(crate) struct Trio {
     pub(crate) cut_at: Option<u64>,
     /// So many messages are published whenever a chunk is sent.
     pub(crate) load: usize,
-    spec: StreamSpec,
+    /// The number of messages with which a stream has continued without its group.
+    pub(crate) solo_msgs: Option<u64>,
+    pub(crate) spec: StreamSpec,
     queue: VecDeque<(usize, HostInput)>,
     elapsed: Duration,
     published: u64,
@@ -87,8 +89,9 @@ impl Trio {
         let assignment = Arc::new(Assignment::new(StreamId(1), GroupId(1), founder, voters));
         let (account, config) = ("A".to_owned(), Arc::new(config));
         let spec = StreamSpec { account, created: START, config, config_version: 0, assignment, is_solo: false };
-        let (counts, sent, queue, elapsed) = Default::default();
-        let mut trio = Self { servers, counts, sent, cut_at: None, load: 0, spec, queue, elapsed, published: 0, rng };
+        let (counts, sent, solo_msgs, queue, elapsed) = Default::default();
+        let mut trio =
+            Self { servers, counts, sent, cut_at: None, load: 0, solo_msgs, spec, queue, elapsed, published: 0, rng };
         (0..3).for_each(|server| trio.open(server));
         trio.wait_until(|trio| trio.spec.assignment.is_complete());
         trio.counts = Counts::default();
@@ -297,6 +300,7 @@ impl Trio {
                 let replicas = self.servers.iter_mut().filter_map(|server| server.replica.as_mut());
                 replicas.for_each(|replica| replica.handle_spec(self.spec.clone()));
             }
+            ReplicaOutput::Solo(stream) => self.solo_msgs = Some(stream.state(false).messages),
             ReplicaOutput::EraseLog => self.counts.log_erasures[at] += 1,
             other => assert!(!matches!(other, ReplicaOutput::Failed(_)), "server {at}: {other:?}"),
         }

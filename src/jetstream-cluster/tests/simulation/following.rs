@@ -36,7 +36,9 @@ impl World {
             names.extend(table.streams().map(|record| record.name().to_owned()));
             names.extend(self.names_on_disk(slot));
             let logs = self.servers[slot].files.log.states().into_iter().map(|state| state.identity.stream);
-            logs.filter(|stream| table.dropped(*stream).is_some()).for_each(|stream| self.remove_logs(slot, stream));
+            let own = self.servers[slot].id;
+            logs.filter(|stream| table.dropped(*stream).is_some_and(|it| it.releases(own)))
+                .for_each(|stream| self.remove_logs(slot, stream));
         }
         for name in names {
             let outcome = self.follow(slot, &table, &name);
@@ -83,7 +85,9 @@ impl World {
         let logs = record.map(|record| self.servers[slot].logs_of(record.id)).unwrap_or_default();
         let process = self.process(slot);
         let (directory, has_logs) = (process.settings.directory.clone(), !logs.is_empty());
-        let has_taken_part = logs.iter().any(|log| process.soundness.has_created(&log.state.identity));
+        let is_known = |log| record.is_some_and(|record| record.assignment.supersedes_log(log));
+        let has_taken_part =
+            logs.iter().any(|log| is_known(&log.state) && process.soundness.has_created(&log.state.identity));
         let mut stored = StoredStream::read(&directory, ACCOUNT, name)?;
         if let Some(verdict) = stored.as_ref().map(|stored| stored.judge(table, own, has_taken_part)) {
             self.note(format_args!("s{slot} files of {name}: {verdict:?}"));
@@ -137,7 +141,8 @@ impl World {
     /// Ends an owner that has no place here. Without evidence, its files stay.
     fn end(&mut self, slot: usize, table: &Table, stream: StreamId) -> Outcome {
         let own = self.servers[slot].id;
-        let is_deleted = table.dropped(stream).is_some() || table.stream(stream).is_some_and(|it| it.releases(own));
+        let is_deleted = table.dropped(stream).is_some_and(|it| it.releases(own))
+            || table.stream(stream).is_some_and(|it| it.releases_unseen(own));
         if is_deleted {
             self.check_deletion(slot, stream);
         }

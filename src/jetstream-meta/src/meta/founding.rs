@@ -8,7 +8,7 @@ use raft_group::GroupId;
 use crate::change::{Change, Head, LEVEL};
 use crate::peers::Peers;
 use crate::planner::VOTERS_MAX;
-use crate::record::{ServerRecord, StreamRecord};
+use crate::record::{Dropped, ServerRecord, StreamRecord};
 use crate::settings::MetaTurn;
 use crate::table::Table;
 
@@ -45,13 +45,16 @@ pub(super) fn first_table(old: &Table, head: Head, peers: &Peers, turn: MetaTurn
             table.apply(Change::PutServer(ServerRecord { id, info, level, is_voter, is_leaving: false }));
         }
     }
-    // With another version, no `Placed` in the table is evidence for a deletion until its leader has reported again.
     for record in old.streams() {
         let config_version = record.config_version.saturating_add(RESCUE_GAP);
         let mut record = StreamRecord { config_version, ..(**record).clone() };
         let assignment = Arc::make_mut(&mut record.assignment);
-        assignment.version = assignment.version.saturating_add(RESCUE_GAP);
+        assignment.rescue(assignment.version.saturating_add(RESCUE_GAP), head.group);
         table.apply(Change::PutStream(Arc::new(record)));
+    }
+    // The table includes the end of a log that may never have been committed.
+    for dropped in old.all_dropped() {
+        table.apply(Change::DropStream(Arc::new(Dropped { only_on: Some(Vec::new()), ..(**dropped).clone() })));
     }
     let level = table.servers().map(|server| server.level).min().unwrap_or(LEVEL).max(old.head.level);
     let (revision, last_number) = (table.revision().saturating_add(RESCUE_GAP), head.group.0);

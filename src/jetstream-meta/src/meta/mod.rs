@@ -412,7 +412,7 @@ impl Meta {
                 None
             }
             // It requests no reads, and its assignment always wants this server.
-            Output::ReadReady(_) | Output::Delete => None,
+            Output::ReadReady(_) | Output::Delete | Output::SetAside => None,
         };
         self.outputs.extend(effect.map(MetaOutput::Host));
         Ok(())

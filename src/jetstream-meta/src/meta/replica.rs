@@ -140,6 +140,7 @@ impl Replica {
             learners,
             holders: holders.into_iter().collect(),
             placed: Some(placed.unwrap_or(Placed { group, membership: Membership::default() })),
+            forgotten: None,
         };
         if *self.assignment != assignment {
             self.assignment = Arc::new(assignment);

@@ -145,6 +145,9 @@ impl Meta {
             "the latest changes to streams are undone if only lost servers stored them; the files of streams that are \
              then unknown are kept as orphans"
                 .to_owned(),
+            "a stream whose latest move or scaling is undone may continue with older messages or none; its newer \
+             replicas are kept as orphans or in nats-rs/set-aside, unless they are in memory"
+                .to_owned(),
         ];
         if !is_dry {
             self.send(founder, Note::Rescue(cluster));

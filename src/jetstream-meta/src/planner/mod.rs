@@ -73,7 +73,15 @@ impl<'a> Planner<'a> {
     pub(crate) fn drop_stream(&mut self, record: &StreamRecord) {
         let (id, account, name) = (record.id, record.account.clone(), record.name().to_owned());
         let time = self.context.turn.now.wall;
-        self.change(Change::DropStream(Arc::new(Dropped { id, account, name, created: record.created, time })));
+        let only_on = record.assignment.forgotten.is_some().then(|| record.assignment.holders.clone());
+        self.change(Change::DropStream(Arc::new(Dropped {
+            id,
+            account,
+            name,
+            created: record.created,
+            time,
+            only_on,
+        })));
     }
 
     /// Returns the result of a request that concerned these streams.

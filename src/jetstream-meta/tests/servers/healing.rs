@@ -146,6 +146,72 @@ fn the_meta_group_is_rescued_from_its_most_recent_table() {
     assert_eq!((network.table().stream_count(), network.table().servers().count()), (3, 5));
 }
 
+/// Changes `S` while the servers `stale` are down, and rescues the meta group from their table. Then all servers run.
+fn undo_by_rescue(network: &mut Network, stale: &[usize], change: impl FnOnce(&mut Network)) {
+    network.pass(SECOND);
+    stale.iter().for_each(|at| network.kill(*at));
+    change(network);
+    network.settle();
+    network.pass(SECOND);
+    (0..network.servers.len()).for_each(|at| network.kill(at));
+    stale.iter().for_each(|at| network.start(*at));
+    network.pass(SECOND * 5);
+    let request = network.submit_at(stale[0], Request::RescueMeta);
+    network.response(request).unwrap();
+    network.leader();
+    heal(network);
+    network.settle();
+    network.pass(SECOND * 5);
+    network.settle();
+}
+
+#[test]
+fn replicas_that_a_rescued_table_does_not_know_are_never_deleted_or_overwritten() {
+    let mut network = with_tags(&[&["a"], &["a"], &["a"], &["b"], &["b"], &["b"], &[]], 6).started();
+    network.create(tagged("S", 3, &["a"])).unwrap();
+    network.settle();
+    let old = network.record("S");
+    undo_by_rescue(&mut network, &[6], |it| _ = it.update(tagged("S", 3, &["b"])).unwrap());
+    assert_eq!(network.placed("S"), [0, 1, 2]);
+    assert!(network.record("S").assignment.group > old.assignment.group, "it has begun again, empty");
+    let stores = |it: &Network| (0..7).filter(|at| it.servers[*at].files.holds(old.id)).collect::<Vec<_>>();
+    let newer: Vec<_> = stores(&network).into_iter().filter(|at| *at > 2).collect();
+    assert_eq!(newer, [3, 4, 5]);
+
+    // One of them gets a new replica; the others stay even when the stream is deleted.
+    network.servers[3].settings.server.tags.push("a".into());
+    network.kill(3);
+    network.start(3);
+    network.settle();
+    network.pass(SECOND * 2);
+    network.request(Request::EvacuatePeer { account: ACCOUNT.into(), stream: "S".into(), peer: "n0".into() }).unwrap();
+    network.settle();
+    assert_eq!(network.placed("S"), [1, 2, 3]);
+    assert_eq!(network.servers[3].files.set_aside, [old.id]);
+    assert!(!stores(&network).contains(&0), "a replica of the new group is deleted as usual");
+    network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into() }).unwrap();
+    network.settle();
+    assert_eq!(stores(&network), [4, 5]);
+}
+
+#[test]
+fn a_stream_that_ran_alone_is_not_overwritten_by_the_replica_of_a_rescued_table() {
+    let mut network = with_stream(7);
+    let (id, leader) = (network.record("S").id, network.stream_leader("S").unwrap());
+    undo_by_rescue(&mut network, &[(leader + 1) % 3], |it| _ = it.update(tagged("S", 1, &["a"])).unwrap());
+    assert_eq!(network.placed("S"), [0, 1, 2]);
+    assert_eq!(network.servers[leader].files.set_aside, [id]);
+}
+
+#[test]
+fn a_group_that_outlives_a_rescue_keeps_its_replicas() {
+    let mut network = with_stream(8);
+    undo_by_rescue(&mut network, &[4], |_| {});
+    let assignment = network.record("S").assignment.clone();
+    assert!(assignment.forgotten.as_ref().is_some_and(|forgotten| forgotten.start > assignment.group));
+    assert!(network.servers.iter().all(|server| server.files.set_aside.is_empty()));
+}
+
 #[test]
 fn random_requests_and_faults_end_with_all_streams_in_place() {
     let seeds = std::env::var("META_SEEDS").map_or(6, |text| text.parse().expect("a number"));

@@ -34,6 +34,8 @@ pub(crate) struct Files {
     pub(crate) keys: Option<DirectoryKeys>,
     /// The streams that have a store here, each with its mark.
     pub(crate) stores: BTreeMap<StreamId, Option<Mark>>,
+    /// The stores that were moved out of the way.
+    pub(crate) set_aside: Vec<StreamId>,
     /// The revision of the last table that the server has followed.
     pub(crate) followed: u64,
 }
@@ -41,7 +43,12 @@ pub(crate) struct Files {
 impl Files {
     pub(crate) fn empty() -> Self {
         let (disk, log) = (Arc::new(SimDisk::new(0)), MemoryLog::simulated());
-        Self { disk, log, keys: None, stores: BTreeMap::new(), followed: 0 }
+        Self { disk, log, keys: None, stores: BTreeMap::new(), set_aside: Vec::new(), followed: 0 }
+    }
+
+    /// Whether it has a store or entries of a stream.
+    pub(crate) fn holds(&self, stream: StreamId) -> bool {
+        self.stores.contains_key(&stream) || self.logs(stream).iter().any(|log| log.state.last > 0)
     }
 
     fn logs(&self, stream: StreamId) -> Vec<StoredLog> {
@@ -218,14 +225,28 @@ impl Process {
     fn follow(&mut self, files: &mut Files, shared: &mut Shared, table: &Table, stream: StreamId) {
         let own = self.id();
         let record = table.stream(stream).filter(|record| record.involves(own));
-        if record.is_none_or(|record| record.is_solo) {
+        let is_superseded =
+            |record: &StreamRecord| files.logs(stream).iter().any(|log| record.assignment.supersedes_log(&log.state));
+        let is_deleted = table.dropped(stream).is_some_and(|dropped| dropped.releases(own))
+            || table
+                .stream(stream)
+                .is_some_and(|it| it.releases_unseen(own) || (it.releases(own) && is_superseded(it)));
+        if record.is_none() && !is_deleted {
+            // An orphan keeps its logs.
+            if self.streams.remove(&stream).is_some() {
+                shared.leaders.0.entry(stream).or_default().remove(&own);
+            }
+        } else if record.is_none_or(|record| record.is_solo) {
             for output in self.streams.remove(&stream).into_iter().flat_map(Participant::end) {
                 self.perform_stream(files, shared, stream, output);
             }
         }
         let Some(record) = record else {
-            if table.dropped(stream).is_some() || table.stream(stream).is_some_and(|record| record.releases(own)) {
+            if is_deleted {
                 files.stores.remove(&stream);
+                let removals: Vec<_> =
+                    files.logs(stream).iter().map(|log| LogChange::Remove(log.state.identity.peer)).collect();
+                files.log.write(&removals).expect("the log works");
             }
             return;
         };
@@ -288,6 +309,10 @@ impl Process {
                 files.stores.insert(stream, Some(mark));
             }
             Output::Delete => _ = files.stores.remove(&stream),
+            Output::SetAside => {
+                files.stores.remove(&stream);
+                files.set_aside.push(stream);
+            }
             Output::Apply(..) | Output::ReadReady(_) => {}
         }
     }

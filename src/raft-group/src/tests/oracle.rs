@@ -119,6 +119,7 @@ impl World {
             | Output::Placed(_)
             | Output::SendMark { .. }
             | Output::InstallMark(_)
+            | Output::SetAside
             | Output::MakeMark(_)
             | Output::Record(_) => {}
         }

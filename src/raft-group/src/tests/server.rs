@@ -440,6 +440,7 @@ impl World {
                 self.count(if matches!(fact, Fact::Closed(..)) { "closed" } else { "doubt" });
                 self.process(slot).soundness.record(&[fact]).unwrap();
             }
+            Output::SetAside => unreachable!("no meta group is rescued here"),
             Output::Delete => {
                 self.count("replica deleted");
                 let process = self.process(slot);

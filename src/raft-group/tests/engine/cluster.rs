@@ -229,7 +229,11 @@ impl Cluster {
                 Output::SendMark { to, .. } => self.send_mark(at, slot(to.server), stream, to),
                 Output::InstallMark(mark) => store_mark(&server.directory, stream, &mark),
                 Output::Apply(..) | Output::Announce(_) | Output::ReadReady(_) => {}
-                other @ (Output::Record(_) | Output::Report(..) | Output::MakeMark(_) | Output::Delete) => {
+                other @ (Output::Record(_)
+                | Output::Report(..)
+                | Output::MakeMark(_)
+                | Output::Delete
+                | Output::SetAside) => {
                     panic!("nothing was lost, but a server asks for {other:?}")
                 }
             }

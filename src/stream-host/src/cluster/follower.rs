@@ -309,15 +309,16 @@ impl Driver {
         names
     }
 
-    /// Removes the logs of streams that were dropped while this server was away.
+    /// Removes the logs of streams that were dropped while this server was away, and the records of their closed groups.
     fn remove_stale_logs(&mut self) {
         let (node, table) = (&self.cluster.node, &self.table);
         self.batch.begin(self.context.clock.now());
-        for stream in node.logged_streams() {
-            if table.dropped(stream).is_some() {
-                node.remove_logs(stream, &mut self.batch);
-            }
+        let own = node.id();
+        let is_dropped = |stream: &StreamId| table.dropped(*stream).is_some_and(|dropped| dropped.releases(own));
+        for stream in node.logged_streams().into_iter().filter(is_dropped) {
+            node.remove_logs(stream, &mut self.batch);
         }
+        node.forget_closed_groups(is_dropped);
         self.batch.flush();
     }
 

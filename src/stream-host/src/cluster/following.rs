@@ -84,7 +84,9 @@ impl Following<'_> {
             },
             None => None,
         };
-        if let Some(record) = record.filter(|record| record.releases(own)) {
+        if let Some(record) = record.filter(|record| record.releases(own))
+            && (record.releases_unseen(own) || self.cluster.node.has_own_logs(&record.assignment))
+        {
             self.cluster.node.remove_logs(record.id, batch);
         }
         let Some(record) = wanted.filter(|record| record.phase != Phase::Restoring) else { return Ok(None) };
@@ -118,7 +120,8 @@ impl Following<'_> {
         let (account, name, created) = (owner.account(), owner.name(), owner.created());
         let record = self.table.find(account.name(), name).filter(|record| record.created == created);
         let dropped = self.table.find_dropped(account.name(), name, created);
-        let is_deleted = dropped.is_some() || record.is_some_and(|record| record.releases(self.cluster.node.id()));
+        let own = self.cluster.node.id();
+        let is_deleted = dropped.is_some_and(|it| it.releases(own)) || record.is_some_and(|it| it.releases_unseen(own));
         let ended = self.end_owner(owner, is_deleted, batch);
         // Only now: the response to a deletion waits for this, and must follow the end of the stream's interest.
         let mut owners = self.cluster.owners.write();
@@ -159,7 +162,8 @@ impl Following<'_> {
         batch: &mut Batch,
     ) -> Outcome<Files> {
         let (directory, node, (account, stream)) = (self.context.directory(), &self.cluster.node, name);
-        let has_taken_part = self.table.find(account, stream).is_some_and(|record| node.has_own_logs(record.id));
+        let has_taken_part =
+            self.table.find(account, stream).is_some_and(|record| node.has_own_logs(&record.assignment));
         let reason = match (stored.judge(self.table, node.id(), has_taken_part), before) {
             (Verdict::Follow, _) => {
                 for label in [Label::Adopt, Label::Orphan] {

@@ -341,10 +341,10 @@ impl Node {
         self.logs.found.lock().contains_key(&stream)
     }
 
-    /// Whether one of these logs was created under the server's present ID.
-    pub(crate) fn has_own_logs(&self, stream: StreamId) -> bool {
-        let states = self.logs.found.lock().get(&stream).cloned().unwrap_or_default();
-        states.iter().any(|state| self.soundness().has_created(&state.identity))
+    /// Whether one of these logs was created under the server's present ID, in a group that `assignment` knows.
+    pub(crate) fn has_own_logs(&self, assignment: &raft_group::Assignment) -> bool {
+        let states = self.logs.found.lock().get(&assignment.stream).cloned().unwrap_or_default();
+        states.iter().any(|state| assignment.supersedes_log(state) && self.soundness().has_created(&state.identity))
     }
 
     /// The streams whose logs have not been taken.
@@ -356,6 +356,15 @@ impl Node {
     pub(crate) fn remove_logs(&self, stream: StreamId, batch: &mut Batch) {
         let states = self.logs.found.lock().remove(&stream).unwrap_or_default();
         states.iter().for_each(|state| self.logs.disk.submit(LogChange::Remove(state.identity.peer), None, batch));
+    }
+
+    /// Removes the closed groups of dropped streams from the doubt file. Waits for the disk if there are any.
+    pub(crate) fn forget_closed_groups(&self, is_dropped: impl Fn(&StreamId) -> bool) {
+        let mut soundness = self.soundness();
+        let facts: Vec<_> = soundness.closed_streams().filter(is_dropped).map(raft_group::Fact::Dropped).collect();
+        let recorded = soundness.record(&facts);
+        drop(soundness);
+        recorded.unwrap_or_else(|error| self.fail(&error));
     }
 
     /// Sends bytes to the [`NodeListener`] of this or another server. Returns false if there is no link to it.
