@@ -158,7 +158,8 @@ impl World {
             return Some(ClientRequest::PurgeBelow(seq / 2)).filter(|_| seq / 2 > 1);
         }
         history.doomed.insert(seq);
-        Some(ClientRequest::Delete { seq, erases: kind == 1 })
+        // The random bytes of an erasure would make the length of a compressed block differ between two runs.
+        Some(ClientRequest::Delete { seq, erases: kind == 1 && record.name() != "RING" })
     }
 
     /// Pulls messages, once the consumer exists.
@@ -225,6 +226,11 @@ impl World {
                     history.acknowledge(seq - back, publish - back as usize, epoch, now);
                 }
                 history.last_write = now;
+                // A leader that was replaced must not miss this message.
+                let read = ClientRequest::Read(history.publishes[publish].key, seq);
+                for other in self.leaders_of(stream).into_iter().filter(|other| *other != slot) {
+                    self.schedule_input(other, 100, Input::Client(stream, vec![read.clone()]));
+                }
                 "acknowledged messages"
             }
             "pulled" if !reply.is_empty() => {
