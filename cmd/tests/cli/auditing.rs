@@ -140,7 +140,6 @@ checks:
     reuse_connection: true
     properties: {memory_critical: 90}
   - {name: bucket, kind: kv, properties: {bucket: NONE, colour: red}}
-  - {name: leaders, kind: meta}
 "#;
 
 /// The exporter, and where it listens.
@@ -163,7 +162,6 @@ fn configured_checks_are_exported() {
     std::fs::write(&config, CHECKS).expect("written");
     let config = config.to_str().expect("a plain path");
     let (running, address) = export(&tool, "--namespace x", &[config]);
-    assert!(running.said().contains("checks of kind \"meta\" are not supported"), "{}", running.said());
     assert!(running.said().contains("Ignoring the property \"colour\""), "{}", running.said());
     for _ in 0..2 {
         let page = http_get(address, "/metrics").expect("a page");

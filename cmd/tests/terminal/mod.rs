@@ -141,9 +141,7 @@ impl Drop for Terminal {
         // It may have ended already.
         self.child.kill().ok();
         self.child.wait().ok();
-        if let Some(reader) = self.reader.take() {
-            reader.join().ok();
-        }
+        // The reader is not joined: a pager that the program has started may keep the terminal open.
     }
 }
 
