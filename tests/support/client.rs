@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::{Error, Message, Peer, Received, Result};
 
-/// How long a client waits for a message unless told otherwise.
+/// How long a client waits for a message by default.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Makes the inboxes of all clients of a process different.

@@ -71,7 +71,7 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
 
 fn orphans(place: &Place) -> Result<Vec<StreamEntry>, CommandError> {
     let mut streams = place.streams(&[])?;
-    // Removals in the log are left out on purpose: nobody knows offline whether they were committed.
+    // Removals in the log are left out on purpose: the files do not show whether they were committed.
     if let Some(assigned) = assigned_streams(&place.root, &place.keys).map_err(inspect_error)? {
         streams.retain(|entry| !assigned.contains_key(&(entry.account.clone(), entry.name.clone())));
         return Ok(streams);

@@ -33,7 +33,7 @@ pub(super) struct Leading {
     pub(super) start: Position,
     /// Entries that the group did not take because it hands the leadership over.
     unproposed: VecDeque<Bytes>,
-    /// Whether somebody outside of the stream waits for the recorded changes.
+    /// Whether an API request waits for the recorded changes.
     is_hurried: bool,
     /// When the recorded changes are proposed at the latest, unless entries are in flight.
     round_due: Option<Moment>,

@@ -325,7 +325,7 @@ impl Replica {
         Some(&mut self.contents.leading()?.leader)
     }
 
-    /// Notes that somebody waits for the changes so far. Otherwise, they may be held back for a moment.
+    /// Notes that an API request waits for the changes so far. Otherwise, they may be held back for a moment.
     pub fn hurry(&mut self) {
         self.contents.leading().into_iter().for_each(leading::Leading::hurry);
     }

@@ -1,4 +1,4 @@
-//! [`History`]: what the clients of one stream have asked and been told, and the invariants that follow from it.
+//! [`History`]: the requests and responses of the clients of one stream, and the invariants that follow from them.
 //!
 //! Responses carry sequences, so the order of all writes is known and linearizability needs no search. The *floor* is the
 //! highest sequence in any response so far. An operation takes effect after the floor that held when it was invoked.

@@ -54,7 +54,7 @@ pub(crate) struct Oracle {
     removed: BTreeSet<(StreamId, PeerId)>,
     /// The group in the last query that each server has received.
     queried: BTreeMap<(ServerId, StreamId), GroupId>,
-    /// The last mark that each peer was told to install.
+    /// The last mark that each peer was sent for installation.
     installed: BTreeMap<PeerId, LogIndex>,
     leaders: BTreeMap<(StreamId, Epoch), usize>,
     votes: BTreeMap<(StreamId, PeerId, Term), PeerId>,

@@ -67,14 +67,14 @@ pub struct Meta {
     outputs: VecDeque<MetaOutput>,
 }
 
-/// What the caller and the other servers were last told.
+/// What was last reported to the caller and the other servers.
 #[derive(Default)]
 struct Shown {
     cluster: Option<ClusterId>,
     leader: Option<ServerId>,
     is_current: bool,
     revision: Option<u64>,
-    /// The leader that was told of a revision.
+    /// The leader to which a revision was reported.
     applied: Option<(ServerId, u64)>,
     /// Why this server takes no part.
     obstacle: Option<Standing>,

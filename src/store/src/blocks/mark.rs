@@ -81,7 +81,7 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    /// Reverses [`BlockStore::begin_applying`] for a store in memory. Files are opened anew instead.
+    /// Reverses [`BlockStore::begin_applying`] for a store in memory. Files are reopened instead.
     pub fn end_applying(&mut self) {
         self.marks.take_if(|_| B::IS_VOLATILE);
     }

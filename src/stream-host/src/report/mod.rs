@@ -32,7 +32,7 @@ fn signed(limit: Option<u64>) -> i64 {
     limit.map_or(0, |limit| i64::try_from(limit).unwrap_or(i64::MAX))
 }
 
-/// The configured limits; zero is not told.
+/// The configured limits; zero is left out.
 fn limits(options: &JetStreamOptions) -> JetStreamLimits {
     let (limits, batch) = (&options.limits, &options.limits.batch);
     JetStreamLimits {

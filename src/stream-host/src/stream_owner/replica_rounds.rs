@@ -318,7 +318,7 @@ impl StreamOwner {
         }
     }
 
-    /// Runs `act` on the leader, if the replica may respond to requests. Somebody waits for what it changes.
+    /// Runs `act` on the leader, if the replica may respond to requests. Its changes are proposed without delay.
     pub(super) fn act_on_leader<T>(
         &self,
         (hosted, outputs): (&mut Hosted, &mut Outputs),

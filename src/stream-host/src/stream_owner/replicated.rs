@@ -56,12 +56,12 @@ impl StreamOwner {
         hosted.replica.handle_soundness(&hosted.node.soundness());
     }
 
-    /// The stream's ID in the meta log, unless it is solo; asks nobody.
+    /// The stream's ID in the meta log, unless it is solo. Does not wait for the stream.
     pub(crate) fn stream_id(&self) -> Option<StreamId> {
         Some(StreamId(self.stream_id.load(Ordering::Relaxed))).filter(|_| self.role() != Role::Solo)
     }
 
-    /// What it does for clients; asks nobody.
+    /// What it does for clients. Does not wait for the stream.
     pub(crate) fn role(&self) -> Role {
         self.role.get()
     }

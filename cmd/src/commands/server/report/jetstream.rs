@@ -47,7 +47,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
         None => JszOptions { raft_groups: args.leaders, ..JszOptions::default() },
     };
     let answers = source.ask(ServerRequest::Jsz, &options, &servers, None).await.map_err(system_error)?;
-    // A server that was not queried cannot be told from one that is down.
+    // A server that was not queried looks the same as one that is down.
     let groups = if servers == ServerSelection::All { Survey::new(answers.clone()).meta_groups() } else { Vec::new() };
     let mut rows = jetstream_rows(answers);
     for (group, peer) in groups.iter().flat_map(|group| group.peers.iter().map(move |peer| (group, peer))) {
