@@ -264,7 +264,9 @@ impl ReplicaHome {
             }
             let (meta, rules) = (consumer_meta(&config, consumer.created), consumer_store_config(&config, durability));
             let before = found.binary_search_by(|found| found.name.cmp(&consumer.name)).ok().map(|at| found.remove(at));
-            let is_same = before.as_ref().is_some_and(|before| before.meta.as_ref() == Ok(&meta));
+            // Files from a clean stop were never synced.
+            let is_same =
+                durability == Durability::Written && before.as_ref().is_some_and(|it| it.meta.as_ref() == Ok(&meta));
             let opened = is_same.then(|| FileConsumerStore::open(location(&consumer.name), rules).ok()).flatten();
             let mut store = match opened {
                 Some((store, _)) => store,

@@ -324,11 +324,12 @@ impl StreamStore for LeaderStore {
 
     fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>> {
         let store = self.applied.store_mut();
-        let exists = store.contains(seq) || (store.last_seq() < seq && seq <= self.last.0);
+        let is_missing = store.missing().is_some_and(|missing| missing.contains(seq));
+        let exists = store.contains(seq) || is_missing || (store.last_seq() < seq && seq <= self.last.0);
         if !exists || self.in_flight.has_removal(seq) {
             return Ok(None);
         }
-        let is_counted = self.limits.refuses_new && store.load_seq_into(seq, &mut self.loaded)?;
+        let is_counted = self.limits.refuses_new && !is_missing && store.load_seq_into(seq, &mut self.loaded)?;
         let position = self.record(&Change::Remove(seq, how));
         let StoredMessage { subject, headers, payload, .. } = &self.loaded;
         self.in_flight.add_removal(position, seq, is_counted.then_some(NewMessage { subject, headers, payload }));
@@ -470,7 +471,9 @@ impl StreamStore for LeaderStore {
     }
 
     fn newest_on(&self, subject: &[u8]) -> Option<u64> {
-        if self.in_flight.may_add_to(subject) { None } else { self.applied.store().newest_on(subject) }
+        let store = self.applied.store();
+        // A message that is being fetched may be on any subject.
+        if self.in_flight.may_add_to(subject) || store.missing().is_some() { None } else { store.newest_on(subject) }
     }
 
     fn assigned(&self) -> Position {

@@ -12,7 +12,7 @@ use crate::assignment::{Assignment, Founder};
 use crate::bugs::Bug;
 use crate::error::Result;
 use crate::group::{RaftGroup, Retention};
-use crate::ids::{GroupId, LogPoint, PeerId, ServerId};
+use crate::ids::{GroupId, LogIndex, LogPoint, PeerId, ServerId};
 use crate::liveness::{ServerChange, Turn};
 use crate::log::{Entry, LogChange, LogIdentity, LogRead, LogState, Mark, Payload, StoredLog};
 use crate::membership::Membership;
@@ -69,6 +69,8 @@ pub struct Participant {
 struct Retired {
     summary: LogSummary,
     unapplied: Vec<Entry>,
+    /// The last entry that is known to be committed.
+    commit: LogIndex,
     /// The log, if there is one.
     identity: Option<LogIdentity>,
 }
@@ -223,6 +225,19 @@ impl Participant {
         is_joining
     }
 
+    /// Whether the store is in an earlier state of the current group's history, and waits to be replaced.
+    #[must_use]
+    pub fn has_earlier_state(&self) -> bool {
+        self.group.as_ref().is_some_and(|group| !group.has_content())
+            && self.retired.as_ref().is_some_and(|retired| retired.summary.group != GroupId::default())
+            && !self.must_keep_store()
+    }
+
+    /// Applies the entries of an earlier peer that are known to be committed, so that the store has all their messages.
+    pub fn apply_committed(&mut self) {
+        self.apply_retired_up_to(self.retired.as_ref().map_or(0, |retired| retired.commit));
+    }
+
     /// Ends the participant and returns its last outputs, which remove its logs. The store stays.
     ///
     /// The meta log has dropped the stream, or the stream continues with one replica from a durable mark.
@@ -274,7 +289,7 @@ impl Participant {
         let log = logs.into_iter().filter(|log| log.state.last > 0).max_by_key(rank);
         let without_log = |group, end, memberships| {
             let summary = LogSummary { group, end, is_sound: false, memberships };
-            Retired { summary, unapplied: Vec::new(), identity: None }
+            Retired { summary, unapplied: Vec::new(), commit: 0, identity: None }
         };
         self.retired = match &store {
             Store::Empty => None,
@@ -313,7 +328,7 @@ impl Participant {
                 log.entries.iter().filter(|entry| entry.point.index > applied.index).cloned().collect();
             let summary =
                 LogSummary { is_sound: false, ..summarize(identity, log.end(), &membership, unapplied.iter()) };
-            self.retired = Some(Retired { summary, unapplied, identity: Some(identity) });
+            self.retired = Some(Retired { summary, unapplied, commit: log.state.commit, identity: Some(identity) });
         }
     }
 
@@ -367,8 +382,13 @@ impl Participant {
 
     /// Applies the rest of the retired log. Any of these entries may have been acknowledged.
     fn apply_retired(&mut self) {
+        self.apply_retired_up_to(LogIndex::MAX);
+    }
+
+    fn apply_retired_up_to(&mut self, last: LogIndex) {
         let Some(retired) = &mut self.retired else { return };
-        for Entry { point, payload } in retired.unapplied.drain(..).filter(|_| !Bug::TailNotApplied.is_on()) {
+        let count = retired.unapplied.partition_point(|entry| entry.point.index <= last);
+        for Entry { point, payload } in retired.unapplied.drain(..count).filter(|_| !Bug::TailNotApplied.is_on()) {
             if let Payload::Data(data) = payload
                 && !data.is_empty()
             {
@@ -395,8 +415,8 @@ impl Participant {
         let identity = group.identity();
         if group.has_content() {
             let summary = summarize(identity, group.end(), group.membership(), group.unapplied());
-            self.retired =
-                Some(Retired { summary, unapplied: group.unapplied().cloned().collect(), identity: Some(identity) });
+            let (unapplied, commit) = (group.unapplied().cloned().collect(), group.committed());
+            self.retired = Some(Retired { summary, unapplied, commit, identity: Some(identity) });
             self.old_logs.push(identity.peer);
         } else {
             self.outputs.push_back(Output::Log(LogChange::Remove(identity.peer)));

@@ -142,7 +142,9 @@ impl Soundness {
         let logs: BTreeMap<_, _> =
             log.states().iter().map(|state| (state.identity.peer, state.identity.boot)).collect();
         let last_boot = logs.values().fold(record.boot, |last, boot| last.max(*boot));
-        record.boot = Boot(last_boot.0.saturating_add(1).max(start.time.nanos().unsigned_abs()));
+        let time = start.time.nanos().unsigned_abs();
+        // Counting on would repeat the number of a run that an old image has forgotten, and other servers would notice no restart.
+        record.boot = Boot(if time > last_boot.0 { time } else { last_boot.0.saturating_add(1 + rng.below(1 << 30)) });
         if evidence == Some(Evidence::NewServer) {
             record.first_boot = record.boot;
         }

@@ -168,8 +168,8 @@ impl Applied {
     ) -> Result<Self, LocalFault> {
         let mut applied = Self::new(config, store)?;
         (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
-        (applied.config_version, applied.digests.hash, applied.purged_index) =
-            (rest.config_version, rest.hash, entry.index);
+        (applied.config_version, applied.digests.hash) = (rest.config_version, rest.hash);
+        applied.note_purged();
         (applied.marks.erasures, applied.marks.marked_erasures) = (rest.erasures, rest.erasures);
         rest.consumers
             .into_iter()

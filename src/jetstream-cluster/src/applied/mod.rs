@@ -55,7 +55,7 @@ pub struct Applied {
     purge_counts: Vec<u64>,
     marks: MarkPace,
     digests: Digests,
-    /// No entry after this one has purged messages.
+    /// The last entry that may have removed a message which was missing then; 0 if there is none.
     purged_index: u64,
     failure: Option<String>,
     loaded: StoredMessage,
@@ -200,7 +200,8 @@ impl Applied {
     /// Makes the state that after entry `id` of a new log. An incomplete round is discarded.
     pub fn rebase(&mut self, id: EntryId) {
         self.incomplete.clear();
-        (self.last, self.settled, self.purged_index, self.digests.checked) = (id, id, id.index, None);
+        (self.last, self.settled, self.digests.checked) = (id, id, None);
+        self.note_purged();
     }
 
     /// Takes the consumers and message IDs of a stream that had one replica.
@@ -275,10 +276,13 @@ impl Applied {
             }
             Change::Purge(what) => {
                 self.purge_counts.push(store.purge(what)?.msgs);
-                self.purged_index = self.last.index;
+                self.note_purged();
             }
             Change::Check => self.digests.is_check_due = true,
-            Change::Expire { time, msgs_max, last_seq } => _ = store.expire_up_to(*time, *msgs_max, *last_seq)?,
+            Change::Expire { time, msgs_max, last_seq } => {
+                store.expire_up_to(*time, *msgs_max, *last_seq)?;
+                self.note_purged();
+            }
             Change::MessageId(id) => self.ids.push(id, store.last_seq(), self.time),
             Change::RevokeIds(from) => self.ids.revoke_from(*from),
             Change::ClearSchedules => store.set_schedules(Vec::new()),
@@ -310,6 +314,11 @@ impl Applied {
             }
         }
         Ok(())
+    }
+
+    /// Notes a removal that goes by the subject or the time of messages, which are unknown for missing ones.
+    fn note_purged(&mut self) {
+        self.purged_index = if self.store.missing().is_some() { self.last.index } else { 0 };
     }
 
     fn put_consumer(&mut self, slot: u64, consumer: AppliedConsumer) {

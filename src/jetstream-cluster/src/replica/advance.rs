@@ -37,6 +37,7 @@ impl Replica {
             Stage::Closed => return self.continue_solo(turn).map(|()| Delivered::Idle),
             Stage::Failing(_) | Stage::Failed(_) => return Ok(Delivered::Idle),
         }
+        self.open_for_repair()?;
         self.drain(servers, turn)?;
         // No leader and no arbiter helps the last member if it is in doubt, and no other server has more.
         if self.spec.is_solo && self.works == 0 && self.participant.as_mut().is_some_and(|it| it.stop_joining()) {
@@ -134,7 +135,11 @@ impl Replica {
                 let applied = self.contents.open(&self.home, &self.spec.config, turn)?;
                 self.marks.begin(applied, mark);
             }
-            Output::SendMark { to, .. } => self.sync.push(SyncInput::SendMark(to)),
+            Output::SendMark { to, .. } => {
+                // A founder without messages has had no other reason to create its files.
+                self.contents.open(&self.home, &self.spec.config, turn)?;
+                self.sync.push(SyncInput::SendMark(to));
+            }
             Output::InstallMark(mark) => self.install(mark, turn)?,
             Output::SetAside => self.set_aside()?,
             Output::Delete => {

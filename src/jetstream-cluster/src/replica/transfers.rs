@@ -2,9 +2,9 @@
 
 use clock::Moment;
 use jetstream::Turn;
-use raft_group::{Evidence, HostEffect, Liveness, Mark, Retention};
+use raft_group::{Evidence, HostEffect, Liveness, Mark, Participant, Retention};
 
-use super::contents::Contents;
+use super::contents::{Contents, is_damage};
 use super::output::{Job, Work};
 use super::{Replica, ReplicaOutput};
 use crate::store_sync::{Context, SyncOutput};
@@ -17,13 +17,15 @@ impl Replica {
         if self.marks.take_erased() {
             self.outputs.push_back(ReplicaOutput::EraseLog);
         }
+        let is_related = self.participant.as_ref().is_some_and(Participant::has_earlier_state);
         let Some(group) = self.participant.as_mut().and_then(|participant| participant.group_mut()) else {
             self.sync.pause();
             return false;
         };
         let (mut outputs, turn) = (Vec::new(), raft_group::Turn { now, servers });
         let (settings, home, applied) = (&self.settings.sync, &self.home, self.contents.applied_mut());
-        self.sync.advance(&mut Context { settings, home, group, applied, turn, outputs: &mut outputs });
+        let holders = &self.spec.assignment.holders;
+        self.sync.advance(&mut Context { settings, home, holders, is_related, group, applied, turn, outputs: &mut outputs });
         let (has_happened, mut has_diverged) = (!outputs.is_empty(), false);
         for output in outputs {
             match output {
@@ -46,6 +48,22 @@ impl Replica {
             participant.handle_doubt(Evidence::StateDiffers);
         }
         has_happened
+    }
+
+    /// Opens the store of a replica that has not joined its group yet, when another replica asks it for damaged messages. It may
+    /// have the only good copy, if the group has begun again from the damaged one.
+    pub(super) fn open_for_repair(&mut self) -> Result<(), LocalFault> {
+        let Some(participant) = self.participant.as_mut().filter(|it| self.sync.is_asked() && it.has_earlier_state())
+        else {
+            return Ok(());
+        };
+        let is_marked = matches!(self.contents, Contents::Marked(_));
+        match self.contents.open_known(&self.home, &self.spec.config) {
+            Ok(()) => participant.apply_committed(),
+            Err(fault) if is_marked && is_damage(&fault) => self.contents = Contents::find(&self.home, &[])?,
+            Err(fault) => return Err(fault),
+        }
+        Ok(())
     }
 
     /// Replaces the contents by those that were fetched.

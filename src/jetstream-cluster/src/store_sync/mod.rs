@@ -108,6 +108,10 @@ pub(crate) enum SyncOutput {
 pub(crate) struct Context<'a> {
     pub(crate) settings: &'a SyncSettings,
     pub(crate) home: &'a ReplicaHome,
+    /// All servers that may have a replica, also those that are not members yet or any more.
+    pub(crate) holders: &'a [ServerId],
+    /// Whether the store is from before the present peer, and has a part of the same history.
+    pub(crate) is_related: bool,
     pub(crate) group: &'a mut RaftGroup,
     pub(crate) applied: Option<&'a mut Applied>,
     pub(crate) turn: raft_group::Turn<'a>,
@@ -125,12 +129,17 @@ impl StoreSync {
         self.inputs.push(input);
     }
 
+    /// Whether a request for damaged messages waits.
+    pub(crate) fn is_asked(&self) -> bool {
+        self.inputs.iter().any(|input| matches!(input, SyncInput::Note(_, bytes) if note::is_ask(bytes)))
+    }
+
     /// Does what the inputs, the store and the time call for.
     pub(crate) fn advance(&mut self, context: &mut Context<'_>) {
         for input in std::mem::take(&mut self.inputs) {
             self.handle(input, context);
         }
-        self.sender.review(context);
+        self.sender.review(self.repair.as_deref(), context);
         if self.receiver.as_mut().is_some_and(|receiver| !receiver.review(context)) {
             self.receiver = None;
         }
@@ -279,7 +288,13 @@ impl Context<'_> {
 
     /// Returns the servers of the other members, each once.
     fn other_servers(&self) -> Vec<ServerId> {
-        let mut servers: Vec<ServerId> = self.group.membership().members.iter().map(|member| member.server).collect();
+        self.other_servers_and(&[])
+    }
+
+    /// The same with some more servers.
+    fn other_servers_and(&self, more: &[ServerId]) -> Vec<ServerId> {
+        let members = self.group.membership().members.iter().map(|member| member.server);
+        let mut servers: Vec<ServerId> = members.chain(more.iter().copied()).collect();
         servers.retain(|server| *server != self.turn.servers.server());
         servers.sort_unstable();
         servers.dedup();

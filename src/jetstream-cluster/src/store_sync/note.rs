@@ -27,6 +27,11 @@ use crate::change::{number, put_time, time};
 /// The number that stands for the mark among the blocks of a transfer. Blocks count from 1.
 pub(super) const MARK_PART: u64 = 0;
 
+/// Whether these bytes are a [`SyncNote::Ask`].
+pub(super) fn is_ask(bytes: &[u8]) -> bool {
+    bytes.first() == Some(&10)
+}
+
 /// A note about a transfer, a comparison or a repair.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SyncNote<'a> {

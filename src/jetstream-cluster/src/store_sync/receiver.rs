@@ -50,7 +50,8 @@ struct Incoming {
     /// The number of its work on this server.
     id: u64,
     peer: PeerId,
-    _slot: Slot,
+    /// `None` once everything is fetched: the leader may have ended before it has had that installed.
+    slot: Option<Slot>,
     /// The blocks of this replica that the new store takes over must stay as they are.
     hold: Option<Arc<Hold>>,
     deadline: Moment,
@@ -83,7 +84,7 @@ impl Receiver {
             origin,
             id,
             peer: context.group.identity().peer,
-            _slot: slot,
+            slot: Some(slot),
             hold: context.applied.as_mut().map(|applied| applied.store_mut().hold_files()),
             deadline: context.turn.now + SILENCE_MAX,
             fetching: None,
@@ -157,7 +158,7 @@ impl Receiver {
                 }
             }
             (Ok(Progressed::Finished), Some(fetching)) => {
-                incoming.is_fetched = true;
+                (incoming.is_fetched, incoming.slot) = (true, None);
                 context.group.handle_mark_fetched(fetching.mark.clone());
                 context.send_step(from, transfer, Step::Fetched);
             }

@@ -1,6 +1,7 @@
 //! [`Repair`]: fetching messages whose records are damaged from the other replicas.
 //!
-//! A round asks the other members in turn. A message is lost only if all of them respond that it is damaged there too.
+//! A round asks the other replicas in turn, also those that have not joined the group yet. A message is lost only if all of them are
+//! members and respond that it is damaged there too.
 
 use std::time::Duration;
 
@@ -28,6 +29,8 @@ pub(super) struct Repair {
     paused_until: Moment,
     awaits_mark: bool,
     has_lacked_messages: bool,
+    /// The servers whose last response had none of the missing messages, and how many were missing then.
+    drained: (Vec<ServerId>, u64),
 }
 
 #[derive(Debug)]
@@ -46,7 +49,8 @@ struct Round {
 /// Responds to a request for messages. Reading them may show that they are damaged here too.
 pub(super) fn supply(group: GroupId, seqs: &SequenceSet, context: &mut Context<'_>) -> Supply {
     let is_sound = context.is_member() && context.group.identity().group == group;
-    let Some(applied) = context.applied.as_deref_mut().filter(|_| is_sound) else { return Supply::default() };
+    let is_usable = is_sound || (context.is_related && context.group.identity().group == group);
+    let Some(applied) = context.applied.as_deref_mut().filter(|_| is_usable) else { return Supply::default() };
     let mut supply = Supply { index: applied.settled().index, ..Supply::default() };
     if applied.last() == applied.settled() {
         // The log's own entries count too.
@@ -70,7 +74,8 @@ pub(super) fn supply(group: GroupId, seqs: &SequenceSet, context: &mut Context<'
         supply.covered = seq;
     }
     store.set_allows_gaps(false);
-    supply
+    // An earlier state says nothing of what exists now.
+    if is_sound { supply } else { Supply { messages: supply.messages, ..Supply::default() } }
 }
 
 impl Repair {
@@ -85,7 +90,10 @@ impl Repair {
         applied.store_mut().forget_missing(&removed, false);
         round.hopeless = set_of(round.hopeless.iter().filter(|seq| supply.damaged.contains(*seq)));
         // A purge that the other replica has not applied yet may have removed them.
-        if !supply.messages.is_empty() && supply.index >= applied.purged_index() && !mend(&supply.messages, context) {
+        if supply.messages.is_empty() || supply.index < applied.purged_index() {
+            self.drained.0.retain(|server| *server != from);
+            self.drained.0.push(from);
+        } else if !mend(&supply.messages, context) {
             (self.round, self.paused_until) = (None, context.turn.now + PAUSE);
             return;
         }
@@ -121,7 +129,10 @@ impl Repair {
         *rounds += 1;
         self.has_lacked_messages = true;
         let (asked, missing_msgs) = (set_of(missing.iter().take(ASKED_MAX)), missing.len());
-        let mut servers = context.other_servers();
+        if std::mem::replace(&mut self.drained.1, missing_msgs) < missing_msgs {
+            self.drained.0.clear();
+        }
+        let mut servers = context.other_servers_and(context.holders);
         // The leader has applied the most entries, so it is asked first.
         servers.sort_by_key(|server| Some(*server) == context.group.leader());
         let mut round = Round { number: *rounds, hopeless: asked.clone(), asked, servers, deadline: now, missing_msgs };
@@ -142,6 +153,11 @@ impl Repair {
         }
         let has_progressed = applied.store().missing().map_or(0, SequenceSet::len) < round.missing_msgs;
         self.paused_until = if has_progressed { now } else { now + PAUSE };
+    }
+
+    /// Whether a server has responded, and has nothing more to supply.
+    pub(super) fn has_drained(&self, server: ServerId) -> bool {
+        self.drained.0.contains(&server)
     }
 
     pub(super) fn has_lacked_messages(&self) -> bool {

@@ -10,6 +10,7 @@ use raft_group::{Mark, Member, ServerId, Term};
 use store::HeldMark;
 
 use super::note::{Chunk, MARK_PART, Step};
+use super::repair::Repair;
 use super::settings::Slot;
 use super::work::Job;
 use super::{BLOCKS_AHEAD_MAX, Context, Progress, SILENCE_MAX, SyncOutput};
@@ -143,12 +144,12 @@ impl Sender {
     }
 
     /// Takes the next step of each transfer, and removes those that have ended.
-    pub(super) fn review(&mut self, context: &mut Context<'_>) {
+    pub(super) fn review(&mut self, repair: Option<&Repair>, context: &mut Context<'_>) {
         self.transfers.retain_mut(|transfer| {
             let is_leading = context.group.leadership().is_some_and(|leadership| leadership.term == transfer.term);
             let is_wanted = is_leading && context.group.membership().member(transfer.to.peer).is_some();
             if is_wanted && context.is_live(transfer.to.server) {
-                transfer.advance(context);
+                transfer.advance(repair, context);
             } else {
                 transfer.phase = Phase::Ended(None);
             }
@@ -174,7 +175,7 @@ impl Sender {
 }
 
 impl Outgoing {
-    fn advance(&mut self, context: &mut Context<'_>) {
+    fn advance(&mut self, repair: Option<&Repair>, context: &mut Context<'_>) {
         let now = context.turn.now;
         match &mut self.phase {
             Phase::Ended(_) => {}
@@ -189,7 +190,7 @@ impl Outgoing {
                 self.phase = Phase::Ended(None)
             }
             Phase::Offered => {}
-            Phase::Accepted => self.hold(context),
+            Phase::Accepted => self.hold(repair, context),
             Phase::Sending(sending) => {
                 let applied_bytes = context.applied.as_ref().map_or(u64::MAX, |applied| applied.applied_bytes());
                 if applied_bytes.saturating_sub(sending.applied_bytes) > context.settings.bytes_held_max {
@@ -202,10 +203,14 @@ impl Outgoing {
     }
 
     /// Takes the present state as the one to be sent, unless a round is incomplete or the store is being repaired.
-    fn hold(&mut self, context: &mut Context<'_>) {
+    fn hold(&mut self, repair: Option<&Repair>, context: &mut Context<'_>) {
         let Some(applied) = context.applied.as_deref_mut().filter(|it| !it.store().has_damaged_blocks()) else {
             return;
         };
+        // The transfer replaces the member's store, which may have what is missing here.
+        if applied.store().missing().is_some() && !repair.is_some_and(|repair| repair.has_drained(self.to.server)) {
+            return;
+        }
         let Some(mark) = context.group.mark().filter(|mark| applied.settles_at(mark)) else { return };
         let applied_bytes = applied.applied_bytes();
         match applied.hold_mark(&Group::of(&mark)) {

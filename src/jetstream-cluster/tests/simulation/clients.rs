@@ -110,7 +110,7 @@ impl World {
         let history = self.history(record.id);
         let is_batched =
             |number: usize| history.publishes.get(number).is_some_and(|it| it.condition == Condition::FollowsInBatch);
-        let numbers = (0..history.publishes.len()).rev().take(40).filter(|number| {
+        let numbers = (history.first_repeatable..history.publishes.len()).rev().take(40).filter(|number| {
             (is_any || !history.is_acknowledged(*number)) && !is_batched(*number) && !is_batched(number + 1)
         });
         let numbers: Vec<_> = numbers.collect();

@@ -181,6 +181,11 @@ impl World {
             let is_running = self.servers[slot].process.is_some();
             self.mark_unsound(slot, |stream| stream != StreamId::META, is_running);
         }
+        for history in self.histories.values_mut() {
+            if history.solo_on.remove(&slot) {
+                history.first_repeatable = history.publishes.len();
+            }
+        }
         self.stop(slot, false);
         let server = &mut self.servers[slot];
         (server.machine_boot, server.files.disk) = (server.machine_boot + 1, disk);

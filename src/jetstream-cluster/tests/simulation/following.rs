@@ -167,6 +167,7 @@ impl World {
     /// Lets a solo stream serve. Its leadership follows all of the group that has ended.
     pub(crate) fn begin_solo(&mut self, slot: usize, stream: StreamId) {
         let Some(record) = self.servers[slot].owner(stream).map(|owner| owner.record.clone()) else { return };
+        self.history(stream).solo_on.insert(slot);
         if record.is_solo {
             self.begin_serving(slot, stream, (record.assignment.group, (1 << 40) + self.now));
             self.report(slot, stream, StreamReport::Serving { config_version: record.config_version });

@@ -76,6 +76,10 @@ pub(crate) struct History {
     has_max_age: bool,
     reads: Vec<Read>,
     last_seq: u64,
+    /// The servers that have run the stream without a group since their machines started.
+    pub(crate) solo_on: BTreeSet<usize>,
+    /// Publishes before this one are not repeated: a single server does not sync the IDs of messages that limits have removed.
+    pub(crate) first_repeatable: usize,
     /// When a publish was last acknowledged as new.
     pub(crate) last_write: u64,
 }

@@ -111,7 +111,11 @@ impl World {
                 assert!(self.operator.may_be_deleted(&old), "the stream {} disappears without a request", old.name());
                 continue;
             };
-            let is_replaced = new.assignment.group != old.assignment.group && !old.is_solo;
+            // One table can both end a group of one and begin the next.
+            let was_solo = old.is_solo
+                || (old.assignment.voters == [new.assignment.founder.server]
+                    && new.assignment.placed_membership().is_some_and(|placed| placed.index == 0));
+            let is_replaced = new.assignment.group != old.assignment.group && !was_solo;
             let is_closed = self.oracle.ever_closed.contains(&(new.assignment.founder.server, old.assignment.group));
             let is_new = matches!(old.phase, Phase::Founding { .. });
             assert!(!is_replaced || is_closed || is_new, "the old group is still open on the founder");

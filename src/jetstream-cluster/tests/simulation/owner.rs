@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use jetstream::{Delivered, Environment, Outputs, Stream, Turn};
 use jetstream_api::ConsumerConfig;
@@ -283,6 +284,7 @@ impl World {
             let (now, has_requests) = (turn.now, !owner.inbox.is_empty() && owner.is_accepting(servers, turn));
             let due = match &mut owner.held {
                 Held::Replica(replica) => replica.next_deadline(now),
+                Held::Solo(solo) if solo.failure().is_some() => Some(now.wall + Duration::from_secs(1)),
                 Held::Solo(solo) => solo.next_deadline(now).map(|(due, _)| due),
             };
             if has_requests || delivered == Delivered::More { Some(now.wall) } else { due }

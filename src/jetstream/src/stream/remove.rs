@@ -122,8 +122,12 @@ impl Stream {
         request.check_single()?;
         let has_next = !next_by_subj.is_empty();
         let none = || ErrorCode::NoMessageFound.error();
+        // While a replica fetches damaged messages from its peers, it cannot tell which ones exist.
+        let failed = |error| {
+            if matches!(error, store::Error::Missing { .. }) { ErrorCode::ClusterNotAvail.error() } else { none() }
+        };
         let seq = match start_time {
-            Some(time) => self.store.seq_from_time(*time).map_err(|_| none())?,
+            Some(time) => self.store.seq_from_time(*time).map_err(failed)?,
             None => *seq,
         };
         let found = if seq > 0 && !has_next {
@@ -133,7 +137,7 @@ impl Stream {
         } else {
             self.store.load_last(&Filter::new(last_by_subj.as_bytes()))
         };
-        let found = found.ok().flatten().ok_or_else(none)?;
+        let found = found.map_err(failed)?.ok_or_else(none)?;
         let headers = if request.no_hdr { Vec::new() } else { found.headers };
         Ok(StoredMessage {
             subject: String::from_utf8_lossy(&found.subject).into_owned(),

@@ -358,6 +358,10 @@ impl RaftGroup {
         window.point(window.last()).unwrap_or_default()
     }
 
+    pub(crate) fn committed(&self) -> LogIndex {
+        self.driver.committed()
+    }
+
     pub(crate) fn unapplied(&self) -> impl Iterator<Item = &Entry> {
         self.driver.node.store().entries_from(self.driver.applied() + 1)
     }

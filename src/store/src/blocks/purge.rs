@@ -40,6 +40,13 @@ impl<B: Backing> BlockStore<B> {
         Ok(Purged { msgs: before - self.msgs, position })
     }
 
+    /// Writes tombstones for all that limits and expiry have taken.
+    pub(super) fn bury_expired(&mut self) -> Result<()> {
+        let expired = std::mem::take(&mut self.debts.expired);
+        expired.ranges().for_each(|(first, last)| self.debts.ghosts.insert_range(first, last));
+        self.bury_ghosts()
+    }
+
     /// Up to which sequence a purge removes messages, and how many at the most.
     pub(super) fn extent(&self, what: &Purge) -> (u64, u64) {
         match what {
@@ -396,9 +403,7 @@ impl<B: Backing> BlockStore<B> {
         }
         if config.limits != self.config.limits {
             // Limits that are wider would let back in what these ones took.
-            let expired = std::mem::take(&mut self.debts.expired);
-            expired.ranges().for_each(|(first, last)| self.debts.ghosts.insert_range(first, last));
-            self.bury_ghosts()?;
+            self.bury_expired()?;
         }
         let was_ttl_allowed = self.config.allows_ttl;
         let durability = if self.is_applying() { Durability::Written } else { config.durability };

@@ -33,6 +33,10 @@ impl<B: Backing> BlockStore<B> {
             }
             Purge::All | Purge::Below(_) | Purge::Matching { .. } | Purge::Keeping { .. } => {}
         }
+        if !matches!(what, Purge::All) && !self.debts.expired.is_empty() {
+            // If the clock is set back, a crash would bring back messages that had expired before the purge.
+            self.bury_expired()?;
+        }
         let purged = self.purge(what)?;
         Ok(Purged { msgs: before - self.msgs, ..purged })
     }
