@@ -180,7 +180,9 @@ impl ReplicaHome {
                     }
                 }
                 let store = applied.store_mut();
-                let left: Vec<_> = ids.into_iter().filter(|id| !store.contains(id.seq)).collect();
+                let mut left: Vec<_> = ids.into_iter().filter(|id| !store.contains(id.seq)).collect();
+                // The stream ignores IDs from before its creation, which another server's clock has dated.
+                left.iter_mut().for_each(|id| id.time = id.time.max(self.created));
                 store.age_message_ids().and_then(|()| store.age_message_ids())?;
                 if !left.is_empty() {
                     store.append_message_ids(&left, turn.now.wall, true)?;

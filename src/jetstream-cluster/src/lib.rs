@@ -37,4 +37,4 @@ pub use replica::{
     Replica, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, ReplicaStatus, StreamSpec, Upkeep, Work,
     WorkDone,
 };
-pub use store_sync::{Chunk, Progress, Step, Supply, SyncNote, SyncSettings, SyncStatus, TransferSlots};
+pub use store_sync::{Chunk, Gone, Progress, Step, Supply, SyncNote, SyncSettings, SyncStatus, TransferSlots};

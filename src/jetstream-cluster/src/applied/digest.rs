@@ -67,7 +67,7 @@ impl Applied {
             put_counted(&mut bytes, &consumer.json);
             consumer.store.state().encode_exact(&mut bytes);
         }
-        let state = self.store.missing().is_none().then(|| hash(&[&bytes]));
+        let state = self.is_exact().then(|| hash(&[&bytes]));
         Digest { index: self.settled.index, hash: self.digests.hash, state }
     }
 

@@ -170,6 +170,7 @@ impl Applied {
         (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
         (applied.config_version, applied.digests.hash) = (rest.config_version, rest.hash);
         applied.note_purged();
+        applied.note_if_inexact();
         (applied.marks.erasures, applied.marks.marked_erasures) = (rest.erasures, rest.erasures);
         rest.consumers
             .into_iter()

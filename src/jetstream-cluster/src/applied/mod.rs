@@ -57,6 +57,8 @@ pub struct Applied {
     digests: Digests,
     /// The last entry that may have removed a message which was missing then; 0 if there is none.
     purged_index: u64,
+    /// The last entry for whose limits messages were missing, until the other replicas have shown what it removes.
+    inexact_index: Option<u64>,
     failure: Option<String>,
     loaded: StoredMessage,
 }
@@ -166,6 +168,7 @@ impl Applied {
             marks: MarkPace::default(),
             digests: Digests::default(),
             purged_index: 0,
+            inexact_index: None,
             failure: None,
             loaded: StoredMessage::default(),
         })
@@ -201,6 +204,7 @@ impl Applied {
     pub fn rebase(&mut self, id: EntryId) {
         self.incomplete.clear();
         (self.last, self.settled, self.digests.checked) = (id, id, None);
+        self.inexact_index = None;
         self.note_purged();
     }
 
@@ -251,6 +255,7 @@ impl Applied {
         self.digests.note_entry(bytes);
         self.ids.expire(self.time, self.config.duplicate_window.to_duration());
         self.settled = id;
+        self.note_if_inexact();
         self.digests.has_changes = !std::mem::take(&mut self.digests.is_check_due);
         if !self.digests.has_changes {
             self.digests.checked = Some(self.digest());
@@ -319,6 +324,28 @@ impl Applied {
     /// Notes a removal that goes by the subject or the time of messages, which are unknown for missing ones.
     fn note_purged(&mut self) {
         self.purged_index = if self.store.missing().is_some() { self.last.index } else { 0 };
+    }
+
+    fn note_if_inexact(&mut self) {
+        if self.store.missing().is_some() {
+            self.note_inexact_up_to(self.settled.index);
+        }
+    }
+
+    /// Notes that the limits do not count all messages in the entries up to this one.
+    pub(crate) fn note_inexact_up_to(&mut self, index: u64) {
+        self.inexact_index = self.inexact_index.max(Some(index));
+    }
+
+    /// Notes that the store has no message that the entries up to this one have removed.
+    pub(crate) fn note_exact_up_to(&mut self, index: u64) {
+        self.inexact_index.take_if(|inexact| *inexact <= index);
+    }
+
+    /// Whether the store has exactly the messages that follow from the entries. It has not while it is being repaired.
+    #[must_use]
+    pub fn is_exact(&self) -> bool {
+        self.inexact_index.is_none() && self.store.missing().is_none()
     }
 
     fn put_consumer(&mut self, slot: u64, consumer: AppliedConsumer) {

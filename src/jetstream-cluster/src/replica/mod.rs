@@ -287,7 +287,9 @@ impl Replica {
                 }
             }
             Contents::Leading(leading) => leading.leader.stream().handle(input, turn),
-            Contents::Following(applied) if input.kind == InputKind::DirectGet && self.currency.is_current() => {
+            Contents::Following(applied)
+                if input.kind == InputKind::DirectGet && self.currency.is_current() && applied.is_exact() =>
+            {
                 let group = self.participant.as_ref().and_then(Participant::group);
                 let (is_behind, last) = group.map_or((false, 0), |it| (it.entries_in_flight() > 0, it.last_index()));
                 self.outputs.extend(self.currency.handle_get(applied, (input, is_behind, last), turn));

@@ -25,7 +25,16 @@ impl Replica {
         let (mut outputs, turn) = (Vec::new(), raft_group::Turn { now, servers });
         let (settings, home, applied) = (&self.settings.sync, &self.home, self.contents.applied_mut());
         let holders = &self.spec.assignment.holders;
-        self.sync.advance(&mut Context { settings, home, holders, is_related, group, applied, turn, outputs: &mut outputs });
+        self.sync.advance(&mut Context {
+            settings,
+            home,
+            holders,
+            is_related,
+            group,
+            applied,
+            turn,
+            outputs: &mut outputs,
+        });
         let (has_happened, mut has_diverged) = (!outputs.is_empty(), false);
         for output in outputs {
             match output {
@@ -88,8 +97,8 @@ impl Replica {
         self.note_applied(0, turn.now.mono)
     }
 
-    /// Whether damaged messages are being fetched. A leader delivers nothing meanwhile.
+    /// Whether damaged messages are being repaired. A leader delivers nothing meanwhile.
     pub(super) fn lacks_messages(&self) -> bool {
-        self.applied().is_some_and(|applied| applied.store().missing().is_some())
+        self.applied().is_some_and(|applied| !applied.is_exact())
     }
 }

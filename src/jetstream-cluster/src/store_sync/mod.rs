@@ -5,6 +5,7 @@
 //! | `sender`, `receiver` | catch-up: the leader's present state replaces that of a member whose entries the log no longer has |
 //! | `comparison` | after each check, all replicas compare their digests; one that a quorum contradicts joins again |
 //! | `repair` | messages whose records are damaged are fetched from the other replicas |
+//! | `surplus` | after a repair, the replica removes what the limits would have removed without the damage |
 //!
 //! A transfer is `Offer`, `Accept`, the mark as `Data`, then for each block a `Want` and its `Data`, and `Fetched`. A `Want` has the
 //! hash of what the receiver has under that block's number, so only the rest is sent. The Raft message that follows installs it.
@@ -15,13 +16,14 @@ mod receiver;
 mod repair;
 mod sender;
 mod settings;
+mod surplus;
 mod work;
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use clock::Moment;
-use raft_group::{Lane, Mark, Member, RaftGroup, ServerId};
+use raft_group::{Lane, Mark, Member, RaftGroup, Role, ServerId};
 use store::{SequenceSet, Staging};
 
 use crate::applied::Digest;
@@ -32,7 +34,7 @@ use repair::Repair;
 use sender::Sender;
 use work::Job;
 
-pub use note::{Chunk, Step, Supply, SyncNote};
+pub use note::{Chunk, Gone, Step, Supply, SyncNote};
 pub use settings::{SyncSettings, TransferSlots};
 pub(crate) use work::{SyncDone, SyncWork};
 
@@ -230,6 +232,15 @@ impl StoreSync {
                 let supply = repair::supply(group, &seqs, context);
                 context.send(from, Lane::Bulk, &SyncNote::Supply(round, supply));
             }
+            (SyncNote::AskGone { group, round, from: seq }, _) => {
+                let gone = surplus::list_gone(group, seq, context);
+                context.send(from, Lane::Bulk, &SyncNote::Gone(round, gone));
+            }
+            (SyncNote::Gone(round, gone), _) => {
+                if let Some(surplus) = self.repair.as_mut().and_then(|repair| repair.surplus.as_mut()) {
+                    surplus.handle_gone(from, round, gone);
+                }
+            }
             (SyncNote::Supply(round, supply), _) => {
                 if let Some(repair) = &mut self.repair {
                     repair.handle_supply(from, (round, supply), context);
@@ -240,7 +251,7 @@ impl StoreSync {
 
     fn review_repair(&mut self, context: &mut Context<'_>) {
         let is_damaged = |context: &Context<'_>| {
-            context.applied.as_ref().is_some_and(|it| it.store().has_damaged_blocks() || it.store().missing().is_some())
+            context.applied.as_ref().is_some_and(|it| it.store().has_damaged_blocks() || !it.is_exact())
         };
         if is_damaged(context) {
             // A transfer replaces the damage anyway, and relies on the blocks as they are.
@@ -284,6 +295,22 @@ impl Context<'_> {
     /// Whether the store follows from the log of the present peer.
     fn is_member(&self) -> bool {
         self.group.membership().member(self.group.identity().peer).is_some()
+    }
+
+    /// Returns the entry after which the store is as it is now.
+    fn applied_index(&self) -> u64 {
+        let Some(applied) = self.applied.as_deref() else { return 0 };
+        // The log's own entries count too, except within a round.
+        let own = if applied.last() == applied.settled() { self.group.applied_index() } else { 0 };
+        applied.settled().index.max(own)
+    }
+
+    /// Returns the servers of the other voters.
+    fn other_voters(&self) -> Vec<ServerId> {
+        let is_voter = |server: &ServerId| {
+            self.group.membership().members.iter().any(|it| it.server == *server && it.role != Role::Learner)
+        };
+        self.other_servers().into_iter().filter(is_voter).collect()
     }
 
     /// Returns the servers of the other members, each once.

@@ -13,6 +13,8 @@
 //! | 9 | `Digest` | group, index, hash, u8 (1 if the state's checksum follows), checksum |
 //! | 10 | `Ask` | group, round, sequences |
 //! | 11 | `Supply` | round, index, last sequence covered, damaged sequences, count, then sequence, time, subject, headers, payload |
+//! | 12 | `AskGone` | group, round, first sequence |
+//! | 13 | `Gone` | round, index, first message, next sequence, deleted sequences |
 
 use raft_group::{GroupId, PeerId};
 use store::format::FormatError;
@@ -50,6 +52,17 @@ pub enum SyncNote<'a> {
     },
     /// The response to that, with its round.
     Supply(u64, Supply),
+    /// Asks which messages the log has removed.
+    AskGone {
+        /// The sender's group.
+        group: GroupId,
+        /// The number that the response repeats.
+        round: u64,
+        /// The sequence at which the list begins.
+        from: u64,
+    },
+    /// The response to that, with its round.
+    Gone(u64, Gone),
 }
 
 /// A step of a transfer.
@@ -113,6 +126,19 @@ pub struct Supply {
     pub messages: Vec<StoredMessage>,
 }
 
+/// The messages that the log has removed from a replica.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Gone {
+    /// The last entry that it has applied.
+    pub index: u64,
+    /// All messages before this one.
+    pub below: u64,
+    /// Later ones.
+    pub deleted: SequenceSet,
+    /// The sequence at which the list continues; 0 at its end.
+    pub next: u64,
+}
+
 impl<'a> SyncNote<'a> {
     /// Returns the note's bytes.
     #[must_use]
@@ -143,6 +169,12 @@ impl<'a> SyncNote<'a> {
             Self::Ask { group, round, ref seqs } => {
                 let mut out = numbers(10, &[group.0, round]);
                 put_ranges(&mut out, seqs);
+                out
+            }
+            Self::AskGone { group, round, from } => numbers(12, &[group.0, round, from]),
+            Self::Gone(round, Gone { index, below, ref deleted, next }) => {
+                let mut out = numbers(13, &[round, index, below, next]);
+                put_ranges(&mut out, deleted);
                 out
             }
             Self::Supply(round, ref supply) => {
@@ -188,6 +220,11 @@ impl<'a> SyncNote<'a> {
             }
             10 => Self::Ask { group: GroupId(first), round: number(fields)?, seqs: ranges(fields)? },
             11 => Self::Supply(first, Supply::decode(fields)?),
+            12 => Self::AskGone { group: GroupId(first), round: number(fields)?, from: number(fields)? },
+            13 => {
+                let (index, below, next) = (number(fields)?, number(fields)?, number(fields)?);
+                Self::Gone(first, Gone { index, below, deleted: ranges(fields)?, next })
+            }
             _ => return Err(FormatError::Inconsistent { what: "a note is of an unknown kind" }),
         };
         if fields.remaining() > 0 {
@@ -245,6 +282,8 @@ mod tests {
             SyncNote::Digest(GroupId(4), Digest { index: 9, hash: 1 << 63, state: Some(0) }),
             SyncNote::Digest(GroupId(4), Digest { index: 9, hash: 0, state: None }),
             SyncNote::Ask { group: GroupId(4), round: 1, seqs: seqs.clone() },
+            SyncNote::AskGone { group: GroupId(4), round: 1, from: 200 },
+            SyncNote::Gone(1, Gone { index: 5, below: 2, deleted: seqs.clone(), next: 1 << 41 }),
             SyncNote::Supply(1, Supply { index: 5, covered: 8, damaged: seqs, messages: vec![message.clone()] }),
         ];
         for note in steps.into_iter().map(|step| SyncNote::Transfer(500, step)).chain(others) {

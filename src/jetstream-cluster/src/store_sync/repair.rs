@@ -10,6 +10,7 @@ use raft_group::{GroupId, Lane, ServerId};
 use store::{SequenceSet, StoredMessage};
 
 use super::note::{Supply, SyncNote};
+use super::surplus::Surplus;
 use super::{Context, SyncOutput};
 use crate::Applied;
 
@@ -17,7 +18,7 @@ use crate::Applied;
 const ASKED_MAX: usize = 65_536;
 /// A response ends after about so many chunks.
 const SUPPLY_CHUNKS: usize = 16;
-const RESPONSE_WAIT: Duration = Duration::from_secs(3);
+pub(super) const RESPONSE_WAIT: Duration = Duration::from_secs(3);
 /// The pause after a round that has changed nothing, and between two requests for a mark.
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -31,6 +32,8 @@ pub(super) struct Repair {
     has_lacked_messages: bool,
     /// The servers whose last response had none of the missing messages, and how many were missing then.
     drained: (Vec<ServerId>, u64),
+    /// The last part of the repair, when no message is missing any more.
+    pub(super) surplus: Option<Surplus>,
 }
 
 #[derive(Debug)]
@@ -50,12 +53,8 @@ struct Round {
 pub(super) fn supply(group: GroupId, seqs: &SequenceSet, context: &mut Context<'_>) -> Supply {
     let is_sound = context.is_member() && context.group.identity().group == group;
     let is_usable = is_sound || (context.is_related && context.group.identity().group == group);
+    let mut supply = Supply { index: context.applied_index(), ..Supply::default() };
     let Some(applied) = context.applied.as_deref_mut().filter(|_| is_usable) else { return Supply::default() };
-    let mut supply = Supply { index: applied.settled().index, ..Supply::default() };
-    if applied.last() == applied.settled() {
-        // The log's own entries count too.
-        supply.index = supply.index.max(context.group.applied_index());
-    }
     let (store, mut len) = (applied.store_mut(), 0);
     store.set_allows_gaps(true);
     for seq in seqs.iter().take(ASKED_MAX) {
@@ -87,7 +86,11 @@ impl Repair {
         let is_supplied = |seq: &u64| supply.messages.binary_search_by_key(seq, |message| message.seq).is_ok();
         let covered = round.asked.iter().take_while(|seq| *seq <= supply.covered);
         let removed = set_of(covered.filter(|seq| !is_supplied(seq) && !supply.damaged.contains(*seq)));
-        applied.store_mut().forget_missing(&removed, false);
+        if !removed.is_empty() {
+            applied.store_mut().forget_missing(&removed, false);
+            // They may exist until that entry.
+            applied.note_inexact_up_to(supply.index);
+        }
         round.hopeless = set_of(round.hopeless.iter().filter(|seq| supply.damaged.contains(*seq)));
         // A purge that the other replica has not applied yet may have removed them.
         if supply.messages.is_empty() || supply.index < applied.purged_index() {
@@ -115,6 +118,11 @@ impl Repair {
         let Some(applied) = context.applied.as_deref().filter(|_| self.round.is_none()) else { return };
         let (needs_mark, has_damaged_blocks) =
             (applied.store().is_mending_after_mark(), applied.store().has_damaged_blocks());
+        if !has_damaged_blocks && applied.store().missing().is_none() {
+            self.has_lacked_messages = true;
+            return self.surplus.get_or_insert_default().review(rounds, context);
+        }
+        self.surplus = None;
         if now < self.paused_until && (needs_mark || !self.awaits_mark) {
             return;
         }
@@ -125,7 +133,10 @@ impl Repair {
         if has_damaged_blocks && !mend(&[], context) {
             return;
         }
-        let Some(missing) = context.applied.as_deref().and_then(|applied| applied.store().missing()) else { return };
+        let Some(missing) = context.applied.as_deref().and_then(|applied| applied.store().missing()) else {
+            self.paused_until = now;
+            return;
+        };
         *rounds += 1;
         self.has_lacked_messages = true;
         let (asked, missing_msgs) = (set_of(missing.iter().take(ASKED_MAX)), missing.len());
@@ -155,9 +166,9 @@ impl Repair {
         self.paused_until = if has_progressed { now } else { now + PAUSE };
     }
 
-    /// Whether a server has responded, and has nothing more to supply.
+    /// Whether the repair has got what it can from a server.
     pub(super) fn has_drained(&self, server: ServerId) -> bool {
-        self.drained.0.contains(&server)
+        self.surplus.as_ref().map_or_else(|| self.drained.0.contains(&server), Surplus::has_ended_round)
     }
 
     pub(super) fn has_lacked_messages(&self) -> bool {
@@ -165,7 +176,8 @@ impl Repair {
     }
 
     pub(super) fn next_deadline(&self) -> Moment {
-        self.round.as_ref().map_or(self.paused_until, |round| round.deadline)
+        let surplus = self.surplus.as_ref().map(Surplus::next_deadline);
+        self.round.as_ref().map(|round| round.deadline).or(surplus).unwrap_or(self.paused_until)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use clock::{Moment, Now, Rng};
 use disk::{CrashOutcome, SimDisk};
@@ -94,6 +95,23 @@ fn a_stream_keeps_everything_in_both_directions() {
         let mut blocks = disk.files().into_iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "blk"));
         assert!(blocks.all(|(_, bytes)| !text(&bytes).contains("id5\r")), "the erasure was finished");
         assert_eq!(Picture::of(&mut with_turn(|turn| home.adopt(stream, turn)).0.unwrap().0), picture);
+    }
+}
+
+#[test]
+fn a_stream_keeps_the_consumers_that_a_clean_stop_has_not_synced_and_ids_from_a_slow_clock() {
+    let (config, disk) = (stream_config("file"), SimDisk::new(1));
+    let later = |disk: &SimDisk| ReplicaHome { created: START + Duration::from_secs(1), ..home(disk, &config, false) };
+    let live = later(&disk);
+    let mut applied = with_turn(|turn| filled(&live, &config, turn)).0;
+    let consumers = Picture::of(&mut applied).consumers;
+    live.stop(applied, &Group::default()).unwrap();
+    let Found::Marked(mark) = live.find() else { panic!("a clean stop makes a mark") };
+    with_turn(|turn| live.release(live.open(*mark)?, &Group::default(), None, turn)).0.unwrap();
+    for outcome in (0..10).map(CrashOutcome::Mixed).chain([CrashOutcome::Lost]) {
+        let mut applied = with_turn(|turn| later(&disk.after_crash(outcome)).salvage(config.clone(), turn)).0.unwrap();
+        let picture = Picture::of(&mut applied);
+        assert_eq!((picture.ids.len(), &picture.consumers), (12, &consumers), "{outcome:?}");
     }
 }
 

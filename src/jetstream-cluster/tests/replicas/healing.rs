@@ -7,6 +7,7 @@ use std::time::Duration;
 use clock::Rng;
 use disk::Disk;
 use jetstream::{Input, InputKind};
+use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest};
 use raft_group::{Evidence, Fact, Founder, GroupId, RaftLog};
 use store::Removal;
 
@@ -95,6 +96,72 @@ fn a_direct_get_never_takes_a_damaged_message_for_a_deleted_one() {
         trio.pass(Duration::from_secs(2));
         assert!(trio.get(at, request).contains("Nats-Sequence: 30\r\n"));
     }
+}
+
+#[test]
+fn a_leader_neither_denies_nor_overwrites_a_message_that_it_is_fetching() {
+    let mut trio = Trio::new(config(""));
+    let publish = |trio: &mut Trio, headers: &[u8]| {
+        let input = Input {
+            kind: InputKind::Publish,
+            subject: b"s.key",
+            reply: b"r",
+            headers,
+            payload: &payload(1).into_bytes(),
+        };
+        trio.sent.clear();
+        trio.lead(|leader, turn| leader.stream().handle(&input, turn));
+    };
+    publish(&mut trio, b"");
+    trio.publish(100);
+    trio.pass(Duration::from_secs(11));
+    // The second server cannot help, and the one that can is away.
+    damage(&trio, 1, &[0, 1]);
+    trio.stop(2);
+    scrub(&mut trio, 0);
+    let request = MsgGetRequest { last_by_subj: "s.key".to_owned(), ..MsgGetRequest::default() };
+    assert_eq!(trio.lead(|leader, _| leader.stream().message(&request)).unwrap_err().code, 503);
+    publish(&mut trio, b"NATS/1.0\r\nNats-Expected-Last-Subject-Sequence: 0\r\n\r\n");
+    assert!(trio.sent.contains("\"error\""), "{}", trio.sent);
+    trio.start(2);
+    assert_eq!(trio.wait_until_equal().messages.len(), 101);
+}
+
+#[test]
+fn a_group_that_begins_again_from_damaged_blocks_gets_their_records_from_the_earlier_replicas() {
+    for is_restarted in [false, true] {
+        let mut trio = filled();
+        damage(&trio, 30, &[0, 1]);
+        if is_restarted {
+            trio.cut_power(2);
+            let server = &mut trio.servers[2];
+            let doubt = Fact::Doubt(server.log.states()[0].identity.peer, Evidence::MachineRestarted);
+            server.soundness.record(&[doubt]).unwrap();
+            trio.start(2);
+        }
+        let founder = Founder { server: trio.servers[0].soundness.server(), boot: trio.servers[0].soundness.boot() };
+        let assignment = Arc::make_mut(&mut trio.spec.assignment);
+        assignment.begin_again(&assignment.clone(), GroupId(11), founder);
+        trio.servers.iter_mut().flat_map(|it| &mut it.replica).for_each(|it| it.handle_spec(trio.spec.clone()));
+        assert_eq!(trio.wait_until_equal().messages.len(), 100);
+    }
+}
+
+#[test]
+fn a_repair_leaves_no_message_that_a_limit_has_removed_elsewhere() {
+    let mut trio = Trio::new(config(r#""max_msgs":100"#));
+    trio.publish(100);
+    trio.pass(Duration::from_secs(11));
+    damage(&trio, 50, &[0, 1]);
+    trio.stop(2);
+    scrub(&mut trio, 1);
+    // Without message 50 there is room for another one, so the first stays. The deletion then makes that permanent.
+    trio.publish(1);
+    trio.lead(|leader, turn| leader.stream().delete_message(MsgDeleteRequest { seq: 99, no_erase: true }, turn))
+        .unwrap();
+    trio.start(2);
+    let picture = trio.wait_until_equal();
+    assert_eq!((picture.state.msgs, picture.has(1), picture.has(50), trio.counts.doubts), (99, false, true, [0; 3]));
 }
 
 #[test]

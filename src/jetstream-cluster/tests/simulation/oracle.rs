@@ -166,7 +166,7 @@ impl World {
         let Some(applied) = replica.applied_mut().filter(|it| index > 0 && it.last().index <= index) else { return };
         let (id, own) = (applied.settled(), Fingerprint::of(applied));
         // One that has found damage knows what it lacks, and is compared when it has fetched that.
-        if applied.store().missing().is_none() {
+        if applied.is_exact() {
             let first = *self.oracle.applied.entry((stream, identity.group, id.index)).or_insert(own);
             assert!(first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", self.oracle.name(stream));
         }

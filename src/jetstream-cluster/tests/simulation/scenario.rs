@@ -121,6 +121,9 @@ impl World {
             let meta = (!world.is_meta_group_complete()).then(|| "the meta group is not complete".to_owned());
             meta.or_else(|| world.unanswered()).or_else(|| world.any_stream(World::lacks_replica))
         });
+        self.expect("a meta leader", 2 * SECOND, |world| {
+            (!world.servers.iter().flat_map(|it| &it.process).any(|it| it.is_meta_leader)).then(String::new)
+        });
         for record in self.records().iter().filter(|record| record.is_solo) {
             self.scale(record, 3);
         }

@@ -64,6 +64,8 @@ impl Stream {
             return;
         }
         aged.get_or_insert(now);
+        // In a cluster, another server's clock has dated the stream. Earlier ids count as those of an earlier stream.
+        new.iter_mut().for_each(|id| id.time = id.time.max(self.created));
         *has_failed = *has_failed || self.store.append_message_ids(new, now, is_synced).is_err();
         new.clear();
     }

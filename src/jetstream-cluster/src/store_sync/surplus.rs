@@ -1,0 +1,116 @@
+//! [`Surplus`]: removing what a replica has kept only because messages were missing.
+//!
+//! Limits and purges do not count a missing message, so entries that are applied meanwhile may leave older messages that the other
+//! replicas have removed. After the repair, the replica asks each voter which messages are gone. A removal is final, so a response
+//! holds from its entry on.
+
+use std::time::Duration;
+
+use clock::Moment;
+use raft_group::{GroupId, Lane, ServerId};
+use store::{Removal, SequenceSet};
+
+use super::Context;
+use super::note::{Gone, SyncNote};
+use super::repair::RESPONSE_WAIT;
+use crate::Applied;
+
+/// A response lists at most so many runs of sequences.
+const RUNS_MAX: usize = 65_536;
+/// The pause after a round in which no voter had come far enough.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// The rounds of a replica that may have a surplus.
+#[derive(Debug, Default)]
+pub(super) struct Surplus {
+    /// The voters that have not responded in this round; the last one is being asked.
+    servers: Vec<ServerId>,
+    /// The number of the last question.
+    question: u64,
+    /// Its response, until this replica has reached the same entry.
+    response: Option<Gone>,
+    deadline: Moment,
+    /// The entry of the latest complete response.
+    known_index: u64,
+    has_ended_round: bool,
+}
+
+/// Lists the messages from `from` on that the log has removed.
+pub(super) fn list_gone(group: GroupId, from: u64, context: &Context<'_>) -> Gone {
+    let is_sound = context.is_member() && context.group.identity().group == group;
+    let Some(store) = context.applied.as_deref().filter(|_| is_sound).map(Applied::store) else {
+        return Gone::default();
+    };
+    let (mut deleted, mut below) = (store.deleted(), store.state().first_seq);
+    for (first, last) in store.missing().into_iter().chain([&store.lost().seqs]).flat_map(SequenceSet::ranges) {
+        deleted.remove_range(first, last);
+        below = below.min(first);
+    }
+    deleted.remove_below(from);
+    let next = deleted.ranges().nth(RUNS_MAX).map(|(first, _)| first);
+    next.into_iter().for_each(|next| deleted.remove_range(next, u64::MAX));
+    Gone { index: context.applied_index(), below, deleted, next: next.unwrap_or(0) }
+}
+
+impl Surplus {
+    pub(super) fn handle_gone(&mut self, from: ServerId, question: u64, gone: Gone) {
+        if question == self.question && self.servers.last() == Some(&from) {
+            self.response = Some(gone);
+        }
+    }
+
+    /// Takes the next step. `questions` counts those of the replica.
+    pub(super) fn review(&mut self, questions: &mut u64, context: &mut Context<'_>) {
+        let (now, index) = (context.turn.now, context.applied_index());
+        let response = self.response.take_if(|gone| gone.index <= index);
+        if response.is_none() && now < self.deadline {
+            return;
+        }
+        let next = response.map_or(0, |gone| self.remove(gone, context));
+        if self.servers.is_empty() {
+            self.servers = context.other_voters();
+        } else if next == 0 {
+            self.servers.pop();
+        }
+        while self.servers.pop_if(|server| !context.is_live(*server)).is_some() {}
+        self.response = None;
+        if let Some(server) = self.servers.last() {
+            *questions += 1;
+            (self.question, self.deadline) = (*questions, now + RESPONSE_WAIT);
+            let group = context.group.identity().group;
+            return context.send(*server, Lane::Bulk, &SyncNote::AskGone { group, round: self.question, from: next });
+        }
+        (self.deadline, self.has_ended_round) = (now + PAUSE, true);
+        let known_index = if context.other_voters().is_empty() { u64::MAX } else { self.known_index };
+        context.applied.iter_mut().for_each(|applied| applied.note_exact_up_to(known_index));
+    }
+
+    /// Removes the messages that are gone on another replica. Returns where its list continues, or 0.
+    fn remove(&mut self, gone: Gone, context: &mut Context<'_>) -> u64 {
+        let Gone { index, below, deleted: mut surplus, next } = gone;
+        let Some(store) = context.applied.as_deref_mut().map(Applied::store_mut) else { return 0 };
+        let state = store.state();
+        surplus.remove_below(state.first_seq);
+        surplus.remove_range(state.last_seq.saturating_add(1), u64::MAX);
+        let end = below.min(state.last_seq.saturating_add(1));
+        if state.first_seq < end {
+            surplus.insert_range(state.first_seq, end - 1);
+        }
+        store.deleted().ranges().for_each(|(first, last)| surplus.remove_range(first, last));
+        match surplus.iter().try_for_each(|seq| store.remove(seq, Removal::Mark).map(drop)) {
+            Ok(()) if next == 0 => self.known_index = self.known_index.max(index),
+            Ok(()) => return next,
+            Err(error) => tracing::warn!("JetStream stream '{}' cannot be repaired: {error}", context.label()),
+        }
+        0
+    }
+
+    /// Whether each live voter was asked once.
+    pub(super) fn has_ended_round(&self) -> bool {
+        self.has_ended_round
+    }
+
+    pub(super) fn next_deadline(&self) -> Moment {
+        self.deadline
+    }
+}
