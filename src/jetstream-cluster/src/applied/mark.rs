@@ -284,6 +284,13 @@ impl FoundMark {
         let store = FileStore::open_at_mark(location, configured(local, &config), mark)?;
         Applied::resume(config, Box::new(store), entry, rest)
     }
+
+    /// As [`FoundMark::open`], but the messages of blocks that do not fit count as missing.
+    pub(crate) fn salvage(self, local: &StoreConfig) -> Result<Applied, LocalFault> {
+        let Self { entry, config, location, mark, rest, .. } = self;
+        let store = FileStore::salvage_at_mark(location, configured(local, &config), mark)?;
+        Applied::resume(config, Box::new(store), entry, rest)
+    }
 }
 
 /// Returns the Raft mark and the configuration in the bytes that a replica has added to a mark.

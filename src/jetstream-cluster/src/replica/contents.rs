@@ -85,7 +85,14 @@ impl Contents {
         turn: &mut Turn<'_>,
     ) -> Result<&mut Applied, LocalFault> {
         match self {
-            Self::Empty | Self::Marked(_) => self.open_known(home, config)?,
+            Self::Empty => self.open_known(home, config)?,
+            // A group begins from these files, so no transfer will replace them. The other servers may supply what they lack.
+            Self::Marked(_) => {
+                if let Self::Marked(found) = std::mem::replace(self, Self::Unmarked) {
+                    home.write_meta(&found.config)?;
+                    *self = Self::Following(Box::new(found.salvage(&home.local)?));
+                }
+            }
             Self::Unmarked => *self = Self::Following(Box::new(home.salvage(config.clone(), turn)?)),
             Self::Following(_) | Self::Leading(_) | Self::Ended => {}
         }

@@ -41,15 +41,38 @@ pub(super) fn list_gone(group: GroupId, from: u64, context: &Context<'_>) -> Gon
     let Some(store) = context.applied.as_deref().filter(|_| is_sound).map(Applied::store) else {
         return Gone::default();
     };
-    let (mut deleted, mut below) = (store.deleted(), store.state().first_seq);
-    for (first, last) in store.missing().into_iter().chain([&store.lost().seqs]).flat_map(SequenceSet::ranges) {
-        deleted.remove_range(first, last);
-        below = below.min(first);
-    }
+    let (mut damaged, mut deleted) = (store.lost().seqs.clone(), store.deleted());
+    store
+        .missing()
+        .into_iter()
+        .flat_map(SequenceSet::ranges)
+        .for_each(|(first, last)| damaged.insert_range(first, last));
     deleted.remove_below(from);
-    let next = deleted.ranges().nth(RUNS_MAX).map(|(first, _)| first);
-    next.into_iter().for_each(|next| deleted.remove_range(next, u64::MAX));
-    Gone { index: context.applied_index(), below, deleted, next: next.unwrap_or(0) }
+    let (mut runs, first_seq) = (runs_without(deleted.ranges(), &damaged).into_iter(), store.state().first_seq);
+    let mut gone = Gone { index: context.applied_index(), ..Gone::default() };
+    gone.below = damaged.first().map_or(first_seq, |seq| seq.min(first_seq));
+    runs.by_ref().take(RUNS_MAX).for_each(|(first, last)| gone.deleted.insert_range(first, last));
+    gone.next = runs.next().map_or(0, |(first, _)| first);
+    gone
+}
+
+/// Returns what is left of ascending runs without the sequences of a set.
+fn runs_without(runs: impl Iterator<Item = (u64, u64)>, set: &SequenceSet) -> Vec<(u64, u64)> {
+    let (mut left, mut holes) = (Vec::new(), set.ranges().peekable());
+    'runs: for (mut first, last) in runs {
+        while let Some(&(start, end)) = holes.peek().filter(|(start, _)| *start <= last) {
+            if start > first {
+                left.push((first, start - 1));
+            }
+            if end >= last {
+                continue 'runs;
+            }
+            first = first.max(end + 1);
+            holes.next();
+        }
+        left.push((first, last));
+    }
+    left
 }
 
 impl Surplus {
@@ -87,17 +110,14 @@ impl Surplus {
 
     /// Removes the messages that are gone on another replica. Returns where its list continues, or 0.
     fn remove(&mut self, gone: Gone, context: &mut Context<'_>) -> u64 {
-        let Gone { index, below, deleted: mut surplus, next } = gone;
+        let Gone { index, below, mut deleted, next } = gone;
         let Some(store) = context.applied.as_deref_mut().map(Applied::store_mut) else { return 0 };
         let state = store.state();
-        surplus.remove_below(state.first_seq);
-        surplus.remove_range(state.last_seq.saturating_add(1), u64::MAX);
-        let end = below.min(state.last_seq.saturating_add(1));
-        if state.first_seq < end {
-            surplus.insert_range(state.first_seq, end - 1);
-        }
-        store.deleted().ranges().for_each(|(first, last)| surplus.remove_range(first, last));
-        match surplus.iter().try_for_each(|seq| store.remove(seq, Removal::Mark).map(drop)) {
+        deleted.insert_range(state.first_seq, below.saturating_sub(1).min(state.last_seq));
+        let within = deleted.ranges().map(|(first, last)| (first.max(state.first_seq), last.min(state.last_seq)));
+        let surplus = runs_without(within.filter(|(first, last)| first <= last), &store.deleted());
+        let mut seqs = surplus.into_iter().flat_map(|(first, last)| first..=last);
+        match seqs.try_for_each(|seq| store.remove(seq, Removal::Mark).map(drop)) {
             Ok(()) if next == 0 => self.known_index = self.known_index.max(index),
             Ok(()) => return next,
             Err(error) => tracing::warn!("JetStream stream '{}' cannot be repaired: {error}", context.label()),
@@ -112,5 +132,23 @@ impl Surplus {
 
     pub(super) fn next_deadline(&self) -> Moment {
         self.deadline
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_lose_exactly_the_sequences_of_the_set() {
+        let set_of = |bits: u32| {
+            let mut set = SequenceSet::new();
+            (0..6).filter(|bit| bits >> bit & 1 == 1).for_each(|bit| _ = set.insert(bit));
+            set
+        };
+        for (all, taken) in (0..64).flat_map(|all| (0..64).map(move |taken| (all, taken))) {
+            let left = runs_without(set_of(all).ranges(), &set_of(taken));
+            assert_eq!(left, Vec::from_iter(set_of(all & !taken).ranges()), "{all:b} without {taken:b}");
+        }
     }
 }

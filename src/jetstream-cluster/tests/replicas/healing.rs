@@ -133,11 +133,18 @@ fn a_group_that_begins_again_from_damaged_blocks_gets_their_records_from_the_ear
         let mut trio = filled();
         damage(&trio, 30, &[0, 1]);
         if is_restarted {
+            trio.stop(0);
             trio.cut_power(2);
-            let server = &mut trio.servers[2];
-            let doubt = Fact::Doubt(server.log.states()[0].identity.peer, Evidence::MachineRestarted);
-            server.soundness.record(&[doubt]).unwrap();
-            trio.start(2);
+            let disk = trio.servers[0].disk.clone();
+            let (last, bytes) = (1..20).rev().find_map(|it| Some((it, disk.contents(&Trio::block(it))?))).unwrap();
+            disk.insert(&Trio::block(last), &bytes[..bytes.len() / 2]);
+            disk.remove_file(&Trio::block(1)).unwrap();
+            for at in [0, 2] {
+                let server = &mut trio.servers[at];
+                let doubt = Fact::Doubt(server.log.states()[0].identity.peer, Evidence::MachineRestarted);
+                server.soundness.record(&[doubt]).unwrap();
+                trio.start(at);
+            }
         }
         let founder = Founder { server: trio.servers[0].soundness.server(), boot: trio.servers[0].soundness.boot() };
         let assignment = Arc::make_mut(&mut trio.spec.assignment);
@@ -162,6 +169,17 @@ fn a_repair_leaves_no_message_that_a_limit_has_removed_elsewhere() {
     trio.start(2);
     let picture = trio.wait_until_equal();
     assert_eq!((picture.state.msgs, picture.has(1), picture.has(50), trio.counts.doubts), (99, false, true, [0; 3]));
+}
+
+#[test]
+fn a_limit_takes_no_other_message_in_place_of_a_damaged_one() {
+    let mut trio = Trio::new(config(r#""max_msgs_per_subject":14"#));
+    trio.publish(98);
+    trio.pass(Duration::from_secs(11));
+    damage(&trio, 1, &[1]);
+    trio.publish(1);
+    let picture = trio.wait_until_equal();
+    assert_eq!((picture.has(1), picture.has(8), trio.counts.doubts), (false, true, [0; 3]));
 }
 
 #[test]

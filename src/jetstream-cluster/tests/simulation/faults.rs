@@ -275,7 +275,10 @@ impl World {
         let (kind, is_remembered) = (self.below(10), self.is_remembered(slot));
         let logs = self.servers[slot].files.log.states().into_iter().filter(|state| state.last > state.start.index);
         let (log, id) = (self.pick(logs), self.servers[slot].id);
-        if kind >= 7 && self.slots().all(|other| other == slot || !self.servers[other].is_disk_bad) {
+        if kind >= 7
+            && !self.operator.has_shrunk
+            && self.slots().all(|other| other == slot || !self.servers[other].is_disk_bad)
+        {
             return self.damage_file(slot);
         }
         self.kill(slot);
@@ -333,9 +336,10 @@ impl World {
         };
         let (kind, offset) = (self.below(4), self.below(bytes.len()));
         self.note(format_args!("s{slot} {} at {offset} of {}, kind {kind}", path.display(), bytes.len()));
-        self.servers[slot].is_disk_bad = true;
+        (self.servers[slot].is_disk_bad, self.operator.has_damaged_files) = (true, true);
         if kind > 0 || part != ".blk" {
             self.kill(slot);
+            disk.crash_at(u64::MAX);
         }
         if part == "nats-rs/meta" || part == "/mark" {
             self.oracle.revisions.remove(&self.servers[slot].id);

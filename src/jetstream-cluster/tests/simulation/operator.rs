@@ -36,6 +36,9 @@ pub(crate) struct Operator {
     /// The server whose removal was requested.
     leaving: Option<usize>,
     deletes: bool,
+    /// Whether a stream was scaled to one replica. Damage that is not found before would take its only copy.
+    pub(crate) has_shrunk: bool,
+    pub(crate) has_damaged_files: bool,
 }
 
 impl Operator {
@@ -147,6 +150,8 @@ impl World {
             }
             8..=11 => {
                 let replicas = [1, 2, 3, 3, 4, 5][self.below(6)].min(self.servers.len());
+                let replicas = replicas.max(1 + usize::from(self.operator.has_damaged_files));
+                self.operator.has_shrunk |= replicas == 1;
                 self.scale(&record, replicas);
                 return Some("scale");
             }

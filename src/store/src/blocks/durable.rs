@@ -274,7 +274,12 @@ impl<B: Backing> BlockStore<B> {
     /// They lie anywhere in the stream and would come back if the books were lost, hence the tombstones.
     pub(super) fn trim_subject(&mut self, subject: &[u8], max: u64) -> Result<()> {
         while let Some(share) = self.subjects.get(subject).filter(|share| share.total > max) {
+            let before = self.msgs;
             let Some((index, seq)) = self.first_of(subject, share)? else { return Ok(()) };
+            if self.msgs != before {
+                // The search has found damage, which may have taken the message that had to go.
+                continue;
+            }
             self.remove_marked(index, seq)?;
             self.ledger.assign();
             if share.total == max + 1 {

@@ -48,14 +48,28 @@ impl FileStore {
     /// [`Error::Format`] if a block of the mark is missing, or the last one does not end as it did: then nothing is cut off.
     /// [`Error::Key`]; the disk fails.
     pub fn open_at_mark(location: StoreLocation, config: StoreConfig, mark: Mark) -> Result<Self> {
+        Self::return_to_mark(location, config, mark, false)
+    }
+
+    /// As [`FileStore::open_at_mark`], for a replica that no other one can replace. The messages of blocks that are missing or cut
+    /// short count as [missing](BlockStore::missing).
+    ///
+    /// # Errors
+    /// [`Error::Key`]; the disk fails.
+    pub fn salvage_at_mark(location: StoreLocation, config: StoreConfig, mark: Mark) -> Result<Self> {
+        Self::return_to_mark(location, config, mark, true)
+    }
+
+    fn return_to_mark(location: StoreLocation, config: StoreConfig, mark: Mark, salvages: bool) -> Result<Self> {
         let (key, has_keys) = (stream_key(&location, &config.name)?, location.keys.is_some());
         let mut backing = FileBacking::new(location, &config.name, key);
         backing.is_replica = true;
         backing.finish_conversions()?;
-        let dead = backing.go_back_to(&mark)?;
+        let (dead, damaged) = backing.go_back_to(&mark, salvages)?;
         let mut store = BlockStore::from_books(config, backing, books_of(&mark.index));
         store.resume_applying(mark);
         store.doom_files(dead);
+        damaged.into_iter().try_for_each(|number| store.scrub_number(number))?;
         store.leave_previous_key()?;
         if has_keys {
             store.start_reforming()?;
@@ -66,19 +80,29 @@ impl FileStore {
 
 impl FileBacking {
     /// Makes the files those of a mark, and turns to its last block. A crash in between leaves files that fit the mark.
-    /// Returns the earlier blocks that the mark does not list. They may be many, so upkeep removes them.
-    fn go_back_to(&mut self, mark: &Mark) -> Result<Vec<u64>> {
+    /// Returns the earlier blocks that the mark does not list. They may be many, so upkeep removes them. With `salvages`, also
+    /// returns the blocks that do not fit, instead of failing.
+    fn go_back_to(&mut self, mark: &Mark, salvages: bool) -> Result<(Vec<u64>, Vec<u64>)> {
         let (index, numbers) = (&mark.index, self.list_blocks()?);
         let last = index.last_block;
         let len = usize::try_from(mark.tail_len).unwrap_or(usize::MAX);
         // A last block without bytes need not have a file.
         let needed = || index.blocks.iter().map(|block| block.number).filter(|number| *number != last || len > 0);
-        if needed().any(|number| numbers.binary_search(&number).is_err()) {
+        let mut damaged: Vec<u64> = needed().filter(|number| numbers.binary_search(number).is_err()).collect();
+        if !damaged.is_empty() && !salvages {
             return Err(unfit("a block that it lists is missing"));
         }
-        let tail = if len > 0 { self.read_whole_block(last)? } else { Default::default() };
-        let kept = tail.plain.get(..len).filter(|kept| len == 0 || kept.ends_with(&index.last_checksum));
-        let kept = kept.ok_or_else(|| unfit("the last block does not end as it did"))?;
+        let has_tail = len > 0 && damaged.last() != Some(&last);
+        let tail = if has_tail { self.read_whole_block(last)? } else { Default::default() };
+        let kept = tail.plain.get(..len).unwrap_or(&tail.plain);
+        let is_whole = len == 0 || (kept.len() == len && kept.ends_with(&index.last_checksum));
+        if !is_whole && !salvages {
+            return Err(unfit("the last block does not end as it did"));
+        }
+        if !is_whole && has_tail {
+            self.keep_damaged(last, &format!("{{\"block\":{last},\"damaged_bytes\":[],\"lost_in_stream\":[]}}\n"))?;
+            damaged.push(last);
+        }
         if self.disk().exists(&self.msgs_dir().join(INDEX))? {
             // It is from the last clean stop, and would describe blocks that change without it.
             self.remove_state()?;
@@ -91,15 +115,19 @@ impl FileBacking {
         }
         if len == 0 {
             self.begin_unmade(last);
-            return if index.last_seq == 0 { Ok(dead) } else { self.create_block(last, true).map(|()| dead) };
+            if index.last_seq > 0 {
+                self.create_block(last, true)?;
+            }
+            return Ok((dead, damaged));
         }
-        if tail.is_compressed {
+        let is_replaced = tail.is_compressed || !is_whole;
+        if is_replaced {
             self.replace_block(last, kept)?;
         }
-        self.turn_to(last, len)?;
-        if !tail.is_compressed && tail.plain.len() > len {
+        self.turn_to(last, kept.len())?;
+        if !is_replaced && tail.plain.len() > len {
             self.cut_to_written()?;
         }
-        Ok(dead)
+        Ok((dead, damaged))
     }
 }
