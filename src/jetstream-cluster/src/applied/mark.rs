@@ -4,7 +4,8 @@
 //!
 //! | field | type |
 //! |---|---|
-//! | the level of the entries | u8 |
+//! | the level of the entries, plus 128 during a repair | u8 |
+//! | only during a repair: the last entry for whose limits messages were missing | number |
 //! | the group; its members | number; bytes |
 //! | index and term of the last entry; the time of the last round | numbers; time |
 //! | the stream's configuration | bytes of JSON |
@@ -38,6 +39,9 @@ const LEN_FACTOR: u64 = 4;
 /// It is also due when so many blocks wait for it, or when any does and the last one is [`WAIT_MAX`] old.
 const WAITING_BLOCKS_MAX: usize = 64;
 const WAIT_MAX: Duration = Duration::from_secs(60);
+
+/// The flag of a mark that was made while the replica was not [exact](Applied::is_exact).
+const INEXACT: u8 = 0x80;
 
 /// The Raft group whose log a mark refers to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -169,6 +173,7 @@ impl Applied {
         let mut applied = Self::new(config, store)?;
         (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
         (applied.config_version, applied.digests.hash) = (rest.config_version, rest.hash);
+        applied.inexact_index = rest.inexact_index;
         applied.note_purged();
         applied.note_if_inexact();
         (applied.marks.erasures, applied.marks.marked_erasures) = (rest.erasures, rest.erasures);
@@ -201,8 +206,9 @@ impl Applied {
     }
 
     fn encode(&self, group: &Group) -> Vec<u8> {
-        let mut bytes = vec![LEVEL];
+        let mut bytes = vec![self.inexact_index.map_or(LEVEL, |_| LEVEL | INEXACT)];
         let out = &mut bytes;
+        self.inexact_index.into_iter().for_each(|index| put_uvarint(out, index));
         put_uvarint(out, group.number);
         put_counted(out, &group.members);
         put_uvarint(out, self.settled.index);
@@ -248,6 +254,7 @@ pub struct FoundMark {
 /// What only [`Applied`] needs of a mark.
 #[derive(Debug)]
 struct Rest {
+    inexact_index: Option<u64>,
     hash: u64,
     erasures: u64,
     config_version: Option<u64>,
@@ -303,10 +310,12 @@ pub(crate) fn describe_mark(stream: &str, bytes: &[u8]) -> Result<(raft_group::M
 
 fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     let cursor = &mut Cursor::new(bytes);
-    let level = cursor.u8("the level")?;
+    let first = cursor.u8("the level")?;
+    let level = first & !INEXACT;
     if !(1..=LEVEL).contains(&level) {
         return Err(FormatError::Version { got: level, known_max: LEVEL });
     }
+    let inexact_index = (first != level).then(|| number(cursor)).transpose()?;
     let group = Group { number: number(cursor)?, members: cursor.counted("the members")?.to_vec() };
     let (entry, last_time) = (EntryId { index: number(cursor)?, term: number(cursor)? }, time(cursor)?);
     let config = cursor.counted("the configuration")?;
@@ -323,6 +332,14 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
         group,
         entry,
         config,
-        Rest { hash, erasures, config_version, time: last_time, consumers, ids: MessageIds::decode(cursor)? },
+        Rest {
+            inexact_index,
+            hash,
+            erasures,
+            config_version,
+            time: last_time,
+            consumers,
+            ids: MessageIds::decode(cursor)?,
+        },
     ))
 }

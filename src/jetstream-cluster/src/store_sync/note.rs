@@ -118,7 +118,8 @@ pub struct Chunk<'a> {
 pub struct Supply {
     /// The last entry that it has applied.
     pub index: u64,
-    /// It has looked at the sequences up to this one. The log has removed those that are not listed here.
+    /// It has looked at the sequences up to this one. The log has removed those that are not listed here. 0 if it is
+    /// not a member, so that it only knows an earlier state.
     pub covered: u64,
     /// Those that are damaged there too.
     pub damaged: SequenceSet,

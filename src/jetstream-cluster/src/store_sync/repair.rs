@@ -92,8 +92,10 @@ impl Repair {
             applied.note_inexact_up_to(supply.index);
         }
         round.hopeless = set_of(round.hopeless.iter().filter(|seq| supply.damaged.contains(*seq)));
-        // A purge that the other replica has not applied yet may have removed them.
-        if supply.messages.is_empty() || supply.index < applied.purged_index() {
+        // A purge that a member has not applied yet may have removed them. A replica that waits to join never applies it, and
+        // is about to lose what may be the last copy.
+        let is_behind = supply.covered > 0 && supply.index < applied.purged_index();
+        if supply.messages.is_empty() || is_behind {
             self.drained.0.retain(|server| *server != from);
             self.drained.0.push(from);
         } else if !mend(&supply.messages, context) {
@@ -166,9 +168,9 @@ impl Repair {
         self.paused_until = if has_progressed { now } else { now + PAUSE };
     }
 
-    /// Whether the repair has got what it can from a server.
+    /// Whether a server has responded, and has nothing more to supply.
     pub(super) fn has_drained(&self, server: ServerId) -> bool {
-        self.surplus.as_ref().map_or_else(|| self.drained.0.contains(&server), Surplus::has_ended_round)
+        self.drained.0.contains(&server)
     }
 
     pub(super) fn has_lacked_messages(&self) -> bool {

@@ -208,7 +208,7 @@ impl Outgoing {
             return;
         };
         // The transfer replaces the member's store, which may have what is missing here.
-        if !applied.is_exact() && !repair.is_some_and(|repair| repair.has_drained(self.to.server)) {
+        if applied.store().missing().is_some() && !repair.is_some_and(|repair| repair.has_drained(self.to.server)) {
             return;
         }
         let Some(mark) = context.group.mark().filter(|mark| applied.settles_at(mark)) else { return };

@@ -32,7 +32,6 @@ pub(super) struct Surplus {
     deadline: Moment,
     /// The entry of the latest complete response.
     known_index: u64,
-    has_ended_round: bool,
 }
 
 /// Lists the messages from `from` on that the log has removed.
@@ -103,7 +102,7 @@ impl Surplus {
             let group = context.group.identity().group;
             return context.send(*server, Lane::Bulk, &SyncNote::AskGone { group, round: self.question, from: next });
         }
-        (self.deadline, self.has_ended_round) = (now + PAUSE, true);
+        self.deadline = now + PAUSE;
         let known_index = if context.other_voters().is_empty() { u64::MAX } else { self.known_index };
         context.applied.iter_mut().for_each(|applied| applied.note_exact_up_to(known_index));
     }
@@ -123,11 +122,6 @@ impl Surplus {
             Err(error) => tracing::warn!("JetStream stream '{}' cannot be repaired: {error}", context.label()),
         }
         0
-    }
-
-    /// Whether each live voter was asked once.
-    pub(super) fn has_ended_round(&self) -> bool {
-        self.has_ended_round
     }
 
     pub(super) fn next_deadline(&self) -> Moment {

@@ -190,7 +190,10 @@ impl World {
                 let is_placed = placed.is_none_or(|placed| placed.as_ref().is_some_and(|it| it.group >= epoch.0));
                 assert!(is_placed, "a group serves before it is placed");
                 let Some(applied) = replica.applied() else { return };
-                history.check_contents(epoch, |seq| applied.store().contains(seq));
+                // A leader that is being repaired responds to no read of what it lacks, and is checked at the end.
+                if applied.is_exact() {
+                    history.check_contents(epoch, |seq| applied.store().contains(seq));
+                }
                 applied.consumers().next().is_some()
             }
             Held::Solo(solo) => {

@@ -285,6 +285,10 @@ impl World {
             let due = match &mut owner.held {
                 Held::Replica(replica) => replica.next_deadline(now),
                 Held::Solo(solo) if solo.failure().is_some() => Some(now.wall + Duration::from_secs(1)),
+                // A message expires only when it is durable, and a sync takes virtual time.
+                Held::Solo(solo) if owner.syncs > 0 => {
+                    solo.next_deadline(now).map(|(due, _)| due.max(now.wall + Duration::from_millis(1)))
+                }
                 Held::Solo(solo) => solo.next_deadline(now).map(|(due, _)| due),
             };
             if has_requests || delivered == Delivered::More { Some(now.wall) } else { due }
