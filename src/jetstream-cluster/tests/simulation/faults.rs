@@ -335,6 +335,9 @@ impl World {
             return "damage without a file";
         };
         let (kind, offset) = (self.below(4), self.below(bytes.len()));
+        // The checksum of nats-server's records does not cover the length of the headers.
+        let is_length = bytes[offset + 1..].windows(8).take(4).any(|text| text == b"NATS/1.0");
+        let offset = if is_length && kind < 2 { offset + 4 } else { offset };
         self.note(format_args!("s{slot} {} at {offset} of {}, kind {kind}", path.display(), bytes.len()));
         (self.servers[slot].is_disk_bad, self.operator.has_damaged_files) = (true, true);
         if kind > 0 || part != ".blk" {

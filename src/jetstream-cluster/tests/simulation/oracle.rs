@@ -172,11 +172,13 @@ impl World {
         }
         let newest = self.oracle.newest.entry(stream).or_default();
         *newest = (identity.group, id.term, id.index).max(*newest);
+        applied.store_mut().set_allows_gaps(true);
         for seq in history.last_seq() + 1..=own.store[3] {
             if let Ok(Some(message)) = applied.store_mut().load_seq(seq) {
                 history.note_stored(seq, number_of(&message.payload));
             }
         }
+        applied.store_mut().set_allows_gaps(false);
         history.note_last_seq(own.store[3]);
     }
 
