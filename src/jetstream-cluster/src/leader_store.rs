@@ -258,7 +258,6 @@ impl StreamStore for LeaderStore {
         ref fn deleted(&self) -> SequenceSet;
         ref fn encoded_state(&self, failed: u64) -> Vec<u8>;
         ref fn config(&self) -> &StoreConfig;
-        ref fn state(&self) -> StreamState;
         ref fn lost(&self) -> &Lost;
         ref fn utilization(&self) -> Utilization;
         ref fn subject_totals(&self, filter: &Filter) -> Vec<(Vec<u8>, u64)>;
@@ -282,6 +281,18 @@ impl StreamStore for LeaderStore {
             }
             loaded => loaded,
         }
+    }
+
+    /// Consumers must not take a message that is being fetched for one that has left the stream.
+    fn state(&self) -> StreamState {
+        let (store, mut state) = (self.applied.store(), self.applied.store().state());
+        state.first_seq =
+            store.missing().and_then(SequenceSet::first).map_or(state.first_seq, |seq| seq.min(state.first_seq));
+        state
+    }
+
+    fn is_being_fetched(&self, seq: u64) -> bool {
+        self.applied.store().missing().is_some_and(|missing| missing.contains(seq))
     }
 
     fn holds_rounds_together(&self) -> bool {
@@ -323,8 +334,7 @@ impl StreamStore for LeaderStore {
     }
 
     fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>> {
-        let store = self.applied.store_mut();
-        let is_missing = store.missing().is_some_and(|missing| missing.contains(seq));
+        let (is_missing, store) = (self.is_being_fetched(seq), self.applied.store_mut());
         let exists = store.contains(seq) || is_missing || (store.last_seq() < seq && seq <= self.last.0);
         if !exists || self.in_flight.has_removal(seq) {
             return Ok(None);

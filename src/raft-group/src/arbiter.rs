@@ -164,8 +164,15 @@ impl Arbiter {
     }
 
     fn name_founder(&mut self) {
+        // A store without a mark names no group. On a placed voter it is newer than the replicas of all earlier groups: the stream
+        // may have run alone there since they ended.
+        let group_of = |server: ServerId, log: &LogSummary| {
+            let votes = |member: &Member| member.server == server && member.role.is_new_voter();
+            let placed = self.assignment.placed.as_ref().filter(|placed| placed.membership.members.iter().any(votes));
+            placed.filter(|_| log.group == GroupId::default()).map_or(log.group, |placed| placed.group)
+        };
         let rank = |(server, report): &(&ServerId, &Report)| {
-            (report.log.as_ref().map(|log| (log.group, log.end)), self.assignment.voters.contains(server))
+            (report.log.as_ref().map(|log| (group_of(**server, log), log.end)), self.assignment.voters.contains(server))
         };
         let reports = self.reports.iter();
         let best = if Bug::ShortestLogBegins.is_on() { reports.min_by_key(rank) } else { reports.max_by_key(rank) };

@@ -49,6 +49,11 @@ macro_rules! stream_store {
                 false
             }
 
+            /// Whether a message exists, but has to be fetched from another replica before it can be read.
+            fn is_being_fetched(&self, _seq: u64) -> bool {
+                false
+            }
+
             /// Whether a change in flight may remove a message, whose subject the filter matches. Limits and expiry do not count.
             fn is_removing(&self, _seq: u64, _subject: &Filter) -> bool {
                 false

@@ -109,7 +109,7 @@ impl World {
         record.iter().filter(|record| record.releases(own)).for_each(|record| self.remove_logs(slot, record.id));
         let Some(record) = wanted else { return Ok(()) };
         let has_files = stored.is_some();
-        if !record.is_solo || stored.is_some_and(|stored| stored.has_mark || has_logs) {
+        if !record.is_solo || has_logs || stored.is_some_and(|stored| stored.has_mark) {
             return self.open_replica(slot, record, None);
         }
         self.remove_logs(slot, record.id);

@@ -236,6 +236,8 @@ impl World {
                 ..SyncSettings::default()
             },
         };
+        // Other servers remember only the present ID, so they could not reveal an image with another one.
+        server.image.take_if(|_| server.id != soundness.server());
         (server.id, server.run, server.has_disk_failed) = (soundness.server(), server.run + 1, false);
         server.ids.insert(server.id);
         server.process = Some(Process {

@@ -129,7 +129,7 @@ fn vanished(
     for seq in state.pending.keys() {
         if stream.load_seq_into(*seq, message)? {
             see(message);
-        } else {
+        } else if !stream.is_being_fetched(*seq) {
             gone.push(*seq);
         }
     }

@@ -52,6 +52,11 @@ impl Marked {
 }
 
 impl Marks {
+    /// Lets a block wait for another mark before it is rewritten: the present ones do not list the messages that were put back.
+    pub(super) fn postpone_rewriting(&mut self, number: u64) {
+        self.durable.iter_mut().chain(&mut self.making).for_each(|marked| _ = marked.rewriting.remove(&number));
+    }
+
     /// Notes that a block has to be rewritten after the next mark.
     pub(super) fn owe_erasure(&mut self, number: u64, position: Position) {
         self.erasing.insert(number, position);

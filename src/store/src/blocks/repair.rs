@@ -130,6 +130,7 @@ impl<B: Backing> BlockStore<B> {
         }
         // Its key may have been lost.
         self.upkeep.reform_from = Some(0);
+        self.marks.iter_mut().for_each(|marks| marks.postpone_rewriting(number));
         let before = self.edge_before(index);
         let Some(block) = self.blocks.get_mut(index) else { return Ok(()) };
         let is_live = |seq| block.is_live(seq) || messages.binary_search_by_key(&seq, |message| message.seq).is_ok();

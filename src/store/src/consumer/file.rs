@@ -245,6 +245,8 @@ impl FileConsumerStore {
         let is_same_config =
             found.config.is_none_or(|before| before == ConsumerStoreConfig { durability: before.durability, ..config });
         store.log.tail = found.tail.filter(|_| is_same_config);
+        // The process that has created the log may have been killed before it synced the name.
+        store.log.is_dir_unsynced = store.log.tail.is_some();
         if is_sealing && store.is_state_file_old {
             // The log names the metadata that is about to change; from here on the state does not need it.
             store.fold()?;

@@ -232,9 +232,8 @@ impl Following<'_> {
         batch: &mut Batch,
     ) -> Outcome<()> {
         let (context, node) = (self.context, &self.cluster.node);
-        // A stream that has just become solo may still have the files of its last group.
-        let was_replica = |stored: &StoredStream| stored.has_mark || node.has_logs(record.id);
-        if !record.is_solo || stored.is_some_and(was_replica) {
+        // A stream that has just become solo may still have the files of its last group, or only its log.
+        if !record.is_solo || node.has_logs(record.id) || stored.is_some_and(|stored| stored.has_mark) {
             let owner = StreamOwner::open_replica(spec(record), Arc::clone(account), Arc::clone(context))?;
             self.cluster.owners.write().insert(record.id, (Arc::clone(&owner), Arc::clone(record)));
             account.insert(Arc::clone(&owner));
