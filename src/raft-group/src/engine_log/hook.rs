@@ -22,8 +22,11 @@ const CHUNK_BYTES: u64 = 1 << 20;
 /// Zeros that are written ahead of short writes. A sync that changes neither length nor blocks needs no journal.
 static ZEROS: [u8; 256 << 10] = [0; 256 << 10];
 
+/// The zeros last for at least about so many syncs.
+const FILLED_SYNCS: u64 = 16;
+
 /// With more bytes between two syncs, writing everything twice costs more than it saves.
-const SHORT_SYNC_BYTES: u64 = 32 << 10;
+const SHORT_SYNC_BYTES: u64 = 96 << 10;
 
 /// Short syncs in a row after which zeros are written.
 const SHORT_SYNCS_MIN: u64 = 8;
@@ -270,12 +273,16 @@ impl Cursor {
             return;
         }
         let (synced, short) = *file.syncs.lock();
-        let count = self.allocated.saturating_sub(self.offset).min(ZEROS.len() as u64);
-        if short >= SHORT_SYNCS_MIN && self.offset.saturating_sub(synced) <= SHORT_SYNC_BYTES && count > 0 {
-            file.filled.store(self.offset + count, Ordering::Relaxed);
-            // Without space for the zeros, there may still be enough for the data.
-            let _ = file.file.write_all_at(&ZEROS[..count as usize], self.offset);
+        let unsynced = self.offset.saturating_sub(synced);
+        if short < SHORT_SYNCS_MIN || unsynced > SHORT_SYNC_BYTES {
+            return;
         }
+        let end = self.allocated.min(self.offset + (FILLED_SYNCS * unsynced).max(ZEROS.len() as u64));
+        file.filled.store(end, Ordering::Relaxed);
+        // Without space for the zeros, there may still be enough for the data.
+        let _ = (self.offset..end)
+            .step_by(ZEROS.len())
+            .try_for_each(|offset| file.file.write_all_at(&ZEROS[..ZEROS.len().min((end - offset) as usize)], offset));
     }
 }
 
