@@ -207,7 +207,7 @@ impl Applied {
         put_uvarint(out, self.settled.index);
         put_uvarint(out, self.settled.term);
         put_time(out, self.time);
-        put_counted(out, &json::encode(&self.config));
+        put_counted(out, &json::encode(self.config()));
         put_uvarint(out, self.config_version.map_or(0, |version| version.saturating_add(1)));
         put_uvarint(out, self.digests.hash);
         put_uvarint(out, self.marks.erasures);

@@ -4,6 +4,7 @@ mod digest;
 mod mark;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream::{DirectGets, Input, Turn, consumer_store_config, store_config};
@@ -38,7 +39,7 @@ pub struct EntryId {
 /// The messages, consumers and message IDs of a replica, after some entry of its log.
 #[derive(Debug)]
 pub struct Applied {
-    config: StreamConfig,
+    config: Arc<StreamConfig>,
     config_version: Option<u64>,
     store: Box<dyn ReplicaStore>,
     consumers: BTreeMap<u64, AppliedConsumer>,
@@ -152,7 +153,7 @@ impl Applied {
     pub fn new(config: StreamConfig, mut store: Box<dyn ReplicaStore>) -> Result<Self, LocalFault> {
         store.begin_applying()?;
         Ok(Self {
-            config,
+            config: Arc::new(config),
             config_version: None,
             store,
             consumers: BTreeMap::new(),
@@ -291,7 +292,7 @@ impl Applied {
             Change::Config(json) => {
                 let config = read_config(&self.config.name, json)?;
                 store.update_config(configured(store.config(), &config))?;
-                self.config = config;
+                self.config = Arc::new(config);
             }
             Change::ConfigVersion(version) => self.config_version = Some(*version),
             Change::PutConsumer { slot, created, name } => {
@@ -352,6 +353,13 @@ impl Applied {
     #[must_use]
     pub fn config(&self) -> &StreamConfig {
         &self.config
+    }
+
+    /// Frees its copy of the configuration if `other` is equal to it.
+    pub(crate) fn share_config(&mut self, other: &Arc<StreamConfig>) {
+        if self.config == *other {
+            self.config = Arc::clone(other);
+        }
     }
 
     /// The version that the configuration has in the meta log; `None` before the first leader has recorded it.

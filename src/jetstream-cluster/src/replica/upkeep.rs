@@ -59,6 +59,7 @@ impl Replica {
         let awaits_mark = applied.store().blocks_awaiting_mark() > 0;
         if self.upkeep.rest_at.take_if(|at| *at <= now.mono).is_some() {
             applied.store_mut().drop_caches();
+            applied.share_config(&self.spec.config);
             self.contents.leading().into_iter().for_each(|leading| leading.leader.rest());
             self.group_mut().into_iter().for_each(raft_group::RaftGroup::rest);
             self.outputs.shrink_to_fit();

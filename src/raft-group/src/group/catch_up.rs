@@ -86,7 +86,7 @@ impl CatchUp {
         transfer.index = mark.point.index;
         progress.recent_active = true;
         progress.resume();
-        driver.node.mut_store().offered = Some((peer, mark));
+        driver.node.mut_store().offered = Some(Box::new((peer, mark)));
         driver.node.raft.send_append(peer.0);
         driver.node.mut_store().offered = None;
         // The leader probes after the mark. If the message is lost, the member rejects that and another pass begins.

@@ -83,8 +83,11 @@ impl Driver {
             skip_bcast_commit: true,
             ..Config::default()
         };
+        let mut node =
+            RawNode::new(&config, window, &LOGGER).expect("the settings are fixed and memberships are checked");
+        node.mut_store().initial = None;
         Self {
-            node: RawNode::new(&config, window, &LOGGER).expect("the settings are fixed and memberships are checked"),
+            node,
             settings,
             membership,
             outputs: VecDeque::new(),
@@ -139,6 +142,17 @@ impl Driver {
     /// Whether so much waits for the disk that a follower drops appends. The leader sends them again.
     pub(super) fn is_backlogged(&self) -> bool {
         self.bytes_after(self.node.raft.raft_log.persisted) > 4 * self.settings.window_bytes_max
+    }
+
+    /// Frees the buffers that only a busy group needs.
+    pub(super) fn rest(&mut self) {
+        self.node.raft.maybe_free_inflight_buffers();
+        self.node.raft.raft_log.unstable.entries.shrink_to_fit();
+        self.node.mut_store().rest();
+        self.outputs.shrink_to_fit();
+        self.confirmed_reads.shrink_to_fit();
+        self.pending.shrink_to_fit();
+        self.strangers.shrink_to_fit();
     }
 
     /// Ends a leadership or a lease. The term and the vote stay.

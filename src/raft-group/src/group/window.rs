@@ -15,8 +15,8 @@ use crate::log::{Entry, Mark};
 use crate::settings::{Settings, WindowBudget};
 
 pub(super) struct Window {
-    /// Read once, when the node is created.
-    pub(super) initial: RaftState,
+    /// Needed only until the node is created.
+    pub(super) initial: Option<Box<RaftState>>,
     start: LogPoint,
     /// The first entry of each term after `start`.
     terms: Vec<LogPoint>,
@@ -36,13 +36,13 @@ pub(super) struct Window {
     /// Members that need entries before the start.
     pub(super) behind: RefCell<Vec<PeerId>>,
     /// A mark that a member has fetched, while its message is sent.
-    pub(super) offered: Option<(PeerId, Mark)>,
+    pub(super) offered: Option<Box<(PeerId, Mark)>>,
 }
 
 impl Window {
     pub(super) fn new(initial: RaftState, start: LogPoint, settings: &Settings) -> Self {
         Self {
-            initial,
+            initial: Some(Box::new(initial)),
             start,
             terms: Vec::new(),
             recent: VecDeque::new(),
@@ -142,6 +142,12 @@ impl Window {
         self.recent.shrink_to(4);
     }
 
+    pub(super) fn rest(&mut self) {
+        self.recent.shrink_to_fit();
+        self.samples.shrink_to_fit();
+        self.terms.shrink_to_fit();
+    }
+
     /// Moves the start to an applied entry.
     pub(super) fn compact(&mut self, start: LogPoint) {
         self.evict(start.index, LogIndex::MAX, 0);
@@ -183,7 +189,7 @@ fn limited<'a>(entries: impl Iterator<Item = &'a Entry>, end: LogIndex, bytes_ma
 
 impl Storage for Window {
     fn initial_state(&self) -> raft::Result<RaftState> {
-        Ok(self.initial.clone())
+        self.initial.as_deref().cloned().ok_or(StorageError::Unavailable.into())
     }
 
     fn entries(
@@ -220,7 +226,7 @@ impl Storage for Window {
     }
 
     fn snapshot(&self, _: u64, to: u64) -> raft::Result<Snapshot> {
-        if let Some((_, mark)) = self.offered.as_ref().filter(|(peer, _)| peer.0 == to) {
+        if let Some((_, mark)) = self.offered.as_deref().filter(|(peer, _)| peer.0 == to) {
             return Ok(to_snapshot(mark));
         }
         let mut behind = self.behind.borrow_mut();
