@@ -176,7 +176,9 @@ fn idle(cluster: &mut Cluster, mut client: Client, mut writer: Writer, streams: 
         client.create_anywhere(&format!("I{number}"), &format!("i.{number}"), Storage::File, NO_LIMIT)?;
     }
     let span_time = Duration::from_millis(2 * streams.max(500));
-    thread::sleep(span_time);
+    // At full size 45 s: new replicas compare their digests after 20 s, free their buffers 10 s later, and the allocator
+    // returns that memory after 10 s more.
+    thread::sleep(span_time * 9 / 2);
     let span = Span::begin_all(servers)?;
     thread::sleep(span_time);
     let figures = span.end(streams)?;
