@@ -416,7 +416,9 @@ impl Drop for Cluster {
 }
 
 fn current_members(cluster: &Value) -> BTreeSet<usize> {
-    members_where(cluster, |replica| replica["current"] == true && replica["offline"] != true)
+    members_where(cluster, |replica| {
+        replica["current"] == true && replica["offline"] != true && replica["lag"].as_u64().unwrap_or(0) == 0
+    })
 }
 
 fn members_where(cluster: &Value, is_wanted: impl Fn(&Value) -> bool) -> BTreeSet<usize> {

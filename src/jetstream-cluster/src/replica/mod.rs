@@ -305,6 +305,17 @@ impl Replica {
         self.outputs.pop_front()
     }
 
+    /// Whether a message may leave some milliseconds later, together with others: it has entries that no commit waits for.
+    ///
+    /// Followers that respond to direct gets need each entry at once, and so do those whose memory may be the last copy.
+    #[must_use]
+    pub fn may_delay(&self, message: &Message, servers: &Liveness, now: Moment) -> bool {
+        let Message::Raft(RaftMessage { to, body: Body::Append { entries, .. }, .. }) = message else { return false };
+        let config = &self.spec.config;
+        !(entries.is_empty() || config.allow_direct || config.mirror_direct || self.is_in_memory())
+            && self.group().is_some_and(|group| group.is_spare(*to, raft_group::Turn { now, servers }))
+    }
+
     /// Returns when [`Self::advance`] is due without an input; `None` while the replica is idle.
     pub fn next_deadline(&mut self, now: Now) -> Option<Timestamp> {
         let (participant, is_ending) = (self.participant.as_ref()?, self.is_ending() || self.lacks_messages());

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clock::Moment;
-use raft::Progress;
+use raft::{Progress, ProgressState};
 
 use super::catch_up::CatchUp;
 use super::driver::Driver;
@@ -47,6 +47,10 @@ pub(super) struct Leader {
     commits_sent: u64,
     /// A learner that has this entry has caught up: the commit index at the last tick.
     goal: LogIndex,
+    /// The commit index at the last two ticks, the earlier one first. In an idle group both are the present one.
+    recent_commits: [LogIndex; 2],
+    /// The last entry that a follower has acknowledged, and the follower that did so first.
+    quickest: (LogIndex, PeerId),
     /// A membership, and the empty entry that was appended after it was applied.
     confirmation: Option<(LogIndex, LogIndex)>,
     report_due: Option<Moment>,
@@ -67,6 +71,8 @@ impl Leader {
             commit_wanted: 0,
             commits_sent: 0,
             goal: driver.committed(),
+            recent_commits: [driver.last(); 2],
+            quickest: (0, driver.peer()),
             confirmation: None,
             report_due: None,
             gathering: None,
@@ -111,8 +117,39 @@ impl Leader {
         self.followers(driver, turn).map(|(_, progress)| progress.matched + 1).min().unwrap_or(LogIndex::MAX)
     }
 
+    /// Whether a voter has all entries that were committed two ticks ago. Under load, the slowest one always lacks the last.
+    pub(super) fn is_current(&self, driver: &Driver, member: &Member) -> bool {
+        let needed = if member.role == Role::Voter { self.recent_commits[0] } else { LogIndex::MAX };
+        driver.node.raft.prs().get(member.peer.0).is_some_and(|it| it.matched >= needed.min(driver.committed()))
+    }
+
+    /// Whether the followers that are ahead of a voter form a quorum with the leader.
+    pub(super) fn is_spare(&self, driver: &Driver, peer: PeerId, turn: Turn<'_>) -> bool {
+        let (membership, raft) = (&driver.membership, &driver.node.raft);
+        let rank = |member: &Member| {
+            let progress = raft.prs().get(member.peer.0).filter(|it| it.state == ProgressState::Replicate)?;
+            let rank = (progress.matched, member.peer == self.quickest.1, member.peer);
+            (member.role == Role::Voter && self.is_reachable(member, turn)).then_some(rank)
+        };
+        let Some(own) = membership.member(peer).and_then(rank) else { return false };
+        self.hand_over.is_none()
+            && !raft.has_pending_conf()
+            && membership.has_quorum(|member| member.peer == driver.peer() || rank(member) > Some(own))
+    }
+
     pub(super) fn handle_tick(&mut self, driver: &Driver) {
         self.goal = driver.committed();
+        self.recent_commits = [self.recent_commits[1], self.goal];
+    }
+
+    pub(super) fn handle_idle(&mut self, driver: &Driver) {
+        self.recent_commits = [driver.committed(); 2];
+    }
+
+    pub(super) fn handle_appended(&mut self, peer: PeerId, index: LogIndex) {
+        if index > self.quickest.0 {
+            self.quickest = (index, peer);
+        }
     }
 
     pub(super) fn handle_proposed(&mut self) {

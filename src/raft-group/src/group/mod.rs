@@ -78,13 +78,15 @@ pub struct MemberStatus {
     pub is_reachable: bool,
     /// On a leader: the last entry that it has acknowledged.
     pub matched: Option<LogIndex>,
+    /// On a leader: whether it has all committed entries. A voter may lack those of the last 0.2 s.
+    pub is_current: bool,
 }
 
 /// One peer of a Raft group. Its [`Participant`](crate::Participant) creates it, feeds it and returns its outputs.
 pub struct RaftGroup {
     driver: Driver,
     assignment: Arc<Assignment>,
-    leader: Option<Leader>,
+    leader: Option<Box<Leader>>,
     search: Search,
     rng: Rng,
     /// The election timeout in ticks, and the term and role for which it was drawn.
@@ -92,7 +94,7 @@ pub struct RaftGroup {
     tick_due: Option<Moment>,
     reads: u64,
     /// The mark whose data the caller has ready.
-    fetched: Option<Mark>,
+    fetched: Option<Box<Mark>>,
     /// Whether the store has content that does not belong to this log.
     needs_mark: bool,
 }
@@ -176,7 +178,13 @@ impl RaftGroup {
     /// Whether this peer leads, and transfers its leadership once nothing is in flight.
     #[must_use]
     pub fn is_handing_over(&self) -> bool {
-        self.leader.as_ref().is_some_and(Leader::is_handing_over)
+        self.leader.as_deref().is_some_and(Leader::is_handing_over)
+    }
+
+    /// Whether this peer leads, and commits without waiting for `peer`, because a quorum of voters is ahead of it.
+    #[must_use]
+    pub fn is_spare(&self, peer: PeerId, turn: Turn<'_>) -> bool {
+        self.serving().is_ok_and(|leader| leader.is_spare(&self.driver, peer, turn))
     }
 
     /// Lets a leader send the commit of the entries so far without waiting for another entry: a follower needs it for a read.
@@ -197,10 +205,7 @@ impl RaftGroup {
 
     /// Frees the buffers that only a busy group needs.
     pub fn rest(&mut self) {
-        let raft = &mut self.driver.node.raft;
-        raft.maybe_free_inflight_buffers();
-        raft.raft_log.unstable.entries.shrink_to_fit();
-        self.driver.outputs.shrink_to_fit();
+        self.driver.rest();
     }
 
     /// Returns the number of entries that are appended but not applied.
@@ -224,7 +229,7 @@ impl RaftGroup {
         if self.driver.node.raft.lead_transferee.is_some() {
             return Err(Refusal::Transferring);
         }
-        self.leader.iter_mut().for_each(Leader::handle_proposed);
+        self.leader.iter_mut().for_each(|leader| leader.handle_proposed());
         Ok(LogPoint { term, index: self.driver.append(Payload::Data(data)) })
     }
 
@@ -276,7 +281,7 @@ impl RaftGroup {
 
     /// Notes that the data of the leader's mark has arrived and is synced. It replaces any fetched before.
     pub fn handle_mark_fetched(&mut self, mark: Mark) {
-        self.fetched = Some(mark);
+        self.fetched = Some(Box::new(mark));
     }
 
     /// Notes that the data of the fetched mark is no longer ready, so that it is not installed.
@@ -296,10 +301,11 @@ impl RaftGroup {
     #[must_use]
     pub fn status(&self, turn: Turn<'_>) -> GroupStatus {
         let (driver, leader) = (&self.driver, self.leader.as_ref());
-        let status = |&member: &Member| MemberStatus {
-            member,
-            is_reachable: leader.map_or(turn.is_live(member.server), |leader| leader.is_reachable(&member, turn)),
+        let status = |member: &Member| MemberStatus {
+            member: *member,
+            is_reachable: leader.map_or(turn.is_live(member.server), |leader| leader.is_reachable(member, turn)),
             matched: leader.and(driver.node.raft.prs().get(member.peer.0)).map(|progress| progress.matched),
+            is_current: leader.is_some_and(|leader| leader.is_current(driver, member)),
         };
         GroupStatus {
             term: driver.node.raft.term,
@@ -377,6 +383,11 @@ impl RaftGroup {
         let (from, is_current) = (message.from, message.term >= self.driver.node.raft.term);
         let is_install = matches!(message.body, Body::Install(_));
         let is_request = matches!(message.body, Body::VoteRequest { .. });
+        if let (Body::Appended { index, .. }, Some(leader)) = (&message.body, &mut self.leader)
+            && message.term == leader.term
+        {
+            leader.handle_appended(from, *index);
+        }
         if let Body::Heartbeat { commit, .. } = message.body
             && is_current
             && commit > self.driver.last()
@@ -438,7 +449,7 @@ impl RaftGroup {
             }
             Body::Appended { index, .. } => term != driver.node.raft.term || *index <= driver.last(),
             Body::Install(mark) => {
-                self.fetched.as_ref() == Some(mark) && mark.group == message.group && mark.point.term <= term
+                self.fetched.as_deref() == Some(mark) && mark.group == message.group && mark.point.term <= term
             }
             Body::Vote { is_granted: true, .. } | Body::TimeoutNow => driver.is_log_written(),
             Body::Rejected { .. }
@@ -526,7 +537,7 @@ impl RaftGroup {
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Moment> {
-        let own = self.leader.as_ref().map_or_else(|| self.search.next_deadline(), Leader::next_deadline);
+        let own = self.leader.as_deref().map_or_else(|| self.search.next_deadline(), Leader::next_deadline);
         own.into_iter().chain(self.tick_due).min()
     }
 
@@ -553,7 +564,7 @@ impl RaftGroup {
 
     fn serving(&self) -> Result<&Leader, Refusal> {
         let is_current = |leader: &&Leader| self.driver.is_leader() && leader.term == self.driver.node.raft.term;
-        self.leader.as_ref().filter(is_current).filter(|leader| leader.is_serving).ok_or(Refusal::NotLeader)
+        self.leader.as_deref().filter(is_current).filter(|leader| leader.is_serving).ok_or(Refusal::NotLeader)
     }
 
     /// Follows the raft crate into and out of a leadership.
@@ -571,7 +582,7 @@ impl RaftGroup {
         }
         self.driver.confirmed_reads.clear();
         self.driver.node.raft.read_states.clear();
-        self.leader = term.map(|_| Leader::new(&self.driver));
+        self.leader = term.map(|_| Box::new(Leader::new(&self.driver)));
         self.driver.outputs.extend(self.leadership().map(Output::Announce));
     }
 
@@ -603,6 +614,7 @@ impl RaftGroup {
         driver.node.mut_store().evict(applied, needed, bytes_max);
         if !is_waiting {
             self.tick_due = None;
+            self.leader.iter_mut().for_each(|leader| leader.handle_idle(driver));
         } else if self.tick_due.is_none() {
             self.tick_due = Some(turn.now + TICK);
             // Otherwise the silence while the group was idle could count as a lost quorum.

@@ -119,6 +119,52 @@ fn a_follower_whose_disk_stalls_holds_a_limited_backlog() {
     settle(&mut world, 3000 * MS);
 }
 
+fn write_one(world: &mut World, leader: usize) {
+    let before = world.oracle.acknowledged.len();
+    world.input(leader, Input::Write);
+    world.expect("a write", 20 * MS, |world| world.oracle.acknowledged.len() > before);
+}
+
+#[test]
+fn the_slower_follower_is_spare_unless_the_quorum_needs_it() {
+    let mut world = idle_world(1);
+    let leader = world.leader().unwrap();
+    let followers = [1, 2].map(|offset| (leader + offset) % 3);
+    let peers = followers.map(|slot| world.servers[slot].group().unwrap().identity().peer);
+    let spare = |world: &mut World| {
+        world.with(leader, |it, turn| peers.map(|peer| it.group().unwrap().is_spare(peer, turn))).unwrap()
+    };
+    for slow in [0, 1] {
+        world.pause(followers[slow], 50 * MS);
+        write_one(&mut world, leader);
+        assert_eq!(spare(&mut world), [slow == 0, slow == 1]);
+        settle(&mut world, 2000 * MS);
+        assert_eq!(spare(&mut world), [slow == 0, slow == 1], "both have all entries");
+    }
+    world.kill(followers[0]);
+    world.run_for(1100 * MS);
+    assert_eq!(spare(&mut world), [false, false]);
+}
+
+#[test]
+fn a_voter_is_current_until_it_lags_by_two_ticks() {
+    let mut world = idle_world(1);
+    let leader = world.leader().unwrap();
+    let (slow, id) = ((leader + 1) % 3, world.servers[(leader + 1) % 3].id);
+    let lags_and_is_current = |world: &World| {
+        let status = world.servers[leader].status(world.now).unwrap();
+        let member = status.members.iter().find(|it| it.member.server == id).unwrap();
+        (member.matched < Some(status.committed), member.is_current)
+    };
+    world.pause(slow, 500 * MS);
+    write_one(&mut world, leader);
+    assert_eq!(lags_and_is_current(&world), (true, true));
+    world.run_for(250 * MS);
+    assert_eq!(lags_and_is_current(&world), (true, false));
+    settle(&mut world, 2000 * MS);
+    assert_eq!(lags_and_is_current(&world), (false, true));
+}
+
 #[test]
 fn a_leader_that_ends_resigns_and_removes_its_log() {
     let mut world = idle_world(8);

@@ -9,7 +9,7 @@ use clock::Moment;
 use jetstream::{Delivered, Outputs, TraceResult, Turn};
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_cluster::{Leader, Replica, ReplicaOutput, ReplicaRole, WorkDone};
-use raft_group::{HostInput, Placed, ReadId};
+use raft_group::{HostEffect, HostInput, Placed, ReadId};
 use server_core::Batch;
 
 use super::entrance::refuse;
@@ -230,6 +230,13 @@ impl StreamOwner {
         let mut solo = None;
         while let Some(output) = hosted.replica.poll_output() {
             match output {
+                ReplicaOutput::Host(HostEffect::Send(to, message))
+                    if hosted.replica.may_delay(&message, &hosted.node.liveness(), hosted.now) =>
+                {
+                    if let Some(registration) = &hosted.registration {
+                        registration.send_soon(to, message, batch);
+                    }
+                }
                 ReplicaOutput::Host(effect) => {
                     if let Some(registration) = &hosted.registration {
                         registration.perform(effect, batch);

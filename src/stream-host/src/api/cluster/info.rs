@@ -81,7 +81,7 @@ fn peer_info(cluster: &Cluster, table: &Table, server: ServerId, group: Option<&
     };
     let is_leader = group.leader == Some(server);
     peer.lag = status.matched.filter(|_| !is_leader).map_or(0, |matched| group.committed.saturating_sub(matched));
-    peer.current = is_live && (is_leader || (status.is_reachable && status.matched.is_some() && peer.lag == 0));
+    peer.current = is_live && (is_leader || (status.is_reachable && status.is_current));
     peer
 }
 

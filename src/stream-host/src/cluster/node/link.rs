@@ -3,15 +3,24 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use parking_lot::Mutex;
+use clock::Moment;
+use parking_lot::{Mutex, MutexGuard};
 use protocol::{ClosedReason, Frame};
 use raft_group::{FRAME_KIND, FrameContent, Item, Lane, ServerId, StreamId};
 use server_core::{Batch, BufferPool, ConnectionCommand, FrameLink, Owner};
 
 /// While more bytes wait for a server, appends to it are dropped.
 const CONGESTION_BYTES: usize = 16 << 20;
+
+/// Items that may wait cause one write in this period, unless they have so many bytes.
+const GATHER_PERIOD: Duration = Duration::from_millis(4);
+const GATHERED_BYTES_MAX: usize = 192 << 10;
+
+/// The first item after that period takes the others along. If none comes within this time, the pulse thread writes them.
+const GATHER_GRACE: Duration = Duration::from_millis(1);
 
 /// One connection. The items of all groups that run in one batch become one frame, and one write.
 #[derive(Debug)]
@@ -29,6 +38,9 @@ struct OpenFrame {
     line: Vec<u8>,
     /// The batch that has last listed the link.
     batch: Option<u64>,
+    /// The end of the period in which items are gathered, and whether any wait for it.
+    gathers_until: Moment,
+    has_gathered: bool,
 }
 
 impl Link {
@@ -66,21 +78,53 @@ impl Link {
         let mut frame = self.frame.lock();
         frame.content.push(item);
         if frame.content.is_full() {
-            self.finish(&mut frame, &mut batch.pool);
-            drop(frame);
-            self.peer.connection.outbound.flush(&mut batch.pool);
+            self.write(frame, &mut batch.pool);
         } else if frame.batch.replace(batch.number()) != Some(batch.number()) {
             batch.touch_owner_last(Arc::clone(self) as _);
         }
     }
 
+    /// The same for an item that waits if another such item has just left. Returns when [`Self::write_gathered`] is due, unless
+    /// an earlier call has.
+    pub(super) fn send_soon(self: &Arc<Self>, item: &Item, batch: &mut Batch) -> Option<Moment> {
+        let mut frame = self.frame.lock();
+        if batch.now.mono >= frame.gathers_until || self.peer.connection.outbound.pending_bytes() >= GATHERED_BYTES_MAX
+        {
+            frame.gathers_until = batch.now.mono + GATHER_PERIOD;
+            drop(frame);
+            self.send(item, batch);
+            return None;
+        }
+        frame.content.push(item);
+        if frame.content.is_full() {
+            self.finish(&mut frame, &mut batch.pool);
+        }
+        (!std::mem::replace(&mut frame.has_gathered, true)).then_some(frame.gathers_until + GATHER_GRACE)
+    }
+
+    /// Writes the items that have waited long enough. Returns when to call again.
+    pub(super) fn write_gathered(&self, now: Moment) -> Option<Moment> {
+        let frame = Some(self.frame.lock()).filter(|frame| frame.has_gathered)?;
+        let due = frame.gathers_until + GATHER_GRACE;
+        if now < due {
+            return Some(due);
+        }
+        self.write(frame, &mut BufferPool::default());
+        None
+    }
+
     /// Sends an item at once, for callers without a batch.
     pub(super) fn send_now(&self, item: &Item) {
-        let (mut frame, mut pool) = (self.frame.lock(), BufferPool::default());
+        let mut frame = self.frame.lock();
         frame.content.push(item);
-        self.finish(&mut frame, &mut pool);
+        self.write(frame, &mut BufferPool::default());
+    }
+
+    fn write(&self, mut frame: MutexGuard<'_, OpenFrame>, pool: &mut BufferPool) {
+        self.finish(&mut frame, pool);
+        frame.has_gathered = false;
         drop(frame);
-        self.peer.connection.outbound.flush(&mut pool);
+        self.peer.connection.outbound.flush(pool);
     }
 
     /// Appends the frame under its lock, so that frames keep their order.
@@ -103,9 +147,7 @@ impl Owner for Link {
     fn run(&self, batch: &mut Batch) {
         let mut frame = self.frame.lock();
         frame.batch = None;
-        self.finish(&mut frame, &mut batch.pool);
-        drop(frame);
-        self.peer.connection.outbound.flush(&mut batch.pool);
+        self.write(frame, &mut batch.pool);
     }
 }
 

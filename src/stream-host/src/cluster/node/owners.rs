@@ -13,6 +13,7 @@ use raft_group::{
 use server_core::Batch;
 
 use super::Node;
+use super::link::Link;
 
 /// How long a request waits for the owner or the leader that it is meant for.
 const EARLY_PERIOD: Duration = Duration::from_secs(2);
@@ -205,6 +206,20 @@ impl Registration {
                 }
             }
             HostEffect::Record(fact) => self.record(fact),
+        }
+    }
+
+    /// Sends a message that may wait some milliseconds for others to the same server. All messages keep their order.
+    pub(crate) fn send_soon(&self, to: ServerId, message: Message, batch: &mut Batch) {
+        let node = &*self.node;
+        let is_usable = |link: &Arc<Link>| !(link.is_foreign() || link.is_congested() || node.has_failed());
+        match node.links.get(to, Lane::Log).filter(is_usable) {
+            Some(link) => {
+                if let Some(due) = link.send_soon(&Item::Message(self.stream, message), batch) {
+                    node.health.write_links_at(due);
+                }
+            }
+            None => self.perform(HostEffect::Send(to, message), batch),
         }
     }
 

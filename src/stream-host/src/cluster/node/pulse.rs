@@ -1,4 +1,4 @@
-//! The pulse thread: it judges this server's disk and clock, sends pulses, and never waits for a disk.
+//! The pulse thread: it judges this server's disk and clock, sends pulses and what links have gathered, and never waits for a disk.
 
 use std::time::Duration;
 
@@ -28,6 +28,8 @@ struct State {
     logged: Option<Trouble>,
     step_down_due: Moment,
     is_pulse_due: bool,
+    /// When a link has gathered items for long enough.
+    links_due: Option<Moment>,
     has_stopped: bool,
 }
 
@@ -51,6 +53,16 @@ impl Health {
     pub(super) fn wake(&self) {
         self.state.lock().is_pulse_due = true;
         self.changed.notify_one();
+    }
+
+    /// Has the items written that links have gathered, at this time or earlier.
+    pub(super) fn write_links_at(&self, at: Moment) {
+        let mut state = self.state.lock();
+        if state.links_due.is_none_or(|due| at < due) {
+            state.links_due = Some(at);
+            drop(state);
+            self.changed.notify_one();
+        }
     }
 
     pub(super) fn stop(&self) {
@@ -103,9 +115,25 @@ impl Node {
         self.owners.drop_expired(now.mono);
 
         let due = silence_ends.into_iter().fold(now.mono + PULSE_INTERVAL, Moment::min);
-        let mut state = self.health.state.lock();
-        self.health.changed.wait_while_for(&mut state, |state| !state.is_pulse_due, due.since(self.clock.mono()));
-        state.is_pulse_due = false;
-        !state.has_stopped
+        self.wait_for_pulse(due)
+    }
+
+    /// Waits until `due` or a call for a pulse, and meanwhile writes what links have gathered. Returns false after the stop.
+    fn wait_for_pulse(&self, due: Moment) -> bool {
+        loop {
+            let (mut state, now) = (self.health.state.lock(), self.clock.mono());
+            if std::mem::take(&mut state.is_pulse_due) || now >= due {
+                return !state.has_stopped;
+            }
+            if state.links_due.take_if(|at| *at <= now).is_some() {
+                drop(state);
+                self.links.for_each_member(|_, link| {
+                    link.write_gathered(now).into_iter().for_each(|at| self.health.write_links_at(at));
+                });
+            } else {
+                let until = state.links_due.map_or(due, |at| at.min(due));
+                self.health.changed.wait_for(&mut state, until.since(now));
+            }
+        }
     }
 }
