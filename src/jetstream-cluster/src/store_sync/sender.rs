@@ -20,6 +20,9 @@ const QUEUE_LOOK: Duration = Duration::from_millis(100);
 /// How long an offer waits for its response.
 const OFFER_WAIT: Duration = Duration::from_secs(2);
 
+/// One step of the replica sends no further chunk after so many bytes, because the stream's clients wait meanwhile.
+const STEP_BYTES_MAX: u64 = 256 << 10;
+
 /// The outgoing transfers of one replica.
 #[derive(Debug, Default)]
 pub(super) struct Sender {
@@ -226,9 +229,10 @@ impl Outgoing {
 }
 
 impl Sending {
-    /// Sends chunks for as long as the credit lasts.
+    /// Sends chunks for as long as the credit lasts. Any chunk causes another step, which sends the rest.
     fn send(&mut self, (to, id): (ServerId, u64), context: &mut Context<'_>) {
-        while let Some(part) = self.parts.front_mut() {
+        let step_end = self.sent_bytes + STEP_BYTES_MAX;
+        while let Some(part) = self.parts.front_mut().filter(|_| self.sent_bytes < step_end) {
             let credit =
                 context.settings.credit_bytes().saturating_sub(self.sent_bytes.saturating_sub(self.credited_bytes));
             let len_max = context.settings.chunk_len.max(1).min(usize::try_from(credit).unwrap_or(usize::MAX));

@@ -9,7 +9,7 @@ use clock::Moment;
 use jetstream::{Delivered, Outputs, TraceResult, Turn};
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_cluster::{Leader, Replica, ReplicaOutput, ReplicaRole, WorkDone};
-use raft_group::{HostEffect, HostInput, Placed, ReadId};
+use raft_group::{HostEffect, HostInput, Lane, Placed, ReadId};
 use server_core::Batch;
 
 use super::entrance::refuse;
@@ -17,6 +17,9 @@ use super::{OUTPUT_BYTES_MAX, Role, Round, Running, StreamOwner, UPKEEP_DELAY};
 use crate::cluster::{GroupOwner, Node, Registration};
 use crate::inbox::ReplicaInput;
 use crate::sync_pool::Job;
+
+/// A note of this size ends the rounds of a thread. A worker continues.
+const BULK_BYTES_MIN: usize = 64 << 10;
 
 /// What has happened to a replica. The owner passes it on after it has released its claim, so the role may have changed again.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +58,8 @@ pub(super) struct Hosted {
     pub(super) counted_bytes: u64,
     /// The versions of the applied and of the wanted configuration, and whether it led, when the configuration was last compared.
     compared: Option<(Option<u64>, u64, bool)>,
+    /// Whether it has sent a large part of a transfer in this round.
+    has_sent_bulk: bool,
     /// The latest time of any thread that has run it.
     now: Moment,
 }
@@ -70,6 +75,7 @@ impl Hosted {
             awaits_lead_until: None,
             counted_bytes: 0,
             compared: None,
+            has_sent_bulk: false,
             now: Moment::default(),
         })
     }
@@ -141,6 +147,10 @@ impl StreamOwner {
                 return Round::Done;
             }
             is_due = self.step_replica(running, batch) == Delivered::More;
+            // Entries and acknowledgements leave when the batch is flushed, and must not wait for the next parts.
+            if running.replica.as_mut().is_some_and(|hosted| std::mem::take(&mut hosted.has_sent_bulk)) {
+                break;
+            }
         }
         if is_due || !self.inbox.lock().is_empty() { Round::More } else { Round::Done }
     }
@@ -238,6 +248,8 @@ impl StreamOwner {
                     }
                 }
                 ReplicaOutput::Host(effect) => {
+                    hosted.has_sent_bulk |=
+                        matches!(&effect, HostEffect::Note(_, Lane::Bulk, note) if note.len() >= BULK_BYTES_MIN);
                     if let Some(registration) = &hosted.registration {
                         registration.perform(effect, batch);
                     }
