@@ -90,7 +90,7 @@ pub struct FileBacking {
     /// the file would seem to confirm.
     pub(super) empty_in_state: Option<u64>,
     /// A state that is written aside, until something happens that it must not outlive.
-    pub(super) staged: Option<StateFiles>,
+    pub(super) staged: Option<Box<StateFiles>>,
     /// Memory for blocks, while the store is opened.
     pub(super) buffers: Buffers,
     /// Whether other servers have the messages too.

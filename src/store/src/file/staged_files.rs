@@ -4,7 +4,7 @@
 //! not copied. The installation takes effect when `catch-up/mark` is renamed to `catch-up/installing`. From then on the files move
 //! to their places, and a start finishes that.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use disk::{Disk, OpenMode};
 
@@ -24,6 +24,9 @@ use crate::staging::{Base, Origin};
 /// The directory of fetched blocks, in that of the stream.
 pub const CATCH_UP: &str = "catch-up";
 const INSTALLING: &str = "installing";
+
+/// A fetched block is synced in pieces of this length. A sync of the Raft log may have to wait for one of them.
+const PIECE_LEN: usize = 256 << 10;
 
 /// The fetched blocks of one stream.
 #[derive(Clone, Debug)]
@@ -116,7 +119,26 @@ impl StagedFiles {
             }
             None => _ = staged.remove_if_there(&staged.key_path(number))?,
         }
-        Ok(self.disk().replace(&staged.block_path(number), &bytes)?)
+        self.put_in_pieces(&staged.block_path(number), &bytes)?;
+        Ok(self.disk().sync_dir(&staged.msgs_dir())?)
+    }
+
+    /// As [`Disk::put`], with a sync after each piece.
+    fn put_in_pieces(&self, path: &Path, bytes: &[u8]) -> disk::Result<()> {
+        let (disk, unfinished) = (self.disk(), path.with_extension("blk.tmp"));
+        let file = disk.open(&unfinished, OpenMode::CreateOrEmpty)?;
+        let written = bytes.chunks(PIECE_LEN).enumerate().try_for_each(|(number, piece)| {
+            if number > 0 {
+                file.sync_data()?;
+            }
+            file.write_all_at(piece, (number * PIECE_LEN) as u64)
+        });
+        if let Err(error) = written.and_then(|()| file.sync_all()) {
+            // On a full disk it would take what others need to free some space.
+            let _ = disk.remove_file(&unfinished);
+            return Err(error);
+        }
+        disk.rename(&unfinished, path)
     }
 
     pub(crate) fn put_mark(&self, mark: &Mark) -> Result<()> {

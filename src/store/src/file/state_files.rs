@@ -69,14 +69,14 @@ impl FileBacking {
             bytes.as_mut().map(|bytes| (path.clone(), Staged::File(std::mem::take(bytes))))
         };
         let files = state.files.iter_mut().filter_map(taken).collect();
-        self.staged = Some(state);
+        self.staged = Some(Box::new(state));
         Ok(sync.unwrap_or_else(|| self.nothing_to_sync()).staging(files))
     }
 
     /// Gives the files their places, without a sync: a crash leaves the state before or this one, and both are good. Whether
     /// nothing has happened since that it must not be told of.
     pub(super) fn put_staged(&mut self) -> Result<bool> {
-        let Some(state) = self.staged.take() else { return Ok(false) };
+        let Some(state) = self.staged.take().map(|state| *state) else { return Ok(false) };
         for (path, bytes) in &state.files {
             match bytes {
                 Some(_) => self.disk().rename(&staging_path(path), path)?,
