@@ -205,6 +205,9 @@ impl Replica {
         if raft_group::Bug::ExpiresByOwnClock.is_on() {
             applied.store_mut().expire(turn.now.wall)?;
         }
+        if applied.config_version() != version {
+            applied.share_config(&self.spec.config);
+        }
         // The files were created with the configuration of the first round, unless that round is replayed.
         let is_known = version.is_none() && *applied.config() == *self.spec.config;
         if applied.config_version() != version
