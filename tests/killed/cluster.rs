@@ -14,15 +14,15 @@ use crate::said::Said;
 use crate::{BURSTS_MAX, count};
 
 /// How long replicas may differ: in a long run, and in a quick one, which shares the machine with other tests.
-const EQUAL_WITHIN: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(120)];
+pub(crate) const EQUAL_WITHIN: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(120)];
 
-/// Prepares three servers with more options in their `jetstream` block.
-fn launch(options: &str) -> ClusterLaunch {
+/// Prepares servers with more options in their `jetstream` block.
+pub(crate) fn launch(size: usize, options: &str) -> ClusterLaunch {
     match std::env::var("CLUSTER_SERVER").as_deref() {
         Ok("go") => {
-            Cluster::launch(Implementation::NatsServer, 3).jetstream(format!("sync_interval: always\n{options}"))
+            Cluster::launch(Implementation::NatsServer, size).jetstream(format!("sync_interval: always\n{options}"))
         }
-        _ => Cluster::launch(Implementation::NatsRs, 3).jetstream(options),
+        _ => Cluster::launch(Implementation::NatsRs, size).jetstream(options),
     }
 }
 
@@ -44,7 +44,7 @@ fn stored_state(server: &Server) -> BTreeMap<String, Value> {
 }
 
 /// Waits until all servers have the four streams and the consumer in the same state, and returns how long that took.
-fn await_equal_replicas(servers: &[Server], patience: Duration) -> Duration {
+pub(crate) fn await_equal_replicas(servers: &[Server], patience: Duration) -> Duration {
     let start = Instant::now();
     loop {
         let states: Vec<_> = servers.iter().map(stored_state).collect();
@@ -59,7 +59,7 @@ fn await_equal_replicas(servers: &[Server], patience: Duration) -> Duration {
 /// Ends one server, or every third time all of them. `cut` is called for each before it starts again.
 fn run(cluster: &mut Cluster, variable: &str, quick: u64, mut cut: impl FnMut(usize)) -> support::Result<()> {
     let patience = EQUAL_WITHIN[usize::from(std::env::var_os(variable).is_none())];
-    let (ends, mut said) = (count(variable, quick), Said::of_cluster());
+    let (ends, mut said) = (count(variable, quick), Said::of_cluster(3));
     let (mut random, mut slowest) = (Random::new(ends), Duration::ZERO);
     Load::connect(cluster.server(0), &mut said)?.create_streams()?;
     for end in 0..ends {
@@ -103,7 +103,7 @@ fn run(cluster: &mut Cluster, variable: &str, quick: u64, mut cut: impl FnMut(us
 
 #[test]
 fn three_killed_servers_have_what_they_acknowledged() {
-    let mut cluster = launch("").start().expect("the cluster starts");
+    let mut cluster = launch(3, "").start().expect("the cluster starts");
     run(&mut cluster, "CLUSTER_KILLS", 3, |_| {}).expect("the servers respond");
 }
 
@@ -116,7 +116,8 @@ fn three_servers_that_lose_their_power_have_what_they_acknowledged() {
         return;
     };
     let stores: Vec<_> = disks.iter().map(|disk| format!("\"{}\"", disk.place().join("js").display())).collect();
-    let launch = launch("store_dir: $STORE").adjust(move |index, launch| launch.environment("STORE", &stores[index]));
+    let launch =
+        launch(3, "store_dir: $STORE").adjust(move |index, launch| launch.environment("STORE", &stores[index]));
     let mut cluster = launch.start().expect("the cluster starts");
     let cut = |server: usize| disks[server].cut_power().expect("it was mounted before");
     run(&mut cluster, "CLUSTER_POWER_CUTS", 2, cut).expect("the servers respond");

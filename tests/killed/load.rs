@@ -1,5 +1,6 @@
 //! One client that does a bit of everything, and compares.
 
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
@@ -7,6 +8,8 @@ use support::{Error, Message, Peer, Random, Result, Server};
 
 use crate::said::Said;
 
+/// The streams that the client uses.
+pub(crate) const STREAMS: [&str; 4] = ["LOG", "KV", "HISTORY", "WORK"];
 /// How long an answer may take.
 const PATIENCE: Duration = Duration::from_secs(20);
 /// After this silence of a cluster, responses count as lost with a leader.
@@ -17,6 +20,8 @@ const LEADER_PATIENCE: Duration = Duration::from_secs(120);
 const FINISH_MAX: Duration = Duration::from_secs(60);
 /// Answers that may be outstanding before some are read.
 const WINDOW: usize = 300;
+/// Unacknowledged messages that are sent again with one burst.
+const REPEATS_MAX: usize = 40;
 /// Keys of the bucket.
 const KEYS: u64 = 20;
 /// The name of the subscription that messages of the consumer come to.
@@ -38,17 +43,22 @@ pub(crate) struct Load<'a> {
 impl<'a> Load<'a> {
     /// Connects, and listens for answers of every kind.
     pub(crate) fn connect(server: &Server, said: &'a mut Said) -> Result<Self> {
-        let mut peer = server.open()?;
+        Self::connect_to(server.address(), said)
+    }
+
+    /// Does the same without access to the server's process.
+    pub(crate) fn connect_to(address: SocketAddr, said: &'a mut Said) -> Result<Self> {
+        let mut peer = Peer::open(address)?;
         peer.set_patience(PATIENCE);
         peer.handshake("{\"verbose\":false,\"headers\":true,\"no_responders\":true}")?;
         let pull_inbox = said.begin_connection();
-        peer.send(format!("SUB _I.> 1\r\nSUB {pull_inbox} 2\r\n"))?;
+        peer.send(format!("SUB {} 1\r\nSUB {pull_inbox} 2\r\n", said.inbox(">")))?;
         Ok(Self { peer, said, outstanding: 0, pull_inbox })
     }
 
     /// Reads the next message. Returns `None` if a cluster stays silent: a leader that is replaced does not respond.
     fn next_message(&mut self, silence_max: Duration) -> Result<Option<Message>> {
-        if !self.said.is_replicated {
+        if !self.said.is_replicated() {
             return self.peer.read_message().map(Some);
         }
         self.peer.set_patience(silence_max);
@@ -84,15 +94,9 @@ impl<'a> Load<'a> {
 
     /// Makes a log with message ids, a bucket, one whose keys have a history, a work queue and its consumer.
     pub(crate) fn create_streams(&mut self) -> Result<()> {
-        let log = json!({"name": "LOG", "subjects": ["log.>"], "allow_direct": true, "duplicate_window": 3_600_000_000_000_u64});
-        let bucket = json!({"name": "KV", "subjects": ["kv.*"], "max_msgs_per_subject": 1, "allow_direct": true});
-        let history = json!({"name": "HISTORY", "subjects": ["history.*"], "max_msgs_per_subject": 3, "allow_direct": true,
-            "allow_rollup_hdrs": true});
-        let queue = json!({"name": "WORK", "subjects": ["work"], "retention": "workqueue"});
-        for mut config in [log, bucket, history, queue] {
-            config["num_replicas"] = json!(if self.said.is_replicated { 3 } else { 1 });
-            let subject = format!("$JS.API.STREAM.CREATE.{}", config["name"].as_str().unwrap_or_default());
-            let answer = self.request(&subject, &config.to_string())?;
+        for name in STREAMS {
+            let config = stream_config(name, self.said.replicas.max(1));
+            let answer = self.request(&format!("$JS.API.STREAM.CREATE.{name}"), &config.to_string())?;
             assert!(answer.get("error").is_none(), "{answer}");
         }
         let consumer = json!({"stream_name": "WORK", "config":
@@ -136,7 +140,7 @@ impl<'a> Load<'a> {
     fn is_unavailable(&self, response: &Message) -> bool {
         let code =
             || serde_json::from_slice::<Value>(&response.payload).unwrap_or_default()["error"]["err_code"].as_u64();
-        self.said.is_replicated
+        self.said.is_replicated()
             && (response.headers.starts_with("NATS/1.0 503") || matches!(code(), Some(10008 | 10118 | 10158)))
     }
 
@@ -146,21 +150,21 @@ impl<'a> Load<'a> {
             let mut bytes = Vec::new();
             for _ in 0..random.below(40) {
                 let number = self.said.next_number();
-                self.said.log_waiting.insert(number);
+                self.said.note_sent(number);
                 self.publish_log(number, &mut bytes);
             }
             for _ in 0..random.below(4) {
                 let (key, number) = (random.below(KEYS), self.said.next_number());
-                self.publish(&format!("kv.{key}"), &format!("_I.k.{key}.{number}"), "", number, &mut bytes);
+                self.publish(&format!("kv.{key}"), &format!("k.{key}.{number}"), "", number, &mut bytes);
             }
             for _ in 0..random.below(8) {
                 let (key, number) = (random.below(KEYS), self.said.next_number());
                 let (kind, headers) = if random.below(4) == 0 { ("p", PURGE) } else { ("h", "") };
-                self.publish(&format!("history.{key}"), &format!("_I.{kind}.{key}"), headers, number, &mut bytes);
+                self.publish(&format!("history.{key}"), &format!("{kind}.{key}"), headers, number, &mut bytes);
             }
             for _ in 0..random.below(10) {
                 let number = self.said.next_number();
-                self.publish("work", &format!("_I.w.{number}"), "", number, &mut bytes);
+                self.publish("work", &format!("w.{number}"), "", number, &mut bytes);
             }
             let pull = "{\"batch\":8,\"no_wait\":true}";
             let head = format!("PUB $JS.API.CONSUMER.MSG.NEXT.WORK.w {} {}\r\n{pull}\r\n", self.pull_inbox, pull.len());
@@ -171,13 +175,31 @@ impl<'a> Load<'a> {
         Ok(())
     }
 
+    /// Sends one burst and the oldest unacknowledged messages of the log, and reads for the rest of `duration`.
+    pub(crate) fn work_for(&mut self, duration: Duration, random: &mut Random) -> Result<()> {
+        let (end, mut bytes) = (Instant::now() + duration, Vec::new());
+        for number in Vec::from_iter(self.said.log_waiting.iter().copied().take(REPEATS_MAX)) {
+            self.publish_log(number, &mut bytes);
+        }
+        self.peer.send(bytes)?;
+        // Responses that are lost must not hold up the burst.
+        self.outstanding = 0;
+        self.work(1, random)?;
+        while let Some(rest) = end.checked_duration_since(Instant::now()) {
+            let Some(message) = self.next_message(rest)? else { break };
+            self.take(&message)?;
+        }
+        Ok(())
+    }
+
     fn publish_log(&mut self, number: u64, bytes: &mut Vec<u8>) {
         let headers = format!("NATS/1.0\r\nNats-Msg-Id: {number}\r\n\r\n");
-        self.publish(&format!("log.{}", number % 7), &format!("_I.l.{number}"), &headers, number, bytes);
+        self.publish(&format!("log.{}", number % 7), &format!("l.{number}"), &headers, number, bytes);
     }
 
     fn publish(&mut self, subject: &str, reply: &str, headers: &str, number: u64, bytes: &mut Vec<u8>) {
         self.outstanding += 1;
+        let reply = self.said.inbox(reply);
         // Sizes differ, so that records end anywhere in a page.
         let payload = format!("{number} {}", "x".repeat(usize::try_from(number % 700).unwrap_or_default()));
         let line = match headers {
@@ -249,7 +271,7 @@ impl<'a> Load<'a> {
         if number.is_multiple_of(5) && number > self.said.last_number.saturating_sub(200) {
             return Ok(());
         }
-        self.peer.send(format!("PUB {} _I.d.{seq} 4\r\n+ACK\r\n", message.reply))
+        self.peer.send(format!("PUB {} {} 4\r\n+ACK\r\n", message.reply, self.said.inbox(&format!("d.{seq}"))))
     }
 
     /// Compares what is there after a start with what was said before, and publishes again what was not acknowledged.
@@ -333,7 +355,7 @@ impl<'a> Load<'a> {
             assert!(seq >= revision, "key {key} is at revision {seq}, before {revision}");
             assert!(seq > revision || number_of(&found.payload) == number, "key {key} has another value");
             // Another replica may not have an unacknowledged value yet.
-            if !self.said.is_replicated {
+            if !self.said.is_replicated() {
                 self.said.note_key(key, seq, number_of(&found.payload));
             }
         }
@@ -388,6 +410,20 @@ impl<'a> Load<'a> {
         self.said.log_checked = 0;
         self.check_log()
     }
+}
+
+/// Returns the configuration of one of [`STREAMS`].
+pub(crate) fn stream_config(name: &str, replicas: usize) -> Value {
+    let mut config = match name {
+        "LOG" => json!({"subjects": ["log.>"], "allow_direct": true, "duplicate_window": 3_600_000_000_000_u64}),
+        "KV" => json!({"subjects": ["kv.*"], "max_msgs_per_subject": 1, "allow_direct": true}),
+        "HISTORY" => {
+            json!({"subjects": ["history.*"], "max_msgs_per_subject": 3, "allow_direct": true, "allow_rollup_hdrs": true})
+        }
+        _ => json!({"subjects": ["work"], "retention": "workqueue"}),
+    };
+    (config["name"], config["num_replicas"]) = (json!(name), json!(replicas));
+    config
 }
 
 /// The number in front of a payload.

@@ -7,6 +7,8 @@
 
 mod churn;
 mod cluster;
+mod fault_sets;
+mod faults;
 mod load;
 mod said;
 

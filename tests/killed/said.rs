@@ -6,8 +6,12 @@ use std::fmt;
 /// What was acknowledged, by the server and to it; numbers are the payloads, each used once.
 #[derive(Debug, Default)]
 pub(crate) struct Said {
-    /// Whether the streams have three replicas, so that leaders change.
-    pub(crate) is_replicated: bool,
+    /// The number of replicas of the streams; 0 on a single server.
+    pub(crate) replicas: usize,
+    /// Distinguishes the inboxes and payloads of clients that work at the same time.
+    client: usize,
+    /// For each number that was sent to `LOG`: the highest sequence that the client knew by then.
+    sent_after: BTreeMap<u64, u64>,
     /// The number of the last inbox.
     last_inbox: u64,
     /// What will count as `done` from the next connection on.
@@ -36,14 +40,42 @@ pub(crate) struct Said {
 
 impl Said {
     /// Begins the record of a cluster.
-    pub(crate) fn of_cluster() -> Self {
-        Self { is_replicated: true, ..Self::default() }
+    pub(crate) fn of_cluster(replicas: usize) -> Self {
+        Self { replicas, ..Self::default() }
+    }
+
+    /// Begins the record of another client of the same cluster. They are numbered from 1.
+    pub(crate) fn of_client(&self, client: usize) -> Self {
+        Self { client, last_number: (client as u64) << 32, ..Self::of_cluster(self.replicas) }
+    }
+
+    /// Adds the record of another client, which must not contradict this one.
+    pub(crate) fn absorb(&mut self, other: Self) {
+        self.sent_after.extend(other.sent_after);
+        self.log_waiting.extend(other.log_waiting);
+        other.log.into_iter().for_each(|(seq, number)| self.note_log(seq, number));
+        other.keys.into_iter().for_each(|(key, (revision, number))| self.note_key(key, revision, number));
+        other.purged.into_iter().for_each(|(key, revision)| self.note_purge(key, revision));
+        other.work.into_iter().for_each(|(seq, number)| self.note_work(seq, number));
+        self.confirmed.extend(other.done.into_iter().chain(other.confirmed));
+        self.delivered.extend(other.delivered);
+        self.duplicates += other.duplicates;
+    }
+
+    /// Whether leaders change.
+    pub(crate) fn is_replicated(&self) -> bool {
+        self.replicas > 1
+    }
+
+    /// Returns the subject in the client's inbox that ends with `rest`.
+    pub(crate) fn inbox(&self, rest: &str) -> String {
+        format!("_I{}.{rest}", self.client)
     }
 
     /// Returns a reply subject that was never used.
     pub(crate) fn next_inbox(&mut self) -> String {
         self.last_inbox += 1;
-        format!("_I.r.{}", self.last_inbox)
+        self.inbox(&format!("r.{}", self.last_inbox))
     }
 
     /// Returns the inbox for the pull requests of a new connection.
@@ -56,7 +88,7 @@ impl Said {
     ///
     /// In a cluster, it can overtake a delivery of the leader before, so it binds only later connections.
     pub(crate) fn note_done(&mut self, seq: u64) {
-        if self.is_replicated { &mut self.confirmed } else { &mut self.done }.insert(seq);
+        if self.is_replicated() { &mut self.confirmed } else { &mut self.done }.insert(seq);
     }
 
     /// The next payload.
@@ -65,8 +97,16 @@ impl Said {
         self.last_number
     }
 
+    /// Takes note that a number is sent to `LOG` for the first time.
+    pub(crate) fn note_sent(&mut self, number: u64) {
+        self.log_waiting.insert(number);
+        self.sent_after.insert(number, self.log.last_key_value().map_or(0, |(seq, _)| *seq));
+    }
+
     /// Takes note of a message in `LOG`: acknowledged, or seen after a restart.
     pub(crate) fn note_log(&mut self, seq: u64, number: u64) {
+        let earlier = *self.sent_after.get(&number).unwrap_or_else(|| panic!("{number} at {seq} was never sent"));
+        assert!(seq > earlier, "{number} has the sequence {seq}, but was sent after {earlier} was acknowledged");
         self.log_waiting.remove(&number);
         let before = self.log.insert(seq, number);
         assert!(before.is_none_or(|before| before == number), "sequence {seq} was given to {before:?} and to {number}");

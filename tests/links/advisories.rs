@@ -11,7 +11,6 @@ use crate::delivery::NOTHING;
 use crate::imports::SHARING;
 use crate::leafnodes::restricted;
 use crate::network::{OURS, column, count, eventually, run};
-use crate::proxy::Proxy;
 use crate::scripted::{Script, accept, converse, line_with, listen, merge, open};
 use crate::wire::login;
 
@@ -279,7 +278,7 @@ fn a_remote_that_is_disabled_during_its_handshake_stays_closed() {
     run(OURS, &[0, 1, 2], |network, steps| {
         let listener = listen(network, "X", Kind::Leaf);
         // The attempts of a second remote show when the first one would have tried again.
-        let clock = Proxy::start(network, "P.leaf", "X.closed");
+        let clock = network.proxy("P.leaf", "X.closed");
         let block = |is_disabled| {
             let first = remote("", "X", &format!("disabled: {is_disabled}"));
             format!("leafnodes {{ reconnect: \"20ms\", {} }}", remotes(&[first, remote("", "P", "")]))

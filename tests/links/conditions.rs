@@ -1,11 +1,11 @@
 //! Bad conditions: our server logs the cause, and does not repeat it at each attempt as nats-server does.
 
 use serde_json::json;
+use support::Proxy;
 
 use crate::client::exchange_as;
 use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remotes, spoke};
 use crate::network::{MIXES, Node, OURS, count, eventually, run};
-use crate::proxy::Proxy;
 use crate::scripted::{Script, converse, merge, open};
 
 /// Counts the warnings and errors that contain `cause`, ignoring case.
@@ -67,7 +67,7 @@ fn a_mistake_in_the_configuration_is_logged_once() {
     run(&["ours", "go,ours"][..count(1, 2)], &indexes, |network, index| {
         let (expected, reached, cause, block) = cases[index];
         let a = network.start("A", &[ACCOUNTS, &cluster("GA", &[], ""), &hub(""), &gateway("GA", &[], "")]);
-        let proxy = Proxy::start(network, &format!("P.{expected}"), &format!("A.{reached}"));
+        let proxy = network.proxy(&format!("P.{expected}"), &format!("A.{reached}"));
         let b = network.start("B", &[ACCOUNTS, block]);
         await_complaint(&b, cause);
         // A server with a duplicate name waits much longer between its attempts.
@@ -83,7 +83,7 @@ fn a_mistake_in_the_configuration_is_logged_once() {
 fn two_leafnodes_with_one_name_are_logged_once_with_the_remedy() {
     run(MIXES, &[()], |network, ()| {
         let h = network.start("H", &[&hub("no_advertise: true")]);
-        let proxy = Proxy::start(network, "P.leaf", "H.leaf");
+        let proxy = network.proxy("P.leaf", "H.leaf");
         let block = format!("server_name: L\nleafnodes {{ reconnect: \"20ms\", {} }}", remotes(&[remote("", "P", "")]));
         let first = network.start("L1", &[&block]);
         h.await_leafnodes(1);

@@ -9,7 +9,6 @@ use crate::client::{
 };
 use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
 use crate::network::{MIXES, Network, OLD_MIXES, OURS, count, eventually, in_mixes, run};
-use crate::proxy::Proxy;
 use crate::scripted::{Script, converse, line_with};
 
 pub const NOTHING: [&str; 0] = [];
@@ -130,7 +129,7 @@ fn bursts_and_the_largest_messages_stay_in_order() {
 #[test]
 fn interest_is_correct_after_a_reconnect() {
     run(MIXES, KINDS, |network, kind| {
-        let proxy = Proxy::start(network, &format!("P.{}", kind.port()), &format!("A.{}", kind.port()));
+        let proxy = network.proxy(&format!("P.{}", kind.port()), &format!("A.{}", kind.port()));
         let a = network.start("A", &[ACCOUNTS, &kind.accepting(&format!("advertise: \"<P.{}>\"", kind.port()))]);
         let b = network.start("B", &[ACCOUNTS, &kind.soliciting("P", "")]);
         let (subscriber, publisher) = (a.client("one"), b.client("one"));
@@ -176,7 +175,7 @@ fn a_peer_that_joins_while_subscriptions_change_keeps_no_interest() {
         standing.send(&(0..total).map(|it| format!("SUB t.{it} {it}\r\n")).collect::<String>());
         standing.flush();
         // The route comes last, so that B passes on what it learns to a leafnode and a gateway.
-        let proxy = Proxy::start(network, "P.route", "A.route");
+        let proxy = network.proxy("P.route", "A.route");
         proxy.block();
         let b = network.start("B", &[ACCOUNTS, &cluster("GA", &["P"], ""), &gateway("GA", &[], ""), &hub("")]);
         let g = network.start("G", &[ACCOUNTS, &gateway("GB", &[("GA", "B")], "")]);

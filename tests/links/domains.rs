@@ -6,7 +6,6 @@ use crate::client::{Client, delivered, is_no_responders, json_of, sync, sync_all
 use crate::config::{ACCOUNTS, Kind, hub, remote, spoke};
 use crate::delivery::NOTHING;
 use crate::network::{MIXES, Network, Node, count, eventually, in_mixes, run, wide_mixes};
-use crate::proxy::Proxy;
 
 /// JetStream for the account ONE.
 fn jetstream(domain: &str) -> String {
@@ -151,7 +150,7 @@ fn mirrors_and_sources_follow_a_stream_of_another_domain() {
 #[test]
 fn mirrors_and_sources_catch_up_after_an_outage() {
     in_mixes(|network| {
-        let proxy = Proxy::start(network, "P.leaf", "H.leaf");
+        let proxy = network.proxy("P.leaf", "H.leaf");
         let ([h, _l], [on_h, on_l]) = domains(network, "P");
         fill(&on_l, &on_h, "H");
         follow(&on_l, "L", "H");
@@ -221,7 +220,7 @@ fn a_consumer_of_a_leafnode_works_across_a_gateway() {
 #[test]
 fn mirrors_and_sources_that_exist_first_start_when_the_leafnode_connects() {
     run(&["ours", "go,ours"], &[()], |network, ()| {
-        let proxy = Proxy::start(network, "P.leaf", "H.leaf");
+        let proxy = network.proxy("P.leaf", "H.leaf");
         proxy.block();
         let h = network.start("H", &[&jetstream("H"), &hub("advertise: \"<P.leaf>\"")]);
         let l = network.start("L", &[&jetstream("L"), &spoke(&[remote("one", "P", "account: ONE")])]);

@@ -5,7 +5,6 @@ use std::time::Instant;
 use crate::client::{Client, exchange_as, publication, request_many, shares, sync, text};
 use crate::config::{ACCOUNTS, Kind, cluster, gateway};
 use crate::network::{MIXES, OURS, count, eventually, in_mixes, run, wide_mixes};
-use crate::proxy::Proxy;
 
 #[test]
 fn gossip_connects_three_clusters_and_queue_groups_prefer_their_own() {
@@ -39,7 +38,7 @@ fn gossip_connects_three_clusters_and_queue_groups_prefer_their_own() {
 #[test]
 fn messages_without_interest_stay_in_their_cluster() {
     in_mixes(|network| {
-        let proxy = Proxy::start(network, "P.gateway", "A.gateway");
+        let proxy = network.proxy("P.gateway", "A.gateway");
         let a = network.start("A", &[ACCOUNTS, &Kind::Gateway.accepting("advertise: \"<P.gateway>\"")]);
         let b = network.start("B", &[ACCOUNTS, &Kind::Gateway.soliciting("P", "")]);
         let (publisher, subscriber) = (b.client("one"), a.client("one"));

@@ -9,7 +9,6 @@ use crate::client::{Client, delivered, exchange, exchange_as, shares, sync};
 use crate::config::{ACCOUNTS, Kind, cluster, hub, remote, remotes, spoke};
 use crate::delivery::NOTHING;
 use crate::network::{MIXES, OURS, ROUTES_PER_PEER, column, count, eventually, in_mixes, run, wide_mixes};
-use crate::proxy::Proxy;
 use crate::routes::{AUTO, compression};
 
 /// The account ONE with the user `one`, and the user `leaf` who has these permissions.
@@ -289,7 +288,7 @@ fn a_reload_adds_disables_enables_and_removes_a_remote() {
 fn a_reload_adds_the_first_remote_which_never_stops_trying() {
     in_mixes(|network| {
         let h = network.start("H", &[&hub("")]);
-        let proxy = Proxy::start(network, "P.leaf", "H.leaf");
+        let proxy = network.proxy("P.leaf", "H.leaf");
         proxy.block();
         let block = |list: &[String]| format!("leafnodes {{ reconnect: \"20ms\", {} }}", remotes(list));
         let l = network.start("L", &[&block(&[])]);

@@ -15,7 +15,6 @@ mod client;
 mod comparison;
 mod config;
 mod network;
-mod proxy;
 mod scripted;
 
 mod advisories;

@@ -4,13 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use support::Random;
+use support::{Proxy, Random};
 
 use crate::client::{Client, sync_all, text, unique};
 use crate::config::{ACCOUNTS, cluster, gateway, hub, remote, spoke};
 use crate::leafnodes::{FILTERS, SUBJECTS, matches};
 use crate::network::{Network, Node, ROUTES_PER_PEER, eventually, run, setting};
-use crate::proxy::Proxy;
 
 const CLUSTERS: [(&str, &[&str]); 2] = [("GA", &["A1", "A2", "A3"]), ("GB", &["B1", "B2"])];
 const LEAFNODES: [(&str, &str); 2] = [("LA", "A2"), ("LB", "B1")];
@@ -59,7 +58,7 @@ impl<'a> Mesh<'a> {
             let routes: Vec<&str> = routes.iter().map(String::as_str).collect();
             for server in servers {
                 let [route, leaf, gate] = ["route", "leaf", "gateway"].map(|port| {
-                    proxies.push(Proxy::start(network, &format!("P{server}.{port}"), &format!("{server}.{port}")));
+                    proxies.push(network.proxy(&format!("P{server}.{port}"), &format!("{server}.{port}")));
                     format!("advertise: \"<P{server}.{port}>\"")
                 });
                 let gateways = gateway(name, &[("GA", "PA1"), ("GB", "PB1")], &gate);

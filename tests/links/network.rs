@@ -9,7 +9,7 @@ use std::{env, fs, thread};
 
 use rustix::process::Signal;
 use serde_json::Value;
-use support::{Implementation, Launch, ReservedPort, Server, released_server};
+use support::{Implementation, Launch, Proxy, ReservedPort, Server, released_server};
 
 use crate::client::Client;
 use crate::config::{ACCOUNTS, Kind, cluster};
@@ -108,6 +108,11 @@ impl Network {
     pub fn address(&self, name: &str) -> SocketAddr {
         let mut ports = self.ports.borrow_mut();
         ports.entry(name.into()).or_insert_with(|| ReservedPort::new().expect("a port is free")).address()
+    }
+
+    /// Starts a proxy on the address `own` that forwards to the address `target`.
+    pub fn proxy(&self, own: &str, target: &str) -> Proxy {
+        Proxy::start(self.address(own), self.address(target)).expect("the port is reserved")
     }
 
     /// Starts the next program of the mix. In `blocks`, `<B.route>` is an address, and `<route>` the server's own.

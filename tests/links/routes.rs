@@ -11,7 +11,6 @@ use crate::delivery::NOTHING;
 use crate::network::{
     MIXES, Network, Node, OLD_MIXES, ROUTES_PER_PEER, column, count, eventually, in_mixes, items, patience, run,
 };
-use crate::proxy::Proxy;
 
 /// Waits until all servers have all routes, and have kept the same ones while messages passed between them.
 ///
@@ -113,7 +112,7 @@ fn peers_without_a_pool() {
 pub fn compression(kind: Kind, mixes: &[&str], cases: &[([&str; 2], [&str; 2])]) {
     run(mixes, cases, |network, (configured, expected)| {
         let [first, second] = configured.map(|mode| format!("compression: {mode}"));
-        let proxy = Proxy::start(network, &format!("P.{}", kind.port()), &format!("A.{}", kind.port()));
+        let proxy = network.proxy(&format!("P.{}", kind.port()), &format!("A.{}", kind.port()));
         let a = network.start("A", &[ACCOUNTS, &kind.accepting(&format!("{first}, no_advertise: true"))]);
         let b = network.start("B", &[ACCOUNTS, &kind.soliciting("P", &second)]);
         for (node, mode) in [&a, &b].into_iter().zip(expected) {
@@ -367,7 +366,7 @@ fn flags_alone_make_a_cluster() {
         let a = start("A", "");
         let b = start("B", "--routes nats://<A.route>,nats://<B.route> --no_advertise");
         await_mesh("", &[&a, &b], ROUTES_PER_PEER);
-        let proxy = Proxy::start(network, "P.route", "C.route");
+        let proxy = network.proxy("P.route", "C.route");
         proxy.block();
         let c = start("C", "--routes nats://<A.route> --cluster_advertise <P.route>");
         eventually("B uses the advertised address", true, || proxy.accepted() > 0);

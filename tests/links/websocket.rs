@@ -12,7 +12,6 @@ use crate::client::{exchange_as, sync};
 use crate::comparison::{Observations, compare};
 use crate::config::{ACCOUNTS, hub, spoke};
 use crate::network::{MIXES, Network, Node, OURS, eventually, in_mixes, items, patience, run};
-use crate::proxy::Proxy;
 use crate::tls::{Identity, authority};
 
 fn websocket(more: &str) -> String {
@@ -158,7 +157,7 @@ fn a_leafnode_connects_through_an_http_proxy() {
 fn a_wrong_port_is_logged_with_a_remedy_and_tried_again() {
     run(OURS, &[("ws", "status 404"), ("client", "not HTTP")], |network, (port, cause)| {
         let _a = network.start("A", &[&websocket("")]);
-        let proxy = Proxy::start(network, "P.ws", &format!("A.{port}"));
+        let proxy = network.proxy("P.ws", &format!("A.{port}"));
         let b = network.start("B", &[ACCOUNTS, &spoke_to("ws://<P.ws>", "")]);
         proxy.await_attempts(2);
         b.await_log(&format!("{cause}; check that"));

@@ -1,13 +1,14 @@
 //! Servers that form one JetStream cluster: starting, killing, pausing and restarting them, and waiting for leaders.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::thread;
 use std::time::Duration;
 
 use rustix::process::Signal;
 use serde_json::Value;
 
-use crate::{Client, Error, Implementation, Launch, ReservedPort, Result, Server, retry};
+use crate::{Client, Error, Implementation, Launch, Passage, Proxy, ReservedPort, Result, Server, retry};
 
 /// The account `APP` has JetStream and is that of clients without a user. Passwords equal the names of the users.
 const ACCOUNTS: &str = "accounts {
@@ -37,6 +38,7 @@ pub struct ClusterLaunch {
     config: String,
     own_config: BTreeMap<usize, String>,
     without_jetstream: BTreeSet<usize>,
+    has_proxies: bool,
     adjust: Adjust,
 }
 
@@ -76,6 +78,13 @@ impl ClusterLaunch {
         self
     }
 
+    /// Lets the servers reach each other only through proxies, for [`Cluster::set_passage`].
+    #[must_use]
+    pub fn behind_proxies(mut self) -> Self {
+        self.has_proxies = true;
+        self
+    }
+
     /// Changes how each server is started, for example its directory.
     #[must_use]
     pub fn adjust(mut self, adjust: impl Fn(usize, Launch) -> Launch + Send + Sync + 'static) -> Self {
@@ -98,7 +107,7 @@ impl ClusterLaunch {
     /// # Errors
     /// As of [`Launch::start`].
     pub fn spawn(self) -> Result<Cluster> {
-        let ports = (0..self.size).map(|_| Ports::reserve()).collect::<Result<_>>()?;
+        let ports = (0..self.size).map(|_| Ports::reserve(self.has_proxies)).collect::<Result<_>>()?;
         let mut cluster = Cluster { servers: Vec::new(), away: BTreeSet::new(), ports, launch: self };
         for index in 0..cluster.launch.size {
             let server = cluster.start_server(index)?;
@@ -112,11 +121,20 @@ struct Ports {
     client: ReservedPort,
     http: ReservedPort,
     route: ReservedPort,
+    /// What other servers connect to instead of `route`.
+    proxy: Option<(Proxy, ReservedPort)>,
 }
 
 impl Ports {
-    fn reserve() -> Result<Self> {
-        Ok(Self { client: ReservedPort::new()?, http: ReservedPort::new()?, route: ReservedPort::new()? })
+    fn reserve(has_proxy: bool) -> Result<Self> {
+        let (route, port) = (ReservedPort::new()?, has_proxy.then(ReservedPort::new).transpose()?);
+        let start = |port: ReservedPort| Proxy::start(port.address(), route.address()).map(|proxy| (proxy, port));
+        let proxy = port.map(start).transpose()?;
+        Ok(Self { client: ReservedPort::new()?, http: ReservedPort::new()?, route, proxy })
+    }
+
+    fn advertised_route(&self) -> SocketAddr {
+        self.proxy.as_ref().map_or(&self.route, |(_, port)| port).address()
     }
 }
 
@@ -140,6 +158,7 @@ impl Cluster {
             config: String::new(),
             own_config: BTreeMap::new(),
             without_jetstream: BTreeSet::new(),
+            has_proxies: false,
             adjust: Box::new(|_, launch| launch),
         }
     }
@@ -242,7 +261,7 @@ impl Cluster {
     /// As of [`Launch::start`].
     pub fn grow(&mut self) -> Result<usize> {
         let index = self.servers.len();
-        self.ports.push(Ports::reserve()?);
+        self.ports.push(Ports::reserve(self.launch.has_proxies)?);
         let server = self.start_server(index)?;
         self.servers.push(server);
         Ok(index)
@@ -264,6 +283,22 @@ impl Cluster {
     pub fn resume(&mut self, index: usize) -> Result<()> {
         self.away.remove(&index);
         self.servers[index].signal(Signal::CONT)
+    }
+
+    /// Sets what happens to the bytes from one server to another, whichever of them has connected.
+    ///
+    /// # Panics
+    /// The cluster is not [behind proxies](ClusterLaunch::behind_proxies).
+    pub fn set_passage(&self, from: usize, to: usize, passage: Passage) {
+        for (listening, connecting, is_inbound) in [(to, from, true), (from, to, false)] {
+            let (proxy, _) = self.ports[listening].proxy.as_ref().expect("the servers are behind proxies");
+            proxy.set_passage(&Self::name(connecting), is_inbound, passage);
+        }
+    }
+
+    /// Opens all passages between the servers.
+    pub fn heal(&self) {
+        self.ports.iter().flat_map(|ports| &ports.proxy).for_each(|(proxy, _)| proxy.heal());
     }
 
     /// Returns a monitoring endpoint of a server, such as `/jsz`.
@@ -384,11 +419,13 @@ impl Cluster {
             implementation, accounts, jetstream, config, own_config, without_jetstream, adjust, ..
         } = &self.launch;
         let listed = self.ports.iter().enumerate().filter(|(other, _)| !without_jetstream.contains(other));
-        let routes: Vec<String> = listed.map(|(_, ports)| format!("\"nats://{}\"", ports.route.address())).collect();
-        let Ports { client, http, route } = &self.ports[index];
+        let routes: Vec<String> = listed.map(|(_, ports)| format!("\"nats://{}\"", ports.advertised_route())).collect();
+        let Ports { client, http, route, proxy } = &self.ports[index];
+        let advertise = proxy.as_ref().map(|(_, port)| format!(", advertise: \"{}\"", port.address()));
+        let (route, advertise) = (route.address(), advertise.unwrap_or_default());
         let mut lines = vec![
             format!("server_name: {}\nhttp: \"127.0.0.1:@HTTP_PORT@\"", Self::name(index)),
-            format!("cluster {{ name: C, listen: \"{}\", routes: [{}] }}", route.address(), routes.join(", ")),
+            format!("cluster {{ name: C, listen: \"{route}\"{advertise}, routes: [{}] }}", routes.join(", ")),
             accounts.clone(),
             config.clone(),
         ];

@@ -17,6 +17,8 @@
 //! | `peer.rs` | the other end of one connection, in raw protocol bytes |
 //! | `message.rs` | one message as a client gets it |
 //! | `mount.rs` | a disk whose power can be cut |
+//! | `damage.rs` | random damage to a file |
+//! | `proxy.rs` | a proxy that breaks, delays or holds connections |
 //! | `stream.rs` | a socket, plain or with TLS on it |
 //! | `tls.rs` | a throw-away certificate authority and client settings |
 //! | `websocket.rs` | frames, and a stream of bytes in them |
@@ -26,6 +28,7 @@
 
 mod client;
 mod cluster;
+mod damage;
 mod error;
 mod http;
 mod implementation;
@@ -36,6 +39,7 @@ mod mount;
 mod peer;
 mod port;
 mod process;
+mod proxy;
 mod random;
 mod receive_queue;
 mod server;
@@ -46,6 +50,7 @@ mod websocket;
 
 pub use client::Client;
 pub use cluster::{Cluster, ClusterLaunch};
+pub use damage::damage_file;
 pub use error::{Error, Result};
 pub use http::{HttpResponse, http_get, http_get_tls};
 pub use implementation::{Implementation, released_server};
@@ -56,6 +61,7 @@ pub use mount::MountedImage;
 pub use peer::{Peer, Received, matches_pattern};
 pub use port::{ReservedPort, free_port};
 pub use process::{Process, own_cpu_time, raise_open_files_limit};
+pub use proxy::{Passage, Proxy};
 pub use random::Random;
 pub use server::Server;
 pub use stream::Stream;

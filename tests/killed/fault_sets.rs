@@ -1,0 +1,135 @@
+//! The fault sets of Jepsen's analysis of NATS, with five servers and one client on each. Afterwards every server must have each
+//! acknowledged message once, at its sequence and in the order of the acknowledgements, and no message that was never sent.
+//!
+//! `FAULT_RUNS` makes so many runs of 60 s (`FAULT_SECONDS`), four at once. They take the sets in turn, from `FAULT_FIRST_RUN` on.
+//!
+//! Source: <https://jepsen.io/analyses/nats-2.12.1>.
+
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use support::{Random, Result};
+
+use crate::cluster::{EQUAL_WITHIN, await_equal_replicas, launch};
+use crate::count;
+use crate::faults::{Fault, Faults, SERVERS};
+use crate::load::Load;
+use crate::said::Said;
+
+const SETS: [&[Fault]; 10] = [
+    &[Fault::Partition, Fault::Pause, Fault::Kill],
+    &[Fault::Kill],
+    &[Fault::Pause],
+    &[Fault::Partition],
+    &[Fault::Delay, Fault::StepDown],
+    &[Fault::PauseAndKill],
+    &[Fault::Damage],
+    &[Fault::Scale, Fault::Move, Fault::Replace, Fault::Remove],
+    &[Fault::RemoveAmidKills],
+    &[
+        Fault::Kill,
+        Fault::Pause,
+        Fault::Partition,
+        Fault::Delay,
+        Fault::StepDown,
+        Fault::Scale,
+        Fault::Move,
+        Fault::Remove,
+    ],
+];
+const RUNS_AT_ONCE: u64 = 4;
+/// The time between two bursts of a client. Five clients then publish about 400 messages a second.
+const BURST_INTERVAL: Duration = Duration::from_millis(400);
+
+#[test]
+fn five_servers_keep_what_they_acknowledged_under_the_fault_sets_of_jepsen() {
+    let is_long = std::env::var_os("FAULT_RUNS").is_some();
+    let duration = Duration::from_secs(count("FAULT_SECONDS", if is_long { 60 } else { 3 }));
+    let (first, runs) = (count("FAULT_FIRST_RUN", 0), count("FAULT_RUNS", 1));
+    let next = AtomicU64::new(first);
+    let take_runs = || {
+        let numbers = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
+        let fails = |number: &u64| {
+            let patience = EQUAL_WITHIN[usize::from(!is_long)];
+            let run = move |number| run(number, duration, patience).expect("the servers respond");
+            let (builder, number) = (thread::Builder::new().name(format!("run {number}")), *number);
+            builder.spawn(move || run(number)).expect("a thread").join().is_err()
+        };
+        numbers.take_while(|number| *number < first + runs).filter(fails).collect::<Vec<_>>()
+    };
+    let failed: Vec<u64> = thread::scope(|scope| {
+        let threads: Vec<_> = (0..RUNS_AT_ONCE).map(|_| scope.spawn(take_runs)).collect();
+        threads.into_iter().flat_map(|thread| thread.join().expect("a run has its own thread")).collect()
+    });
+    assert!(failed.is_empty(), "these runs have failed: {failed:?}");
+}
+
+/// Ends the clients, also when a run fails.
+struct Finish<'a>(&'a AtomicBool);
+
+impl Drop for Finish<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+fn run(number: u64, duration: Duration, patience: Duration) -> Result<()> {
+    let set = SETS[number as usize % SETS.len()];
+    let mut random = Random::new((number + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+    let mut cluster = launch(SERVERS, "").behind_proxies().start()?;
+    let mut said = Said::of_cluster(SERVERS);
+    Load::connect(cluster.server(0), &mut said)?.create_streams()?;
+
+    let is_finished = &AtomicBool::new(false);
+    let injected = thread::scope(|scope| {
+        let start_client = |(index, server): (usize, &support::Server)| {
+            let (address, own, random) = (server.address(), said.of_client(index + 1), random.below(u64::MAX));
+            scope.spawn(move || work(address, own, Random::new(random), is_finished))
+        };
+        let clients: Vec<_> = cluster.servers().iter().enumerate().map(start_client).collect();
+        let finish = Finish(is_finished);
+        let mut faults = Faults::new(&mut cluster, random, (duration / 4).min(Duration::from_secs(4)));
+        let end = Instant::now() + duration;
+        while Instant::now() < end {
+            faults.play_round(set)?;
+        }
+        let injected = faults.finish()?;
+        drop(finish);
+        clients.into_iter().for_each(|client| said.absorb(client.join().expect("the client saw no anomaly")));
+        Result::Ok(injected)
+    })?;
+
+    let unacknowledged = said.log_waiting.len();
+    let mut load = Load::connect(cluster.server(0), &mut said)?;
+    load.await_leaders()?;
+    load.repeat_unacknowledged()?;
+    load.finish()?;
+    await_equal_replicas(cluster.servers(), patience);
+    for server in cluster.servers() {
+        // The replica on the client's server responds to direct gets.
+        said.log_checked = 0;
+        Load::connect(server, &mut said)?.compare()?;
+    }
+    said.check_log_is_complete();
+    println!("run {number}, {injected:?}: {said}; {unacknowledged} were acknowledged only afterwards");
+    Ok(())
+}
+
+/// Works with one server until the run ends, and returns what it has said.
+fn work(server: SocketAddr, mut said: Said, mut random: Random, is_finished: &AtomicBool) -> Said {
+    while !is_finished.load(Ordering::Relaxed) {
+        let Ok(mut load) = Load::connect_to(server, &mut said) else {
+            thread::sleep(BURST_INTERVAL);
+            continue;
+        };
+        // Deliveries are compared with the acknowledgements of earlier connections, so none lasts long.
+        for _ in 0..20 {
+            if is_finished.load(Ordering::Relaxed) || load.work_for(BURST_INTERVAL, &mut random).is_err() {
+                break;
+            }
+        }
+    }
+    said
+}

@@ -1,0 +1,253 @@
+//! Faults of a cluster of five servers behind proxies. None of them may lose an acknowledged message.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use support::{Cluster, Passage, Random, Result, damage_file, retry};
+
+use crate::load::{STREAMS, stream_config};
+
+pub(crate) const SERVERS: usize = 5;
+/// How long a request of the operator waits. Other faults may keep it from arriving.
+const REQUEST_PATIENCE: Duration = Duration::from_millis(300);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Fault {
+    /// One to all servers are killed.
+    Kill,
+    /// One to all servers are paused.
+    Pause,
+    /// One or two servers are cut off: in both directions or one, from all others or all but one, silently or by resets.
+    Partition,
+    /// All connections between servers are slow.
+    Delay,
+    /// Two servers miss writes. A third is killed, and forms the majority with them while the others are paused.
+    PauseAndKill,
+    /// One or both of the first two servers are killed, and some of their files are damaged.
+    Damage,
+    StepDown,
+    /// A stream changes between three and five replicas.
+    Scale,
+    /// A stream has three replicas, one of which moves.
+    Move,
+    /// A server of a healthy cluster returns with an empty disk.
+    Replace,
+    /// A server is removed, and joins again with an empty disk.
+    Remove,
+    /// The same, while one server is cut off, and it and two others are killed.
+    RemoveAmidKills,
+}
+
+/// Injects faults and ends them.
+pub(crate) struct Faults<'a> {
+    cluster: &'a mut Cluster,
+    random: Random,
+    /// How long a fault lasts at most, and the time between two.
+    period: Duration,
+    killed: BTreeSet<usize>,
+    paused: BTreeSet<usize>,
+    injected: BTreeMap<Fault, u64>,
+}
+
+impl<'a> Faults<'a> {
+    pub(crate) fn new(cluster: &'a mut Cluster, random: Random, period: Duration) -> Self {
+        Self { cluster, random, period, killed: BTreeSet::new(), paused: BTreeSet::new(), injected: BTreeMap::new() }
+    }
+
+    /// Injects up to three different faults of a set, one after the other, and ends them together.
+    pub(crate) fn play_round(&mut self, set: &[Fault]) -> Result<()> {
+        self.let_time_pass();
+        let mut faults = self.shuffled(set.to_vec());
+        faults.truncate(1 + self.random.below(3) as usize);
+        // A fault that discards a disk needs a healthy cluster.
+        faults.sort_by_key(|fault| !matches!(fault, Fault::Replace | Fault::Remove));
+        for fault in faults {
+            *self.injected.entry(fault).or_default() += 1;
+            self.inject(fault)?;
+            self.let_time_pass();
+        }
+        self.end_faults()
+    }
+
+    /// Waits until all streams have five current replicas again. Returns how often each fault was injected.
+    pub(crate) fn finish(mut self) -> Result<BTreeMap<Fault, u64>> {
+        self.await_health(Some(SERVERS))?;
+        Ok(self.injected)
+    }
+
+    fn inject(&mut self, fault: Fault) -> Result<()> {
+        let servers = self.shuffled((0..SERVERS).collect());
+        let some = &servers[..=self.random.below(SERVERS as u64) as usize];
+        let stream = STREAMS[self.random.below(STREAMS.len() as u64) as usize];
+        let peer = json!({"peer": Cluster::name(servers[3])});
+        match fault {
+            Fault::Kill => self.kill(some)?,
+            Fault::Pause => self.pause(some)?,
+            Fault::Partition => self.partition(&servers),
+            Fault::Delay => {
+                let delay = Passage::Delayed(Duration::from_millis(50 + self.random.below(100)));
+                servers
+                    .iter()
+                    .for_each(|from| servers.iter().for_each(|to| self.cluster.set_passage(*from, *to, delay)));
+            }
+            Fault::PauseAndKill => {
+                self.pause(&servers[..2])?;
+                self.let_time_pass();
+                self.kill(&servers[2..3])?;
+                self.end_pauses()?;
+                self.pause(&servers[3..])?;
+                self.restart_killed()?;
+            }
+            Fault::Damage => {
+                let victims: Vec<usize> = servers.iter().copied().filter(|server| *server < 2).collect();
+                let victims = &victims[..=self.random.below(2) as usize];
+                self.kill(victims)?;
+                for victim in victims {
+                    let files = self.shuffled(files_below(&self.cluster.server(*victim).folder().join("store")));
+                    for path in files.iter().take(1 + self.random.below(4) as usize) {
+                        damage_file(path, &mut self.random)?;
+                    }
+                }
+            }
+            Fault::StepDown => self.request("", &format!("STREAM.LEADER.STEPDOWN.{stream}"), &Value::Null),
+            Fault::Scale => {
+                let replicas = if self.random.chance(1, 2) { 3 } else { SERVERS };
+                self.request("", &format!("STREAM.UPDATE.{stream}"), &stream_config(stream, replicas));
+            }
+            Fault::Move => {
+                self.request("", &format!("STREAM.UPDATE.{stream}"), &stream_config(stream, 3));
+                self.let_time_pass();
+                let verb = if self.random.chance(1, 2) { "REMOVE" } else { "EVACUATE" };
+                self.request("", &format!("STREAM.PEER.{verb}.{stream}"), &peer);
+            }
+            Fault::Replace => {
+                self.await_health(None)?;
+                self.cluster.replace(servers[0])?;
+            }
+            Fault::Remove => {
+                self.await_health(None)?;
+                self.request("sys", "SERVER.REMOVE", &peer);
+            }
+            Fault::RemoveAmidKills => {
+                self.await_health(None)?;
+                self.separate(&servers[..1], &servers[1..], [Passage::Held; 2]);
+                self.request("sys", "SERVER.REMOVE", &peer);
+                self.kill(&servers[..3])?;
+            }
+        }
+        Ok(())
+    }
+
+    fn kill(&mut self, servers: &[usize]) -> Result<()> {
+        for server in servers {
+            self.paused.remove(server);
+            if self.killed.insert(*server) {
+                self.cluster.kill(*server)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn pause(&mut self, servers: &[usize]) -> Result<()> {
+        for server in servers.iter().filter(|server| !self.killed.contains(server)) {
+            self.paused.insert(*server);
+            self.cluster.pause(*server)?;
+        }
+        Ok(())
+    }
+
+    fn partition(&mut self, servers: &[usize]) {
+        let (minority, others) = servers.split_at(1 + self.random.below(2) as usize);
+        let bridges = usize::from(self.random.chance(1, 3));
+        let passages = match self.random.below(5) {
+            0 => [Passage::Held, Passage::Open],
+            1 => [Passage::Open, Passage::Held],
+            2 => [Passage::Reset; 2],
+            _ => [Passage::Held; 2],
+        };
+        self.separate(minority, &others[bridges..], passages);
+    }
+
+    fn separate(&self, some: &[usize], others: &[usize], [outward, inward]: [Passage; 2]) {
+        for (one, other) in some.iter().flat_map(|one| others.iter().map(move |other| (*one, *other))) {
+            self.cluster.set_passage(one, other, outward);
+            self.cluster.set_passage(other, one, inward);
+        }
+    }
+
+    /// Sends a request through any running server. It may be rejected, lost, or arrive much later.
+    fn request(&mut self, user: &str, request: &str, body: &Value) {
+        let Some(server) = self.random.pick(&self.cluster.running()).copied() else { return };
+        if let Ok(mut client) = self.cluster.client_as(server, user) {
+            client.set_patience(REQUEST_PATIENCE);
+            drop(client.api(request, body));
+        }
+    }
+
+    fn end_pauses(&mut self) -> Result<()> {
+        std::mem::take(&mut self.paused).into_iter().try_for_each(|server| self.cluster.resume(server))
+    }
+
+    fn restart_killed(&mut self) -> Result<()> {
+        std::mem::take(&mut self.killed).into_iter().try_for_each(|server| self.cluster.restart(server))
+    }
+
+    fn end_faults(&mut self) -> Result<()> {
+        self.cluster.heal();
+        self.end_pauses()?;
+        self.restart_killed()
+    }
+
+    /// Waits until all servers are ready and all streams have their replicas, or so many. Removed servers get an empty disk.
+    fn await_health(&mut self, replicas: Option<usize>) -> Result<()> {
+        let cluster = &mut *self.cluster;
+        retry("a healthy cluster", || {
+            for server in 0..SERVERS {
+                if cluster.server(server).monitor("/healthz")?.text().contains("was removed from") {
+                    cluster.replace(server)?;
+                }
+            }
+            for server in 0..SERVERS {
+                let probe = cluster.server(server).monitor("/readyz")?;
+                if probe.status != 200 {
+                    return Err(format!("{}: {}", Cluster::name(server), probe.text()).into());
+                }
+            }
+            for stream in STREAMS {
+                let info = cluster.api(&format!("STREAM.INFO.{stream}"), &Value::Null)?;
+                if let Some(replicas) = replicas.filter(|replicas| info["config"]["num_replicas"] != *replicas) {
+                    cluster.api(&format!("STREAM.UPDATE.{stream}"), &stream_config(stream, replicas))?;
+                    return Err(format!("{stream} is being scaled").into());
+                }
+                // Under load, a replica that votes may lag at any moment.
+                if info["config"]["num_replicas"] != Cluster::members(&info).len()
+                    || !info["cluster"]["desired"].is_null()
+                    || info["cluster"]["replicas"].as_array().into_iter().flatten().any(|it| it["pending"] == true)
+                {
+                    return Err(format!("{stream}: {}", info["cluster"]).into());
+                }
+            }
+            Ok(())
+        })
+    }
+
+    /// Lets the clients work in the present condition. No later step depends on how far they get.
+    fn let_time_pass(&mut self) {
+        thread::sleep(self.period / 100 * (10 + self.random.below(90) as u32));
+    }
+
+    fn shuffled<T>(&mut self, mut items: Vec<T>) -> Vec<T> {
+        for last in (1..items.len()).rev() {
+            items.swap(last, self.random.below(last as u64 + 1) as usize);
+        }
+        items
+    }
+}
+
+fn files_below(directory: &Path) -> Vec<PathBuf> {
+    let paths: BTreeSet<_> = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|it| it.path()).collect();
+    paths.into_iter().flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()
+}
