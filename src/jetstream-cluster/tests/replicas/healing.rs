@@ -7,6 +7,7 @@ use std::time::Duration;
 use clock::Rng;
 use disk::Disk;
 use jetstream::{Input, InputKind};
+use jetstream_api::request::MsgDeleteRequest;
 use raft_group::{Evidence, Fact, Founder, GroupId, RaftLog};
 use store::Removal;
 
@@ -64,6 +65,23 @@ fn each_replica_gets_the_records_that_it_lacks_although_none_has_all() {
         assert!(trio.servers[at].disk.exists(Path::new("/data/nats-rs/A/streams/S/quarantine/1-1.blk")).unwrap());
     }
     assert_eq!((trio.counts.fetched, trio.counts.doubts), (0, [0; 3]));
+}
+
+#[test]
+fn an_erased_message_does_not_stay_in_the_copy_of_a_repaired_block() {
+    let mut trio = filled();
+    damage(&trio, 5, &[1]);
+    scrub(&mut trio, 1);
+    trio.wait_until_equal();
+    let copies = |trio: &Trio| {
+        let (files, secret) = (trio.servers[1].disk.files(), payload(6));
+        files.iter().filter(|(_, bytes)| bytes.windows(secret.len()).any(|part| part == secret.as_bytes())).count()
+    };
+    assert_eq!(copies(&trio), 2);
+    let request = MsgDeleteRequest { seq: 6, no_erase: false };
+    trio.lead(|leader, turn| leader.stream().delete_message(request, turn)).unwrap();
+    trio.pass(Duration::from_secs(124));
+    assert_eq!(copies(&trio), 0);
 }
 
 #[test]

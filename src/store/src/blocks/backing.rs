@@ -243,6 +243,14 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     /// The disk fails or is full.
     fn quarantine(&mut self, number: u64, note: &str) -> Result<bool>;
 
+    /// Removes all such copies, durably.
+    ///
+    /// # Errors
+    /// The disk fails.
+    fn clear_quarantine(&mut self) -> Result<()> {
+        Ok(())
+    }
+
     /// As [`Backing::seal_block`] or [`Backing::replace_block`], but lets a sync write it aside, after what the sync makes durable;
     /// `None` if there is nothing to be written. [`Backing::put_staged_block`] puts it in its place.
     ///

@@ -219,6 +219,13 @@ impl<B: Backing> BlockStore<B> {
         self.marks.as_mut()?.durable.as_mut()
     }
 
+    /// Empties the quarantine if a block has an erased message, which a copy under any number may have too. The copies stay if
+    /// messages are lost, because they may be all that is left of those.
+    fn erase_copies(&mut self, number: u64) -> Result<()> {
+        let is_erasing = self.marks.as_ref().is_some_and(|marks| marks.erasing.contains_key(&number));
+        if is_erasing && self.lost.seqs.is_empty() { self.backing.clear_quarantine() } else { Ok(()) }
+    }
+
     /// Removes the file of a block that the last durable mark no longer lists; whether there was one.
     pub(super) fn remove_next_dead(&mut self) -> Result<bool> {
         let Some(position) = self.durable_mark().map(|marked| marked.position) else { return Ok(false) };
@@ -226,6 +233,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(false);
         };
         let number = dead.number;
+        self.erase_copies(number)?;
         self.backing.remove_block(number)?;
         self.debts.doomed.pop_front();
         self.marks.get_or_insert_default().erasing.remove(&number);
@@ -244,6 +252,7 @@ impl<B: Backing> BlockStore<B> {
         self.ensure_loaded(index)?;
         // No byte is deleted because a checksum is wrong.
         if self.blocks.get(index).is_some_and(|block| !block.is_damaged) {
+            self.erase_copies(number)?;
             self.rewrite_block(number, Some(&listed))?;
             self.marks.get_or_insert_default().erasing.retain(|of, erased| *of != number || *erased > position);
         }

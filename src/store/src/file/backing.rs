@@ -718,6 +718,10 @@ impl Backing for FileBacking {
         self.keep_damaged(number, note)
     }
 
+    fn clear_quarantine(&mut self) -> Result<()> {
+        self.discard_damaged()
+    }
+
     fn seal_block(&mut self, number: u64, plain: &[u8]) -> Result<()> {
         self.put_block(number, sealed(plain))
     }

@@ -40,6 +40,16 @@ impl FileBacking {
         Ok(true)
     }
 
+    /// Removes the copies of all blocks; durable on return.
+    pub(super) fn discard_damaged(&self) -> Result<()> {
+        let Some(place) = own_place(&self.location.dir).map(|own| own.join(QUARANTINE)) else { return Ok(()) };
+        if self.disk().exists(&place)? {
+            make_room(self.disk(), &place, u64::MAX)?;
+            self.disk().sync_dir(&place)?;
+        }
+        Ok(())
+    }
+
     /// Whether a block's key file that can't be opened is damaged, and not made with another key: the stream's own key opens, and
     /// so do those of all other blocks, unless the store is a replica.
     pub(super) fn is_key_damaged(&self, number: u64) -> Result<bool> {
