@@ -97,6 +97,30 @@ fn our_servers_are_shown_and_steered() {
 }
 
 #[test]
+fn an_evacuation_shows_what_it_waits_for() {
+    let mut cluster = start(Implementation::NatsRs, 4);
+    let before = members(&cluster);
+    let spare = (0..4).find(|index| !before.contains(index)).unwrap();
+    let (leaving, reason) =
+        (Cluster::name(before[0]), format!("waiting for {}, which is offline", Cluster::name(spare)));
+    cluster.kill(spare).unwrap();
+    let is_reported = || {
+        let run = run(&cluster, "app", &format!("stream cluster evacuate S {leaving} -f --wait=1ms"));
+        let info = cluster.api("STREAM.INFO.S", &Value::Null)?;
+        let is_shown = info["cluster"]["desired"]["status"]["description"] == reason;
+        if is_shown && run.stderr.contains(&reason) { Ok(()) } else { Err(format!("{run:?}: {info}").into()) }
+    };
+    retry("the progress", is_reported).unwrap();
+    until(&cluster, "sys", "meta assignments --timeout 1s", 0, |found| found["streams"][0]["progress"] == reason);
+
+    cluster.restart(spare).unwrap();
+    until(&cluster, "app", "stream info S", 0, |info| {
+        let now = Cluster::members(info);
+        info["cluster"]["desired"].is_null() && now.contains(&spare) && !now.contains(&before[0])
+    });
+}
+
+#[test]
 fn lost_servers_are_reported_and_the_last_one_is_rescued() {
     let mut cluster = start(Implementation::NatsRs, 3);
     until(&cluster, "app", "stream check S --hash", 0, |checked| {

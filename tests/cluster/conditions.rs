@@ -1,14 +1,18 @@
 //! Disks that fail, are slow, full or damaged, and a clock that is wrong: the cluster continues and loses nothing.
+//!
+//! `DISK_ROUNDS` repeats the tests of failed syncs and full disks, and checks their times.
 
 use std::fs;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, MountedImage, Server, retry};
 use tempfile::TempDir;
+
+use crate::healing::setting;
 
 /// While a file in the directory `FAULTS` exists: `fail` and `slow` affect the syncs of the Raft log, `clock` the time.
 const FAULTS: &str = r#"
@@ -131,19 +135,32 @@ fn wait_for_other_leader(cluster: &Cluster, stream: &str, old: usize) {
 #[test]
 fn a_failed_sync_stops_the_replicas_of_its_server_and_not_the_server() {
     let (faults, mut cluster) = Faults::start();
-    let leader = create(&cluster, "S");
-    store(cluster.server(leader), "S", 1..=3);
-    faults.set(leader, "fail", true);
-    // Its clients still reach the stream.
-    store(cluster.server(leader), "S", 4..=6);
-    wait_for_health(&cluster, leader, "replicated streams are stopped on this server");
-    faults.set(leader, "fail", false);
-    wait_for_other_leader(&cluster, "S", leader);
-    store(cluster.server(leader), "S", 7..=8);
-    wait_for_health(&cluster, leader, "replicated streams are stopped on this server");
-    cluster.stop(leader).unwrap();
-    cluster.restart(leader).unwrap();
-    expect_messages(&cluster, "S", 8);
+    let mut slowest = Duration::ZERO;
+    create(&cluster, "S");
+    for last in (0..setting("DISK_ROUNDS", 1)).map(|round| round * 8) {
+        let leader = cluster.stream_leader("S").unwrap();
+        store(cluster.server(leader), "S", last + 1..=last + 3);
+        faults.set(leader, "fail", true);
+        let began = Instant::now();
+        // Its clients still reach the stream.
+        store(cluster.server(leader), "S", last + 4..=last + 6);
+        wait_for_other_leader(&cluster, "S", leader);
+        slowest = slowest.max(began.elapsed());
+        wait_for_health(&cluster, leader, "replicated streams are stopped on this server");
+        faults.set(leader, "fail", false);
+        store(cluster.server(leader), "S", last + 7..=last + 8);
+        wait_for_health(&cluster, leader, "replicated streams are stopped on this server");
+        cluster.stop(leader).unwrap();
+        cluster.restart(leader).unwrap();
+        expect_messages(&cluster, "S", last + 8);
+    }
+    check_time("another leader after a failed sync", slowest, Duration::from_secs(5));
+}
+
+/// Prints the longest time that something took. Only a long run has the machine to itself, and must meet the goal.
+fn check_time(what: &str, slowest: Duration, goal: Duration) {
+    println!("{what}: within {slowest:.2?}");
+    assert!(slowest <= goal || std::env::var_os("DISK_ROUNDS").is_none(), "{what} took more than {goal:?}");
 }
 
 #[test]
@@ -195,26 +212,42 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
         fs::write(places[index].join("filler"), vec![1; bytes as usize]).unwrap();
         wait_for_health(&cluster, index, "has less than 4 MiB free");
     };
-    let leader = create(&cluster, "S");
-    store(cluster.server(leader), "S", 1..=3);
-    fill(leader);
-    wait_for_other_leader(&cluster, "S", leader);
-    store(cluster.server(leader), "S", 4..=5);
+    let (mut rejection, mut resumption) = (Duration::ZERO, Duration::ZERO);
+    create(&cluster, "S");
+    create(&cluster, "OLD");
+    for round in 0..setting("DISK_ROUNDS", 1) {
+        let (leader, last) = (cluster.stream_leader("S").unwrap(), round * 7);
+        let (server, full) = (cluster.server(leader), [leader, cluster.other_than(leader)]);
+        store(server, "S", last + 1..=last + 3);
+        store(server, "OLD", round * 2 + 1..=round * 2 + 2);
+        fill(full[0]);
+        wait_for_other_leader(&cluster, "S", leader);
+        store(server, "S", last + 4..=last + 5);
 
-    // Now no quorum has space. Until the leader has learned that, it acknowledges the known message ID.
-    fill(cluster.other_than(leader));
-    let is_rejected = || {
-        let ack = publish(cluster.server(leader), "S", 5, 100)?;
-        if ack["error"]["err_code"] == 10047 { Ok(()) } else { Err(ack.to_string().into()) }
-    };
-    retry("the rejection", is_rejected).unwrap();
-    cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
+        // Now no quorum has space. Until the leader has learned that, it acknowledges the known message ID.
+        fill(full[1]);
+        let is_rejected = || {
+            let began = Instant::now();
+            let ack = publish(server, "S", last + 5, 100)?;
+            if ack["error"]["err_code"] == 10047 { Ok(began.elapsed()) } else { Err(ack.to_string().into()) }
+        };
+        rejection = rejection.max(retry("the rejection", is_rejected).unwrap());
+        let consumer = json!({"stream_name": "S", "config": {"durable_name": format!("C{round}")}});
+        cluster.api(&format!("CONSUMER.CREATE.S.C{round}"), &consumer).unwrap();
+        // A repeated deletion is an error, so the state decides.
+        drop(cluster.api("STREAM.MSG.DELETE.OLD", &json!({"seq": round * 2 + 1, "no_erase": true})));
+        assert_eq!(cluster.api("STREAM.INFO.OLD", &Value::Null).unwrap()["state"]["messages"], 1);
+        cluster.api("STREAM.PURGE.OLD", &Value::Null).unwrap();
+        assert_eq!(cluster.api("STREAM.INFO.OLD", &Value::Null).unwrap()["state"]["messages"], 0);
 
-    [leader, cluster.other_than(leader)]
-        .into_iter()
-        .for_each(|index| fs::remove_file(places[index].join("filler")).unwrap());
-    store(cluster.server(leader), "S", 6..=7);
-    expect_messages(&cluster, "S", 7);
+        full.into_iter().for_each(|index| fs::remove_file(places[index].join("filler")).unwrap());
+        let began = Instant::now();
+        store(server, "S", last + 6..=last + 7);
+        resumption = resumption.max(began.elapsed());
+        expect_messages(&cluster, "S", last + 7);
+    }
+    check_time("the error on full disks", rejection, Duration::from_millis(100));
+    check_time("an acknowledgement after space was freed", resumption, Duration::from_secs(5));
 }
 
 fn last_log_file(raft: &Path) -> PathBuf {

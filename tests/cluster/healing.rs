@@ -4,7 +4,7 @@
 
 use std::fs;
 use std::ops::{ControlFlow, RangeInclusive};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -19,14 +19,14 @@ use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 use store_inspect::verify::{Depth, verify_stream};
 use store_inspect::{InspectError, change};
-use support::{Client, Cluster, Implementation, Launch, Random, retry};
+use support::{Client, Cluster, Implementation, Launch, Random, damage_file, retry};
 
 use crate::application::{Application, move_leader};
 
 /// With this limit, blocks have 32,000 bytes.
 const SMALL_STREAM_BYTES: u64 = 127_000;
 
-fn setting(name: &str, usual: u64) -> u64 {
+pub fn setting(name: &str, usual: u64) -> u64 {
     std::env::var(name).map_or(usual, |text| text.parse().expect("a number"))
 }
 
@@ -112,31 +112,6 @@ fn read_all_from(cluster: &Cluster, server: usize) -> RangeInclusive<u64> {
     read.unwrap()
 }
 
-fn damage(path: &Path, random: &mut Random) -> &'static str {
-    let mut bytes = fs::read(path).unwrap();
-    let at = random.below(bytes.len().max(1) as u64) as usize;
-    let what = match (random.below(4), bytes.get_mut(at..).unwrap_or_default()) {
-        (0, [byte, ..]) => {
-            *byte ^= 1 << random.below(8);
-            "a bit flipped"
-        }
-        (1, rest) => {
-            rest.iter_mut().take(4096).for_each(|byte| *byte = 0);
-            "a page zeroed"
-        }
-        (2, _) => {
-            bytes.truncate(at);
-            "cut"
-        }
-        _ => {
-            fs::remove_file(path).unwrap();
-            return "removed";
-        }
-    };
-    fs::write(path, bytes).unwrap();
-    what
-}
-
 fn damage_at_random(is_encrypted: bool) {
     let (mut cluster, mut slowest) = (start(is_encrypted), Duration::ZERO);
     create_small_stream(&cluster, if is_encrypted { "s2" } else { "none" });
@@ -150,7 +125,7 @@ fn damage_at_random(is_encrypted: bool) {
         let odds = 1 + random.below(3);
         for path in files(&cluster, server) {
             if (round % 3 == 1 || path.iter().any(|part| part == "streams")) && random.chance(1, odds) {
-                println!("round {round}: {}: {}", path.display(), damage(&path, random));
+                println!("round {round}: {}: {}", path.display(), damage_file(&path, random).unwrap());
             }
         }
         if round % 3 == 2 && random.chance(1, 2) {
@@ -224,6 +199,15 @@ fn no_file_of_a_server_with_a_key_has_a_message_in_plain_text() {
         let is_plain = |text: &str| memchr::memmem::find(&bytes, text.as_bytes()).is_some();
         assert!(!is_plain("<secret") && !is_plain("max_bytes") && !is_plain("durable_name"), "{}", path.display());
     }
+    // The offline command would leave the log and the table with the old key.
+    let key_files = [("old", key(1)), ("new", "another".to_owned())].map(|(name, key)| {
+        let path = cluster.server(1).folder().join(name);
+        fs::write(&path, key).unwrap();
+        path.display().to_string()
+    });
+    let arguments = ["--key-file", &key_files[0], "--new-key-file", &key_files[1], "--yes", "--server-stopped"];
+    let (status, text) = crate::life::store_command(&["key", "rotate"], &store_dir(&cluster, 1), &arguments);
+    assert!(status != 0 && text.contains("start the server once with key and prev_key"), "{text}");
     let config = fs::read_to_string(cluster.server(0).config_path()).unwrap();
     let set_keys =
         |cluster: &Cluster, keys| fs::write(cluster.server(0).config_path(), config.replace("key: $JS_KEY", keys));

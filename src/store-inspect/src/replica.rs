@@ -1,6 +1,9 @@
 //! Streams that are replicas in a cluster of nats-rs. Their marks describe their blocks.
 
 use std::path::PathBuf;
+use std::sync::Arc;
+
+use store::StoreDirectory;
 
 use crate::layout::{StoreRoot, StreamEntry};
 use crate::{InspectError, Result};
@@ -19,4 +22,17 @@ pub(crate) fn refuse_if_replica(root: &StoreRoot, entry: &StreamEntry) -> Result
         "{} is a replica in a cluster, and only its server may rewrite its files: leave it out, or give it one replica first",
         entry.name
     )))
+}
+
+/// Refuses to change the key of a whole store whose Raft log and table of streams would keep the old one.
+///
+/// # Errors
+/// The store is that of a server in a cluster of nats-rs.
+pub fn refuse_if_clustered(root: &StoreRoot) -> Result<()> {
+    if !StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None).is_clustered() {
+        return Ok(());
+    }
+    Err(InspectError::refused(
+        "the store belongs to a cluster, and its Raft log and metadata would still need the old key: to change the key, start the server once with key and prev_key; to remove it, replace the server by one with an empty store_dir",
+    ))
 }

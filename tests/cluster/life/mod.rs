@@ -148,7 +148,7 @@ fn restart_clustered(cluster: &mut Cluster, index: usize, is_clustered: bool) {
 }
 
 /// Runs `nats-rs store VERB... DIR ARGUMENTS...`. Returns its exit status and what it printed.
-fn store_command(verb: &[&str], dir: &Path, arguments: &[&str]) -> (i32, String) {
+pub fn store_command(verb: &[&str], dir: &Path, arguments: &[&str]) -> (i32, String) {
     let program = Implementation::NatsRs.program().expect("the program is built");
     let output = Command::new(program).arg("store").args(verb).arg(dir).args(arguments).output().expect("it runs");
     (output.status.code().unwrap_or(-1), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())

@@ -12,11 +12,13 @@ use store::format::cipher::ServerKey;
 use store_inspect::asset::Lock;
 use store_inspect::change::{plan_decrypt, plan_rotate};
 use store_inspect::consumer::ConsumerReader;
+use store_inspect::layout::StreamEntry;
 use store_inspect::raft::GroupReader;
+use store_inspect::refuse_if_clustered;
 use store_inspect::stream::StreamReader;
 
 use super::changing::{ChangeArgs, propose};
-use super::place::{StoreArgs, inspect_error, now, read_key};
+use super::place::{Place, StoreArgs, inspect_error, now, read_key};
 
 /// Key subcommands.
 #[derive(Debug, Subcommand)]
@@ -81,18 +83,26 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Rotate(args) => {
             let new_key = ServerKey::new(&read_key(&args.new_key_file)?);
             let place = args.store.open(invocation)?;
-            let streams = place.streams(&args.streams)?;
+            let streams = selected(&place, &args.streams)?;
             let groups = if args.streams.is_empty() { place.root.groups().map_err(inspect_error)? } else { Vec::new() };
             let plan = plan_rotate(&place.root, &streams, &groups, &place.keys, now()).map_err(inspect_error)?;
             propose(&plan, &place, &args.change, Some(new_key), invocation).await
         }
         Command::Decrypt(args) => {
             let place = args.store.open(invocation)?;
-            let streams = place.streams(&args.streams)?;
+            let streams = selected(&place, &args.streams)?;
             let plan = plan_decrypt(&place.root, &streams, &place.keys, now()).map_err(inspect_error)?;
             propose(&plan, &place, &args.change, None, invocation).await
         }
     }
+}
+
+/// Returns the named streams, or all if the old key then opens nothing that a server needs.
+fn selected(place: &Place, names: &[String]) -> Result<Vec<StreamEntry>, CommandError> {
+    if names.is_empty() {
+        refuse_if_clustered(&place.root).map_err(inspect_error)?;
+    }
+    place.streams(names)
 }
 
 fn row(asset: String, lock: &Lock) -> Row {
