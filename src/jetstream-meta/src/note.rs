@@ -50,10 +50,6 @@ pub(crate) enum Note {
         request: RequestId,
         error: Option<ApiError>,
     },
-    TransferLeader {
-        stream: StreamId,
-        to: ServerId,
-    },
     /// A part of the table, as an entry. The last one has the mark.
     Piece {
         transfer: u64,
@@ -113,7 +109,6 @@ variants! { Note:
     9 => Reported { batch },
     10 => Offer { request, offer },
     11 => Entered { request, error },
-    12 => TransferLeader { stream, to },
     13 => Piece { transfer, number, entry, mark },
     14 => Received { transfer, number },
 }

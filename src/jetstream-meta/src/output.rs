@@ -31,13 +31,6 @@ pub enum MetaOutput {
     Leader(Option<ServerId>),
     /// The one response to a request.
     Response(RequestId, Result<Done, ApiError>),
-    /// Hand over the leadership of a stream, so that leaders are spread evenly.
-    TransferLeader {
-        /// The stream.
-        stream: StreamId,
-        /// The successor.
-        to: ServerId,
-    },
     /// Run this on any thread, and pass the result to [`Meta::handle_mark_written`](crate::Meta::handle_mark_written).
     WriteMark(MarkJob),
     /// This server was removed from the cluster. Switch JetStream off and keep the files.

@@ -76,11 +76,6 @@ pub enum Request {
     RemoveServer(ServerRemoveRequest),
     /// `SERVER.EVACUATE`.
     EvacuateServer(ServerRemoveRequest),
-    /// Spreads the leaders of streams evenly.
-    Balance {
-        /// Only the streams of this account.
-        account: Option<String>,
-    },
     /// Stops waiting for the missing servers of a stream that has no leader.
     RescueStream {
         /// The account.

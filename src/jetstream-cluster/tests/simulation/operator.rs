@@ -164,7 +164,7 @@ impl World {
                 self.operator.leaving = Some(member.unwrap_or(0));
                 ("removal of a server", Request::RemoveServer(ServerRemoveRequest { peer, ..Default::default() }))
             }
-            _ => ("balance", Request::Balance { account: None }),
+            _ => return None,
         };
         self.submit(&request);
         Some(name)

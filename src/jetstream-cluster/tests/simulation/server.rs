@@ -515,11 +515,6 @@ impl World {
                 }
                 MetaOutput::Leader(leader) => self.process(slot).is_meta_leader = leader == Some(self.servers[slot].id),
                 MetaOutput::Response(id, response) => self.take_response(id, response),
-                MetaOutput::TransferLeader { stream, to } => {
-                    self.with_replica(slot, stream, |replica, servers, turn| {
-                        replica.step_down(servers, turn.now.mono, |server| server == to).is_ok()
-                    });
-                }
                 MetaOutput::WriteMark(job) => {
                     let delay = self.disk_delay(slot);
                     self.schedule_input(slot, delay, Input::MetaMark(job));

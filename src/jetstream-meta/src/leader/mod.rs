@@ -22,7 +22,7 @@ use self::offers::Offers;
 use self::replies::Replies;
 use self::watch::Watch;
 use crate::note::Note;
-use crate::planner::{Context, Planner, Transfer, label};
+use crate::planner::{Context, Planner, label};
 use crate::record::Phase;
 use crate::request::{Done, Offer, Request, RequestId, StreamReport};
 use crate::table::Table;
@@ -89,13 +89,10 @@ impl Leader {
         let decided = decided.and_then(|decided| self.draft.adopt(table, &changes).map(|()| decided));
         // An error also waits, because it may rest on a change that is not committed.
         let (revision, now) = (self.draft.table.revision(), context.turn.now.mono);
-        let (done, transfers) = match decided {
-            Ok(decided) => decided,
+        let done = match decided {
+            Ok(done) => done,
             Err(error) => return self.replies.after_spread(revision, Effect::Respond(id, Err(error))),
         };
-        for Transfer { stream, from, to } in transfers {
-            self.effects.push_back(Effect::Note(from, Note::TransferLeader { stream, to }));
-        }
         done.plan.risks.iter().for_each(|risk| tracing::warn!("JetStream cluster, on request: {risk}"));
         for record in done.streams.iter().filter(|record| self.draft.table.stream(record.id).is_none()) {
             self.replies.fail(record.id, revision, &ErrorCode::StreamNotFound.error());
@@ -115,7 +112,7 @@ impl Leader {
     }
 
     pub(crate) fn preview(&mut self, context: Context<'_>, request: &Request) -> Result<Done, ApiError> {
-        self.draft.try_out(context, account_of(request), |it, all| plan(it, all, request)).0.map(|(done, _)| done)
+        self.draft.try_out(context, account_of(request), |it, all| plan(it, all, request)).0
     }
 
     pub(crate) fn handle_reports(
@@ -243,11 +240,7 @@ fn account_of(request: &Request) -> Option<&str> {
     }
 }
 
-fn plan(
-    planner: &mut Planner<'_>,
-    subjects: &Sublist<u64>,
-    request: &Request,
-) -> Result<(Done, Vec<Transfer>), ApiError> {
+fn plan(planner: &mut Planner<'_>, subjects: &Sublist<u64>, request: &Request) -> Result<Done, ApiError> {
     let done = match request {
         Request::Create(request) => planner.create(request, subjects)?,
         Request::Update(request) => planner.update(request, subjects)?,
@@ -261,14 +254,10 @@ fn plan(
         Request::RemoveServer(request) => planner.remove_server(request)?,
         Request::EvacuateServer(request) => planner.evacuate_server(request)?,
         Request::RescueStream { account, stream } => planner.rescue_stream(account, stream)?,
-        Request::Balance { account } => {
-            let transfers = planner.balance(account.as_deref());
-            return Ok((Done { is_changed: !transfers.is_empty(), ..planner.done(Vec::new()) }, transfers));
-        }
         // They change no table, and `Meta` handles them.
         Request::StepDown(_) | Request::RescueMeta | Request::Begin | Request::Adopt(_) => {
             return Err(ErrorCode::BadRequest.error());
         }
     };
-    Ok((done, Vec::new()))
+    Ok(done)
 }

@@ -338,7 +338,6 @@ impl Meta {
                     self.outputs.push_back(MetaOutput::Response(request, error.map_or(Ok(done), Err)));
                 }
             }
-            Note::TransferLeader { stream, to } => self.outputs.push_back(MetaOutput::TransferLeader { stream, to }),
             Note::Piece { transfer, number, entry, mark } => self.handle_piece(from, (transfer, number), &entry, mark),
             Note::Received { transfer, number } => {
                 self.transfers.handle_received(from, transfer, number, self.settings.tuning.piece_bytes);

@@ -1,7 +1,6 @@
 //! The meta leader's decisions. Each one changes a copy of the table, which the leader adopts or, for a dry run or
 //! after an error, discards.
 
-mod balance;
 mod moves;
 mod placement;
 mod servers;
@@ -15,7 +14,6 @@ use jetstream_api::plan::{Plan, PlanStep};
 use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
 use raft_group::{Founder, GroupId, ServerId, StreamId};
 
-pub(crate) use self::balance::Transfer;
 pub(crate) use self::servers::VOTERS_MAX;
 use crate::change::{Change, Place};
 use crate::peers::Peers;

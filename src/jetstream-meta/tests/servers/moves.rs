@@ -1,4 +1,4 @@
-//! Scaling, moving, evacuating, removing and balancing.
+//! Scaling, moving, evacuating and removing.
 
 use std::time::Duration;
 
@@ -148,7 +148,7 @@ fn a_cluster_shrinks_to_one_server_and_grows_again() {
 }
 
 #[test]
-fn leaders_return_to_a_server_that_was_away_only_on_request() {
+fn leaders_do_not_return_to_a_server_that_was_away() {
     let mut network = Network::running(3, 8);
     (0..30).for_each(|number| _ = network.create(config(&format!("S{number}"), 3)).unwrap());
     network.kill(0);
@@ -159,8 +159,6 @@ fn leaders_return_to_a_server_that_was_away_only_on_request() {
     let id = network.process(0).id();
     let leads = |it: &Network| it.shared.leaders.count(id);
     assert_eq!(leads(&network), 0);
-    assert_eq!(network.request(Request::Balance { account: None }).unwrap().plan.steps.len(), 10);
-    network.until("leaders on n0", |it| leads(it) >= 10);
 }
 
 #[test]

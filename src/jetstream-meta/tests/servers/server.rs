@@ -210,12 +210,6 @@ impl Process {
             MetaOutput::Response(request, result) => {
                 assert!(shared.responses.insert(request, result).is_none(), "a second response");
             }
-            MetaOutput::TransferLeader { stream, to } => {
-                let turn = Turn { now: shared.now.mono, servers: &self.liveness };
-                let group = self.streams.get_mut(&stream).and_then(Participant::group_mut);
-                let _ = group.map(|group| group.transfer_leadership(turn, |server| server == to));
-                self.touched.insert(stream);
-            }
             MetaOutput::WriteMark(job) => self.meta.handle_mark_written(job.run()),
             MetaOutput::Removed => self.is_removed = true,
             MetaOutput::Cluster(_) | MetaOutput::Leader(_) => {}

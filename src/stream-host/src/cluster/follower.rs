@@ -73,13 +73,12 @@ struct Work {
     streams: BTreeSet<StreamId>,
     names: BTreeSet<Name>,
     accounts: BTreeSet<String>,
-    transfers: BTreeMap<StreamId, ServerId>,
     has_stopped: bool,
 }
 
 impl Work {
     fn is_empty(&self) -> bool {
-        self.streams.is_empty() && self.names.is_empty() && self.accounts.is_empty() && self.transfers.is_empty()
+        self.streams.is_empty() && self.names.is_empty() && self.accounts.is_empty()
     }
 }
 
@@ -124,11 +123,6 @@ impl Follower {
     /// Has a name looked at again.
     pub(super) fn revisit(&self, name: Name) {
         self.add(|work| _ = work.names.insert(name));
-    }
-
-    /// Has the leadership of a stream handed to another server.
-    pub(super) fn transfer(&self, stream: StreamId, to: ServerId) {
-        self.add(|work| _ = work.transfers.insert(stream, to));
     }
 
     pub(super) fn has_started(&self) -> bool {
@@ -263,12 +257,6 @@ impl Driver {
             // The next commit, or the first mark, tries again.
             let _ = self.commit();
         }
-        self.batch.begin(self.context.clock.now());
-        for (stream, to) in work.transfers {
-            // The meta leader asks again if the leaders are still uneven.
-            let _ = cluster.owner(stream).map(|owner| owner.step_down(&mut self.batch, |server| server == to));
-        }
-        self.batch.flush();
     }
 
     /// Returns the names that may need something done on this server.

@@ -316,7 +316,6 @@ impl Driver {
                 }
             }
             MetaOutput::Response(id, response) => self.waiting.remove(&id)?(response, batch),
-            MetaOutput::TransferLeader { stream, to } => cluster.follower.transfer(stream, to),
             MetaOutput::WriteMark(job) => return Some(job),
             MetaOutput::Removed => {
                 tracing::error!("JetStream being DISABLED, our server was removed from the cluster");
