@@ -104,6 +104,9 @@ fn an_evacuation_shows_what_it_waits_for() {
     let (leaving, reason) =
         (Cluster::name(before[0]), format!("waiting for {}, which is offline", Cluster::name(spare)));
     cluster.kill(spare).unwrap();
+    until(&cluster, "app", &format!("stream cluster peer-remove S {leaving} --dry-run"), 0, |plan| {
+        plan["warnings"].to_string().contains(&format!("waits until {} is online", Cluster::name(spare)))
+    });
     let is_reported = || {
         let run = run(&cluster, "app", &format!("stream cluster evacuate S {leaving} -f --wait=1ms"));
         let info = cluster.api("STREAM.INFO.S", &Value::Null)?;
@@ -112,6 +115,13 @@ fn an_evacuation_shows_what_it_waits_for() {
     };
     retry("the progress", is_reported).unwrap();
     until(&cluster, "sys", "meta assignments --timeout 1s", 0, |found| found["streams"][0]["progress"] == reason);
+    for (user, line) in [("app", "stream cluster cancel-move S"), ("sys", "meta cancel-move APP S --timeout 1s")] {
+        let is_explained = || match run(&cluster, user, &format!("{line} --dry-run")) {
+            run if run.stderr.contains("cannot be cancelled") => Ok(()),
+            run => Err(format!("{run:?}").into()),
+        };
+        retry(line, is_explained).unwrap();
+    }
 
     cluster.restart(spare).unwrap();
     until(&cluster, "app", "stream info S", 0, |info| {
@@ -144,4 +154,9 @@ fn lost_servers_are_reported_and_the_last_one_is_rescued() {
     until(&cluster, "app", "stream info S", 0, |info| {
         info["cluster"]["leader"] == "N1" && info["state"]["messages"] == 1
     });
+    until(&cluster, "sys", "meta info --timeout 1s", 0, |meta| in_state(&meta["peers"], "offline") == [1, 2]);
+    ["N2", "N3"]
+        .into_iter()
+        .for_each(|lost| _ = run(&cluster, "sys", &format!("meta peer-remove {lost} -f --timeout 1s")));
+    until(&cluster, "sys", "server check meta --expect 1 --timeout 1s", 0, |_| true);
 }

@@ -174,6 +174,9 @@ fn a_record_that_is_damaged_on_every_replica_is_reported_by_its_sequence() {
         }
         fs::write(block, bytes).unwrap();
     }
+    // An offline repair would give up the record that only this server lacks.
+    let (_, plan) = crate::life::store_command(&["repair", "plan"], &store_dir(&cluster, 0), &[]);
+    assert!(plan.contains("repairs this replica from the others") && !plan.contains("rewrites"), "{plan}");
     (0..3).for_each(|server| cluster.restart(server).unwrap());
     for server in 0..3 {
         let reported = retry("the loss", || {

@@ -67,6 +67,18 @@ fn leaders_step_down_to_the_server_that_the_placement_names() {
 }
 
 #[test]
+fn the_last_replica_announces_a_quorum_that_was_lost_with_the_leader() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let leader = cluster.create_stream(&json!({"name": "S", "num_replicas": 3})).unwrap();
+    let last = (leader + 1) % 3;
+    let mut client = cluster.client(last).unwrap();
+    client.subscribe("$JS.EVENT.ADVISORY.STREAM.QUORUM_LOST.S").unwrap();
+    // In this order, the last server gets no vote.
+    [(leader + 2) % 3, leader].into_iter().for_each(|server| cluster.kill(server).unwrap());
+    advisory(&mut client, "STREAM.QUORUM_LOST.S", |_| true);
+}
+
+#[test]
 fn replicas_move_by_the_requests_of_nats_server() {
     let cluster = Cluster::launch(Implementation::NatsRs, 4).start().unwrap();
     cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3})).unwrap();

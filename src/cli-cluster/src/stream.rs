@@ -157,8 +157,10 @@ async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) -> Result<(
     let jetstream = invocation.jetstream().await?;
     let cluster = jetstream.stream(stream).await?.cluster.unwrap_or_default();
     jetstream.check_is_cluster()?;
-    // An evacuation has no origin to return to.
-    let desired = cluster.desired.filter(|desired| desired.origin.is_some()).ok_or_else(not_moving)?;
+    let desired = cluster.desired.ok_or_else(not_moving)?;
+    if desired.origin.is_none() {
+        return Err(not_cancellable(stream));
+    }
     let plan = cancelling(stream, desired.replicas.iter().map(|peer| peer.name.as_str()));
     let mut sentence = format!("cancelled the move of the stream {stream}");
     if plan
@@ -182,6 +184,12 @@ pub(crate) fn cancelling<'a>(stream: &str, desired: impl Iterator<Item = &'a str
 /// Returns the error of servers for a stream that does not move.
 pub(crate) fn not_moving() -> CommandError {
     client::Error::Api { error: ErrorCode::StreamReconfigureNotInProgress.error() }.into()
+}
+
+/// Returns the error for a stream whose replica is being evacuated or removed, which has no origin to return to.
+pub(crate) fn not_cancellable(stream: &str) -> CommandError {
+    let advice = "an evacuation or removal cannot be cancelled; to give up the new replica, evacuate its server";
+    not_moving().hint_command(advice, ["stream", "cluster", "evacuate", stream, "SERVER"])
 }
 
 async fn rescue(args: &RescueArgs, invocation: &mut Invocation) -> Result<(), CommandError> {

@@ -122,7 +122,7 @@ catalogue! {
         "The request makes sense in a cluster only.";
     ClusterNotAssigned = 10007, 500, "JSClusterNotAssignedErr", "JetStream cluster not assigned to this server", "";
     ClusterNotAvail = 10008, 503, "JSClusterNotAvailErr", "JetStream system temporarily unavailable",
-        "The servers are starting, or the meta group has no leader. Try again shortly.";
+        "The servers are starting, or the stream or the meta group has no leader. Try again shortly.";
     ClusterNotLeader = 10009, 500, "JSClusterNotLeaderErr", "JetStream cluster can not handle request",
         "The server that answered does not lead. Try again shortly.";
     ClusterRequired = 10010, 503, "JSClusterRequiredErr", "JetStream clustering support required",
@@ -355,7 +355,7 @@ catalogue! {
     StreamInfoMaxSubjects = 10117, 500, "JSStreamInfoMaxSubjectsErr", "subject details would exceed maximum allowed",
         "Too many subjects match. Use a narrower `subjects_filter`.";
     StreamOffline = 10118, 500, "JSStreamOfflineErr", "stream is offline",
-        "A server's version or state keeps the stream offline.";
+        "The server with its only replica is offline, or a server's version or state keeps the stream offline.";
     ConsumerOffline = 10119, 500, "JSConsumerOfflineErr", "consumer is offline",
         "A server's version or state keeps the consumer offline.";
     NoLimits = 10120, 400, "JSNoLimitsErr", "no JetStream default or applicable tiered limit present",

@@ -131,6 +131,11 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// Whether it is an error in a block, which other replicas can repair without a loss.
+    pub(crate) fn is_damaged_block(&self) -> bool {
+        self.severity == Severity::Error && self.block.is_some()
+    }
+
     /// A finding about a file of a stream, without place and loss.
     #[must_use]
     pub fn new(severity: Severity, kind: FindingKind, place: &FindingPlace<'_>, message: impl Into<String>) -> Self {

@@ -13,9 +13,14 @@ pub(crate) fn mark_path(root: &StoreRoot, entry: &StreamEntry) -> PathBuf {
     root.own_dir().join(&entry.account).join("streams").join(&entry.name).join("mark")
 }
 
+/// Whether a stream has a mark.
+pub(crate) fn is_replica(root: &StoreRoot, entry: &StreamEntry) -> Result<bool> {
+    Ok(root.disk.exists(&mark_path(root, entry))?)
+}
+
 /// Refuses a change of a replica's files that its mark would no longer describe.
 pub(crate) fn refuse_if_replica(root: &StoreRoot, entry: &StreamEntry) -> Result<()> {
-    if !root.disk.exists(&mark_path(root, entry))? {
+    if !is_replica(root, entry)? {
         return Ok(());
     }
     Err(InspectError::refused(format!(

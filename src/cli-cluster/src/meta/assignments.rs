@@ -89,6 +89,9 @@ impl View for Assignments<'_> {
 
 fn remarks(stream: &PlacedStream) -> Vec<String> {
     let mut remarks = Vec::from_iter(stream.leader.is_empty().then(|| "no leader".to_owned()));
+    if (stream.replicas.len() as u64) < stream.num_replicas {
+        remarks.push("too few replicas".to_owned());
+    }
     if !stream.desired.is_empty() {
         remarks.push(format!("moves to {}: {}", stream.desired.join(", "), stream.progress));
     }

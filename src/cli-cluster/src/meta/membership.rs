@@ -11,7 +11,7 @@ use client::survey::{MetaGroup, MetaPeer, PeerState, PlacedStream, Survey};
 use jetstream_api::request::ServerRemoveRequest;
 
 use crate::plan::{Plan, listed};
-use crate::stream::{cancelling, not_moving};
+use crate::stream::{cancelling, not_cancellable, not_moving};
 use crate::system_account::Cluster;
 use crate::wait::{Progress, WaitFlag, until};
 
@@ -169,6 +169,9 @@ pub(super) async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) 
         })?;
     if stream.desired.is_empty() && !stream.leader.is_empty() {
         return Err(not_moving());
+    }
+    if !stream.desired.is_empty() && !stream.is_cancellable {
+        return Err(not_cancellable(moving));
     }
     let (title, plan) = (stream.title(), cancelling(moving, stream.desired.iter().map(String::as_str)));
     if plan.is_approved(*guard, Question::of_ours(format!("Cancel the move of {title}?")), invocation).await? {

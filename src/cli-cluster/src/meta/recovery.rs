@@ -45,6 +45,11 @@ pub(super) async fn rescue(args: &Args, invocation: &mut Invocation) -> Result<(
     } else {
         let missing = listed(&missing);
         plan.warn(format!("what only {missing} stored is lost: the last creations, changes and deletions of streams"));
+        if cluster.jetstream.is_nats_rs() {
+            plan.step(format!(
+                "{missing} stay listed as offline, until they return or 'nats-rs meta peer-remove' removes them"
+            ));
+        }
         plan.warn(format!("make sure that {missing} no longer run, or there will be two clusters"));
     }
     let (mut lost, mut stuck) = (Vec::new(), Vec::new());

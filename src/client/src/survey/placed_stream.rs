@@ -31,6 +31,9 @@ pub struct PlacedStream {
     /// What that change waits for.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub progress: String,
+    /// Whether that change can be cancelled.
+    #[serde(skip)]
+    pub is_cancellable: bool,
 }
 
 /// The replica of a stream on one server.
@@ -136,6 +139,7 @@ impl Survey {
             num_replicas: assignment.map(|assignment| assignment.replicas).or(configured).unwrap_or(1),
             leader: leader.map(|(server, ..)| (*server).to_owned()).unwrap_or_default(),
             replicas: servers.into_iter().map(replica).collect(),
+            is_cancellable: desired.origin.is_some(),
             desired: desired.replicas.into_iter().map(|peer| peer.name).collect(),
             progress: desired.status.map(|status| status.description).unwrap_or_default(),
         }

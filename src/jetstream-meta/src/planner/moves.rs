@@ -135,6 +135,7 @@ impl Planner<'_> {
             );
         }
         self.plan.missing = self.names(&missing);
+        self.plan.missing.sort();
         let record = self.give_up(&old, &missing)?;
         Ok(self.done(vec![record]))
     }
@@ -223,7 +224,9 @@ impl Planner<'_> {
         is_move: Option<bool>,
     ) -> Result<(), ApiError> {
         let before = &old.assignment.voters;
-        self.add_step(old, before, &voters, shortage(record, &voters));
+        let away: Vec<_> = voters.iter().copied().filter(|it| !before.contains(it) && !self.is_live(*it)).collect();
+        let waits = format!("the new replica waits until {} is online", self.names(&away).join(" and "));
+        self.add_step(old, before, &voters, if away.is_empty() { shortage(record, &voters) } else { &waits });
         // A group that is down to one voter still needs a report of its members before it ends.
         let is_same = voters.len() == before.len() && voters.iter().all(|server| before.contains(server));
         if is_same && (old.is_solo || record.replicas() == old.replicas()) {

@@ -108,6 +108,12 @@ pub fn verify_stream(
         check.consumer(root, name)?;
     }
     let mut seen = check.seen;
+    if crate::replica::is_replica(root, entry)? {
+        for finding in seen.findings.iter_mut().filter(|finding| finding.is_damaged_block()) {
+            "start the server, which repairs this replica from the others; if they are lost, run 'store adopt' first"
+                .clone_into(&mut finding.next);
+        }
+    }
     seen.findings.sort_by(|a, b| {
         let key = |finding: &Finding| (finding.consumer.clone(), finding.block, finding.offset, finding.kind);
         key(a).cmp(&key(b)).then_with(|| a.file.cmp(&b.file))

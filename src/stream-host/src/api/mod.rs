@@ -39,8 +39,10 @@ use queue::Next;
 use threads::fault;
 
 pub(crate) use cluster::acknowledgements::hold_ack;
-pub(crate) use cluster::advisories::{announce_leader, announce_lost_quorum, announce_meta_leader, announce_removal};
-pub(crate) use cluster::info::{cluster_info, of_consumer, peer_infos};
+pub(crate) use cluster::advisories::{
+    QuorumWatch, announce_leader, announce_lost_quorum, announce_meta_leader, announce_removal,
+};
+pub(crate) use cluster::info::{cluster_info, meta_peer_infos, of_consumer};
 pub(crate) use cluster::routing::{is_for_all, route};
 pub(crate) use cluster::survey::handle_note;
 pub(crate) use queue::RequestQueue;

@@ -19,13 +19,14 @@ use threads::fault::{self, Fault};
 use super::following::Following;
 use super::shared_usage::SharedUsage;
 use super::{AccountLoader, Cluster};
+use crate::api::QuorumWatch;
 use crate::host::{FOLLOWER_BATCH, FOLLOWER_HELPER_BATCH};
 use crate::{JetStreamContext, JsAccounts};
 
 /// How often usage is exchanged with the other servers.
 const TICK: Duration = raft_group::PULSE_INTERVAL;
 
-/// How often streams that could not start are tried again.
+/// How often streams that could not start are tried again, and lost quorums are looked for.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How long a server that was away waits for the latest table. Streams that were deleted meanwhile must not serve again.
@@ -170,6 +171,7 @@ pub(super) fn start(
         commit_at: None,
         tick_at: now,
         retry_at: now + RETRY_INTERVAL,
+        quorums: QuorumWatch::default(),
     };
     threads::tasks::start_plain_thread("follower".to_owned(), || {}, move || driver.run())
 }
@@ -185,6 +187,7 @@ struct Driver {
     commit_at: Option<Moment>,
     tick_at: Moment,
     retry_at: Moment,
+    quorums: QuorumWatch,
 }
 
 impl Driver {
@@ -245,6 +248,10 @@ impl Driver {
             let waiting = idle.into_iter().filter(|(_, idle)| matches!(idle, Idle::Faulty(_) | Idle::WithoutAccount));
             names.extend(waiting.map(|(name, _)| name));
             self.remove_stale_logs();
+            // At the start, the other servers may not be connected yet.
+            if follower.has_started() {
+                self.quorums.review(&cluster);
+            }
         }
         for names in Vec::from_iter(names).chunks(ROUND_MAX) {
             if follower.work.lock().has_stopped {

@@ -15,7 +15,7 @@ use raft_group::{GroupStatus, Role, ServerId};
 use super::passed_on;
 use super::replica::condition;
 use crate::JetStream;
-use crate::api::peer_infos;
+use crate::api::meta_peer_infos;
 use crate::cluster::Cluster;
 use crate::stream_owner::Role as OwnerRole;
 
@@ -26,7 +26,7 @@ impl JetStream {
         let (status, table) = (cluster.meta_status().unwrap_or_default(), cluster.table());
         let leader = cluster.meta_leader().and_then(|leader| table.server(leader));
         let group = status.group.as_ref();
-        let peers = group.map(|group| peer_infos(cluster, group)).unwrap_or_default();
+        let peers = group.map(|group| meta_peer_infos(cluster, group)).unwrap_or_default();
         let peer = |peer: jetstream_api::PeerInfo| PeerInfo {
             name: peer.name,
             current: peer.current,

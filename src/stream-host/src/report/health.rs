@@ -64,6 +64,12 @@ fn cluster_warnings(cluster: &Cluster, status: &MetaStatus, asked: &HealthzOptio
         let what = format!("has lost its quorum, and waits for {}", names.join(", "));
         warnings.push(stream_fault(&record.account, record.name(), &what));
     }
+    for record in table.streams().filter(|_| status.leader == Some(node.id())) {
+        if let Some(server) = record.solo_server().filter(|server| *server != node.id() && !node.is_live(*server)) {
+            let what = format!("is offline, and waits for {}", server_name(&table, server));
+            warnings.push(stream_fault(&record.account, record.name(), &what));
+        }
+    }
     for orphan in cluster.orphans() {
         warnings.push(stream_fault(&orphan.account, &orphan.name, &format!("is an orphan: {}", orphan.reason)));
     }

@@ -1,14 +1,17 @@
 //! The advisories about leaders, quorums and servers. The server that an event concerns publishes it, so it appears once.
+//! A lost quorum may appear twice: from the former leader, and from [`QuorumWatch`].
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use jetstream::Stream;
 use jetstream_api::advisory::{Advisory, Domain, Event, OfConsumer, OfServer, OfStream};
-use raft_group::GroupStatus;
+use raft_group::{GroupStatus, StreamId};
 use server_core::{Batch, Message, publish_internal};
 
 use super::info::{describe, is_replicated};
+use super::routing::{is_live, leader_of};
 use crate::JetStreamContext;
 use crate::api::audit::ID_LENGTH;
 use crate::api::call::Api;
@@ -25,7 +28,37 @@ pub(crate) fn announce_leader(owner: &Arc<StreamOwner>) {
     });
 }
 
-/// Announces that this server has stopped leading a stream because it cannot reach a quorum. Never waits.
+/// Finds the streams whose leader was lost together with the quorum, so that it could not announce that.
+#[derive(Default)]
+pub(crate) struct QuorumWatch {
+    announced: BTreeSet<StreamId>,
+}
+
+impl QuorumWatch {
+    /// Announces each such stream once, if this is the live server with the lowest ID that has a replica.
+    pub(crate) fn review(&mut self, cluster: &Cluster) {
+        let (table, before) = (cluster.table(), std::mem::take(&mut self.announced));
+        if table.servers().all(|server| is_live(cluster, server.id)) {
+            return;
+        }
+        for record in table.streams().filter(|record| !record.is_solo) {
+            let Some(placed) = record.assignment.placed_membership() else { continue };
+            let live = placed.members.iter().map(|member| member.server).filter(|server| is_live(cluster, *server));
+            if !placed.has_quorum(|member| is_live(cluster, member.server))
+                && live.min() == Some(cluster.node().id())
+                && leader_of(cluster, record).is_none()
+                && let Some(owner) = cluster.owner(record.id)
+            {
+                self.announced.insert(record.id);
+                if !before.contains(&record.id) {
+                    announce_lost_quorum(&owner);
+                }
+            }
+        }
+    }
+}
+
+/// Announces that this server cannot reach a quorum of a stream's replicas. Never waits.
 pub(crate) fn announce_lost_quorum(owner: &Arc<StreamOwner>) {
     let (stream, context) = (Arc::clone(owner), owner.account().context());
     context.requests.schedule(Duration::ZERO, 0, move |api, batch| {

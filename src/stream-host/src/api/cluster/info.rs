@@ -46,10 +46,11 @@ fn is_changing(record: &StreamRecord) -> bool {
     record.origin.is_some() || placed.any(|member| !record.assignment.wants(member.server))
 }
 
-/// The members of a group on the other servers.
-pub(crate) fn peer_infos(cluster: &Cluster, group: &GroupStatus) -> Vec<PeerInfo> {
-    let servers = group.members.iter().map(|status| status.member.server);
-    describe(cluster, &cluster.table(), servers.filter(|server| *server != cluster.node().id()).collect(), Some(group))
+/// The other servers of the cluster. After a rescue, the missing ones are in the table, but no longer in the meta group.
+pub(crate) fn meta_peer_infos(cluster: &Cluster, group: &GroupStatus) -> Vec<PeerInfo> {
+    let (table, members) = (cluster.table(), group.members.iter().map(|status| status.member.server));
+    let servers = members.chain(table.servers().map(|server| server.id));
+    describe(cluster, &table, servers.filter(|server| *server != cluster.node().id()).collect(), Some(group))
 }
 
 /// Describes servers as members of a group, in the order of their names.
