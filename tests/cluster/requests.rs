@@ -285,6 +285,11 @@ fn requests_without_a_leader_get_the_errors_of_nats_server() {
     // A request that is relayed to a killed server is lost.
     client.set_patience(std::time::Duration::from_secs(5));
     assert_eq!(error_code(&ask(&mut client, "STREAM.INFO.ALONE", &Value::Null)), Some(10118));
+    retry("a warning of the meta leader", || {
+        let health = cluster.server(cluster.meta_leader()?).monitor("/healthz")?.text();
+        if health.contains("ALONE' is offline, and waits for") { Ok(()) } else { Err(health.into()) }
+    })
+    .unwrap();
     retry("a list in which only the offline stream is missing", || {
         let list = client.api("STREAM.LIST", &Value::Null)?;
         let is_right = list["missing"] == json!(["ALONE"]) && list["streams"][1]["config"]["name"] == "THREE";

@@ -114,6 +114,12 @@ fn replicas_move_by_the_requests_of_nats_server() {
     subscribe_everywhere(&cluster, &mut system, "sys", "$JS.EVENT.ADVISORY.SERVER.>");
     ask(&mut system, "SERVER.REMOVE", &json!({"peer": Cluster::name(spare)}));
     advisory(&mut system, "SERVER.REMOVED", |it| it["server"] == Cluster::name(spare));
+    let is_reported = || {
+        let (health, readiness) = (cluster.monitor(spare, "/healthz")?, cluster.monitor(spare, "/readyz")?);
+        let is_off = health["error"] == "JetStream not enabled (10076)" && readiness["status"] != "ok";
+        Ok(is_off.then_some(()).ok_or_else(|| format!("{health} {readiness}"))?)
+    };
+    retry("the health of the removed server", is_reported).unwrap();
     // Its clients now reach JetStream on the other servers.
     let mut client = cluster.client(spare).unwrap();
     client.set_patience(std::time::Duration::from_secs(3));

@@ -206,7 +206,7 @@ impl<'a> Faults<'a> {
         let cluster = &mut *self.cluster;
         retry("a healthy cluster", || {
             for server in 0..SERVERS {
-                if cluster.server(server).monitor("/healthz")?.text().contains("was removed from") {
+                if cluster.server(server).log().contains("our server was removed from the cluster") {
                     cluster.replace(server)?;
                 }
             }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use jetstream_api::ApiError;
-use raft_group::{Boot, GroupId, LogPoint, Mark, ServerId, StreamId};
+use raft_group::{Boot, GroupId, LogPoint, Mark, StreamId};
 
 use crate::codec::{structs, variants};
 use crate::record::{ClusterId, ServerInfo};

@@ -1,5 +1,6 @@
 //! [`JetStreamSwitch`]: JetStream of a server, which a reload may switch on and off.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ use super::{JetStream, JetStreamError};
 /// JetStream while it is on.
 pub struct JetStreamSwitch {
     running: ArcSwapOption<JetStream>,
+    was_removed: AtomicBool,
     load_account: AccountLoader,
 }
 
@@ -27,7 +29,7 @@ impl JetStreamSwitch {
     /// Returns a switch that is off. `load_account` is called, and must not wait, when a cluster needs an account that has
     /// no JetStream on this server.
     pub fn new(load_account: impl Fn(&str) + Send + Sync + 'static) -> Self {
-        Self { running: ArcSwapOption::empty(), load_account: Arc::new(load_account) }
+        Self { running: ArcSwapOption::empty(), was_removed: false.into(), load_account: Arc::new(load_account) }
     }
 
     /// Starts JetStream if the options say so; reports know it from then on, while it recovers its streams.
@@ -88,6 +90,7 @@ impl JetStreamSwitch {
     /// Takes over a configuration that was read again: JetStream starts, ends, or goes on with it. One that can't start
     /// stays off, which is logged.
     pub fn reload(&self, options: &Options, published: &Arc<Published>, clock: &Clock) {
+        self.was_removed.store(false, Ordering::Relaxed);
         match (self.get(), options.jetstream.is_enabled) {
             (Some(jetstream), true) => jetstream.reload(options),
             (Some(_), false) => self.stop(),
@@ -102,8 +105,14 @@ impl JetStreamSwitch {
     /// Ends JetStream if its cluster has removed this server. Its files stay.
     pub fn stop_if_removed(&self) {
         if self.get().is_some_and(|jetstream| jetstream.cluster().is_some_and(|cluster| cluster.is_removed())) {
+            self.was_removed.store(true, Ordering::Relaxed);
             self.stop();
         }
+    }
+
+    /// Whether JetStream is off against the configuration, because the cluster has removed this server.
+    pub fn was_removed(&self) -> bool {
+        self.was_removed.load(Ordering::Relaxed)
     }
 
     /// Ends JetStream, if it is on; everything is durable on return.

@@ -43,6 +43,8 @@ pub(crate) use varz::feature_flags;
 
 /// Why a server is unhealthy that accepts clients before its streams are recovered.
 const RECOVERING: &str = "JetStream is still recovering its streams";
+/// Why a server with JetStream in its configuration is not ready without it.
+const REMOVED: &str = "this server was removed from the JetStream cluster";
 
 /// Why a server that does not accept clients is unhealthy, in nats-server's words.
 const NOT_ACCEPTING: &str = "failed to be ready for connections after 1ms: server";
@@ -137,6 +139,7 @@ impl Reports {
             (Readiness::Starting | Readiness::Leaving, _) => Some(NOT_ACCEPTING.to_owned()),
         };
         let (jetstream, warnings) = match self.jetstream.get() {
+            None if self.jetstream.was_removed() => (JetStreamHealth::NotRunning, Vec::new()),
             None => (JetStreamHealth::NotConfigured, Vec::new()),
             Some(jetstream) => match options.scope() {
                 HealthScope::Assets | HealthScope::Meta => jetstream.health(options),
@@ -177,7 +180,8 @@ impl Reports {
             | None => Vec::new(),
         };
         let asset_faults = faults.into_iter().map(|fault| fault.error);
-        let asset_faults = asset_faults.chain(self.jetstream.get().and_then(|it| it.unreadiness())).collect();
+        let asset_faults = asset_faults.chain(self.jetstream.get().and_then(|it| it.unreadiness()));
+        let asset_faults = asset_faults.chain(self.jetstream.was_removed().then(|| REMOVED.to_owned())).collect();
         let readiness = self.readiness();
         ProbeSource {
             is_recovered: readiness != Readiness::Starting && !self.is_recovering(),
