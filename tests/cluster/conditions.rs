@@ -227,8 +227,10 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
         // Now no quorum has space. Until the leader has learned that, it acknowledges the known message ID.
         fill(full[1]);
         let is_rejected = || {
+            let (mut client, id) = (Client::connect(server.address(), "")?, (last + 5).to_string());
+            client.set_patience(Duration::from_secs(2));
             let began = Instant::now();
-            let ack = publish(server, "S", last + 5, 100)?;
+            let ack = client.request("S", &[("Nats-Msg-Id", &id)], b"")?.json();
             if ack["error"]["err_code"] == 10047 { Ok(began.elapsed()) } else { Err(ack.to_string().into()) }
         };
         rejection = rejection.max(retry("the rejection", is_rejected).unwrap());
@@ -246,8 +248,8 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
         resumption = resumption.max(began.elapsed());
         expect_messages(&cluster, "S", last + 7);
     }
-    check_time("the error on full disks", rejection, Duration::from_millis(100));
     check_time("an acknowledgement after space was freed", resumption, Duration::from_secs(5));
+    check_time("the error on full disks", rejection, Duration::from_millis(100));
 }
 
 fn last_log_file(raft: &Path) -> PathBuf {

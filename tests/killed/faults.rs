@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use support::{Cluster, Passage, Random, Result, damage_file, retry};
+use support::{Cluster, Implementation, Passage, Random, Result, damage_file, retry};
 
 use crate::load::{STREAMS, stream_config};
 
@@ -210,8 +210,9 @@ impl<'a> Faults<'a> {
                     cluster.replace(server)?;
                 }
             }
+            let path = if cluster.implementation() == Implementation::NatsRs { "/readyz" } else { "/healthz" };
             for server in 0..SERVERS {
-                let probe = cluster.server(server).monitor("/readyz")?;
+                let probe = cluster.server(server).monitor(path)?;
                 if probe.status != 200 {
                     return Err(format!("{}: {}", Cluster::name(server), probe.text()).into());
                 }
