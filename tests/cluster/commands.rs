@@ -155,8 +155,9 @@ fn lost_servers_are_reported_and_the_last_one_is_rescued() {
         info["cluster"]["leader"] == "N1" && info["state"]["messages"] == 1
     });
     until(&cluster, "sys", "meta info --timeout 1s", 0, |meta| in_state(&meta["peers"], "offline") == [1, 2]);
-    ["N2", "N3"]
-        .into_iter()
-        .for_each(|lost| _ = run(&cluster, "sys", &format!("meta peer-remove {lost} -f --timeout 1s")));
+    for lost in ["N2", "N3"] {
+        // It is repeated until the server is not found.
+        until(&cluster, "sys", &format!("meta peer-remove {lost} -f --timeout 1s"), 3, |_| true);
+    }
     until(&cluster, "sys", "server check meta --expect 1 --timeout 1s", 0, |_| true);
 }

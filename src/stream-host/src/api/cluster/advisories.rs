@@ -35,17 +35,19 @@ pub(crate) struct QuorumWatch {
 }
 
 impl QuorumWatch {
-    /// Announces each such stream once, if this is the live server with the lowest ID that has a replica.
+    /// Announces each such stream once, if this server has the lowest ID of its desired servers that are live.
     pub(crate) fn review(&mut self, cluster: &Cluster) {
         let (table, before) = (cluster.table(), std::mem::take(&mut self.announced));
         if table.servers().all(|server| is_live(cluster, server.id)) {
             return;
         }
         for record in table.streams().filter(|record| !record.is_solo) {
-            let Some(placed) = record.assignment.placed_membership() else { continue };
-            let live = placed.members.iter().map(|member| member.server).filter(|server| is_live(cluster, *server));
-            if !placed.has_quorum(|member| is_live(cluster, member.server))
-                && live.min() == Some(cluster.node().id())
+            let (desired, placed) = (&record.assignment.voters, record.assignment.placed_membership());
+            let live = || desired.iter().copied().filter(|server| is_live(cluster, *server));
+            let has_quorum = live().count() * 2 > desired.len()
+                && placed.is_none_or(|placed| placed.has_quorum(|member| is_live(cluster, member.server)));
+            if !has_quorum
+                && live().min() == Some(cluster.node().id())
                 && leader_of(cluster, record).is_none()
                 && let Some(owner) = cluster.owner(record.id)
             {
