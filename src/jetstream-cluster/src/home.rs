@@ -180,7 +180,9 @@ impl ReplicaHome {
                     }
                 }
                 let store = applied.store_mut();
-                let left: Vec<_> = ids.into_iter().filter(|id| !store.contains(id.seq)).collect();
+                let mut left: Vec<_> = ids.into_iter().filter(|id| !store.contains(id.seq)).collect();
+                // The stream ignores IDs from before its creation, which another server's clock has dated.
+                left.iter_mut().for_each(|id| id.time = id.time.max(self.created));
                 store.age_message_ids().and_then(|()| store.age_message_ids())?;
                 if !left.is_empty() {
                     store.append_message_ids(&left, turn.now.wall, true)?;
@@ -264,7 +266,9 @@ impl ReplicaHome {
             }
             let (meta, rules) = (consumer_meta(&config, consumer.created), consumer_store_config(&config, durability));
             let before = found.binary_search_by(|found| found.name.cmp(&consumer.name)).ok().map(|at| found.remove(at));
-            let is_same = before.as_ref().is_some_and(|before| before.meta.as_ref() == Ok(&meta));
+            // Files from a clean stop were never synced.
+            let is_same =
+                durability == Durability::Written && before.as_ref().is_some_and(|it| it.meta.as_ref() == Ok(&meta));
             let opened = is_same.then(|| FileConsumerStore::open(location(&consumer.name), rules).ok()).flatten();
             let mut store = match opened {
                 Some((store, _)) => store,

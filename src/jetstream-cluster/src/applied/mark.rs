@@ -4,7 +4,8 @@
 //!
 //! | field | type |
 //! |---|---|
-//! | the level of the entries | u8 |
+//! | the level of the entries, plus 128 during a repair | u8 |
+//! | only during a repair: the last entry for whose limits messages were missing | number |
 //! | the group; its members | number; bytes |
 //! | index and term of the last entry; the time of the last round | numbers; time |
 //! | the stream's configuration | bytes of JSON |
@@ -38,6 +39,9 @@ const LEN_FACTOR: u64 = 4;
 /// It is also due when so many blocks wait for it, or when any does and the last one is [`WAIT_MAX`] old.
 const WAITING_BLOCKS_MAX: usize = 64;
 const WAIT_MAX: Duration = Duration::from_secs(60);
+
+/// The flag of a mark that was made while the replica was not [exact](Applied::is_exact).
+const INEXACT: u8 = 0x80;
 
 /// The Raft group whose log a mark refers to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -168,8 +172,10 @@ impl Applied {
     ) -> Result<Self, LocalFault> {
         let mut applied = Self::new(config, store)?;
         (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
-        (applied.config_version, applied.digests.hash, applied.purged_index) =
-            (rest.config_version, rest.hash, entry.index);
+        (applied.config_version, applied.digests.hash) = (rest.config_version, rest.hash);
+        applied.inexact_index = rest.inexact_index;
+        applied.note_purged();
+        applied.note_if_inexact();
         (applied.marks.erasures, applied.marks.marked_erasures) = (rest.erasures, rest.erasures);
         rest.consumers
             .into_iter()
@@ -200,8 +206,9 @@ impl Applied {
     }
 
     fn encode(&self, group: &Group) -> Vec<u8> {
-        let mut bytes = vec![LEVEL];
+        let mut bytes = vec![self.inexact_index.map_or(LEVEL, |_| LEVEL | INEXACT)];
         let out = &mut bytes;
+        self.inexact_index.into_iter().for_each(|index| put_uvarint(out, index));
         put_uvarint(out, group.number);
         put_counted(out, &group.members);
         put_uvarint(out, self.settled.index);
@@ -247,6 +254,7 @@ pub struct FoundMark {
 /// What only [`Applied`] needs of a mark.
 #[derive(Debug)]
 struct Rest {
+    inexact_index: Option<u64>,
     hash: u64,
     erasures: u64,
     config_version: Option<u64>,
@@ -283,6 +291,13 @@ impl FoundMark {
         let store = FileStore::open_at_mark(location, configured(local, &config), mark)?;
         Applied::resume(config, Box::new(store), entry, rest)
     }
+
+    /// As [`FoundMark::open`], but the messages of blocks that do not fit count as missing.
+    pub(crate) fn salvage(self, local: &StoreConfig) -> Result<Applied, LocalFault> {
+        let Self { entry, config, location, mark, rest, .. } = self;
+        let store = FileStore::salvage_at_mark(location, configured(local, &config), mark)?;
+        Applied::resume(config, Box::new(store), entry, rest)
+    }
 }
 
 /// Returns the Raft mark and the configuration in the bytes that a replica has added to a mark.
@@ -295,10 +310,12 @@ pub(crate) fn describe_mark(stream: &str, bytes: &[u8]) -> Result<(raft_group::M
 
 fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     let cursor = &mut Cursor::new(bytes);
-    let level = cursor.u8("the level")?;
+    let first = cursor.u8("the level")?;
+    let level = first & !INEXACT;
     if !(1..=LEVEL).contains(&level) {
         return Err(FormatError::Version { got: level, known_max: LEVEL });
     }
+    let inexact_index = (first != level).then(|| number(cursor)).transpose()?;
     let group = Group { number: number(cursor)?, members: cursor.counted("the members")?.to_vec() };
     let (entry, last_time) = (EntryId { index: number(cursor)?, term: number(cursor)? }, time(cursor)?);
     let config = cursor.counted("the configuration")?;
@@ -315,6 +332,14 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
         group,
         entry,
         config,
-        Rest { hash, erasures, config_version, time: last_time, consumers, ids: MessageIds::decode(cursor)? },
+        Rest {
+            inexact_index,
+            hash,
+            erasures,
+            config_version,
+            time: last_time,
+            consumers,
+            ids: MessageIds::decode(cursor)?,
+        },
     ))
 }

@@ -5,6 +5,7 @@
 //! | `sender`, `receiver` | catch-up: the leader's present state replaces that of a member whose entries the log no longer has |
 //! | `comparison` | after each check, all replicas compare their digests; one that a quorum contradicts joins again |
 //! | `repair` | messages whose records are damaged are fetched from the other replicas |
+//! | `surplus` | after a repair, the replica removes what the limits would have removed without the damage |
 //!
 //! A transfer is `Offer`, `Accept`, the mark as `Data`, then for each block a `Want` and its `Data`, and `Fetched`. A `Want` has the
 //! hash of what the receiver has under that block's number, so only the rest is sent. The Raft message that follows installs it.
@@ -15,13 +16,14 @@ mod receiver;
 mod repair;
 mod sender;
 mod settings;
+mod surplus;
 mod work;
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use clock::Moment;
-use raft_group::{Lane, Mark, Member, RaftGroup, ServerId};
+use raft_group::{Lane, Mark, Member, RaftGroup, Role, ServerId};
 use store::{SequenceSet, Staging};
 
 use crate::applied::Digest;
@@ -32,7 +34,7 @@ use repair::Repair;
 use sender::Sender;
 use work::Job;
 
-pub use note::{Chunk, Step, Supply, SyncNote};
+pub use note::{Chunk, Gone, Step, Supply, SyncNote};
 pub use settings::{SyncSettings, TransferSlots};
 pub(crate) use work::{SyncDone, SyncWork};
 
@@ -108,6 +110,10 @@ pub(crate) enum SyncOutput {
 pub(crate) struct Context<'a> {
     pub(crate) settings: &'a SyncSettings,
     pub(crate) home: &'a ReplicaHome,
+    /// All servers that may have a replica, also those that are not members yet or any more.
+    pub(crate) holders: &'a [ServerId],
+    /// Whether the store is from before the present peer, and has a part of the same history.
+    pub(crate) is_related: bool,
     pub(crate) group: &'a mut RaftGroup,
     pub(crate) applied: Option<&'a mut Applied>,
     pub(crate) turn: raft_group::Turn<'a>,
@@ -125,12 +131,17 @@ impl StoreSync {
         self.inputs.push(input);
     }
 
+    /// Whether a request for damaged messages waits.
+    pub(crate) fn is_asked(&self) -> bool {
+        self.inputs.iter().any(|input| matches!(input, SyncInput::Note(_, bytes) if note::is_ask(bytes)))
+    }
+
     /// Does what the inputs, the store and the time call for.
     pub(crate) fn advance(&mut self, context: &mut Context<'_>) {
         for input in std::mem::take(&mut self.inputs) {
             self.handle(input, context);
         }
-        self.sender.review(context);
+        self.sender.review(self.repair.as_deref(), context);
         if self.receiver.as_mut().is_some_and(|receiver| !receiver.review(context)) {
             self.receiver = None;
         }
@@ -221,6 +232,15 @@ impl StoreSync {
                 let supply = repair::supply(group, &seqs, context);
                 context.send(from, Lane::Bulk, &SyncNote::Supply(round, supply));
             }
+            (SyncNote::AskGone { group, round, from: seq }, _) => {
+                let gone = surplus::list_gone(group, seq, context);
+                context.send(from, Lane::Bulk, &SyncNote::Gone(round, gone));
+            }
+            (SyncNote::Gone(round, gone), _) => {
+                if let Some(surplus) = self.repair.as_mut().and_then(|repair| repair.surplus.as_mut()) {
+                    surplus.handle_gone(from, round, gone);
+                }
+            }
             (SyncNote::Supply(round, supply), _) => {
                 if let Some(repair) = &mut self.repair {
                     repair.handle_supply(from, (round, supply), context);
@@ -231,7 +251,7 @@ impl StoreSync {
 
     fn review_repair(&mut self, context: &mut Context<'_>) {
         let is_damaged = |context: &Context<'_>| {
-            context.applied.as_ref().is_some_and(|it| it.store().has_damaged_blocks() || it.store().missing().is_some())
+            context.applied.as_ref().is_some_and(|it| it.store().has_damaged_blocks() || !it.is_exact())
         };
         if is_damaged(context) {
             // A transfer replaces the damage anyway, and relies on the blocks as they are.
@@ -277,9 +297,31 @@ impl Context<'_> {
         self.group.membership().member(self.group.identity().peer).is_some()
     }
 
+    /// Returns the entry after which the store is as it is now.
+    fn applied_index(&self) -> u64 {
+        let Some(applied) = self.applied.as_deref() else { return 0 };
+        // The log's own entries count too, except within a round.
+        let own = if applied.last() == applied.settled() { self.group.applied_index() } else { 0 };
+        applied.settled().index.max(own)
+    }
+
+    /// Returns the servers of the other voters.
+    fn other_voters(&self) -> Vec<ServerId> {
+        let is_voter = |server: &ServerId| {
+            self.group.membership().members.iter().any(|it| it.server == *server && it.role != Role::Learner)
+        };
+        self.other_servers().into_iter().filter(is_voter).collect()
+    }
+
     /// Returns the servers of the other members, each once.
     fn other_servers(&self) -> Vec<ServerId> {
-        let mut servers: Vec<ServerId> = self.group.membership().members.iter().map(|member| member.server).collect();
+        self.other_servers_and(&[])
+    }
+
+    /// The same with some more servers.
+    fn other_servers_and(&self, more: &[ServerId]) -> Vec<ServerId> {
+        let members = self.group.membership().members.iter().map(|member| member.server);
+        let mut servers: Vec<ServerId> = members.chain(more.iter().copied()).collect();
         servers.retain(|server| *server != self.turn.servers.server());
         servers.sort_unstable();
         servers.dedup();

@@ -181,6 +181,11 @@ impl World {
             let is_running = self.servers[slot].process.is_some();
             self.mark_unsound(slot, |stream| stream != StreamId::META, is_running);
         }
+        for history in self.histories.values_mut() {
+            if history.solo_on.remove(&slot) {
+                history.first_repeatable = history.publishes.len();
+            }
+        }
         self.stop(slot, false);
         let server = &mut self.servers[slot];
         (server.machine_boot, server.files.disk) = (server.machine_boot + 1, disk);
@@ -270,7 +275,10 @@ impl World {
         let (kind, is_remembered) = (self.below(10), self.is_remembered(slot));
         let logs = self.servers[slot].files.log.states().into_iter().filter(|state| state.last > state.start.index);
         let (log, id) = (self.pick(logs), self.servers[slot].id);
-        if kind >= 7 && self.slots().all(|other| other == slot || !self.servers[other].is_disk_bad) {
+        if kind >= 7
+            && !self.operator.has_shrunk
+            && self.slots().all(|other| other == slot || !self.servers[other].is_disk_bad)
+        {
             return self.damage_file(slot);
         }
         self.kill(slot);
@@ -327,10 +335,14 @@ impl World {
             return "damage without a file";
         };
         let (kind, offset) = (self.below(4), self.below(bytes.len()));
+        // The checksum of nats-server's records does not cover the length of the headers.
+        let is_length = bytes[offset + 1..].windows(8).take(4).any(|text| text == b"NATS/1.0");
+        let offset = if is_length && kind < 2 { offset + 4 } else { offset };
         self.note(format_args!("s{slot} {} at {offset} of {}, kind {kind}", path.display(), bytes.len()));
-        self.servers[slot].is_disk_bad = true;
+        (self.servers[slot].is_disk_bad, self.operator.has_damaged_files) = (true, true);
         if kind > 0 || part != ".blk" {
             self.kill(slot);
+            disk.crash_at(u64::MAX);
         }
         if part == "nats-rs/meta" || part == "/mark" {
             self.oracle.revisions.remove(&self.servers[slot].id);

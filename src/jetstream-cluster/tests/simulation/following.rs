@@ -109,7 +109,7 @@ impl World {
         record.iter().filter(|record| record.releases(own)).for_each(|record| self.remove_logs(slot, record.id));
         let Some(record) = wanted else { return Ok(()) };
         let has_files = stored.is_some();
-        if !record.is_solo || stored.is_some_and(|stored| stored.has_mark || has_logs) {
+        if !record.is_solo || has_logs || stored.is_some_and(|stored| stored.has_mark) {
             return self.open_replica(slot, record, None);
         }
         self.remove_logs(slot, record.id);
@@ -167,6 +167,7 @@ impl World {
     /// Lets a solo stream serve. Its leadership follows all of the group that has ended.
     pub(crate) fn begin_solo(&mut self, slot: usize, stream: StreamId) {
         let Some(record) = self.servers[slot].owner(stream).map(|owner| owner.record.clone()) else { return };
+        self.history(stream).solo_on.insert(slot);
         if record.is_solo {
             self.begin_serving(slot, stream, (record.assignment.group, (1 << 40) + self.now));
             self.report(slot, stream, StreamReport::Serving { config_version: record.config_version });

@@ -111,7 +111,11 @@ impl World {
                 assert!(self.operator.may_be_deleted(&old), "the stream {} disappears without a request", old.name());
                 continue;
             };
-            let is_replaced = new.assignment.group != old.assignment.group && !old.is_solo;
+            // One table can both end a group of one and begin the next.
+            let was_solo = old.is_solo
+                || (old.assignment.voters == [new.assignment.founder.server]
+                    && new.assignment.placed_membership().is_some_and(|placed| placed.index == 0));
+            let is_replaced = new.assignment.group != old.assignment.group && !was_solo;
             let is_closed = self.oracle.ever_closed.contains(&(new.assignment.founder.server, old.assignment.group));
             let is_new = matches!(old.phase, Phase::Founding { .. });
             assert!(!is_replaced || is_closed || is_new, "the old group is still open on the founder");
@@ -162,17 +166,19 @@ impl World {
         let Some(applied) = replica.applied_mut().filter(|it| index > 0 && it.last().index <= index) else { return };
         let (id, own) = (applied.settled(), Fingerprint::of(applied));
         // One that has found damage knows what it lacks, and is compared when it has fetched that.
-        if applied.store().missing().is_none() {
+        if applied.is_exact() {
             let first = *self.oracle.applied.entry((stream, identity.group, id.index)).or_insert(own);
             assert!(first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", self.oracle.name(stream));
         }
         let newest = self.oracle.newest.entry(stream).or_default();
         *newest = (identity.group, id.term, id.index).max(*newest);
+        applied.store_mut().set_allows_gaps(true);
         for seq in history.last_seq() + 1..=own.store[3] {
             if let Ok(Some(message)) = applied.store_mut().load_seq(seq) {
                 history.note_stored(seq, number_of(&message.payload));
             }
         }
+        applied.store_mut().set_allows_gaps(false);
         history.note_last_seq(own.store[3]);
     }
 
@@ -186,7 +192,10 @@ impl World {
                 let is_placed = placed.is_none_or(|placed| placed.as_ref().is_some_and(|it| it.group >= epoch.0));
                 assert!(is_placed, "a group serves before it is placed");
                 let Some(applied) = replica.applied() else { return };
-                history.check_contents(epoch, |seq| applied.store().contains(seq));
+                // A leader that is being repaired responds to no read of what it lacks, and is checked at the end.
+                if applied.is_exact() {
+                    history.check_contents(epoch, |seq| applied.store().contains(seq));
+                }
                 applied.consumers().next().is_some()
             }
             Held::Solo(solo) => {

@@ -1,0 +1,148 @@
+//! [`Surplus`]: removing what a replica has kept only because messages were missing.
+//!
+//! Limits and purges do not count a missing message, so entries that are applied meanwhile may leave older messages that the other
+//! replicas have removed. After the repair, the replica asks each voter which messages are gone. A removal is final, so a response
+//! holds from its entry on.
+
+use std::time::Duration;
+
+use clock::Moment;
+use raft_group::{GroupId, Lane, ServerId};
+use store::{Removal, SequenceSet};
+
+use super::Context;
+use super::note::{Gone, SyncNote};
+use super::repair::RESPONSE_WAIT;
+use crate::Applied;
+
+/// A response lists at most so many runs of sequences.
+const RUNS_MAX: usize = 65_536;
+/// The pause after a round in which no voter had come far enough.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// The rounds of a replica that may have a surplus.
+#[derive(Debug, Default)]
+pub(super) struct Surplus {
+    /// The voters that have not responded in this round; the last one is being asked.
+    servers: Vec<ServerId>,
+    /// The number of the last question.
+    question: u64,
+    /// Its response, until this replica has reached the same entry.
+    response: Option<Gone>,
+    deadline: Moment,
+    /// The entry of the latest complete response.
+    known_index: u64,
+}
+
+/// Lists the messages from `from` on that the log has removed.
+pub(super) fn list_gone(group: GroupId, from: u64, context: &Context<'_>) -> Gone {
+    let is_sound = context.is_member() && context.group.identity().group == group;
+    let Some(store) = context.applied.as_deref().filter(|_| is_sound).map(Applied::store) else {
+        return Gone::default();
+    };
+    let (mut damaged, mut deleted) = (store.lost().seqs.clone(), store.deleted());
+    store
+        .missing()
+        .into_iter()
+        .flat_map(SequenceSet::ranges)
+        .for_each(|(first, last)| damaged.insert_range(first, last));
+    deleted.remove_below(from);
+    let (mut runs, first_seq) = (runs_without(deleted.ranges(), &damaged).into_iter(), store.state().first_seq);
+    let mut gone = Gone { index: context.applied_index(), ..Gone::default() };
+    gone.below = damaged.first().map_or(first_seq, |seq| seq.min(first_seq));
+    runs.by_ref().take(RUNS_MAX).for_each(|(first, last)| gone.deleted.insert_range(first, last));
+    gone.next = runs.next().map_or(0, |(first, _)| first);
+    gone
+}
+
+/// Returns what is left of ascending runs without the sequences of a set.
+fn runs_without(runs: impl Iterator<Item = (u64, u64)>, set: &SequenceSet) -> Vec<(u64, u64)> {
+    let (mut left, mut holes) = (Vec::new(), set.ranges().peekable());
+    'runs: for (mut first, last) in runs {
+        while let Some(&(start, end)) = holes.peek().filter(|(start, _)| *start <= last) {
+            if start > first {
+                left.push((first, start - 1));
+            }
+            if end >= last {
+                continue 'runs;
+            }
+            first = first.max(end + 1);
+            holes.next();
+        }
+        left.push((first, last));
+    }
+    left
+}
+
+impl Surplus {
+    pub(super) fn handle_gone(&mut self, from: ServerId, question: u64, gone: Gone) {
+        if question == self.question && self.servers.last() == Some(&from) {
+            self.response = Some(gone);
+        }
+    }
+
+    /// Takes the next step. `questions` counts those of the replica.
+    pub(super) fn review(&mut self, questions: &mut u64, context: &mut Context<'_>) {
+        let (now, index) = (context.turn.now, context.applied_index());
+        let response = self.response.take_if(|gone| gone.index <= index);
+        if response.is_none() && now < self.deadline {
+            return;
+        }
+        let next = response.map_or(0, |gone| self.remove(gone, context));
+        if self.servers.is_empty() {
+            self.servers = context.other_voters();
+        } else if next == 0 {
+            self.servers.pop();
+        }
+        while self.servers.pop_if(|server| !context.is_live(*server)).is_some() {}
+        self.response = None;
+        if let Some(server) = self.servers.last() {
+            *questions += 1;
+            (self.question, self.deadline) = (*questions, now + RESPONSE_WAIT);
+            let group = context.group.identity().group;
+            return context.send(*server, Lane::Bulk, &SyncNote::AskGone { group, round: self.question, from: next });
+        }
+        self.deadline = now + PAUSE;
+        let known_index = if context.other_voters().is_empty() { u64::MAX } else { self.known_index };
+        context.applied.iter_mut().for_each(|applied| applied.note_exact_up_to(known_index));
+    }
+
+    /// Removes the messages that are gone on another replica. Returns where its list continues, or 0.
+    fn remove(&mut self, gone: Gone, context: &mut Context<'_>) -> u64 {
+        let Gone { index, below, mut deleted, next } = gone;
+        let Some(store) = context.applied.as_deref_mut().map(Applied::store_mut) else { return 0 };
+        let state = store.state();
+        deleted.insert_range(state.first_seq, below.saturating_sub(1).min(state.last_seq));
+        let within = deleted.ranges().map(|(first, last)| (first.max(state.first_seq), last.min(state.last_seq)));
+        let surplus = runs_without(within.filter(|(first, last)| first <= last), &store.deleted());
+        let mut seqs = surplus.into_iter().flat_map(|(first, last)| first..=last);
+        match seqs.try_for_each(|seq| store.remove(seq, Removal::Mark).map(drop)) {
+            Ok(()) if next == 0 => self.known_index = self.known_index.max(index),
+            Ok(()) => return next,
+            Err(error) => tracing::warn!("JetStream stream '{}' cannot be repaired: {error}", context.label()),
+        }
+        0
+    }
+
+    pub(super) fn next_deadline(&self) -> Moment {
+        self.deadline
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_lose_exactly_the_sequences_of_the_set() {
+        let set_of = |bits: u32| {
+            let mut set = SequenceSet::new();
+            (0..6).filter(|bit| bits >> bit & 1 == 1).for_each(|bit| _ = set.insert(bit));
+            set
+        };
+        for (all, taken) in (0..64).flat_map(|all| (0..64).map(move |taken| (all, taken))) {
+            let left = runs_without(set_of(all).ranges(), &set_of(taken));
+            assert_eq!(left, Vec::from_iter(set_of(all & !taken).ranges()), "{all:b} without {taken:b}");
+        }
+    }
+}
