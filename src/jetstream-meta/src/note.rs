@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use jetstream_api::ApiError;
-use raft_group::{Boot, GroupId, LogPoint, Mark, ServerId, StreamId};
+use raft_group::{Boot, GroupId, LogPoint, Mark, StreamId};
 
 use crate::codec::{structs, variants};
 use crate::record::{ClusterId, ServerInfo};
@@ -49,10 +49,6 @@ pub(crate) enum Note {
     Entered {
         request: RequestId,
         error: Option<ApiError>,
-    },
-    TransferLeader {
-        stream: StreamId,
-        to: ServerId,
     },
     /// A part of the table, as an entry. The last one has the mark.
     Piece {
@@ -113,7 +109,6 @@ variants! { Note:
     9 => Reported { batch },
     10 => Offer { request, offer },
     11 => Entered { request, error },
-    12 => TransferLeader { stream, to },
     13 => Piece { transfer, number, entry, mark },
     14 => Received { transfer, number },
 }

@@ -68,6 +68,23 @@ fn each_replica_gets_the_records_that_it_lacks_although_none_has_all() {
 }
 
 #[test]
+fn an_erased_message_does_not_stay_in_the_copy_of_a_repaired_block() {
+    let mut trio = filled();
+    damage(&trio, 5, &[1]);
+    scrub(&mut trio, 1);
+    trio.wait_until_equal();
+    let copies = |trio: &Trio| {
+        let (files, secret) = (trio.servers[1].disk.files(), payload(6));
+        files.iter().filter(|(_, bytes)| bytes.windows(secret.len()).any(|part| part == secret.as_bytes())).count()
+    };
+    assert_eq!(copies(&trio), 2);
+    let request = MsgDeleteRequest { seq: 6, no_erase: false };
+    trio.lead(|leader, turn| leader.stream().delete_message(request, turn)).unwrap();
+    trio.pass(Duration::from_secs(124));
+    assert_eq!(copies(&trio), 0);
+}
+
+#[test]
 fn a_consumer_skips_no_message_that_is_damaged_on_the_leader() {
     let mut trio = filled();
     damage(&trio, 30, &[0]);

@@ -19,13 +19,14 @@ use threads::fault::{self, Fault};
 use super::following::Following;
 use super::shared_usage::SharedUsage;
 use super::{AccountLoader, Cluster};
+use crate::api::QuorumWatch;
 use crate::host::{FOLLOWER_BATCH, FOLLOWER_HELPER_BATCH};
 use crate::{JetStreamContext, JsAccounts};
 
 /// How often usage is exchanged with the other servers.
 const TICK: Duration = raft_group::PULSE_INTERVAL;
 
-/// How often streams that could not start are tried again.
+/// How often streams that could not start are tried again, and lost quorums are looked for.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How long a server that was away waits for the latest table. Streams that were deleted meanwhile must not serve again.
@@ -73,13 +74,12 @@ struct Work {
     streams: BTreeSet<StreamId>,
     names: BTreeSet<Name>,
     accounts: BTreeSet<String>,
-    transfers: BTreeMap<StreamId, ServerId>,
     has_stopped: bool,
 }
 
 impl Work {
     fn is_empty(&self) -> bool {
-        self.streams.is_empty() && self.names.is_empty() && self.accounts.is_empty() && self.transfers.is_empty()
+        self.streams.is_empty() && self.names.is_empty() && self.accounts.is_empty()
     }
 }
 
@@ -124,11 +124,6 @@ impl Follower {
     /// Has a name looked at again.
     pub(super) fn revisit(&self, name: Name) {
         self.add(|work| _ = work.names.insert(name));
-    }
-
-    /// Has the leadership of a stream handed to another server.
-    pub(super) fn transfer(&self, stream: StreamId, to: ServerId) {
-        self.add(|work| _ = work.transfers.insert(stream, to));
     }
 
     pub(super) fn has_started(&self) -> bool {
@@ -176,6 +171,7 @@ pub(super) fn start(
         commit_at: None,
         tick_at: now,
         retry_at: now + RETRY_INTERVAL,
+        quorums: QuorumWatch::default(),
     };
     threads::tasks::start_plain_thread("follower".to_owned(), || {}, move || driver.run())
 }
@@ -191,6 +187,7 @@ struct Driver {
     commit_at: Option<Moment>,
     tick_at: Moment,
     retry_at: Moment,
+    quorums: QuorumWatch,
 }
 
 impl Driver {
@@ -251,6 +248,10 @@ impl Driver {
             let waiting = idle.into_iter().filter(|(_, idle)| matches!(idle, Idle::Faulty(_) | Idle::WithoutAccount));
             names.extend(waiting.map(|(name, _)| name));
             self.remove_stale_logs();
+            // At the start, the other servers may not be connected yet.
+            if follower.has_started() {
+                self.quorums.review(&cluster);
+            }
         }
         for names in Vec::from_iter(names).chunks(ROUND_MAX) {
             if follower.work.lock().has_stopped {
@@ -263,12 +264,6 @@ impl Driver {
             // The next commit, or the first mark, tries again.
             let _ = self.commit();
         }
-        self.batch.begin(self.context.clock.now());
-        for (stream, to) in work.transfers {
-            // The meta leader asks again if the leaders are still uneven.
-            let _ = cluster.owner(stream).map(|owner| owner.step_down(&mut self.batch, |server| server == to));
-        }
-        self.batch.flush();
     }
 
     /// Returns the names that may need something done on this server.
