@@ -22,6 +22,10 @@ pub(super) struct OtherServers(BTreeMap<String, OtherServer>);
 
 #[derive(Debug, Default)]
 struct OtherServer {
+    name: String,
+    cluster: String,
+    /// Whether another ID has appeared with its name since its last report, as it does after a crash.
+    is_replaced: bool,
     seen: Moment,
     heartbeats: u64,
     clock_samples: u32,
@@ -59,7 +63,7 @@ impl Drop for Counted {
 
 impl OtherServers {
     pub(super) fn len(&self) -> usize {
-        self.0.len()
+        self.0.values().filter(|server| !server.is_replaced).count()
     }
 
     /// Notes a heartbeat; `true` if it is the server's first.
@@ -120,12 +124,38 @@ impl OtherServers {
     }
 
     fn seen(&mut self, info: &ServerInfo, now: Moment) -> Option<&mut OtherServer> {
-        let server = if self.0.len() < SERVERS_MAX {
-            self.0.entry(info.id.clone()).or_default()
-        } else {
-            self.0.get_mut(&info.id)?
-        };
-        server.seen = now;
+        if self.0.len() < SERVERS_MAX && !self.0.contains_key(&info.id) {
+            // The earlier ID stays known: if both servers run, neither must be greeted as a new one again and again.
+            for earlier in self.0.values_mut().filter(|it| it.name == info.name && it.cluster == info.cluster) {
+                earlier.is_replaced = true;
+                earlier.accounts.clear();
+            }
+            let (name, cluster) = (info.name.clone(), info.cluster.clone());
+            self.0.insert(info.id.clone(), OtherServer { name, cluster, ..OtherServer::default() });
+        }
+        let server = self.0.get_mut(&info.id)?;
+        (server.seen, server.is_replaced) = (now, false);
         Some(server)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_that_restarts_after_a_crash_counts_once() {
+        let (mut servers, now) = (OtherServers::default(), Now::default());
+        let mut beat = |id: &str, name: &str, cluster: &str| {
+            let info =
+                ServerInfo { id: id.into(), name: name.into(), cluster: cluster.into(), ..ServerInfo::default() };
+            (servers.note_heartbeat(&info, now), servers.len())
+        };
+        assert_eq!(beat("1", "n1", "east"), (true, 1));
+        assert_eq!(beat("2", "n1", "west"), (true, 2));
+        assert_eq!(beat("3", "n1", "east"), (true, 2));
+        // Both run.
+        assert_eq!(beat("1", "n1", "east"), (false, 3));
+        assert_eq!(beat("3", "n1", "east"), (false, 3));
     }
 }
