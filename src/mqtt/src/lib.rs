@@ -11,6 +11,7 @@
 mod account_sessions;
 pub mod codec;
 mod directory;
+mod election;
 mod mailbox;
 mod names;
 mod offline;

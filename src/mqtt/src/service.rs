@@ -24,7 +24,6 @@ pub struct Mqtt {
 }
 
 /// What sessions know of the server.
-#[derive(Debug)]
 pub(crate) struct Server {
     pub(crate) published: Arc<Published>,
     /// The hash of its name.
@@ -33,14 +32,33 @@ pub(crate) struct Server {
     pub(crate) timeout: Duration,
     options: ArcSwap<Options>,
     problems: Mutex<Vec<String>>,
+    cluster_size: Box<dyn Fn() -> usize + Send + Sync>,
+}
+
+impl std::fmt::Debug for Server {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Server").field("hash", &self.hash).finish_non_exhaustive()
+    }
 }
 
 impl Mqtt {
-    /// The MQTT part of the server that `published` describes.
+    /// The MQTT part of the server that `published` describes. `cluster_size` returns the number of JetStream servers in its
+    /// cluster, and must not wait.
     #[must_use]
-    pub fn new(published: Arc<Published>, options: Arc<Options>) -> Self {
+    pub fn new(
+        published: Arc<Published>,
+        options: Arc<Options>,
+        cluster_size: impl Fn() -> usize + Send + Sync + 'static,
+    ) -> Self {
         let (hash, timeout) = (short_hash(&published.view().info.server_name), options.mqtt.api_timeout);
-        let server = Server { published, hash, timeout, options: ArcSwap::new(options), problems: Mutex::default() };
+        let server = Server {
+            published,
+            hash,
+            timeout,
+            options: ArcSwap::new(options),
+            problems: Mutex::default(),
+            cluster_size: Box::new(cluster_size),
+        };
         Self { server: Arc::new(server), accounts: Mutex::default() }
     }
 
@@ -86,11 +104,15 @@ impl Server {
         self.options().cluster.listen.port.is_some()
     }
 
-    /// The replicas of new streams: `stream_replicas`, or one for each entry of `routes`, up to 3.
+    /// The replicas of new streams: `stream_replicas`, or one for each JetStream server of the cluster, up to 3.
+    ///
+    /// Entries of `routes` count too, because their servers may not have joined yet.
     pub(crate) fn stream_replicas(&self) -> i64 {
         let options = self.options();
         match options.mqtt.stream_replicas {
-            0 if options.jetstream.is_enabled && self.is_clustered() => options.cluster.routes.len().clamp(1, 3) as i64,
+            0 if options.jetstream.is_enabled && self.is_clustered() => {
+                options.cluster.routes.len().max((self.cluster_size)()).clamp(1, 3) as i64
+            }
             replicas => replicas.max(1),
         }
     }

@@ -302,7 +302,14 @@ impl Hub {
         }
         let proxy_protocol = options.server.proxy_protocol;
         let newcomers = Newcomers::default();
-        let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options)));
+        let jetstream = Arc::new(JetStreamSwitch::new(move |account| {
+            // JetStream asks again if the resolver has too much to do.
+            let request = (account::AccountName::new(account), oneshot::channel().0);
+            drop(account_requests.as_ref().map(|resolver| resolver.try_send(request)));
+        }));
+        let switch = Arc::downgrade(&jetstream);
+        let cluster_size = move || switch.upgrade().and_then(|switch| switch.get()).map_or(0, |on| on.cluster_size());
+        let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), cluster_size));
         let shared = Arc::new(Shared {
             published,
             registry,
@@ -316,11 +323,6 @@ impl Hub {
             mqtt,
         });
         let readiness = watch::Sender::new(Readiness::Starting);
-        let jetstream = Arc::new(JetStreamSwitch::new(move |account| {
-            // JetStream asks again if the resolver has too much to do.
-            let request = (account::AccountName::new(account), oneshot::channel().0);
-            drop(account_requests.as_ref().map(|resolver| resolver.try_send(request)));
-        }));
         let reports = Reports::new(
             Arc::clone(&shared),
             identity.clone(),

@@ -213,6 +213,17 @@ impl JetStream {
         cluster.readiness(&mut batch).err()
     }
 
+    /// Returns how many JetStream servers this server's cluster has, also offline ones; 0 on a single server.
+    #[must_use]
+    pub fn cluster_size(&self) -> usize {
+        let (Some(cluster), view) = (self.cluster(), self.context.published.view()) else { return 0 };
+        cluster
+            .table()
+            .servers()
+            .filter(|server| !server.is_leaving && server.info.cluster == view.info.cluster)
+            .count()
+    }
+
     /// Begins to hand this server's leaderships to the other servers of its cluster.
     pub fn begin_drain(&self) {
         self.cluster().into_iter().for_each(|cluster| cluster.begin_drain());

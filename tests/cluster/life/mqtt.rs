@@ -117,3 +117,29 @@ fn a_client_id_is_taken_over_from_another_server_and_stream_replicas_counts() {
     first.peer.set_patience(Duration::from_secs(60));
     first.peer.read_to_close().unwrap();
 }
+
+#[test]
+fn streams_have_a_replica_for_each_server_beyond_routes_and_messages_wait_for_their_leader() {
+    let port = ReservedPort::new().unwrap();
+    let block = format!("mqtt {{ listen: \"{}\" }}", port.address());
+    // The first server has one entry in `routes`, as with a DNS name for all servers.
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 1).config_of(0, block).start().unwrap();
+    for _ in 0..2 {
+        cluster.grow().unwrap();
+    }
+    cluster.wait_ready().unwrap();
+    super::wait_readyz(&cluster, 0);
+    retry("the streams", || Device::connect(&port, "sensor")).unwrap();
+    assert_eq!(replicas(&cluster), [3; 5]);
+
+    // A deleted stream has no leader for as long as the test wants.
+    let config = cluster.api("STREAM.INFO.$MQTT_msgs", &Value::Null).unwrap()["config"].take();
+    let acknowledged = retry("a message that has waited", || {
+        let mut sensor = Device::connect(&port, "sensor")?;
+        cluster.client(0)?.api("STREAM.DELETE.$MQTT_msgs", &Value::Null)?;
+        sensor.send(PUBLISH, &[&text("heat"), &[0, 7], b"21"])?;
+        cluster.api("STREAM.CREATE.$MQTT_msgs", &config)?;
+        sensor.expect(PUBACK)
+    });
+    assert_eq!(acknowledged.unwrap(), [0, 7]);
+}

@@ -16,6 +16,7 @@ use super::{Refusal, trace};
 use crate::account_sessions::AccountSessions;
 use crate::codec::{AckKind, Packet, Reason, Version, encode};
 use crate::directory::Remains;
+use crate::election::ElectionWait;
 use crate::mailbox::{Mail, Reader};
 use crate::names::{RELEASES, header};
 use crate::offline::{Duty, Offline, OfflineSession};
@@ -51,6 +52,8 @@ pub(super) enum Task {
     Serving,
     /// The next packet waits until the earlier ones are stored.
     Draining,
+    /// The next packet is tried again at this time, because its stream has no leader.
+    Electing(Moment),
     Subscribing(Box<Subscribing>),
     /// This UNSUBACK is sent when the record is stored.
     Unsubscribing(Vec<u8>),
@@ -91,6 +94,7 @@ pub(super) struct Attached {
     /// When waiting deliveries are looked at.
     held_check_at: Option<Moment>,
     last_input: Moment,
+    election: ElectionWait,
     ending: Ending,
 }
 
@@ -113,6 +117,7 @@ impl Attached {
             confirming: VecDeque::new(),
             held_check_at: None,
             last_input: batch.now.mono,
+            election: ElectionWait::default(),
             ending: Ending::Unknown,
         }
     }
@@ -128,6 +133,7 @@ impl Attached {
             self.task,
             Task::Serving
                 | Task::Draining
+                | Task::Electing(_)
                 | Task::Subscribing(_)
                 | Task::Unsubscribing(_)
                 | Task::Releasing(_)
@@ -150,7 +156,8 @@ impl Attached {
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
-        let of_task = if let Task::Flapping(at) | Task::Claiming(at) = self.task { Some(at) } else { None };
+        let of_task =
+            if let Task::Flapping(at) | Task::Claiming(at) | Task::Electing(at) = self.task { Some(at) } else { None };
         let confirming = self.confirming.front().map(|(_, at)| *at);
         let of_requests = [self.stored.deadline(), self.publications.deadline(), self.retained.deadline(), confirming];
         of_requests.into_iter().chain([of_task, self.held_check_at, self.silence_deadline()]).flatten().min()
@@ -164,6 +171,10 @@ impl Attached {
         workspace: &mut Workspace,
         packet: Packet<'_>,
     ) -> Result<Taken, Refusal> {
+        if let Some(at) = self.election.check(&packet, &self.stored.requests.account, batch.now.mono) {
+            self.task = Task::Electing(at);
+            return Ok(Taken::Later);
+        }
         if let Packet::Publish(publish) = &packet {
             return self.handle_publish(batch, client, workspace, publish).map(|()| Taken::Yes);
         }
@@ -367,6 +378,9 @@ impl Attached {
         if matches!(self.task, Task::Flapping(at) if at <= now) {
             self.task = self.end_flapping(batch)?;
         }
+        if matches!(self.task, Task::Electing(at) if at <= now) {
+            (self.task, self.last_input) = (Task::Serving, now);
+        }
         if matches!(self.task, Task::Claiming(at) if at <= now) {
             return Err(Failure { action: "take over the session".to_owned(), source: Error::Timeout }.into());
         }
@@ -424,7 +438,7 @@ impl Attached {
     /// Takes the next step of the task; `false` if it has none now.
     fn continue_task(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<bool, Refusal> {
         self.task = match &mut self.task {
-            Task::Serving | Task::Flapping(_) | Task::Claiming(_) => return Ok(false),
+            Task::Serving | Task::Flapping(_) | Task::Claiming(_) | Task::Electing(_) => return Ok(false),
             Task::Draining if !self.publications.is_empty() => return Ok(false),
             Task::Draining => Task::Serving,
             Task::Starting => self.claim(batch)?,

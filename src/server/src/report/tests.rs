@@ -63,7 +63,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let settings = peering::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
     let published = Arc::new(Published::new(view));
     let shared = Arc::new(Shared {
-        mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options))),
+        mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), || 0)),
         peering: Arc::new(peering::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
         published,
         registry: Registry::new(10),
