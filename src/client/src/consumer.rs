@@ -1,6 +1,6 @@
 //! Consumers: listing, creating, changing and deleting them, and asking them for messages.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use async_nats::{Message, StatusCode, Subscriber};
 use bytes::Bytes;
@@ -16,7 +16,7 @@ use jetstream_api::response::{
     ConsumerCreated, ConsumerDeleted, ConsumerInfoGiven, ConsumerList, ConsumerNames, ConsumerPaused, ConsumerReset,
     ConsumerUnpinned, Page,
 };
-use jetstream_api::{ConsumerConfig, ConsumerInfo, consumer_features};
+use jetstream_api::{ConsumerConfig, ConsumerInfo, Nanos, consumer_features};
 
 use crate::connection::Connection;
 use crate::error::Error;
@@ -26,6 +26,10 @@ use crate::paging::Paging;
 
 /// Time that a server gets beyond the one that a pull request waits.
 const PULL_GRACE: Duration = Duration::from_secs(1);
+/// How often a leader confirms that it still has a pull request.
+const PULL_HEARTBEAT: Duration = Duration::from_secs(1);
+/// The time that a new leader gets before a pull request is sent again.
+const PULL_PAUSE: Duration = Duration::from_millis(100);
 
 /// What became of a request for messages.
 #[derive(Debug)]
@@ -179,21 +183,43 @@ impl JetStream {
     /// As of [`JetStream::stream`].
     pub async fn begin_pull(&self, stream: &str, consumer: &str, request: &NextRequest) -> Result<Pull, Error> {
         let subject = self.subject(&path(ConsumerVerb::MsgNext, stream, consumer)?);
-        let connection = self.connection();
-        let inbox = connection.client().new_inbox();
-        let answers = connection.subscribe(&inbox, None).await?;
-        connection.publish(&subject, Some(&inbox), None, Bytes::from(json::encode(request))).await?;
-        let patience = request.expires.positive().unwrap_or(connection.timeout()).saturating_add(PULL_GRACE);
+        let span = request.expires.positive().filter(|_| request.max_bytes == 0 && !self.is_single_server());
+        let ends_at = span.and_then(|span| Instant::now().checked_add(span));
+        let (connection, request) = (self.connection().clone(), request.clone());
+        let (answers, patience) = send_pull(&connection, &subject, &request, ends_at.is_some()).await?;
         let missing = usize::try_from(request.batch).unwrap_or(1).max(1);
-        let connection = connection.clone();
-        Ok(Pull { connection, subject, answers, patience, missing, is_heard: false, end: None })
+        Ok(Pull { connection, subject, request, ends_at, answers, patience, missing, is_heard: false, end: None })
     }
 }
 
+/// Sends a pull request. Returns its responses, and the longest time that may pass without one.
+async fn send_pull(
+    connection: &Connection,
+    subject: &str,
+    request: &NextRequest,
+    has_heartbeats: bool,
+) -> Result<(Subscriber, Duration), Error> {
+    let mut request = request.clone();
+    let mut silence = request.expires.positive().unwrap_or(connection.timeout());
+    // The server requires room for two heartbeats.
+    if has_heartbeats && silence >= 2 * PULL_HEARTBEAT {
+        (request.idle_heartbeat, silence) = (Nanos::from(PULL_HEARTBEAT), 2 * PULL_HEARTBEAT);
+    }
+    let inbox = connection.client().new_inbox();
+    let answers = connection.subscribe(&inbox, None).await?;
+    connection.publish(subject, Some(&inbox), None, Bytes::from(json::encode(&request))).await?;
+    Ok((answers, silence.saturating_add(PULL_GRACE)))
+}
+
 /// A request for messages that is under way.
+///
+/// Only the leader knows waiting requests. So in a cluster, it is sent again when the leader changes or falls silent.
 pub struct Pull {
     connection: Connection,
     subject: String,
+    request: NextRequest,
+    /// Until when it is sent again; `None` if it never is.
+    ends_at: Option<Instant>,
     answers: Subscriber,
     /// Longest time without an answer.
     patience: Duration,
@@ -209,10 +235,14 @@ impl Pull {
     /// As of [`JetStream::stream`].
     pub async fn next(&mut self) -> Result<Option<Message>, Error> {
         while self.missing > 0 && self.end.is_none() {
-            let answer = match tokio::time::timeout(self.patience, self.answers.next()).await {
-                Ok(Some(answer)) => answer,
-                Ok(None) => return Err(Error::ConnectionLost),
-                Err(_) => {
+            let answer = match (tokio::time::timeout(self.patience, self.answers.next()).await, self.ends_at) {
+                (Ok(Some(answer)), _) => answer,
+                (Ok(None), _) => return Err(Error::ConnectionLost),
+                (Err(_), Some(ends_at)) => {
+                    self.send_again(ends_at).await?;
+                    continue;
+                }
+                (Err(_), None) => {
                     return Err(Error::RequestTimeout { subject: self.subject.clone(), timeout: self.patience });
                 }
             };
@@ -229,11 +259,30 @@ impl Pull {
                 }
                 Some(status) => {
                     let words = answer.description.unwrap_or_default();
-                    self.end = Some(format!("{} {words}", status.as_u16()).trim_end().to_owned());
+                    match self.ends_at.filter(|_| matches!(words.as_str(), "Leadership Change" | "Server Shutdown")) {
+                        Some(ends_at) => {
+                            tokio::time::sleep(PULL_PAUSE).await;
+                            self.send_again(ends_at).await?;
+                        }
+                        None => self.end = Some(format!("{} {words}", status.as_u16()).trim_end().to_owned()),
+                    }
                 }
             }
         }
         Ok(None)
+    }
+
+    /// Requests the missing messages for the remaining time.
+    async fn send_again(&mut self, ends_at: Instant) -> Result<(), Error> {
+        let left = ends_at.saturating_duration_since(Instant::now());
+        if left.is_zero() {
+            self.end = Some("408 Request Timeout".to_owned());
+            return Ok(());
+        }
+        (self.request.expires, self.request.batch) = (Nanos::from(left), i64::try_from(self.missing).unwrap_or(1));
+        (self.answers, self.patience) = send_pull(&self.connection, &self.subject, &self.request, true).await?;
+        self.is_heard = false;
+        Ok(())
     }
 
     /// Why there are no more: the server's status, as "404 No Messages"; `None` when all came that were asked for.
