@@ -12,13 +12,17 @@ struct Run {
     stderr: String,
 }
 
-/// Runs a command through a running server, as the user `app` or `sys`.
-fn run(cluster: &Cluster, user: &str, line: &str) -> Run {
+/// Prepares a command that uses the first running server, as the user `app` or `sys`.
+fn command(cluster: &Cluster, user: &str, line: &str) -> Command {
     let server = cluster.server(cluster.running()[0]);
     let mut command = Command::new(Implementation::NatsRs.program().unwrap());
     command.args(line.split(' ')).env_clear().env("HOME", server.folder()).stdin(Stdio::null());
     command.args(["-s", &server.address().to_string(), "--user", user, "--password", user, "-o", "json"]);
-    let output = command.output().unwrap();
+    command
+}
+
+fn run(cluster: &Cluster, user: &str, line: &str) -> Run {
+    let output = command(cluster, user, line).output().unwrap();
     let json = serde_json::from_slice(&output.stdout).unwrap_or_default();
     Run { status: output.status.code().unwrap(), json, stderr: String::from_utf8(output.stderr).unwrap() }
 }
@@ -97,6 +101,39 @@ fn our_servers_are_shown_and_steered() {
 }
 
 #[test]
+fn a_waiting_consumer_continues_after_a_step_down_and_a_kill() {
+    let mut cluster = start(Implementation::NatsRs, 3);
+    let config = json!({"durable_name": "C", "ack_policy": "none", "deliver_policy": "new"});
+    cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": config})).unwrap();
+    // The command gives up if an election takes seconds, so an overloaded machine may need several attempts.
+    let received = retry("a message for the waiting command", || {
+        cluster.api("STREAM.PURGE.S", &Value::Null)?;
+        let mut waiting = command(&cluster, "app", "consumer next S C --wait 50s").stdout(Stdio::null()).spawn()?;
+        let mut wait_for_pull = |cluster: &Cluster| {
+            retry("a pull request", || {
+                let is_waiting = cluster.api("CONSUMER.INFO.S.C", &Value::Null)?["num_waiting"] != 0;
+                if is_waiting || waiting.try_wait()?.is_some() { Ok(()) } else { Err("none".into()) }
+            })
+        };
+        wait_for_pull(&cluster)?;
+        let leader = retry("a leader on another server than the command's", || {
+            cluster.api("STREAM.LEADER.STEPDOWN.S", &Value::Null)?;
+            Ok(Some(cluster.stream_leader("S")?).filter(|leader| *leader != 0).ok_or("it leads")?)
+        })?;
+        wait_for_pull(&cluster)?;
+        cluster.kill(leader)?;
+        cluster.stream_leader("S")?;
+        crate::requests::store(&mut cluster.client(0)?, "s", &format!("for {}", waiting.id()));
+        if waiting.wait()?.success() {
+            return Ok(());
+        }
+        cluster.restart(leader)?;
+        Err("the command has failed".into())
+    });
+    received.unwrap();
+}
+
+#[test]
 fn lost_servers_are_reported_and_the_last_one_is_rescued() {
     let mut cluster = start(Implementation::NatsRs, 3);
     until(&cluster, "app", "stream check S --hash", 0, |checked| {
@@ -113,6 +150,17 @@ fn lost_servers_are_reported_and_the_last_one_is_rescued() {
 
     cluster.kill(1).unwrap();
     until(&cluster, "sys", "meta info --timeout 1s", 5, |meta| in_state(&meta["peers"], "offline") == [1, 2]);
+    // The server sends both "no responders", as it does for an unknown subject or consumer.
+    std::thread::scope(|scope| {
+        for line in ["pub -J s hello", "consumer next S C"] {
+            let cluster = &cluster;
+            let names_cause = move || match run(cluster, "app", line) {
+                run if run.stderr.contains("has no leader; offline: N2, N3") => Ok(()),
+                run => Err(format!("{run:?}").into()),
+            };
+            scope.spawn(move || retry(line, names_cause).unwrap());
+        }
+    });
     until(&cluster, "sys", "meta rescue --dry-run --timeout 1s", 0, |plan| plan["missing"] == json!(["N2", "N3"]));
     run(&cluster, "sys", "meta rescue -f");
     until(&cluster, "app", "stream cluster rescue S --dry-run", 0, |plan| plan["remaining"] == json!(["N1"]));

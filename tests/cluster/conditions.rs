@@ -217,6 +217,53 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
     expect_messages(&cluster, "S", 7);
 }
 
+#[test]
+fn a_follower_above_its_storage_limit_reports_that_and_does_not_keep_the_leadership() {
+    let small = "jetstream { store_dir: \"@DIR@/store\", max_file: 100K }";
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).config_of(2, small).start().unwrap();
+    create(&cluster, "S");
+    // Its response does not matter, since the leadership may return at once.
+    let step_down = |preferred: &str| {
+        cluster.client(0)?.api("STREAM.LEADER.STEPDOWN.S", &json!({"placement": {"preferred": preferred}}))
+    };
+    let stored = || {
+        if cluster.stream_leader("S")? == 2 {
+            step_down("N1")?;
+        }
+        let ack = publish(cluster.server(0), "S", 1, 200_000)?;
+        if ack["seq"] == 1 { Ok(()) } else { Err(ack.to_string().into()) }
+    };
+    retry("a large message", stored).unwrap();
+    wait_for_health(&cluster, 2, "but its max_file_store is 100000");
+    retry("a step-down", || step_down("N3")).unwrap();
+    store(cluster.server(2), "S", 2..=4);
+    wait_for_other_leader(&cluster, "S", 2);
+    expect_messages(&cluster, "S", 4);
+}
+
+#[test]
+fn unique_tag_and_max_ha_assets_restrict_the_placement() {
+    let launch =
+        Cluster::launch(Implementation::NatsRs, 3).jetstream("unique_tag: \"zone:\"\nlimits { max_ha_assets: 1 }");
+    let tags = ["a", "a", "b"].map(|zone| format!("server_tags: [\"zone:{zone}\"]"));
+    let cluster = (0..3).fold(launch, |launch, index| launch.config_of(index, &tags[index])).start().unwrap();
+    let is_rejected = |name: &str, replicas: u8, reason: &str| {
+        let rejection = || {
+            let response = cluster
+                .client(0)?
+                .api(&format!("STREAM.CREATE.{name}"), &json!({"name": name, "num_replicas": replicas}))?;
+            assert!(!response["error"].is_null(), "{response}");
+            if response.to_string().contains(reason) { Ok(()) } else { Err(response.to_string().into()) }
+        };
+        retry(reason, rejection).unwrap();
+    };
+    is_rejected("THREE", 3, "server tag not unique");
+    cluster.create_stream(&json!({"name": "TWO", "num_replicas": 2})).unwrap();
+    assert!(Cluster::members(&cluster.wait_current("TWO").unwrap()).contains(&2));
+    is_rejected("MORE", 2, "miscellaneous issue");
+    cluster.create_stream(&json!({"name": "ONE"})).unwrap();
+}
+
 fn last_log_file(raft: &Path) -> PathBuf {
     let files = fs::read_dir(raft.join("log")).unwrap().map(|entry| entry.unwrap().path());
     files.filter(|path| path.extension().is_some_and(|its| its == "raftlog")).max().unwrap()

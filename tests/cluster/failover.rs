@@ -20,3 +20,24 @@ fn a_stream_continues_after_its_leader_was_killed() {
     cluster.wait_current("S").unwrap();
     assert_eq!(cluster.api("STREAM.INFO.S", &Value::Null).unwrap()["state"]["messages"], 2);
 }
+
+#[test]
+fn a_no_ack_stream_sends_nothing_to_the_reply_subjects_of_a_service_while_its_leader_changes() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3, "no_ack": true})).unwrap();
+    for _ in 0..3 {
+        let mut client = cluster.client(cluster.stream_leader("S").unwrap()).unwrap();
+        let [_service, replies] = ["s", "reply"].map(|subject| client.subscribe(subject).unwrap());
+        std::thread::scope(|scope| {
+            let step_down = scope.spawn(|| {
+                cluster.api("STREAM.LEADER.STEPDOWN.S", &Value::Null).and_then(|_| cluster.wait_current("S"))
+            });
+            while !step_down.is_finished() {
+                client.publish("s", "reply", &[], b"request").unwrap();
+                let unread = client.take_unread().unwrap();
+                assert!(unread.iter().all(|message| message.sid != replies), "{unread:?}");
+            }
+            step_down.join().unwrap().unwrap();
+        });
+    }
+}

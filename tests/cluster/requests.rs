@@ -299,7 +299,12 @@ fn requests_without_a_leader_get_the_errors_of_nats_server() {
         let replies = requests.map(|request| client.send_request(&format!("$JS.API.{request}"), &[], b""));
         for (reply, request) in replies.into_iter().zip(requests) {
             let response = client.response(&reply?)?.json();
-            (error_code(&response) == Some(10008)).then_some(()).ok_or_else(|| format!("{request}: {response}"))?;
+            let group = if request.contains("THREE") { "the stream THREE" } else { "the meta group" };
+            let [first, second] = [home.min(last), home.max(last)].map(Cluster::name);
+            let text =
+                format!("JetStream system temporarily unavailable: {group} has no leader; offline: {first}, {second}");
+            let is_right = error_code(&response) == Some(10008) && response["error"]["description"] == text;
+            is_right.then_some(()).ok_or_else(|| format!("{request}: {response}"))?;
         }
         Ok(())
     })

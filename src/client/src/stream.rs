@@ -215,7 +215,25 @@ impl JetStream {
         headers: Option<HeaderMap>,
         payload: bytes::Bytes,
     ) -> Result<PubAck, Error> {
-        self.check_domain(subject, self.publish_addressed(subject, headers, payload).await?)
+        match self.publish_addressed(subject, headers, payload).await {
+            Ok(ack) => self.check_domain(subject, ack),
+            Err(error @ Error::NoResponders { .. }) if !self.is_single_server() => {
+                Err(match self.stream_names(subject).await.map(|mut names| names.pop()) {
+                    Ok(Some(stream)) => self.explain(&stream, error).await,
+                    Err(cause) if is_leaderless(&cause) => cause,
+                    Ok(None) | Err(_) => error,
+                })
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Replaces "no responders" with the server's error if the cause is that a stream has no leader.
+    pub async fn explain(&self, stream: &str, error: Error) -> Error {
+        if !matches!(error, Error::NoResponders { .. }) || self.is_single_server() {
+            return error;
+        }
+        self.stream(stream).await.err().filter(is_leaderless).unwrap_or(error)
     }
 
     /// Publishes a message that its stream acknowledges only together with a later one.
@@ -280,6 +298,10 @@ impl JetStream {
 const UNRECEIVED_MAX: u32 = 30;
 const UNANSWERED_MAX: u32 = 2;
 const RESEND_INTERVAL: std::time::Duration = std::time::Duration::from_millis(100);
+
+fn is_leaderless(error: &Error) -> bool {
+    matches!(error, Error::Api { error } if error.is(ErrorCode::ClusterNotAvail) || error.is(ErrorCode::StreamOffline))
+}
 
 /// A request for the first message from a sequence on whose subject matches.
 fn next_from(seq: u64, subject: &str) -> MsgGetRequest {

@@ -117,12 +117,12 @@ catalogue! {
     ClusterIncomplete = 10004, 503, "JSClusterIncompleteErr", "incomplete results",
         "Some servers did not answer in time. Ask again.";
     ClusterNoPeers = 10005, 400, "JSClusterNoPeersErrF", "{err}",
-        "No server of the cluster fits the placement and has room.";
+        "Too few servers fit the placement and have room. A \"miscellaneous issue\" is the limit max_ha_assets.";
     ClusterNotActive = 10006, 500, "JSClusterNotActiveErr", "JetStream not in clustered mode",
         "The request makes sense in a cluster only.";
     ClusterNotAssigned = 10007, 500, "JSClusterNotAssignedErr", "JetStream cluster not assigned to this server", "";
     ClusterNotAvail = 10008, 503, "JSClusterNotAvailErr", "JetStream system temporarily unavailable",
-        "The servers are starting, or the meta group has no leader. Try again shortly.";
+        "The servers are starting or electing a leader; try again shortly. If too many are offline, start them.";
     ClusterNotLeader = 10009, 500, "JSClusterNotLeaderErr", "JetStream cluster can not handle request",
         "The server that answered does not lead. Try again shortly.";
     ClusterRequired = 10010, 503, "JSClusterRequiredErr", "JetStream clustering support required",

@@ -32,6 +32,16 @@ impl Usage {
         u64::try_from(self.of(storage).load(Ordering::Relaxed)).unwrap_or(0)
     }
 
+    /// Describes the limit of the server that is exceeded. A follower stores all that its leader has accepted.
+    pub(crate) fn excess(&self, room: super::settings::Room) -> Option<String> {
+        let limits = [
+            (StorageType::Memory, room.memory_bytes, "max_memory_store"),
+            (StorageType::File, room.store_bytes, "max_file_store"),
+        ];
+        let (storage, max, name) = limits.into_iter().find(|(storage, max, _)| self.bytes(*storage) > *max)?;
+        Some(format!("this server stores {} bytes, but its {name} is {max}", self.bytes(storage)))
+    }
+
     fn reserved_of(&self, storage: StorageType) -> &AtomicI64 {
         match storage {
             StorageType::File => &self.reserved_file,

@@ -19,14 +19,12 @@ pub(super) async fn store(jetstream: &JetStream, message: Outgoing) -> Result<Pu
     let Outgoing { subject, headers, payload } = message;
     let ack = jetstream.publish(&subject, headers, payload).await;
     ack.map_err(|error| {
-        let hint = if matches!(error, client::Error::NoResponders { .. }) {
-            Some("a stream also receives nothing while it has no quorum; 'nats-rs stream report' shows its replicas")
-        } else if matches!(error, client::Error::RequestTimeout { .. }) {
-            Some("the message may have been stored; with -H 'Nats-Msg-Id:{{ID}}', messages are sent again after a failover")
-        } else {
-            None
-        };
-        hint.filter(|_| jetstream.check_is_cluster().is_ok()).into_iter().fold(unstored(&subject, error), CommandError::hint)
+        let hint = matches!(error, client::Error::RequestTimeout { .. }).then_some(
+            "the message may have been stored; with -H 'Nats-Msg-Id:{{ID}}', messages are sent again after a failover",
+        );
+        hint.filter(|_| jetstream.check_is_cluster().is_ok())
+            .into_iter()
+            .fold(unstored(&subject, error), CommandError::hint)
     })
 }
 

@@ -76,9 +76,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             expires: Nanos::from(wait),
             ..NextRequest::default()
         };
-        let unheard = |error| unheard(&args.stream, &args.name, error);
-        let mut pull = jetstream.begin_pull(&args.stream, &args.name, &request).await.map_err(unheard)?;
-        while let Some(message) = pull.next().await.map_err(unheard)? {
+        let mut pull = jetstream.begin_pull(&args.stream, &args.name, &request).await?;
+        while let Some(message) = pulled(&jetstream, (&args.stream, &args.name), pull.next().await).await? {
             taken += 1;
             print(args, &message, taken, invocation)?;
             invocation.output.flush()?;
@@ -113,6 +112,18 @@ fn ended(count: u64, taken: u64, wait: Duration, end: &str) -> CommandError {
     };
     CommandError::message(CommandErrorKind::Timeout, text)
         .hint("'nats-rs consumer info' shows the unprocessed messages; --wait changes the maximum wait")
+}
+
+/// Returns the result of a pull. "No responders" means an unknown consumer only if the stream has a leader.
+pub(super) async fn pulled<T>(
+    jetstream: &client::JetStream,
+    (stream, consumer): (&str, &str),
+    result: Result<T, client::Error>,
+) -> Result<T, CommandError> {
+    match result {
+        Ok(value) => Ok(value),
+        Err(error) => Err(unheard(stream, consumer, jetstream.explain(stream, error).await)),
+    }
 }
 
 /// Nobody hears the request of an unknown consumer.

@@ -5,7 +5,7 @@ use std::pin::pin;
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 
-use super::next::{acknowledge_message, print_message, unheard};
+use super::next::{acknowledge_message, print_message, pulled};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -44,7 +44,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let message = tokio::select! {
             biased;
             _ = &mut stop => break,
-            message = messages.next(wanted) => message.map_err(|error| unheard(&args.stream, &args.name, error))?,
+            message = messages.next(wanted) => pulled(&jetstream, (&args.stream, &args.name), message).await?,
         };
         taken += 1;
         print_message(&args.stream, &args.name, &message, taken, args.raw, invocation)?;

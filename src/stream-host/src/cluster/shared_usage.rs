@@ -32,6 +32,11 @@ pub(super) struct SharedUsage(ArcSwap<BTreeMap<ServerId, (Bytes, Arc<Held>)>>);
 impl Cluster {
     /// Publishes what this server holds, and gives each account what the others hold of it.
     pub(super) fn exchange_usage(&self, context: &JetStreamContext, accounts: &JsAccounts) {
+        let excess = context.usage.excess(context.settings().room);
+        let was_over_limit = self.node.set_over_limit(excess.is_some());
+        if let Some(excess) = excess.filter(|_| !was_over_limit) {
+            tracing::warn!("JetStream hands its leaderships to other servers: {excess}");
+        }
         let own = accounts.iter().map(|(name, account)| (name, account.usage().tier_bytes()));
         let own = Held {
             revision: self.table().revision(),

@@ -23,6 +23,8 @@ impl JetStream {
         if let Some(cluster) = cluster {
             let status = cluster.meta_status().unwrap_or_default();
             warnings = cluster_warnings(cluster, &status, asked);
+            let excess = self.context().usage.excess(self.context().settings().room);
+            warnings.extend(excess.map(|text| HealthFinding::new(HealthFindingKind::JetStream, text)));
             if let Some(fault) = meta_fault(cluster, &status) {
                 return (
                     JetStreamHealth::Checked(vec![HealthFinding::new(HealthFindingKind::JetStream, fault)]),

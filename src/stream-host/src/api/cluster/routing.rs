@@ -147,10 +147,31 @@ pub(in crate::api) fn unavailable(cluster: &Cluster, account: &str, request: Opt
     let record = request.and_then(stream_of).and_then(|stream| table.find(account, stream));
     let is_offline = cluster.meta_leader().is_some() && record.is_some_and(|record| is_offline(cluster, record));
     match request {
-        _ if !is_offline => ErrorCode::ClusterNotAvail.error(),
+        _ if !is_offline => {
+            let mut error = ErrorCode::ClusterNotAvail.error();
+            error.description.extend(missing_leader(cluster, &table, record).map(|cause| format!(": {cause}")));
+            error
+        }
         Some(ApiRequest::Consumer(ConsumerVerb::Info, ..)) => ErrorCode::ConsumerOffline.error(),
         Some(_) | None => ErrorCode::StreamOffline.error(),
     }
+}
+
+/// Names the group that has no leader, and its servers that are offline.
+fn missing_leader(cluster: &Cluster, table: &Table, record: Option<&Arc<StreamRecord>>) -> Option<String> {
+    let (group, servers) = match record.filter(|record| leader_of(cluster, record).is_none()) {
+        Some(record) => (format!("the stream {}", record.name()), record.assignment.holders.clone()),
+        None if cluster.meta_leader().is_some() => return None,
+        None => {
+            let voters = table.servers().filter(|server| server.is_voter);
+            ("the meta group".to_owned(), voters.map(|server| server.id).collect())
+        }
+    };
+    let offline = servers.into_iter().filter(|server| !is_live(cluster, *server));
+    let mut names: Vec<_> = offline.filter_map(|server| Some(table.server(server)?.info.name.as_str())).collect();
+    names.sort_unstable();
+    let list = if names.is_empty() { String::new() } else { format!("; offline: {}", names.join(", ")) };
+    Some(format!("{group} has no leader{list}"))
 }
 
 /// Whether all servers of a stream are gone.

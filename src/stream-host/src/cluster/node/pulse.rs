@@ -24,6 +24,7 @@ struct State {
     condition: Condition,
     free_bytes: u64,
     is_draining: bool,
+    is_over_limit: bool,
     /// The trouble that was last logged.
     logged: Option<Trouble>,
     step_down_due: Moment,
@@ -66,6 +67,12 @@ impl Node {
         self.health.wake();
     }
 
+    /// Sets whether this server stores more than its limits allow. It then leads only if no other server can, because it would
+    /// reject publishers. Returns the previous value.
+    pub(crate) fn set_over_limit(&self, is_over_limit: bool) -> bool {
+        std::mem::replace(&mut self.health.state.lock().is_over_limit, is_over_limit)
+    }
+
     /// Whether the disk is so full that publishers are rejected.
     pub(crate) fn lacks_space(&self) -> bool {
         self.liveness().lacks_space(self.id)
@@ -81,7 +88,8 @@ impl Node {
         state.condition.handle_period(now.mono, longest_write, &clock_offsets);
         let (trouble, fitness) = (state.condition.trouble(), state.condition.fitness());
         let is_news = std::mem::replace(&mut state.logged, trouble.clone()) != trouble;
-        let fitness = Fitness { is_reluctant: fitness.is_reluctant || state.is_draining, ..fitness };
+        let is_reluctant = fitness.is_reluctant || state.is_draining || state.is_over_limit;
+        let fitness = Fitness { is_reluctant, ..fitness };
         let steps_down = fitness.is_reluctant && now.mono >= state.step_down_due;
         if steps_down {
             state.step_down_due = now.mono + if state.is_draining { PULSE_INTERVAL } else { STEP_DOWN_INTERVAL };
