@@ -235,7 +235,7 @@ fn a_follower_above_its_storage_limit_reports_that_and_does_not_keep_the_leaders
     };
     retry("a large message", stored).unwrap();
     wait_for_health(&cluster, 2, "but its max_file_store is 100000");
-    retry("a step-down", || step_down("N3")).unwrap();
+    retry("a step-down", || Ok(step_down("N3")?)).unwrap();
     store(cluster.server(2), "S", 2..=4);
     wait_for_other_leader(&cluster, "S", 2);
     expect_messages(&cluster, "S", 4);

@@ -266,6 +266,23 @@ impl JetStream {
         }
     }
 
+    /// Acknowledges a delivery and waits for the confirmation. In a cluster, it is sent again after a timeout, because it may
+    /// have been lost with a leader.
+    ///
+    /// # Errors
+    /// As of [`crate::Connection::request`].
+    pub async fn acknowledge(&self, reply: &str, body: bytes::Bytes) -> Result<(), Error> {
+        let mut unanswered = 0;
+        loop {
+            match self.connection().request(reply, None, body.clone()).await {
+                Err(Error::RequestTimeout { .. }) if unanswered < UNANSWERED_MAX && !self.is_single_server() => {
+                    unanswered += 1;
+                }
+                result => return result.map(drop),
+            }
+        }
+    }
+
     /// Sends a message for a stream. In a cluster, it is sent again if that cannot store it twice: while no leader receives
     /// it, and after a timeout if it has an ID.
     async fn request_across_elections(

@@ -155,8 +155,8 @@ pub async fn acknowledge_message(
 ) -> Result<(), CommandError> {
     // A consumer without acknowledgements hears none.
     let Some(reply) = message.reply.as_ref().filter(|reply| AckSubject::parse(reply).is_some()) else { return Ok(()) };
-    match jetstream.connection().request(reply, None, Bytes::from_static(body)).await {
-        Ok(_) | Err(client::Error::NoResponders { .. }) => Ok(()),
+    match jetstream.acknowledge(reply, Bytes::from_static(body)).await {
+        Ok(()) | Err(client::Error::NoResponders { .. }) => Ok(()),
         Err(error) => Err(error.into()),
     }
 }

@@ -379,7 +379,8 @@ impl Attached {
             self.task = self.end_flapping(batch)?;
         }
         if matches!(self.task, Task::Electing(at) if at <= now) {
-            (self.task, self.last_input) = (Task::Serving, now);
+            // Earlier messages may have been lost with the old leader, and must not be overtaken.
+            (self.task, self.last_input) = (Task::Draining, now);
         }
         if matches!(self.task, Task::Claiming(at) if at <= now) {
             return Err(Failure { action: "take over the session".to_owned(), source: Error::Timeout }.into());
