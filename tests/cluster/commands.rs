@@ -123,8 +123,11 @@ fn a_waiting_consumer_continues_after_a_step_down_and_a_kill() {
         wait_for_pull(&cluster)?;
         cluster.kill(leader)?;
         cluster.stream_leader("S")?;
-        crate::requests::store(&mut cluster.client(0)?, "s", &format!("for {}", waiting.id()));
-        if waiting.wait()?.success() {
+        let status = retry("the end of the command", || {
+            cluster.client(0)?.request("s", &[], b"later")?;
+            Ok(waiting.try_wait()?.ok_or("it waits")?)
+        })?;
+        if status.success() {
             return Ok(());
         }
         cluster.restart(leader)?;

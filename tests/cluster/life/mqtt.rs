@@ -2,12 +2,18 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use support::{Cluster, Implementation, Peer, ReservedPort, retry};
 
 const CONNACK: u8 = 0x20;
 const PUBACK: u8 = 0x40;
+const PUBREC: u8 = 0x50;
+const PUBREL: u8 = 0x62;
 const SUBACK: u8 = 0x90;
+const PINGREQ: u8 = 0xc0;
+const PINGRESP: u8 = 0xd0;
+/// PUBLISH with QoS 2.
+const PUBLISH_ONCE: u8 = 0x34;
 /// PUBLISH with QoS 1, and its flags.
 const PUBLISH: u8 = 0x32;
 const RETAIN: u8 = 0x01;
@@ -142,4 +148,40 @@ fn streams_have_a_replica_for_each_server_beyond_routes_and_messages_wait_for_th
         sensor.expect(PUBACK)
     });
     assert_eq!(acknowledged.unwrap(), [0, 7]);
+}
+
+#[test]
+fn a_message_with_qos_2_is_released_only_when_its_stream_will_not_repeat_it() {
+    let (mut cluster, ports) = start("");
+    // With one replica, this stream alone has no leader while its server is stopped.
+    let config = json!({"name": "$MQTT_msgs", "subjects": ["$MQTT.msgs.>"], "retention": "interest"});
+    let home = cluster.create_stream(&config).unwrap();
+    let (port, mut attempt) = (&ports[cluster.other_than(home)], 0);
+    let settled = retry("a release after the acknowledgement", || {
+        attempt += 1;
+        let topic = format!("topic{attempt}");
+        let mut display = Device::connect(port, &format!("display{attempt}"))?;
+        display.send(0x82, &[&[0, 1], &text(&topic), &[2]])?;
+        display.expect(SUBACK)?;
+        let mut sensor = Device::connect(port, &format!("sensor{attempt}"))?;
+        sensor.send(PUBLISH_ONCE, &[&text(&topic), &[0, 7], b"21"])?;
+        sensor.expect(PUBREC)?;
+        sensor.send(PUBREL, &[&[0, 7]])?;
+        let id = display.expect(PUBLISH_ONCE)?[2 + topic.len()..][..2].to_vec();
+
+        cluster.stop(home)?;
+        // The server acknowledges the message when it has stored the PUBREL. A PINGREQ makes sure that it has begun.
+        let stored = display
+            .send(PUBREC, &[&id])
+            .and_then(|()| display.send(PINGREQ, &[]))
+            .and_then(|()| display.expect(PINGRESP));
+        cluster.restart(home)?;
+        stored?;
+        display.expect(PUBREL)?;
+        let list = cluster.api("CONSUMER.LIST.$MQTT_msgs", &Value::Null)?;
+        let mut consumers = list["consumers"].as_array().into_iter().flatten();
+        let own = consumers.find(|consumer| consumer["config"]["filter_subject"] == format!("$MQTT.msgs.{topic}"));
+        if own.is_some_and(|own| own["ack_floor"]["consumer_seq"] != 0) { Ok(()) } else { Err(list.to_string().into()) }
+    });
+    settled.unwrap();
 }

@@ -33,6 +33,18 @@ pub(super) const NAK: &[u8] = b"-NAK";
 /// A delivery of a shared subscription that has waited this long is offered to the whole group again.
 const SHARED_WAIT_MAX: Duration = Duration::from_secs(1);
 
+/// In a cluster, the acknowledgement before a PUBREL may be lost with a leader. It is repeated at this interval, so often.
+const CONFIRM_PAUSE: Duration = Duration::from_millis(500);
+const CONFIRM_REPEATS_MAX: u8 = 30;
+
+/// A PUBREL that waits until the acknowledgement of its message is durable.
+#[derive(Debug)]
+struct Confirming {
+    id: u16,
+    deadline: Moment,
+    repeats_left: u8,
+}
+
 /// What the session is in the middle of. Without a deadline of its own, a task continues when the requests have ended.
 #[derive(Debug)]
 pub(super) enum Task {
@@ -89,8 +101,8 @@ pub(super) struct Attached {
     pub(super) topics: Topics,
     /// What happens to the stored session at the end.
     pub(super) duty: Duty,
-    /// PUBRELs that wait until the acknowledgement of their message is durable, each with its deadline.
-    confirming: VecDeque<(u16, Moment)>,
+    /// In the order of their deadlines.
+    confirming: VecDeque<Confirming>,
     /// When waiting deliveries are looked at.
     held_check_at: Option<Moment>,
     last_input: Moment,
@@ -158,7 +170,7 @@ impl Attached {
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         let of_task =
             if let Task::Flapping(at) | Task::Claiming(at) | Task::Electing(at) = self.task { Some(at) } else { None };
-        let confirming = self.confirming.front().map(|(_, at)| *at);
+        let confirming = self.confirming.front().map(|waiting| waiting.deadline);
         let of_requests = [self.stored.deadline(), self.publications.deadline(), self.retained.deadline(), confirming];
         of_requests.into_iter().chain([of_task, self.held_check_at, self.silence_deadline()]).flatten().min()
     }
@@ -268,8 +280,11 @@ impl Attached {
         }
         if !waits {
             self.send_release(batch, client, id);
-        } else if !self.confirming.iter().any(|(other, _)| *other == id) {
-            self.confirming.push_back((id, batch.now.mono + requests.account.server.timeout));
+        } else if !self.confirming.iter().any(|waiting| waiting.id == id) {
+            let server = &requests.account.server;
+            let (wait, repeats_left) =
+                if server.is_clustered() { (CONFIRM_PAUSE, CONFIRM_REPEATS_MAX) } else { (server.timeout, 0) };
+            self.confirming.push_back(Confirming { id, deadline: batch.now.mono + wait, repeats_left });
         }
     }
 
@@ -349,9 +364,11 @@ impl Attached {
             Tag(Purpose::Release, _) => {
                 response.check().map_err(|source| Failure { action: "store a PUBREL".to_owned(), source })?;
             }
+            // "No responders" during an election confirms nothing.
+            Tag(Purpose::Confirmation, _) if response.status().is_some() && requests.account.server.is_clustered() => {}
             Tag(Purpose::Confirmation, number) => {
-                let place = self.confirming.iter().position(|(id, _)| u64::from(*id) == number);
-                if let Some((id, _)) = place.and_then(|place| self.confirming.remove(place)) {
+                let place = self.confirming.iter().position(|waiting| u64::from(waiting.id) == number);
+                if let Some(Confirming { id, .. }) = place.and_then(|place| self.confirming.remove(place)) {
                     self.send_release(batch, client, id);
                 }
             }
@@ -368,8 +385,14 @@ impl Attached {
         self.publications.check_deadline(now, &self.stored.requests)?;
         log_scan(client, self.retained.check_deadline(now));
         // A consumer does not respond if it has forgotten the delivery in a kill, and has not repeated it yet.
-        while let Some((id, _)) = self.confirming.pop_front_if(|(_, at)| *at <= now) {
-            self.send_release(batch, client, id);
+        while let Some(Confirming { id, repeats_left, .. }) = self.confirming.pop_front_if(|it| it.deadline <= now) {
+            let message = self.outgoing.lock().in_flight.released_message(id);
+            if let Some((subject, repeats_left)) = message.zip(repeats_left.checked_sub(1)) {
+                self.stored.requests.acknowledge(batch, &subject, Some(Tag(Purpose::Confirmation, id.into())), b"");
+                self.confirming.push_back(Confirming { id, deadline: now + CONFIRM_PAUSE, repeats_left });
+            } else {
+                self.send_release(batch, client, id);
+            }
         }
         if self.retained.is_empty() {
             self.outgoing.lock().release_memory();
