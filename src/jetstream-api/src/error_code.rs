@@ -355,9 +355,9 @@ catalogue! {
     StreamInfoMaxSubjects = 10117, 500, "JSStreamInfoMaxSubjectsErr", "subject details would exceed maximum allowed",
         "Too many subjects match. Use a narrower `subjects_filter`.";
     StreamOffline = 10118, 500, "JSStreamOfflineErr", "stream is offline",
-        "A server's version or state keeps the stream offline.";
+        "Its servers are offline, or their version or state keeps it from running.";
     ConsumerOffline = 10119, 500, "JSConsumerOfflineErr", "consumer is offline",
-        "A server's version or state keeps the consumer offline.";
+        "The servers of its stream are offline, or their version or state keeps it from running.";
     NoLimits = 10120, 400, "JSNoLimitsErr", "no JetStream default or applicable tiered limit present",
         "The account has no JetStream limits for this number of replicas.";
     ConsumerMaxPendingAckExcess = 10121, 400, "JSConsumerMaxPendingAckExcessErrF",
