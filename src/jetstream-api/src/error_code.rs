@@ -117,12 +117,12 @@ catalogue! {
     ClusterIncomplete = 10004, 503, "JSClusterIncompleteErr", "incomplete results",
         "Some servers did not answer in time. Ask again.";
     ClusterNoPeers = 10005, 400, "JSClusterNoPeersErrF", "{err}",
-        "No server of the cluster fits the placement and has room.";
+        "Too few servers fit the placement and have room. A \"miscellaneous issue\" is the limit max_ha_assets.";
     ClusterNotActive = 10006, 500, "JSClusterNotActiveErr", "JetStream not in clustered mode",
         "The request makes sense in a cluster only.";
     ClusterNotAssigned = 10007, 500, "JSClusterNotAssignedErr", "JetStream cluster not assigned to this server", "";
     ClusterNotAvail = 10008, 503, "JSClusterNotAvailErr", "JetStream system temporarily unavailable",
-        "The servers are starting, or the stream or the meta group has no leader. Try again shortly.";
+        "The servers are starting or electing a leader; try again shortly. If too many are offline, start them.";
     ClusterNotLeader = 10009, 500, "JSClusterNotLeaderErr", "JetStream cluster can not handle request",
         "The server that answered does not lead. Try again shortly.";
     ClusterRequired = 10010, 503, "JSClusterRequiredErr", "JetStream clustering support required",
@@ -355,9 +355,9 @@ catalogue! {
     StreamInfoMaxSubjects = 10117, 500, "JSStreamInfoMaxSubjectsErr", "subject details would exceed maximum allowed",
         "Too many subjects match. Use a narrower `subjects_filter`.";
     StreamOffline = 10118, 500, "JSStreamOfflineErr", "stream is offline",
-        "The server with its only replica is offline, or a server's version or state keeps the stream offline.";
+        "Its servers are offline, or their version or state keeps it from running.";
     ConsumerOffline = 10119, 500, "JSConsumerOfflineErr", "consumer is offline",
-        "A server's version or state keeps the consumer offline.";
+        "The servers of its stream are offline, or their version or state keeps it from running.";
     NoLimits = 10120, 400, "JSNoLimitsErr", "no JetStream default or applicable tiered limit present",
         "The account has no JetStream limits for this number of replicas.";
     ConsumerMaxPendingAckExcess = 10121, 400, "JSConsumerMaxPendingAckExcessErrF",

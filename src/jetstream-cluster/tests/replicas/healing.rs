@@ -200,6 +200,28 @@ fn a_limit_takes_no_other_message_in_place_of_a_damaged_one() {
 }
 
 #[test]
+fn a_new_leader_delivers_again_what_is_damaged_on_its_disk() {
+    let mut trio = filled();
+    let config = consumer("C", r#""ack_policy":"explicit","ack_wait":20000000000"#);
+    trio.lead(|leader, turn| leader.add_consumer(config, START, turn)).unwrap();
+    let subject = b"$JS.API.CONSUMER.MSG.NEXT.S.C";
+    let pull = Input { kind: InputKind::Pull, subject, reply: b"r", headers: b"", payload: b"100" };
+    trio.lead(|leader, turn| leader.stream().handle(&pull, turn));
+    trio.pass(Duration::from_secs(11));
+    for seq in [1, 30] {
+        damage(&trio, seq, &[1, 2]);
+    }
+    trio.stop(0);
+    trio.leader();
+    trio.start(0);
+    trio.pass(Duration::from_secs(12));
+    trio.sent.clear();
+    trio.lead(|leader, turn| leader.stream().handle(&pull, turn));
+    trio.pass(Duration::from_secs(1));
+    assert_eq!((1..=100).find(|seq| !trio.sent.contains(&payload(*seq))), None);
+}
+
+#[test]
 fn a_record_is_lost_only_when_every_replica_has_found_it_damaged() {
     let mut trio = filled();
     damage(&trio, 41, &[0, 1]);

@@ -175,8 +175,12 @@ impl Server {
     }
 
     pub(crate) fn logs_of(&self, stream: StreamId) -> Vec<StoredLog> {
-        let states = self.files.log.states().into_iter().filter(|state| state.identity.stream == stream);
-        states.map(|state| self.files.log.load(state)).collect()
+        let mut states = self.files.log.states();
+        let changes = || self.process.iter().flat_map(|process| process.writing.iter().chain(&process.queued));
+        let is_removed =
+            |peer| changes().any(|change| matches!(change, LogChange::Remove(removed) if *removed == peer));
+        states.retain(|state| state.identity.stream == stream && !is_removed(state.identity.peer));
+        states.into_iter().map(|state| self.files.log.load(state)).collect()
     }
 }
 

@@ -272,3 +272,38 @@ fn the_arbiter_needs_all_servers_or_a_sound_quorum_of_the_latest_members() {
     assert_eq!(judge(false, &[voters(3, [1, 2, 3])]), missing);
     assert_eq!(judge(true, &[voters(3, [1, 2, 3]), voters(8, [2, 4, 5])]), missing);
 }
+
+#[test]
+fn a_stream_that_ran_alone_begins_again_from_its_store_and_not_from_an_older_log() {
+    let founder = Founder { server: ServerId(1), boot: Boot(1) };
+    let mut assignment = Assignment::new(STREAM, GroupId(5), founder, vec![ServerId(1), ServerId(2)]);
+    assignment.apply_placed(Placed { group: GroupId(5), membership: Membership::founding(GroupId(5), ServerId(1)) });
+    let mut arbiter = Arbiter::new(Arc::new(assignment), Moment::default(), &mut Rng::seeded(0));
+    let decision = loop {
+        let now = arbiter.next_deadline();
+        match arbiter.poll_output() {
+            None => arbiter.handle_deadline(now),
+            Some(ArbiterOutput::Send(server, Message::Query { round, .. })) => {
+                let (group, index) = if server == ServerId(1) { (GroupId(0), 0) } else { (GroupId(4), 11) };
+                let end = LogPoint { term: index.min(1), index };
+                let log = Some(LogSummary { group, end, is_sound: false, memberships: Vec::new() });
+                let report = Report { round, boot: Boot(9), is_closed: true, leads: false, peer: None, log };
+                arbiter.handle_report(now, server, report);
+            }
+            Some(decision) => break decision,
+        }
+    };
+    assert!(matches!(decision, ArbiterOutput::Begin { founder: Founder { server: ServerId(1), .. }, .. }));
+}
+
+#[test]
+fn a_run_on_an_old_image_gets_another_number_although_the_clock_was_set_back() {
+    let (disk, log, mut rng) = (SimDisk::new(0), MemoryLog::default(), Rng::seeded(0));
+    let mut boot = |disk: &SimDisk| {
+        let start = Start { time: Timestamp::EPOCH, syncs_entries: true, machine_boot: 1 };
+        Soundness::start(Arc::new(disk.clone()), Path::new("/raft"), &log, start, &mut rng).unwrap().boot()
+    };
+    boot(&disk);
+    let image = disk.after_crash(disk::CrashOutcome::Kept);
+    assert_ne!(boot(&disk), boot(&image));
+}

@@ -135,3 +135,22 @@ fn no_promised_change_is_lost_by_a_crash_at_any_operation() {
     }
     count.tell("consumers", 1300);
 }
+
+#[test]
+fn a_log_that_a_killed_process_has_begun_survives_a_power_cut_after_the_next_sync() {
+    let (disk, config) = (SimDisk::new(1), ConsumerStoreConfig::new(AckPolicy::Explicit));
+    let deliver = |store: &mut FileConsumerStore, seq| {
+        let delivery = crate::Delivery { consumer_seq: seq, stream_seq: seq, count: 1, time: clock::Timestamp::EPOCH };
+        store.update_delivered(delivery).expect("there is space");
+    };
+    let mut killed = FileConsumerStore::create(location(&disk, None), config, META).expect("there is space");
+    deliver(&mut killed, 1);
+    killed.flush().expect("there is space");
+    drop(killed);
+    let (mut store, _) = FileConsumerStore::open(location(&disk, None), config).expect("it is whole");
+    deliver(&mut store, 2);
+    sync(&mut store).expect("the disk works");
+    let after = disk.after_crash(CrashOutcome::Lost);
+    let (store, _) = FileConsumerStore::open(location(&after, None), config).expect("it is whole");
+    assert_eq!(store.state().delivered.stream_seq, 2);
+}
