@@ -81,7 +81,7 @@ pub enum Message {
         /// The sender.
         peer: PeerId,
     },
-    /// The receiver of an append or heartbeat no longer exists.
+    /// The receiver of an append or heartbeat no longer exists. From a leader that names itself: the receiver is not a member.
     Absent {
         /// The group.
         group: GroupId,

@@ -137,7 +137,11 @@ impl Replica {
             }
             Output::SendMark { to, .. } => {
                 // A founder without messages has had no other reason to create its files.
-                self.contents.open(&self.home, &self.spec.config, turn)?;
+                let bytes = self.contents.open(&self.home, &self.spec.config, turn)?.store().held_bytes();
+                if self.is_in_memory() {
+                    // Unless publishers are faster than the transfer, they write less than the stream has until it ends.
+                    self.group_mut().into_iter().for_each(|group| group.widen_window(bytes));
+                }
                 self.sync.push(SyncInput::SendMark(to));
             }
             Output::InstallMark(mark) => self.install(mark, turn)?,

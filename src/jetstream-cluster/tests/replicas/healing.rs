@@ -139,7 +139,7 @@ fn a_leader_neither_denies_nor_overwrites_a_message_that_it_is_fetching() {
     let request = MsgGetRequest { last_by_subj: "s.key".to_owned(), ..MsgGetRequest::default() };
     assert_eq!(trio.lead(|leader, _| leader.stream().message(&request)).unwrap_err().code, 503);
     publish(&mut trio, b"NATS/1.0\r\nNats-Expected-Last-Subject-Sequence: 0\r\n\r\n");
-    assert!(trio.sent.contains("\"error\""), "{}", trio.sent);
+    assert!(trio.sent.concat().contains("\"error\""), "{:?}", trio.sent);
     trio.start(2);
     assert_eq!(trio.wait_until_equal().messages.len(), 101);
 }

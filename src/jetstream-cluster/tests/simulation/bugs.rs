@@ -29,7 +29,7 @@ const BUGS: [(Bug, u64, &[&str]); 23] = [
     (Bug::DeletesBeforePlaced, 8, &["without evidence"]),
     (Bug::OlderTableFollowed, 0, &["older table"]),
     (Bug::CompactsBeforeMarkIsDurable, 53, &["doubt without a cause"]),
-    (Bug::IdsNotInMark, 36, &["stored twice"]),
+    (Bug::IdsNotInMark, 87, &["stored twice"]),
     (Bug::ConsumersNotInMark, 0, &["replicas differ", "consumer is lost"]),
     (Bug::AcknowledgementsNotApplied, 0, &["is forgotten"]),
     (Bug::ExpiresByOwnClock, 0, &["replicas differ"]),

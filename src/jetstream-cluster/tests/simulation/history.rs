@@ -208,7 +208,9 @@ impl History {
     pub(crate) fn check_order(&self) {
         self.reads.iter().for_each(|read| self.check_read(read));
         for (number, publish) in self.publishes.iter().enumerate() {
-            if publish.condition == Condition::FollowsInBatch {
+            // A single server takes a hole that a power failure leaves between two records for damage, and keeps both.
+            let may_be_torn = number < self.first_repeatable && !self.is_acknowledged(number);
+            if publish.condition == Condition::FollowsInBatch && !may_be_torn {
                 let expected = self.publishes[number - 1].seq.map(|seq| seq + 1);
                 assert!(publish.seq == expected, "an atomic batch is torn at message {number}");
             }

@@ -20,6 +20,8 @@ const TRANSFER_PAUSE: Duration = Duration::from_millis(200);
 pub(super) struct CatchUp {
     transfers: Vec<Transfer>,
     is_reading: bool,
+    /// How many bytes of entries stay in memory during transfers.
+    pub(super) window_bytes: u64,
 }
 
 /// A member from the request for a mark until it has caught up.
@@ -94,6 +96,10 @@ impl CatchUp {
             driver.node.report_snapshot(peer.0, SnapshotStatus::Finish);
             driver.node.ping();
         }
+    }
+
+    pub(super) fn window_bytes(&self) -> u64 {
+        if self.transfers.is_empty() { 0 } else { self.window_bytes }
     }
 
     /// Returns how far the log may be compacted after a mark at `marked`.

@@ -16,6 +16,7 @@ use crate::ids::{LogIndex, PeerId, ReadId, ServerId, Term};
 use crate::liveness::Turn;
 use crate::log::Payload;
 use crate::membership::{Member, Role};
+use crate::message::Message;
 use crate::output::Output;
 
 /// Followers learn of a commit with the next entry. If none follows within this time, a heartbeat carries it.
@@ -54,6 +55,7 @@ pub(super) struct Leader {
     /// A membership, and the empty entry that was appended after it was applied.
     confirmation: Option<(LogIndex, LogIndex)>,
     report_due: Option<Moment>,
+    invitation_due: Option<Moment>,
     /// When a new group stops waiting for servers, and whether it still does.
     gathering: Option<(Moment, bool)>,
 }
@@ -75,13 +77,17 @@ impl Leader {
             quickest: (0, driver.peer()),
             confirmation: None,
             report_due: None,
+            invitation_due: None,
             gathering: None,
         }
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         let gathering = self.gathering.and_then(|(end, waits)| waits.then_some(end));
-        [self.hand_over.map(|(_, end)| end), self.commit_due, self.report_due, gathering].into_iter().flatten().min()
+        [self.hand_over.map(|(_, end)| end), self.commit_due, self.report_due, self.invitation_due, gathering]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     pub(super) fn is_reachable(&self, member: &Member, turn: Turn<'_>) -> bool {
@@ -228,7 +234,24 @@ impl Leader {
         } else {
             self.report_due = None;
         }
+        self.invite(driver, assignment, turn);
         self.send_commit(driver, turn);
+    }
+
+    /// Tells the desired learners that are not members so. A voter that was removed before it has learnt of that would never ask
+    /// to join, and in the meta group no other log can tell it.
+    fn invite(&mut self, driver: &mut Driver, assignment: &Assignment, turn: Turn<'_>) {
+        let is_outside = |server: &&ServerId| {
+            turn.is_live(**server) && driver.membership.members.iter().all(|member| member.server != **server)
+        };
+        let outside: Vec<_> = assignment.learners.iter().filter(is_outside).copied().collect();
+        if outside.is_empty() {
+            self.invitation_due = None;
+        } else if turn.now >= *self.invitation_due.get_or_insert(turn.now + REPORT_PAUSE) {
+            self.invitation_due = Some(turn.now + REPORT_PAUSE);
+            let message = Message::Absent { group: driver.identity().group, peer: driver.peer() };
+            driver.outputs.extend(outside.into_iter().map(|server| Output::Send(server, message.clone())));
+        }
     }
 
     fn continue_hand_over(&mut self, driver: &mut Driver, turn: Turn<'_>) {

@@ -289,6 +289,11 @@ impl RaftGroup {
         self.fetched = None;
     }
 
+    /// Keeps up to so many bytes of entries in memory while members catch up from marks. It is for a group without a log on disk.
+    pub fn widen_window(&mut self, bytes: u64) {
+        self.leader.iter_mut().for_each(|leader| leader.catch_up.window_bytes = bytes);
+    }
+
     /// Ends an [`Output::SendMark`], with the mark that `peer` has fetched, or with `None` after a failure.
     pub fn handle_mark_sent(&mut self, turn: Turn<'_>, peer: PeerId, mark: Option<Mark>) {
         self.note_role();
@@ -477,8 +482,11 @@ impl RaftGroup {
     }
 
     pub(crate) fn handle_absent(&mut self, server: ServerId, peer: PeerId) {
-        if let Some(leader) = &mut self.leader {
-            leader.handle_absent(&self.driver, server, |other| other == peer);
+        match &mut self.leader {
+            Some(leader) => leader.handle_absent(&self.driver, server, |other| other == peer),
+            // From its leader, it means that this peer is not a member. Without a leader, it asks to join.
+            None if self.driver.leader() == Some(peer) => self.handle_not_leading(server),
+            None => {}
         }
     }
 
@@ -614,7 +622,8 @@ impl RaftGroup {
                 (self.search.is_waiting(driver), LogIndex::MAX)
             }
         };
-        let (applied, bytes_max) = (driver.applied(), driver.settings.window_bytes_max);
+        let held_bytes = self.leader.as_ref().map_or(0, |leader| leader.catch_up.window_bytes());
+        let (applied, bytes_max) = (driver.applied(), driver.settings.window_bytes_max.max(held_bytes));
         driver.node.mut_store().evict(applied, needed, bytes_max);
         if !is_waiting {
             self.tick_due = None;

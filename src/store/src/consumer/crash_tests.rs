@@ -140,7 +140,7 @@ fn no_promised_change_is_lost_by_a_crash_at_any_operation() {
 fn a_log_that_a_killed_process_has_begun_survives_a_power_cut_after_the_next_sync() {
     let (disk, config) = (SimDisk::new(1), ConsumerStoreConfig::new(AckPolicy::Explicit));
     let deliver = |store: &mut FileConsumerStore, seq| {
-        let delivery = crate::Delivery { consumer_seq: seq, stream_seq: seq, count: 1, time: clock::Timestamp::EPOCH };
+        let delivery = crate::Delivery { consumer_seq: seq, stream_seq: seq, count: 1, at: clock::Timestamp::EPOCH };
         store.update_delivered(delivery).expect("there is space");
     };
     let mut killed = FileConsumerStore::create(location(&disk, None), config, META).expect("there is space");
