@@ -8,6 +8,7 @@ use clock::Rng;
 use disk::Disk;
 use jetstream::{Input, InputKind};
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest};
+use jetstream_api::{ConsumerConfig, Nanos};
 use raft_group::{Evidence, Fact, Founder, GroupId, RaftLog};
 use store::Removal;
 
@@ -202,7 +203,7 @@ fn a_limit_takes_no_other_message_in_place_of_a_damaged_one() {
 #[test]
 fn a_new_leader_delivers_again_what_is_damaged_on_its_disk() {
     let mut trio = filled();
-    let config = consumer("C", r#""ack_policy":"explicit","ack_wait":20000000000"#);
+    let config = ConsumerConfig { ack_wait: Nanos::from_secs(20), ..consumer("C", r#""ack_policy":"explicit""#) };
     trio.lead(|leader, turn| leader.add_consumer(config, START, turn)).unwrap();
     let subject = b"$JS.API.CONSUMER.MSG.NEXT.S.C";
     let pull = Input { kind: InputKind::Pull, subject, reply: b"r", headers: b"", payload: b"100" };
