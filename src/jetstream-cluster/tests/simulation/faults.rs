@@ -291,6 +291,7 @@ impl World {
                 self.mark_unsound(slot, |_| true, true);
                 // Only the memory of a peer reveals an old image, so nothing else happens until they have talked.
                 self.chaos.start = self.now + 200 * MS;
+                self.servers.iter().for_each(|server| server.files.disk.crash_at(u64::MAX));
                 self.schedule(25 * MS, Event::Start(slot));
                 "disk restored from an old image"
             }

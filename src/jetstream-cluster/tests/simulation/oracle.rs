@@ -52,6 +52,8 @@ pub(crate) struct Oracle {
     released: BTreeSet<(usize, StreamId)>,
     /// Logs that were to be removed. A power failure can bring one back after its mark was deleted.
     removed: BTreeSet<(StreamId, PeerId)>,
+    /// Servers that have begun to delete a replica. A crash can leave its log without its files.
+    deleting: BTreeSet<(usize, StreamId)>,
     /// The group in the last query that each server has received.
     queried: BTreeMap<(ServerId, StreamId), GroupId>,
     /// The last mark that each peer was sent for installation.
@@ -146,6 +148,7 @@ impl World {
         let is_dropped = self.table.as_ref().is_some_and(|table| table.stream(stream).is_none());
         let is_released = self.oracle.released.contains(&(slot, stream));
         assert!(is_dropped || is_released, "files are deleted without evidence");
+        self.oracle.deleting.insert((slot, stream));
         self.count("replicas deleted");
     }
 
@@ -259,6 +262,7 @@ impl World {
                 let has_cause = log.is_some_and(|log| Some(log.identity.group) < current)
                     || oracle.unsound.contains(&(stream, *peer))
                     || oracle.removed.contains(&(stream, *peer))
+                    || oracle.deleting.contains(&(slot, stream))
                     || (self.servers[slot].is_disk_bad && *evidence != Evidence::ImpossibleMembership);
                 assert!(has_cause, "doubt without a cause: {evidence}");
                 self.count("doubts");
