@@ -149,7 +149,9 @@ impl World {
                 return Some("concurrent creates");
             }
             8..=11 => {
-                let replicas = [1, 2, 3, 3, 4, 5][self.below(6)].min(self.servers.len());
+                // Short runs have few chances to end a group.
+                let choices = if self.profile.is_short { [1, 2, 1, 3, 4, 5] } else { [1, 2, 3, 3, 4, 5] };
+                let replicas = choices[self.below(6)].min(self.servers.len());
                 let replicas = replicas.max(1 + usize::from(self.operator.has_damaged_files));
                 self.operator.has_shrunk |= replicas == 1;
                 self.scale(&record, replicas);

@@ -28,6 +28,7 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     let mut rng = Rng::seeded(seed);
     let mut choose = |from: &[u64]| from[rng.below(from.len() as u64) as usize];
     let profile = Profile {
+        is_short: seed < crate::SEEDS,
         servers: choose(&[3, 3, 3, 3, 4, 5]) as usize,
         syncs_entries: choose(&[0, 1, 1, 1, 1]) == 1,
         loses_data: choose(&[0, 1]) == 1,
@@ -41,7 +42,7 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     world.note(format_args!("{profile:?}"));
     world.begin();
     // The seeds of the normal run are short, so that a debug build has time for all of them.
-    let span = if seed < crate::SEEDS { 3 * SECOND } else { world.between(2 * SECOND, 10 * SECOND) };
+    let span = if profile.is_short { 3 * SECOND } else { world.between(2 * SECOND, 10 * SECOND) };
     world.suffer(span);
     world.heal();
     let failover = world.one_in(4).then(|| world.fail_over()).flatten();

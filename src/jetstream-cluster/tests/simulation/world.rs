@@ -21,6 +21,8 @@ pub(crate) const MS: u64 = 1000;
 /// What a seed has chosen for its whole run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Profile {
+    /// Whether it belongs to the normal run.
+    pub(crate) is_short: bool,
     pub(crate) servers: usize,
     /// False as with `sync_interval`.
     pub(crate) syncs_entries: bool,

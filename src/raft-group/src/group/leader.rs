@@ -238,8 +238,8 @@ impl Leader {
         self.send_commit(driver, turn);
     }
 
-    /// Tells the desired learners that are not members so. A voter that was removed before it has learnt of that would never ask
-    /// to join, and in the meta group no other log can tell it.
+    /// Notifies the desired learners that are not members. A voter that has missed its own removal would never ask to join, and
+    /// the meta group has no other log that reports its members.
     fn invite(&mut self, driver: &mut Driver, assignment: &Assignment, turn: Turn<'_>) {
         let is_outside = |server: &&ServerId| {
             turn.is_live(**server) && driver.membership.members.iter().all(|member| member.server != **server)
