@@ -72,6 +72,14 @@ pub fn words(text: &str) -> Result<WordList, String> {
     if words.is_empty() { Err("the list is empty".to_owned()) } else { Ok(WordList(words)) }
 }
 
+/// As [`words`], but an empty text is a list too: it removes what was set.
+///
+/// # Errors
+/// As there.
+pub fn words_or_none(text: &str) -> Result<WordList, String> {
+    if text.trim().is_empty() { Ok(WordList(Vec::new())) } else { words(text) }
+}
+
 /// Reads one subject, where the server takes no list. Commas are allowed in subjects, blanks are not.
 ///
 /// # Errors

@@ -27,8 +27,8 @@ pub(crate) struct BucketFlags {
     /// Number of replicas
     #[arg(long, value_name = "COUNT")]
     pub replicas: Option<i64>,
-    /// Required server tag; can be repeated
-    #[arg(long, value_name = "TAG", value_parser = argument::words)]
+    /// Required server tag; can be repeated, and '' removes all
+    #[arg(long, value_name = "TAG", value_parser = argument::words_or_none)]
     pub tags: Vec<WordList>,
     /// Cluster to place the stream in
     #[arg(long, value_name = "NAME")]
@@ -93,7 +93,7 @@ impl BucketFlags {
             config.duplicate_window = if ttl.is_zero() || ttl > window { window } else { ttl };
         }
         if let Some(placement) = self.placement() {
-            config.placement = Some(placement);
+            config.placement = Some(placement).filter(|placement| *placement != Placement::default());
         }
         if let Some(is_compressed) = self.is_compressed() {
             config.compression = if is_compressed { StoreCompression::S2 } else { StoreCompression::None };

@@ -50,8 +50,8 @@ struct StorageFlags {
     /// Number of replicas
     #[arg(long, value_name = "COUNT")]
     replicas: Option<i64>,
-    /// Required server tag; can be repeated
-    #[arg(long, visible_alias = "tags", value_name = "TAG", value_parser = argument::words)]
+    /// Required server tag; can be repeated, and '' removes all
+    #[arg(long, visible_alias = "tags", value_name = "TAG", value_parser = argument::words_or_none)]
     tag: Vec<WordList>,
     /// Cluster to place the stream in
     #[arg(long, value_name = "NAME")]
@@ -289,6 +289,7 @@ impl StorageFlags {
             if !self.tag.is_empty() {
                 placement.tags = all_words(&self.tag);
             }
+            config.placement.take_if(|placement| *placement == Placement::default());
         }
     }
 }
@@ -415,6 +416,18 @@ mod tests {
     struct Line {
         #[command(flatten)]
         flags: ConfigFlags,
+    }
+
+    #[test]
+    fn empty_values_remove_a_placement() {
+        let mut config = StreamConfig::default();
+        let mut edit = |words: &[&str]| {
+            Line::try_parse_from(words).expect("valid").flags.apply(&mut config).expect("valid");
+            config.placement.clone().map(|placement| (placement.cluster, placement.tags.len()))
+        };
+        assert_eq!(edit(&["x", "--cluster", "east", "--tag", "ssd,eu"]), Some(("east".to_owned(), 2)));
+        assert_eq!(edit(&["x", "--tag", ""]), Some(("east".to_owned(), 0)));
+        assert_eq!(edit(&["x", "--cluster", ""]), None);
     }
 
     #[test]
