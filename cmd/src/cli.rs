@@ -58,10 +58,19 @@ const SHARED_OPTIONS: &str = "Options of all commands, such as --server and --ou
 /// The same for commands that connect to nothing.
 const SHARED_OPTIONS_OFFLINE: &str = "Options of all commands, such as --output: nats-rs --help";
 
+/// Returns all commands and flags. Building them takes most of the time of a short command, so the program does it once.
+pub(crate) fn definition() -> Command {
+    Cli::command()
+}
+
 /// The command line as people see it: the help of a command lists its own options and refers to the shared ones.
 pub(crate) fn command() -> Command {
+    with_references(definition())
+}
+
+fn with_references(definition: Command) -> Command {
     let refer = |command: Command, text| refer_to(text, command.args(hidden_options()));
-    Cli::command().mut_subcommands(|command| match command.get_name() {
+    definition.mut_subcommands(|command| match command.get_name() {
         name if OFFLINE.contains(&name) => refer(command, SHARED_OPTIONS_OFFLINE),
         "backup" | "raft" => {
             let noun = command.get_name().to_owned();
@@ -93,7 +102,12 @@ pub(crate) fn shared_flags() -> Vec<String> {
 
 /// Reads the arguments of the program, its name first.
 pub(crate) fn parse(arguments: &[OsString]) -> Result<Cli, clap::Error> {
-    let mut command = command();
+    parse_with(definition(), arguments)
+}
+
+/// As [`parse`], with the result of [`definition`].
+pub(crate) fn parse_with(definition: Command, arguments: &[OsString]) -> Result<Cli, clap::Error> {
+    let mut command = with_references(definition);
     let matches = numbers::matches(&mut command, arguments)?;
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))?;
     cli.global.note_typed(&matches);

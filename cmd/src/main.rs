@@ -43,13 +43,14 @@ fn main() -> ExitCode {
     match serve_arguments(&arguments) {
         Some(serve) => commands::serve::run(&serve),
         None => {
-            let arguments = spelling::translate(arguments);
+            let definition = cli::definition();
+            let arguments = spelling::translate(arguments, &definition);
             if completion::answer(&arguments) {
                 return ExitCode::SUCCESS;
             }
             let personality = cli::personality(&arguments);
             match dialog::complete(arguments) {
-                Ok(arguments) => run_tool(&arguments),
+                Ok(arguments) => run_tool(definition, &arguments),
                 Err(error) => end_with(&error, personality),
             }
         }
@@ -97,9 +98,9 @@ fn usage_status(arguments: &[OsString]) -> u8 {
     }
 }
 
-fn run_tool(arguments: &[OsString]) -> ExitCode {
+fn run_tool(definition: Command, arguments: &[OsString]) -> ExitCode {
     let personality = cli::personality(arguments);
-    let cli = match cli::parse(arguments) {
+    let cli = match cli::parse_with(definition, arguments) {
         Ok(cli) => cli,
         Err(error) if error.kind() == ErrorKind::MissingSubcommand => {
             let help = named_command(arguments).render_help();

@@ -20,10 +20,9 @@ const FILES: [(&[&str], &[&str], &str); 5] = [
     (&["nkey", "nk"], &["gen", "seal", "encrypt", "enc", "unseal", "open", "decrypt", "dec"], "--output-file"),
 ];
 
-/// Rewrites the arguments of the program.
-pub(crate) fn translate(arguments: Vec<OsString>) -> Vec<OsString> {
-    let root = <crate::cli::Cli as clap::CommandFactory>::command();
-    let arguments = early_flags::settle(wait_in_all(top::translate_arguments(previous_context(arguments))), &root);
+/// Rewrites the arguments of the program. `root` is [`cli::definition`](crate::cli::definition).
+pub(crate) fn translate(arguments: Vec<OsString>, root: &clap::Command) -> Vec<OsString> {
+    let arguments = early_flags::settle(wait_in_all(top::translate_arguments(previous_context(arguments)), root), root);
     // There `--output` never names a form.
     let is_official = crate::cli::personality(&arguments).is_official();
     let is_form = |text: &str| !is_official && is_form(text);
@@ -86,12 +85,12 @@ fn previous_context(mut arguments: Vec<OsString>) -> Vec<OsString> {
 }
 
 /// Behind `wait`, `--timeout` is `--deadline`, unless that is there, too.
-fn wait_in_all(mut arguments: Vec<OsString>) -> Vec<OsString> {
+fn wait_in_all(mut arguments: Vec<OsString>, root: &clap::Command) -> Vec<OsString> {
     let is = |at: usize, names: &[&str]| {
         arguments.get(at).and_then(|word| word.to_str()).is_some_and(|word| names.contains(&word))
     };
     let waits = |at: &usize| is(*at, &["wait"]) || (is(*at, FILES[0].0) && is(at + 1, &["wait"]));
-    let Some(at) = command_place(&arguments).filter(waits) else { return arguments };
+    let Some(at) = command_place(&arguments, root).filter(waits) else { return arguments };
     let named = |word: &OsString, flag: &str| {
         let rest = word.to_str()?.strip_prefix(flag)?;
         (rest.is_empty() || rest.starts_with('=')).then(|| format!("--deadline{rest}"))
@@ -108,8 +107,7 @@ fn wait_in_all(mut arguments: Vec<OsString>) -> Vec<OsString> {
 }
 
 /// Where the name of the command stands, behind global flags and their values.
-fn command_place(arguments: &[OsString]) -> Option<usize> {
-    let root = <crate::cli::Cli as clap::CommandFactory>::command();
+fn command_place(arguments: &[OsString], root: &clap::Command) -> Option<usize> {
     let mut place = 1;
     loop {
         let word = arguments.get(place)?.to_string_lossy();
@@ -131,7 +129,7 @@ mod tests {
     use super::*;
 
     fn translated(line: &str) -> String {
-        let words = translate(line.split(' ').map(OsString::from).collect());
+        let words = translate(line.split(' ').map(OsString::from).collect(), &crate::cli::definition());
         words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" ")
     }
 

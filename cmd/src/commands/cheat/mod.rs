@@ -130,7 +130,8 @@ mod tests {
             let commands = sheet.examples.lines().filter(|line| !line.starts_with('#') && !line.is_empty());
             for line in commands {
                 let (_, command) = line.split_once("nats-rs ").unwrap_or_else(|| panic!("{line} calls nothing"));
-                let arguments = crate::spelling::translate(words(&format!("nats-rs {command}")));
+                let arguments =
+                    crate::spelling::translate(words(&format!("nats-rs {command}")), &crate::cli::definition());
                 if let Err(error) = crate::cli::parse(&arguments) {
                     panic!("{line}: {error}");
                 }

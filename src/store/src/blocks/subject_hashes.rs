@@ -114,8 +114,9 @@ mod tests {
                     let is_expected = |place: &u32| (from..to).contains(place) && subjects[*place as usize] == *subject;
                     let found: Vec<u32> = table.places(subject.as_bytes(), from, to).collect();
                     let expected = (0..4000).filter(is_expected);
-                    assert!(expected.clone().all(|place| found.contains(&place)), "{subject_count} {from} {to}");
                     assert!(found.is_sorted());
+                    let is_found = |place: u32| found.binary_search(&place).is_ok();
+                    assert!(expected.clone().all(is_found), "{subject_count} {from} {to}");
                     if table.is_exact() {
                         assert!(expected.eq(found));
                     }
