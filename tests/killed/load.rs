@@ -106,7 +106,7 @@ impl<'a> Load<'a> {
         Ok(())
     }
 
-    fn request(&mut self, subject: &str, body: &str) -> Result<Value> {
+    pub(crate) fn request(&mut self, subject: &str, body: &str) -> Result<Value> {
         Ok(serde_json::from_slice(&self.ask(subject, body)?.payload)?)
     }
 

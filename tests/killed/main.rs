@@ -66,6 +66,19 @@ fn a_killed_server_has_what_it_acknowledged() {
 }
 
 #[test]
+#[should_panic(expected = "is lost")]
+fn the_comparison_finds_a_lost_message() {
+    let (server, mut said) = (start("@DIR@/js"), Said::default());
+    let mut load = Load::connect(&server, &mut said).expect("the server answers");
+    load.create_streams().expect("the streams are new");
+    load.work(4, &mut Random::new(1)).expect("the server takes what it is sent");
+    load.repeat_unacknowledged().expect("the server answers");
+    let deleted = load.request("$JS.API.STREAM.MSG.DELETE.LOG", r#"{"seq":2}"#).expect("the server answers");
+    assert_eq!(deleted["success"], true);
+    load.compare().expect("the server answers");
+}
+
+#[test]
 fn a_killed_server_has_streams_as_a_whole_or_not_at_all() {
     churn::run(&mut start("@DIR@/js"), count("SERVER_KILLS", KILLS / 2), 9, || {});
 }
