@@ -1,13 +1,11 @@
-//! Replicas on disk: damage to every kind of file, a replica that is far behind, encryption, and what a clean stop leaves.
+//! Replicas on disk: damage to every kind of file, encryption, and what a clean stop leaves.
 //!
-//! `DAMAGE_ROUNDS`, `BEHIND_MIB` and `BEHIND_ROUNDS` set the sizes of longer runs.
+//! `DAMAGE_ROUNDS` sets the size of a longer run.
 
 use std::fs;
 use std::ops::{ControlFlow, RangeInclusive};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
@@ -44,7 +42,7 @@ fn start(is_encrypted: bool) -> Cluster {
         .unwrap()
 }
 
-fn store_dir(cluster: &Cluster, server: usize) -> PathBuf {
+pub fn store_dir(cluster: &Cluster, server: usize) -> PathBuf {
     cluster.server(server).folder().join("store")
 }
 
@@ -276,84 +274,4 @@ fn after_a_clean_stop_the_offline_commands_and_nats_server_read_a_replica() {
     assert_eq!((&info["state"]["messages"], &info["config"]["subjects"]), (&json!(40), &json!(["s", "t"])), "{info}");
     let info = client.api("CONSUMER.INFO.S.C", &Value::Null).unwrap();
     assert_eq!(info["ack_floor"]["stream_seq"], 3, "{info}");
-}
-
-/// Publishes about 2,000 messages a second until the flag is set. Returns how long the acknowledgements took, ascending.
-fn write_steadily(mut client: Client, is_done: &AtomicBool) -> Vec<Duration> {
-    client.set_patience(Duration::from_secs(5));
-    let (began, mut waits) = (Instant::now(), Vec::new());
-    for round in 1.. {
-        let sent = Instant::now();
-        let replies: Vec<String> = (0..20).map(|_| client.send_request("s", &[], b"steady").unwrap()).collect();
-        waits.extend(replies.iter().map_while(|reply| client.response(reply).ok()).map(|_| sent.elapsed()));
-        if is_done.load(Ordering::Relaxed) {
-            break;
-        }
-        thread::sleep((Duration::from_millis(10) * round).saturating_sub(began.elapsed()));
-    }
-    waits.sort_unstable();
-    waits
-}
-
-/// Runs something under that load. Returns the 99th percentile of the writer's waits.
-fn with_writer(client: Client, act: impl FnOnce()) -> Duration {
-    let is_done = AtomicBool::new(false);
-    thread::scope(|scope| {
-        let writer = scope.spawn(|| write_steadily(client, &is_done));
-        let acted = std::panic::catch_unwind(std::panic::AssertUnwindSafe(act));
-        is_done.store(true, Ordering::Relaxed);
-        let waits = writer.join().unwrap();
-        acted.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
-        waits.get(waits.len() * 99 / 100).copied().unwrap_or_default()
-    })
-}
-
-fn catch_up_under_load(storage: &str, mebibytes: u64) {
-    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
-    let config = json!({"name": "S", "subjects": ["s"], "num_replicas": 3, "storage": storage, "max_bytes": (mebibytes + 64) << 20});
-    cluster.create_stream(&config).unwrap();
-    for round in 0..setting("BEHIND_ROUNDS", 1) {
-        let leader = cluster.stream_leader("S").unwrap();
-        let server = cluster.other_than(leader);
-        cluster.stop(server).unwrap();
-        let mut app = Application::connect(&cluster, leader);
-        (0..mebibytes * 8)
-            .for_each(|number| _ = app.publish_with("s", &format!("{round} {number}"), &[], &"x".repeat(128 << 10)));
-        if storage == "file" && mebibytes < 200 {
-            // The leader's log still has so few entries. A replica without its mark cannot use them.
-            fs::write(store_dir(&cluster, server).join("nats-rs/APP/streams/S/mark"), "damaged").unwrap();
-            fs::remove_dir_all(store_dir(&cluster, server).join("nats-rs/raft/log")).unwrap();
-        }
-        let transfers =
-            |cluster: &Cluster| cluster.server(server).log().matches("has caught up with its leader").count();
-        let before = transfers(&cluster);
-        let usual = with_writer(cluster.client(leader).unwrap(), || thread::sleep(Duration::from_millis(mebibytes)));
-        let began = Instant::now();
-        let during = with_writer(cluster.client(leader).unwrap(), || {
-            cluster.restart(server).unwrap();
-            let is_fetched = || Ok((transfers(&cluster) > before).then_some(()));
-            support::wait_until("the transfer", Duration::from_secs(60 + mebibytes), is_fetched).unwrap();
-            cluster.wait_current("S").unwrap();
-        });
-        println!(
-            "{storage}, {mebibytes} MiB: caught up in {:?}; p99 of writers {during:?}, before {usual:?}",
-            began.elapsed()
-        );
-        let app = Application::connect(&cluster, server);
-        let last = Application::connect(&cluster, server).store("s", &format!("last {round}"));
-        move_leader(&cluster, "S", server);
-        // Messages whose acknowledgements the writer did not wait for may follow.
-        let [count, first, newest] = app.state("S");
-        assert!(newest >= last && count == newest + 1 - first && count > mebibytes * 8, "{count}, {first} to {newest}");
-    }
-}
-
-#[test]
-fn a_replica_that_is_far_behind_catches_up_while_clients_write() {
-    catch_up_under_load("file", setting("BEHIND_MIB", 2));
-}
-
-#[test]
-fn so_does_one_in_memory() {
-    catch_up_under_load("memory", setting("BEHIND_MIB", 1).min(256));
 }

@@ -1,6 +1,7 @@
 //! Replicated JetStream on real processes, one file per subject. [`support::Cluster`] starts the servers.
 
 mod application;
+mod catch_up;
 mod commands;
 mod conditions;
 mod failover;

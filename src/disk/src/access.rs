@@ -164,15 +164,30 @@ pub trait Disk: fmt::Debug + Send + Sync {
     /// As there; the buffer is gone then.
     fn read_into(&self, path: &Path, len_max: u64, buffer: Vec<u8>) -> Result<Vec<u8>> {
         let file = self.open(path, OpenMode::Read)?;
-        let len = file.len()?;
-        if len > len_max {
-            return Err(Error::new(Operation::Read, path, io::Error::from(io::ErrorKind::FileTooLarge)));
-        }
-        let len = usize::try_from(len).unwrap_or(usize::MAX);
+        let len = limited_len(&*file, len_max)?;
         let mut bytes = if buffer.capacity() == 0 { vec![0; len] } else { buffer };
         bytes.resize(len, 0);
         let got = file.read_up_to(&mut bytes, 0)?;
         bytes.truncate(got);
+        Ok(bytes)
+    }
+
+    /// As [`Disk::read`], but asks the device for one piece at a time, so that the syncs of others never wait for more.
+    ///
+    /// # Errors
+    /// As there.
+    fn read_in_pieces(&self, path: &Path, len_max: u64, piece_len: usize) -> Result<Vec<u8>> {
+        let file = self.open(path, OpenMode::Read)?;
+        let (mut bytes, mut done) = (vec![0; limited_len(&*file, len_max)?], 0);
+        file.advise(Advice::NoReadAhead);
+        for piece in bytes.chunks_mut(piece_len.max(1)) {
+            let got = file.read_up_to(piece, done as u64)?;
+            done += got;
+            if got < piece.len() {
+                break;
+            }
+        }
+        bytes.truncate(done);
         Ok(bytes)
     }
 
@@ -274,6 +289,21 @@ pub trait Disk: fmt::Debug + Send + Sync {
     }
 }
 
+fn limited_len(file: &dyn File, len_max: u64) -> Result<usize> {
+    let too_large = || Error::new(Operation::Read, file.path(), io::Error::from(io::ErrorKind::FileTooLarge));
+    let len = file.len()?;
+    usize::try_from(len).ok().filter(|_| len <= len_max).ok_or_else(too_large)
+}
+
+/// How a file is going to be used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Advice {
+    /// Reads through this handle fetch no more than they ask for.
+    NoReadAhead,
+    /// Its synced bytes are not read soon, and need not take the place of others in the system's cache.
+    NotCached,
+}
+
 /// An open file. Every operation names its position, so that readers and a writer may share a handle.
 pub trait File: fmt::Debug + Send + Sync {
     /// Reads into `buffer` from `offset`; may read less than asked, 0 at the end.
@@ -322,6 +352,9 @@ pub trait File: fmt::Debug + Send + Sync {
 
     /// The path it was opened by.
     fn path(&self) -> &Path;
+
+    /// Gives the system a hint. Nothing fails.
+    fn advise(&self, _advice: Advice) {}
 
     /// Whether the file has no bytes.
     ///

@@ -179,6 +179,16 @@ impl File for RealFile {
         })
     }
 
+    #[cfg(target_os = "linux")]
+    fn advise(&self, advice: crate::Advice) {
+        let advice = match advice {
+            crate::Advice::NoReadAhead => rustix::fs::Advice::Random,
+            crate::Advice::NotCached => rustix::fs::Advice::DontNeed,
+        };
+        // Only a hint.
+        let _ = rustix::fs::fadvise(&self.file, 0, None, advice);
+    }
+
     fn path(&self) -> &Path {
         &self.path
     }

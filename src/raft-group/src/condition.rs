@@ -63,6 +63,12 @@ impl DiskSpace {
         self.free_bytes < self.reserve_bytes() / 4
     }
 
+    /// Whether a log of this size may grow for members that catch up: up to `bytes_max` and a tenth of the disk, and not into the reserve.
+    #[must_use]
+    pub fn may_keep_log(self, log_bytes: u64, bytes_max: u64) -> bool {
+        log_bytes < bytes_max.min(self.total_bytes / 10) && self.free_bytes > 2 * self.reserve_bytes()
+    }
+
     /// Returns sizes with which the log takes at most about a tenth of the disk.
     #[must_use]
     pub fn engine_settings(self) -> EngineSettings {

@@ -61,7 +61,7 @@ pub use memory_log::MemoryLog;
 pub use message::{Body, Item, Leaders, Leadership, LogSummary, Message, Pulse, RaftMessage, Report};
 pub use output::Output;
 pub use participant::{Participant, Recovered, Store};
-pub use settings::{Settings, WindowBudget};
+pub use settings::{LogClaims, Settings, WindowBudget};
 pub use soundness::{Evidence, Fact, Soundness, Start};
 pub use wire::{
     ENTRY_BYTES_MAX, FRAME_BYTES_MAX, FRAME_KIND, FrameContent, decode_content, decode_frame, encode_frame,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 const MIB: u64 = 1 << 20;
 
@@ -20,6 +21,10 @@ pub struct Settings {
     pub lag_bytes_max: u64,
     /// The same for members that fetch a mark, until they have caught up.
     pub catch_up_bytes_max: u64,
+    /// Publishers are slowed down when such a member has come no closer in this time.
+    pub catch_up_period: Duration,
+    /// The members for which the leaders of this server keep their logs.
+    pub claims: LogClaims,
 }
 
 impl Default for Settings {
@@ -31,6 +36,8 @@ impl Default for Settings {
             budget: WindowBudget::new(512 * MIB),
             lag_bytes_max: 64 * MIB,
             catch_up_bytes_max: 10 * 1024 * MIB,
+            catch_up_period: Duration::from_secs(10),
+            claims: LogClaims::default(),
         }
     }
 }
@@ -65,5 +72,32 @@ impl WindowBudget {
 
     pub(crate) fn release(&self, bytes: u64) {
         self.used_bytes.fetch_sub(bytes, Ordering::Relaxed);
+    }
+}
+
+/// Counts the members that are catching up from leaders on this server. Clones share the count.
+#[derive(Clone, Debug, Default)]
+pub struct LogClaims(Arc<AtomicU64>);
+
+/// One of them, until it is dropped.
+#[derive(Debug)]
+pub(crate) struct LogClaim(LogClaims);
+
+impl LogClaims {
+    /// Whether there is such a member. Purging the log would make its transfer begin again.
+    #[must_use]
+    pub fn exist(&self) -> bool {
+        self.0.load(Ordering::Relaxed) > 0
+    }
+
+    pub(crate) fn add(&self) -> LogClaim {
+        self.0.fetch_add(1, Ordering::Relaxed);
+        LogClaim(self.clone())
+    }
+}
+
+impl Drop for LogClaim {
+    fn drop(&mut self) {
+        self.0.0.fetch_sub(1, Ordering::Relaxed);
     }
 }

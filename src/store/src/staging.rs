@@ -149,11 +149,15 @@ impl Fetch {
     ///
     /// # Errors
     /// [`crate::Error::Format`] if it is not as the mark describes it; the disk fails or is full; the access has ended.
-    pub fn put_block(&self, number: u64, base: Base, kept: usize, rest: &[u8]) -> Result<()> {
+    pub fn put_block(&self, number: u64, base: Base, kept: usize, mut rest: Vec<u8>) -> Result<()> {
         let Base { mut bytes, whole } = base;
         let whole = whole.filter(|_| kept == bytes.len() && rest.is_empty());
         bytes.truncate(kept);
-        bytes.extend_from_slice(rest);
+        if bytes.is_empty() {
+            bytes = rest;
+        } else {
+            bytes.append(&mut rest);
+        }
         let parsed = Parsed::from_bytes(bytes, &Hasher::for_block(&self.access.stream, number));
         verify_block(&self.mark, number, &parsed, matches!(self.access.place, Place::Files(_)))?;
         let is_compressed = self.is_compressed && number != self.mark.index.last_block;

@@ -36,6 +36,9 @@ const SYNC_THREADS: u16 = 4;
 /// Further ones when many streams wait for the device: file systems write what is asked for together in one go.
 const SYNC_RESERVE: u16 = 12;
 
+/// Threads that read and write the blocks of replicas that catch up.
+const TRANSFER_THREADS: u16 = 4;
+
 /// Threads that go on with streams that have much to do.
 const WORKERS: u16 = 2;
 
@@ -47,6 +50,7 @@ const UPKEEP_BATCH: u16 = TIMER_BATCH - 1;
 const SCRUB_BATCH: u16 = UPKEEP_BATCH - 1;
 const API_BATCH: u16 = SCRUB_BATCH - 1;
 const REPORT_BATCH: u16 = API_BATCH - 16;
+const TRANSFER_BATCH: u16 = u16::MAX - 224;
 pub(crate) const META_BATCH: u16 = u16::MAX - 256;
 pub(crate) const FOLLOWER_BATCH: u16 = META_BATCH - 1;
 pub(crate) const FOLLOWER_HELPER_BATCH: u16 = FOLLOWER_BATCH - 1;
@@ -141,6 +145,8 @@ pub(crate) struct JetStreamContext {
     /// What the replicas of streams share; set when the first one is opened.
     pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_cluster::ReplicaSettings>>,
     pub(crate) sync_pool: Arc<Pool>,
+    /// The threads for transfers of replicas. Only a server in a cluster has them.
+    pub(crate) transfer_pool: Arc<Pool>,
     pub(crate) workers: Arc<Pool>,
     pub(crate) timers: Arc<Timers>,
     pub(crate) upkeep: Arc<Timers>,
@@ -271,6 +277,7 @@ impl JetStream {
             requests: RequestQueue::new(settings.queues),
             settings: ArcSwap::from_pointee(settings),
             sync_pool: Arc::default(),
+            transfer_pool: Arc::new(Pool::background()),
             workers: Arc::default(),
             timers: Arc::new(Timers::new(Duty::Deadlines)),
             upkeep: Arc::new(Timers::new(Duty::Upkeep)),
@@ -327,6 +334,9 @@ impl JetStream {
         let clock = &context.clock;
         let mut threads = self.threads.lock();
         threads.push(context.sync_pool.start("sync", (SYNC_THREADS, SYNC_RESERVE), SYNC_BATCH, clock)?);
+        if context.cluster.is_some() {
+            threads.push(context.transfer_pool.start("transfer", (TRANSFER_THREADS, 0), TRANSFER_BATCH, clock)?);
+        }
         threads.push(context.workers.start("stream", (WORKERS, 0), WORKER_BATCH, clock)?);
         threads.push(context.timers.start("timers", TIMER_BATCH, clock)?);
         threads.push(context.upkeep.start("upkeep", UPKEEP_BATCH, clock)?);
@@ -484,6 +494,7 @@ impl JetStream {
         self.close(|_| true);
         self.cluster().into_iter().for_each(|cluster| cluster.close());
         context.sync_pool.stop();
+        context.transfer_pool.stop();
         context.workers.stop();
         for thread in self.threads.lock().drain(..).flatten() {
             // What has ended a thread was told when it happened.

@@ -20,6 +20,8 @@ pub(super) enum Job {
     Sync(Arc<StreamOwner>, Synced, SyncRequest),
     /// Does slow work of a replica, and hands it the result.
     Work(Arc<StreamOwner>, jetstream_cluster::Work),
+    /// The same for a transfer. The thread has a low priority, so a worker runs the replica afterwards.
+    Transfer(Arc<StreamOwner>, jetstream_cluster::Work),
     /// Runs a stream.
     Run(Arc<StreamOwner>),
 }
@@ -34,6 +36,9 @@ struct Jobs {
 /// So many jobs have to wait before the reserve helps.
 const CROWD: usize = 4;
 
+/// A background thread gets about a tenth of a processor that another thread wants too.
+const BACKGROUND_NICENESS: i32 = 10;
+
 /// A queue of jobs and what wakes the threads.
 ///
 /// Some threads are a reserve for when many jobs wait: with few the same threads should do them, whose memory is warm.
@@ -42,12 +47,19 @@ pub(crate) struct Pool {
     jobs: Mutex<Jobs>,
     arrived: Condvar,
     crowded: Condvar,
+    /// Whether its threads yield the processor to all others.
+    is_background: bool,
 }
 
 /// The threads that carry out jobs.
 pub(super) type Threads = Vec<JoinHandle<Result<(), Fault>>>;
 
 impl Pool {
+    /// Returns a pool for work that no client waits for.
+    pub(super) fn background() -> Self {
+        Self { is_background: true, ..Self::default() }
+    }
+
     /// Starts `count` threads and a `reserve`, whose batches are numbered downwards from `first_batch`.
     ///
     /// # Errors
@@ -93,6 +105,10 @@ impl Pool {
     }
 
     fn run(&self, is_reserve: bool, mut batch: Batch, clock: &Clock) {
+        // Other systems have one priority for the whole process. After a failure the thread only keeps its priority.
+        if self.is_background && cfg!(target_os = "linux") {
+            let _ = rustix::process::nice(BACKGROUND_NICENESS);
+        }
         while let Some(job) = self.next(is_reserve) {
             let done = fault::catch(|| carry_out(job, &mut batch, clock));
             if let Err(fault) = done {
@@ -131,6 +147,7 @@ fn carry_out(job: Job, batch: &mut Batch, clock: &Clock) {
             batch.begin(clock.now());
             owner.handle_done(done, batch);
         }
+        Job::Transfer(owner, work) => owner.hand_over_done(work.run()),
         Job::Run(owner) => {
             batch.begin(clock.now());
             owner.run_handed_over(batch);

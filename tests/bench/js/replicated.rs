@@ -230,13 +230,18 @@ fn catch_up(
     writer: &mut Writer,
     messages: u64,
 ) -> Result<Figures, BenchError> {
+    // At full size 20 s, about as long as the catch-up: a short sample misses the rare delays that the disk has anyway.
+    let usual_time = Duration::from_micros(600 * messages).max(Duration::from_secs(1));
     let before = Latency::of(under_load(writer, || {
-        thread::sleep(Duration::from_secs(3));
+        thread::sleep(usual_time);
         Ok(())
     })?);
     cluster.kill(2)?;
     client.connection.send(b"SUB _INBOX.bench1234.* 1\r\n")?;
     preload(&mut client.connection, messages, 32, |_| "s.large".to_owned(), &"x".repeat(64 * 1024))?;
+    // The system still writes those messages to the disk, which would count as an effect of the catch-up.
+    rustix::fs::sync();
+    thread::sleep(usual_time / 4);
     let start = Instant::now();
     let during = Latency::of(under_load(writer, || restart(cluster, 2))?);
     let seconds = start.elapsed().as_secs_f64();

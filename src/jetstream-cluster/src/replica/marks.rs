@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::StorageType;
-use raft_group::{Bug, Mark, Participant, Retention};
+use raft_group::{Bug, Mark, Participant, RaftGroup, Retention};
 use store::MarkOutcome;
 
 use super::output::{Job, Work};
@@ -16,6 +16,8 @@ use crate::{Applied, EntryId, Group, LocalFault};
 pub(super) const CHECK_BYTES: u64 = 1 << 20;
 /// The pause after a mark that could not be written.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// How long erased messages stay in a leader's log for a member that lags and is not catching up from a mark.
+const ERASURE_WAIT: Duration = Duration::from_secs(5);
 
 /// The marks of one replica.
 #[derive(Debug, Default)]
@@ -32,14 +34,24 @@ pub(super) struct Marks {
     /// The mark from which a new group begins, until it is durable.
     beginning: Option<Mark>,
     retry_at: Option<Moment>,
-    /// Whether the log is rewritten after the next durable mark, because messages were erased; and whether that is due.
-    erases: (bool, bool),
+    erasure: Erasure,
+}
+
+/// The steps by which erased messages leave the log.
+#[derive(Clone, Copy, Debug, Default)]
+struct Erasure {
+    /// Whether some were erased since the last durable mark.
+    awaits_mark: bool,
+    /// Since when a durable mark is after them, and the log waits for members.
+    marked_at: Option<Moment>,
+    /// Whether the log was compacted since, so that its files are to be rewritten.
+    is_compacted: bool,
 }
 
 impl Marks {
     /// Continues from a mark that was found or installed. One that is being written is abandoned.
     pub(super) fn reset(&mut self, latest: Option<Mark>) {
-        *self = Self { latest, started: self.started, erases: self.erases, ..Self::default() };
+        *self = Self { latest, started: self.started, erasure: self.erasure, ..Self::default() };
     }
 
     pub(super) fn latest(&self) -> Option<&Mark> {
@@ -68,12 +80,12 @@ impl Marks {
 
     /// Notes that the log has the bytes of erased messages before the next mark.
     pub(super) fn note_erased(&mut self) {
-        self.erases.0 = true;
+        self.erasure.awaits_mark = true;
     }
 
     /// Whether the log was compacted after an erasure since the last call.
     pub(super) fn take_erased(&mut self) -> bool {
-        std::mem::take(&mut self.erases.1)
+        std::mem::take(&mut self.erasure.is_compacted)
     }
 
     /// Makes the present state the beginning of a new group. Its mark follows one that is being written.
@@ -90,16 +102,16 @@ impl Marks {
         now: Moment,
     ) -> Result<Option<Work>, LocalFault> {
         self.retry_at.take_if(|at| *at <= now);
+        self.review_erasure(participant, now);
         let Some(retention) = self.wanted.filter(|_| self.making.is_none() && self.retry_at.is_none()) else {
             return Ok(None);
         };
         let Some(mark) = self.beginning.clone().or_else(|| present(applied, participant)) else { return Ok(None) };
         self.wanted = None;
-        self.erases.0 |= applied.take_erasures();
-        let retention = if self.erases.0 { Retention::Nothing } else { retention };
+        self.erasure.awaits_mark |= applied.take_erasures();
         let is_same = !std::mem::take(&mut self.is_outdated) && self.latest.as_ref() == Some(&mark);
         if applied.config().storage == StorageType::Memory || is_same {
-            self.handle_durable(participant, mark, retention);
+            self.handle_durable(participant, mark, retention, now);
             return Ok(None);
         }
         match applied.start_mark(&Group::of(&mark), now) {
@@ -130,15 +142,31 @@ impl Marks {
     ) -> Result<(), LocalFault> {
         let Some((mark, retention)) = self.making.take_if(|_| number == self.started) else { return Ok(()) };
         applied.handle_marked(outcome).inspect_err(|_| self.retry(retention, now))?;
-        self.handle_durable(participant, mark, retention);
+        self.handle_durable(participant, mark, retention, now);
         Ok(())
     }
 
-    fn handle_durable(&mut self, participant: &mut Participant, mark: Mark, retention: Retention) {
+    fn handle_durable(&mut self, participant: &mut Participant, mark: Mark, retention: Retention, now: Moment) {
         participant.handle_mark_durable(&mark, retention);
         self.beginning.take_if(|beginning| *beginning == mark);
         self.latest = Some(mark);
-        self.erases = (false, self.erases.0 || self.erases.1);
+        if std::mem::take(&mut self.erasure.awaits_mark) {
+            self.erasure.marked_at.get_or_insert(now);
+        }
+        self.review_erasure(participant, now);
+    }
+
+    /// Compacts the log up to the last mark after an erasure, unless that would cost a member a transfer.
+    fn review_erasure(&mut self, participant: &mut Participant, now: Moment) {
+        let (Some(marked_at), Some(mark)) = (self.erasure.marked_at, &self.latest) else { return };
+        let group = participant.group();
+        // The group is ticked while a member lags.
+        if group.is_some_and(RaftGroup::is_log_claimed) {
+            self.erasure.marked_at = Some(now);
+        } else if now >= marked_at + ERASURE_WAIT || !group.is_some_and(|it| it.is_entry_needed(mark.point.index)) {
+            participant.handle_mark_durable(mark, Retention::Nothing);
+            (self.erasure.marked_at, self.erasure.is_compacted) = (None, true);
+        }
     }
 
     fn retry(&mut self, retention: Retention, now: Moment) {

@@ -22,6 +22,8 @@ const RESUME_WAIT: Duration = Duration::from_secs(600);
 const FAULT_PAUSE: Duration = Duration::from_secs(2);
 /// The number of the work that removes staged blocks. Transfers count from 1.
 const DISCARDING: u64 = 0;
+/// The most memory that the first chunk of a part takes for those that follow.
+const RESERVED_MAX: u64 = 16 << 20;
 /// The longest mark.
 const MARK_LEN_MAX: u64 = 16 << 30;
 
@@ -122,6 +124,10 @@ impl Receiver {
         let Some((base, mut rest)) = incoming.awaited.remove(&chunk.part).filter(fits) else {
             return self.end(context);
         };
+        // Growing step by step would copy the block again and again, on a thread that clients need.
+        if rest.is_empty() {
+            rest.reserve_exact(chunk.len.min(RESERVED_MAX) as usize);
+        }
         rest.extend_from_slice(chunk.bytes);
         incoming.deadline = context.turn.now + SILENCE_MAX;
         incoming.received_bytes += chunk.bytes.len() as u64;

@@ -24,11 +24,18 @@ const OFFER_WAIT: Duration = Duration::from_secs(2);
 /// One step of the replica sends no further chunk after so many bytes, because the stream's clients wait meanwhile.
 const STEP_BYTES_MAX: u64 = 256 << 10;
 
+/// A stream counts as busy for this long after an entry.
+const BUSY_TIME: Duration = Duration::from_secs(1);
+/// A transfer of a busy stream may always send so many times the bytes that clients write.
+const LEAD_FACTOR: u64 = 4;
+
 /// The outgoing transfers of one replica.
 #[derive(Debug, Default)]
 pub(super) struct Sender {
     transfers: Vec<Outgoing>,
     count: u64,
+    /// Whether publishers were slowed down at the last review.
+    is_slowing: bool,
 }
 
 #[derive(Debug)]
@@ -59,6 +66,10 @@ struct Sending {
     held: Arc<HeldMark>,
     /// How many bytes of entries the replica had applied at that mark.
     applied_bytes: u64,
+    /// How many it has applied since, and until when it therefore counts as busy.
+    written: (u64, Moment),
+    /// The earliest time for the next chunk of a busy stream, and whether a chunk waits for it.
+    chunk_due: (Moment, bool),
     /// How many parts are being read.
     reading: usize,
     parts: VecDeque<Part>,
@@ -109,7 +120,10 @@ impl Sender {
         transfer.deadline = context.turn.now + SILENCE_MAX;
         match (step, &mut transfer.phase) {
             (Step::Accept, Phase::Offered) => transfer.phase = Phase::Accepted,
-            (Step::Credit(bytes), Phase::Sending(sending)) => sending.credited_bytes = bytes,
+            (Step::Credit(bytes), Phase::Sending(sending)) => {
+                let news = bytes.saturating_sub(std::mem::replace(&mut sending.credited_bytes, bytes));
+                context.group.handle_mark_progress(transfer.to.peer, news);
+            }
             (Step::Want { block, len, hash }, Phase::Sending(sending))
                 if sending.reading + sending.parts.len() < BLOCKS_AHEAD_MAX =>
             {
@@ -133,6 +147,7 @@ impl Sender {
         match read {
             Ok((kept, rest)) => {
                 sending.reading -= 1;
+                context.group.handle_mark_progress(transfer.to.peer, kept);
                 sending.parts.push_back(Part { number, kept, rest, offset: 0 });
                 transfer.progress.add(sending.held.mark(), number);
                 transfer.deadline = context.turn.now + SILENCE_MAX;
@@ -166,10 +181,26 @@ impl Sender {
             context.outputs.push(SyncOutput::UpkeepDue);
             false
         });
+        let slow = context.group.slows_publishers_for(context.turn.now);
+        let was_slowing = std::mem::replace(&mut self.is_slowing, slow.is_some());
+        match slow {
+            Some(server) if !was_slowing => tracing::warn!(
+                "JetStream stream '{}' slows down its publishers, so that the replica on server {server} can catch up",
+                context.label()
+            ),
+            None if was_slowing => {
+                tracing::info!("JetStream stream '{}' no longer slows down its publishers", context.label())
+            }
+            Some(_) | None => {}
+        }
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
-        self.transfers.iter().map(|transfer| transfer.deadline).min()
+        let deadline = |transfer: &Outgoing| match &transfer.phase {
+            Phase::Sending(sending) if sending.chunk_due.1 => sending.chunk_due.0.min(transfer.deadline),
+            Phase::Queued | Phase::Offered | Phase::Accepted | Phase::Sending(_) | Phase::Ended(_) => transfer.deadline,
+        };
+        self.transfers.iter().map(deadline).min()
     }
 
     pub(super) fn progress(&self) -> Vec<(ServerId, Progress)> {
@@ -194,14 +225,9 @@ impl Outgoing {
             }
             Phase::Offered => {}
             Phase::Accepted => self.hold(repair, context),
-            Phase::Sending(sending) => {
-                let applied_bytes = context.applied.as_ref().map_or(u64::MAX, |applied| applied.applied_bytes());
-                if applied_bytes.saturating_sub(sending.applied_bytes) > context.settings.bytes_held_max {
-                    self.phase = Phase::Ended(None);
-                } else {
-                    sending.send((self.to.server, self.id), context);
-                }
-            }
+            // Its blocks are kept meanwhile, and the log after them is not.
+            Phase::Sending(_) if context.group.has_outrun(self.to.peer) => self.phase = Phase::Ended(None),
+            Phase::Sending(sending) => sending.send((self.to.server, self.id), context),
         }
     }
 
@@ -221,9 +247,17 @@ impl Outgoing {
                 let (held, parts) = (Arc::new(held), VecDeque::new());
                 self.progress.total_bytes = held.mark().index.bytes;
                 context.work(self.id, Job::EncodeMark(Arc::clone(&held)));
-                let sending =
-                    Sending { mark, held, applied_bytes, reading: 1, parts, sent_bytes: 0, credited_bytes: 0 };
-                self.phase = Phase::Sending(Box::new(sending));
+                self.phase = Phase::Sending(Box::new(Sending {
+                    mark,
+                    held,
+                    applied_bytes,
+                    written: Default::default(),
+                    chunk_due: Default::default(),
+                    reading: 1,
+                    parts,
+                    sent_bytes: 0,
+                    credited_bytes: 0,
+                }));
             }
             Err(fault) => {
                 tracing::warn!("JetStream stream '{}' cannot be sent to another server: {fault}", context.label());
@@ -236,8 +270,14 @@ impl Outgoing {
 impl Sending {
     /// Sends chunks for as long as the credit lasts. Any chunk causes another step, which sends the rest.
     fn send(&mut self, (to, id): (ServerId, u64), context: &mut Context<'_>) {
-        let step_end = self.sent_bytes + STEP_BYTES_MAX;
+        let (now, step_end) = (context.turn.now, self.sent_bytes + STEP_BYTES_MAX);
+        let is_paced = self.review_writes(context);
+        self.chunk_due.1 = false;
         while let Some(part) = self.parts.front_mut().filter(|_| self.sent_bytes < step_end) {
+            if is_paced && now < self.chunk_due.0 {
+                self.chunk_due.1 = true;
+                return;
+            }
             let credit =
                 context.settings.credit_bytes().saturating_sub(self.sent_bytes.saturating_sub(self.credited_bytes));
             let len_max = context.settings.chunk_len.max(1).min(usize::try_from(credit).unwrap_or(usize::MAX));
@@ -249,8 +289,19 @@ impl Sending {
             context.send_step(to, id, Step::Data(Chunk { part: part.number, kept: part.kept, len, offset, bytes }));
             self.sent_bytes += bytes.len() as u64;
             part.offset += bytes.len();
+            self.chunk_due.0 = now + context.settings.busy_pause(bytes.len());
             self.parts.pop_front_if(|part| part.offset == part.rest.len());
         }
+    }
+
+    /// Returns whether the chunks leave one by one, so that they delay no client, although that takes longer.
+    fn review_writes(&mut self, context: &Context<'_>) -> bool {
+        let applied_bytes = context.applied.as_ref().map_or(0, |applied| applied.applied_bytes());
+        let (written, now) = (applied_bytes.saturating_sub(self.applied_bytes), context.turn.now);
+        if written > self.written.0 {
+            self.written = (written, now + BUSY_TIME);
+        }
+        now < self.written.1 && written.saturating_mul(LEAD_FACTOR) < self.sent_bytes
     }
 }
 

@@ -9,6 +9,9 @@ use parking_lot::Mutex;
 /// So many transfers of at most one chunk run in each direction, beside the larger ones.
 const SMALL_TRANSFERS_MAX: usize = 64;
 
+/// A transfer may send at least so many bytes a second, also while clients write to its stream.
+const BUSY_RATE_MIN: u64 = 64 << 20;
+
 /// The limits of catch-up, comparison and repair. All replicas of a server use clones of one value.
 #[derive(Clone, Debug)]
 pub struct SyncSettings {
@@ -18,8 +21,6 @@ pub struct SyncSettings {
     pub bytes_in_transit_max: u64,
     /// How many transfers run at once, in each direction.
     pub transfers_max: usize,
-    /// A transfer begins again when so many bytes of entries were applied during it, because its blocks are kept meanwhile.
-    pub bytes_held_max: u64,
     /// How long after a change the replicas of a stream compare their digests.
     pub check_interval: Duration,
     /// The transfers that run or wait.
@@ -58,7 +59,6 @@ impl Default for SyncSettings {
             chunk_len: 256 << 10,
             bytes_in_transit_max: 64 << 20,
             transfers_max: 4,
-            bytes_held_max: 10 << 30,
             check_interval: Duration::from_secs(20),
             slots: TransferSlots::default(),
         }
@@ -69,6 +69,12 @@ impl SyncSettings {
     /// Returns how many bytes one transfer may have sent without a confirmation.
     pub(super) fn credit_bytes(&self) -> u64 {
         (self.bytes_in_transit_max / self.transfers_max.max(1) as u64).max(1)
+    }
+
+    /// Returns the pause after a chunk while clients write to the stream. More bytes in transit also allow a higher rate.
+    pub(super) fn busy_pause(&self, chunk_len: usize) -> Duration {
+        let bytes_per_second = self.bytes_in_transit_max.max(BUSY_RATE_MIN);
+        Duration::from_nanos((chunk_len as u64).saturating_mul(1_000_000_000) / bytes_per_second)
     }
 }
 

@@ -97,7 +97,7 @@ impl SyncWork {
                 stored(Ok(Progressed::Base(block, base, hash)))
             }
             Job::PutBlock { fetching, block, base, kept, rest } => {
-                let put = fetching.fetch.put_block(block, base, usize::try_from(kept).unwrap_or(usize::MAX), &rest);
+                let put = fetching.fetch.put_block(block, base, usize::try_from(kept).unwrap_or(usize::MAX), rest);
                 stored(put.map(|()| Progressed::Put(block)).map_err(Into::into))
             }
             Job::Finish(fetching) => stored(fetching.fetch.finish().map(|()| Progressed::Finished).map_err(Into::into)),

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use jetstream_api::request::MsgDeleteRequest;
-use raft_group::RaftLog;
+use raft_group::{RaftLog, Settings};
 use store::format::compression::is_compressed;
 
 use crate::cluster::{START, config, consumer};
-use crate::trio::{CREDIT, Trio, payload};
+use crate::trio::{CREDIT, TICK, Trio, payload};
 
 /// About what 100 messages take in blocks.
 const HUNDRED_LEN: u64 = 10_200;
@@ -79,6 +79,80 @@ fn a_transfer_ends_although_the_stream_drops_its_blocks_meanwhile() {
             trio.wait_until_equal();
         }
     }
+}
+
+/// Returns a trio whose last server lacks 200 messages, and receives about five in a tick.
+fn behind_a_narrow_link(storage: &str, raft: Settings) -> Trio {
+    let raft = Settings { append_bytes_max: 500, ..raft };
+    let mut trio = Trio::with_settings(config(&format!(r#""storage":"{storage}""#)), raft);
+    trio.cut_power(2);
+    trio.publish(200);
+    trio.narrow_link = Some(600);
+    trio.start(2);
+    trio
+}
+
+/// Offers so many messages in each tick until the last server has caught up. Returns the longest time without an accepted one.
+fn catch_up_beside(trio: &mut Trio, count: usize, mut each_tick: impl FnMut(&mut Trio)) -> Duration {
+    let (mut held, mut longest) = (Duration::ZERO, Duration::ZERO);
+    for _ in 0..1200 {
+        if trio.has_last_caught_up() {
+            return longest;
+        }
+        held = if trio.offer(count) { Duration::ZERO } else { held + TICK };
+        longest = longest.max(held);
+        each_tick(trio);
+    }
+    panic!("it has not caught up within a minute: {:?}", trio.counts);
+}
+
+#[test]
+fn publishers_are_slowed_down_only_if_a_member_would_never_catch_up() {
+    let impatient = || Settings { catch_up_period: Duration::from_secs(1), ..Settings::default() };
+    let short_log = Settings { catch_up_period: Duration::from_secs(600), catch_up_bytes_max: 15_000, ..impatient() };
+    assert_eq!(catch_up_beside(&mut behind_a_narrow_link("file", impatient()), 1, |_| {}), Duration::ZERO);
+    for (storage, raft) in [("file", impatient()), ("memory", impatient()), ("file", short_log)] {
+        let mut trio = behind_a_narrow_link(storage, raft);
+        let held = catch_up_beside(&mut trio, 10, |_| {});
+        assert!((TICK..=Duration::from_secs(2)).contains(&held), "{storage}: {held:?}");
+        trio.narrow_link = None;
+        trio.wait_until_equal();
+        assert!((0..20).all(|_| trio.offer(10)), "{storage}: publishers are free again");
+    }
+}
+
+#[test]
+fn a_member_that_receives_nothing_any_more_stops_slowing_down_publishers() {
+    let raft = Settings { catch_up_period: Duration::from_secs(1), ..Settings::default() };
+    let mut trio = behind_a_narrow_link("file", raft);
+    assert!((0..100).any(|_| !trio.offer(10)));
+    trio.narrow_link = Some(0);
+    trio.pass(Duration::from_secs(6));
+    assert!((0..20).all(|_| trio.offer(10)));
+}
+
+#[test]
+fn erasures_wait_for_a_member_that_catches_up() {
+    let raft = Settings::default();
+    let claims = raft.claims.clone();
+    let (mut trio, mut seq, mut is_claimed) = (behind_a_narrow_link("file", raft), 0, false);
+    catch_up_beside(&mut trio, 2, |trio| {
+        is_claimed |= claims.exist();
+        seq += 1;
+        let request = MsgDeleteRequest { seq, no_erase: false };
+        trio.lead(|leader, turn| leader.stream().delete_message(request, turn)).unwrap();
+    });
+    trio.narrow_link = None;
+    trio.wait_until_equal();
+    assert_eq!((trio.counts.fetched, is_claimed), (1, true));
+    trio.pass(Duration::from_secs(62));
+    assert!(!claims.exist());
+    let (server, secret) = (&trio.servers[0], payload(seq));
+    let entries = server.log.states().into_iter().flat_map(|state| server.log.load(state).entries);
+    let has_secret =
+        |entry: raft_group::Entry| matches!(entry.payload, raft_group::Payload::Data(data) if contains(&data, &secret));
+    assert!(trio.counts.log_erasures[0] > 0 && !entries.into_iter().any(has_secret));
+    assert!(!server.disk.files().iter().any(|(_, bytes)| contains(bytes, &secret)));
 }
 
 #[test]

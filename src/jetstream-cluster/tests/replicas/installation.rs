@@ -16,7 +16,7 @@ fn transfer(held: &HeldMark, case: &Case, disk: &SimDisk, local: &StoreConfig) -
     for number in held.mark().index.blocks.iter().map(|block| block.number) {
         let (base, bytes) = (fetch.find_base(number, None), held.read_block(number, None).expect("the sender works"));
         let kept = if bytes.starts_with(&base.bytes) { base.bytes.len() } else { 0 };
-        fetch.put_block(number, base, kept, &bytes[kept..])?;
+        fetch.put_block(number, base, kept, bytes[kept..].to_vec())?;
     }
     fetch.finish()?;
     staging.install(&fetch, local.clone()).map(drop)

@@ -15,8 +15,8 @@ use jetstream_cluster::{
     SyncSettings, SyncStatus, Upkeep,
 };
 use raft_group::{
-    Assignment, Fact, Founder, GroupId, HostEffect, HostInput, Leaders, Liveness, LogChange, MemoryLog, RaftLog,
-    ServerChange, Settings, Soundness, Start, StreamId,
+    Assignment, Body, Entry, Fact, Founder, GroupId, HostEffect, HostInput, Leaders, Liveness, LogChange, MemoryLog,
+    Message, Payload, RaftLog, RaftMessage, ServerChange, Settings, Soundness, Start, StreamId,
 };
 use store::format::cipher::{Cipher, ServerKey};
 use store::{DirectoryKeys, StoreDirectory};
@@ -24,7 +24,7 @@ use store::{DirectoryKeys, StoreDirectory};
 use crate::cluster::{Everybody, START, text};
 use crate::picture::Picture;
 
-const TICK: Duration = Duration::from_millis(50);
+pub(crate) const TICK: Duration = Duration::from_millis(50);
 pub(crate) const CHUNK_LEN: usize = 300;
 pub(crate) const CREDIT: u64 = 1000;
 
@@ -62,6 +62,11 @@ pub(crate) struct Trio {
     /// The number of messages with which a stream has continued without its group.
     pub(crate) solo_msgs: Option<u64>,
     pub(crate) spec: StreamSpec,
+    /// The last server receives only so many bytes of entries and notes in a tick.
+    pub(crate) narrow_link: Option<usize>,
+    /// What waits for that link, and the bytes that it has let through in advance.
+    jam: (VecDeque<HostInput>, usize),
+    raft: Arc<Settings>,
     queue: VecDeque<(usize, HostInput)>,
     elapsed: Duration,
     published: u64,
@@ -78,6 +83,10 @@ fn start_soundness(disk: &SimDisk, log: &MemoryLog, rng: &mut Rng) -> (Soundness
 impl Trio {
     /// A group of three voters that the first server leads. The last server encrypts its files.
     pub(crate) fn new(config: StreamConfig) -> Self {
+        Self::with_settings(config, Settings::default())
+    }
+
+    pub(crate) fn with_settings(config: StreamConfig, raft: Settings) -> Self {
         let mut rng = Rng::seeded(1);
         let servers = [0, 1, 2].map(|seed| {
             let (disk, log) = (SimDisk::new(seed), MemoryLog::simulated());
@@ -89,9 +98,22 @@ impl Trio {
         let assignment = Arc::new(Assignment::new(StreamId(1), GroupId(1), founder, voters));
         let (account, config) = ("A".to_owned(), Arc::new(config));
         let spec = StreamSpec { account, created: START, config, config_version: 0, assignment, is_solo: false };
-        let (counts, sent, solo_msgs, queue, elapsed) = Default::default();
-        let mut trio =
-            Self { servers, counts, sent, cut_at: None, load: 0, solo_msgs, spec, queue, elapsed, published: 0, rng };
+        let mut trio = Self {
+            servers,
+            counts: Counts::default(),
+            sent: Vec::new(),
+            cut_at: None,
+            load: 0,
+            solo_msgs: None,
+            spec,
+            narrow_link: None,
+            jam: Default::default(),
+            raft: Arc::new(Settings { lag_bytes_max: 2000, ..raft }),
+            queue: VecDeque::new(),
+            elapsed: Duration::ZERO,
+            published: 0,
+            rng,
+        };
         (0..3).for_each(|server| trio.open(server));
         trio.wait_until(|trio| trio.spec.assignment.is_complete());
         trio.counts = Counts::default();
@@ -108,7 +130,7 @@ impl Trio {
             (at == 2).then(|| DirectoryKeys { cipher: Cipher::Aes, current: ServerKey::new("k"), previous: None });
         let (bytes_in_transit_max, check_interval) = (CREDIT * 4, Duration::from_secs(2));
         let settings = ReplicaSettings {
-            raft: Arc::new(Settings { lag_bytes_max: 2000, ..Settings::default() }),
+            raft: Arc::clone(&self.raft),
             is_encrypted: keys.is_some(),
             directory: StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), keys),
             domain: None,
@@ -178,6 +200,21 @@ impl Trio {
             self.publish_at(at);
             self.settle();
         }
+    }
+
+    /// Lets a tick pass in which clients publish so many messages, if the leader accepts any. Returns whether it has.
+    pub(crate) fn offer(&mut self, count: usize) -> bool {
+        let at = self.leader();
+        let is_accepted = self.with(at, |replica, servers, turn| replica.is_accepting(servers, turn.now.mono));
+        (0..count).filter(|_| is_accepted == Some(true)).for_each(|_| self.publish_at(at));
+        self.pass(TICK);
+        is_accepted == Some(true)
+    }
+
+    /// Whether the last server has applied all that the first one has, but for its latest few entries.
+    pub(crate) fn has_last_caught_up(&mut self) -> bool {
+        let last_seq = |server: &Server| server.replica.as_ref()?.applied().map(|it| it.store().state().last_seq);
+        last_seq(&self.servers[0]).zip(last_seq(&self.servers[2])).is_some_and(|(first, last)| last + 50 >= first)
     }
 
     fn publish_at(&mut self, at: usize) {
@@ -258,7 +295,34 @@ impl Trio {
             for replica in self.servers.iter_mut().filter_map(|server| server.replica.as_mut()) {
                 while replica.maintain(now) == Upkeep::More {}
             }
+            self.ease_jam();
             self.settle();
+        }
+    }
+
+    /// Lets through what the narrow link carries in a tick.
+    fn ease_jam(&mut self) {
+        let (waiting, used) = &mut self.jam;
+        let room = self.narrow_link.unwrap_or(usize::MAX);
+        *used = used.saturating_sub(room);
+        while let Some(input) = waiting.pop_front_if(|_| *used < room) {
+            if let HostInput::Note(_, bytes) = &input {
+                *used += bytes.len();
+            } else if let HostInput::Message(_, Message::Raft(RaftMessage { body: Body::Append { entries, .. }, .. })) =
+                &input
+            {
+                let len = |entry: &Entry| if let Payload::Data(data) = &entry.payload { data.len() } else { 0 };
+                *used += entries.iter().map(len).sum::<usize>();
+            }
+            self.queue.push_back((2, input));
+        }
+    }
+
+    fn send(&mut self, to: usize, input: HostInput) {
+        if to == 2 && (self.narrow_link.is_some() || !self.jam.0.is_empty()) {
+            self.jam.0.push_back(input);
+        } else {
+            self.queue.push_back((to, input));
         }
     }
 
@@ -312,10 +376,10 @@ impl Trio {
         let slot = |id| ids.iter().position(|known| *known == id).expect("one of the three");
         let Server { log, soundness, .. } = &mut self.servers[at];
         match effect {
-            HostEffect::Send(to, message) => self.queue.push_back((slot(to), HostInput::Message(ids[at], message))),
+            HostEffect::Send(to, message) => self.send(slot(to), HostInput::Message(ids[at], message)),
             HostEffect::Note(to, _, bytes) => {
                 self.observe((at, slot(to)), &bytes);
-                self.queue.push_back((slot(to), HostInput::Note(ids[at], bytes)));
+                self.send(slot(to), HostInput::Note(ids[at], bytes));
             }
             HostEffect::Report(..) => {}
             HostEffect::Log(change) => {

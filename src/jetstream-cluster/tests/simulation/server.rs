@@ -223,6 +223,7 @@ impl World {
             budget: WindowBudget::new(20_000),
             lag_bytes_max: profile.lag_bytes,
             catch_up_bytes_max: 30_000,
+            ..Settings::default()
         });
         let settings = ReplicaSettings {
             raft,
@@ -235,7 +236,6 @@ impl World {
                 chunk_len: 1000,
                 bytes_in_transit_max: 6000,
                 transfers_max: 1 + slot % 2,
-                bytes_held_max: 50_000,
                 check_interval: Duration::from_millis(1500),
                 ..SyncSettings::default()
             },

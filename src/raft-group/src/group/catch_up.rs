@@ -9,9 +9,12 @@ use clock::Moment;
 use raft::{ProgressState, SnapshotStatus};
 
 use super::driver::Driver;
-use crate::ids::{LogIndex, PeerId};
+use super::pace::Pace;
+use crate::ids::{LogIndex, PeerId, ServerId};
+use crate::liveness::Turn;
 use crate::log::{Entry, LogRead, Mark};
 use crate::output::Output;
+use crate::settings::LogClaim;
 
 /// The pause after a transfer, so that one that fails at once is not repeated at once.
 const TRANSFER_PAUSE: Duration = Duration::from_millis(200);
@@ -31,12 +34,17 @@ struct Transfer {
     index: LogIndex,
     /// `None` while the caller transfers the data.
     ended: Option<Moment>,
+    /// The last entry that it has, once it has fetched the mark, and the bytes of the log up to there.
+    reached: Option<(LogIndex, u64)>,
+    pace: Pace,
+    /// Held while the member is likely to catch up.
+    claim: Option<LogClaim>,
 }
 
 impl CatchUp {
-    /// Turns what the raft crate has missed into outputs.
-    pub(super) fn review(&mut self, driver: &mut Driver, now: Moment) {
-        let window = driver.node.store();
+    /// Turns what the raft crate has missed into outputs. A member that has the entry `goal` has caught up.
+    pub(super) fn review(&mut self, driver: &mut Driver, goal: LogIndex, turn: Turn<'_>) {
+        let (window, now) = (driver.node.store(), turn.now);
         let (start, in_memory) = (window.start().index, window.first_in_memory());
         let (missed, behind) = (window.missed.take(), window.behind.take());
         if let Some(first) = missed.filter(|_| !self.is_reading) {
@@ -54,14 +62,39 @@ impl CatchUp {
             if let Some(&to) = driver.membership.member(peer).filter(|_| !self.transfers.iter().any(is_busy)) {
                 // A follower drops a mark whose membership does not include it.
                 let index_min = start.max(driver.membership.index);
-                self.transfers.retain(|transfer| transfer.peer != peer);
-                self.transfers.push(Transfer { peer, index: index_min, ended: None });
+                let earlier = self.transfers.extract_if(.., |transfer| transfer.peer == peer).last();
+                let pace = earlier.map_or_else(Pace::default, |earlier| earlier.next_pass(driver));
+                self.transfers.push(Transfer { peer, index: index_min, ended: None, reached: None, pace, claim: None });
                 driver.outputs.push_back(Output::SendMark { to, index_min });
             }
         }
-        let progress = |peer: PeerId| driver.node.raft.prs().get(peer.0);
-        self.transfers
-            .retain(|it| progress(it.peer).is_some_and(|its| it.ended.is_none() || its.matched < driver.committed()));
+        self.transfers.retain_mut(|transfer| {
+            let Some(progress) = driver.node.raft.prs().get(transfer.peer.0) else { return false };
+            transfer.review(driver, progress.matched, turn);
+            transfer.ended.is_none() || progress.matched < goal.max(transfer.index).min(driver.committed())
+        });
+    }
+
+    pub(super) fn handle_received(&mut self, peer: PeerId, bytes: u64) {
+        self.transfers.iter_mut().filter(|it| it.peer == peer).for_each(|it| it.pace.handle_received(bytes));
+    }
+
+    pub(super) fn is_outrun(&self, driver: &Driver, peer: PeerId) -> bool {
+        self.transfers.iter().any(|it| it.peer == peer && it.pace.is_outrun(&driver.settings))
+    }
+
+    /// Whether new messages wait for a member.
+    pub(super) fn is_holding(&self) -> bool {
+        self.transfers.iter().any(|transfer| transfer.pace.is_holding())
+    }
+
+    pub(super) fn has_claim(&self) -> bool {
+        self.transfers.iter().any(|transfer| transfer.claim.is_some())
+    }
+
+    /// Returns the server of a member for which publishers are slowed down.
+    pub(super) fn slowing(&self, driver: &Driver, now: Moment) -> Option<ServerId> {
+        driver.server_of(self.transfers.iter().find(|transfer| transfer.pace.is_slowing(now))?.peer)
     }
 
     pub(super) fn handle_read(&mut self, driver: &mut Driver, entries: Vec<Entry>) {
@@ -84,6 +117,7 @@ impl CatchUp {
         let Some(mark) = mark.filter(|mark| mark.group == group && mark.membership.member(peer).is_some()) else {
             return;
         };
+        transfer.reached = Some((mark.point.index, driver.node.store().bytes_through(mark.point.index)));
         let Some(progress) = driver.node.raft.mut_prs().get_mut(peer.0) else { return };
         transfer.index = mark.point.index;
         progress.recent_active = true;
@@ -112,5 +146,30 @@ impl CatchUp {
             needed.max(driver.node.store().index_keeping(marked, bytes))
         };
         driver.node.raft.prs().iter().map(limit).fold(marked, LogIndex::min)
+    }
+}
+
+impl Transfer {
+    /// Returns the pace for the pass that follows this one.
+    fn next_pass(mut self, driver: &Driver) -> Pace {
+        let is_compacted = self.reached.is_some_and(|(index, _)| index < driver.node.store().start().index);
+        self.pace.begin_pass(is_compacted || self.pace.is_outrun(&driver.settings));
+        self.pace
+    }
+
+    fn review(&mut self, driver: &Driver, matched: LogIndex, turn: Turn<'_>) {
+        let window = driver.node.store();
+        if let Some((index, bytes)) = self.reached.as_mut().filter(|(index, _)| matched > *index) {
+            let before = std::mem::replace(bytes, window.bytes_through(matched));
+            // The sizes of old entries are known only in large steps.
+            self.pace.handle_received(bytes.saturating_sub(before).max(1));
+            *index = matched;
+        }
+        if !driver.server_of(self.peer).is_some_and(|it| turn.is_live(it) && !turn.servers.lacks_space(it)) {
+            self.pace = Pace::default();
+        }
+        self.pace.review(window.bytes_through(window.last()), &driver.settings, turn.now);
+        let add = || driver.settings.claims.add();
+        self.claim = self.pace.is_promising(turn.now).then(|| self.claim.take().unwrap_or_else(add));
     }
 }

@@ -35,6 +35,8 @@ pub(super) struct Leader {
     pub(super) term: Term,
     pub(super) is_serving: bool,
     pub(super) catch_up: CatchUp,
+    /// [`Self::first_needed`] at the last review.
+    pub(super) needed: LogIndex,
     /// Peers that have asked to join, at most one for each desired server.
     joiners: Vec<Member>,
     /// Members that no longer exist, although their server does.
@@ -66,6 +68,7 @@ impl Leader {
             term: driver.node.raft.term,
             is_serving: false,
             catch_up: CatchUp::default(),
+            needed: 0,
             joiners: Vec::new(),
             absent: Vec::new(),
             hand_over: None,
@@ -219,7 +222,7 @@ impl Leader {
         while let Some((read, _)) = driver.confirmed_reads.pop_front_if(|(_, index)| *index <= applied) {
             driver.outputs.push_back(Output::ReadReady(ReadId(read)));
         }
-        self.catch_up.review(driver, turn.now);
+        self.catch_up.review(driver, self.goal, turn);
         self.continue_hand_over(driver, turn);
         if !driver.is_leader() {
             return;

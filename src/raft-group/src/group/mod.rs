@@ -3,6 +3,7 @@
 mod catch_up;
 mod driver;
 mod leader;
+mod pace;
 mod reconfigure;
 mod search;
 mod translate;
@@ -145,6 +146,9 @@ impl RaftGroup {
             Err(Refusal::Transferring)
         } else if in_flight > settings.window_bytes_max || (in_flight > 0 && settings.budget.is_exceeded()) {
             // A group with nothing in flight always accepts: no event of its own would tell it to try again.
+            Err(Refusal::Busy)
+        } else if self.serving()?.catch_up.is_holding() {
+            // The group is ticked while that member lags.
             Err(Refusal::Busy)
         } else {
             Ok(())
@@ -292,6 +296,35 @@ impl RaftGroup {
     /// Keeps up to so many bytes of entries in memory while members catch up from marks. It is for a group without a log on disk.
     pub fn widen_window(&mut self, bytes: u64) {
         self.leader.iter_mut().for_each(|leader| leader.catch_up.window_bytes = bytes);
+    }
+
+    /// Counts bytes of a mark's data that `peer` has received, or has turned out to have.
+    pub fn handle_mark_progress(&mut self, peer: PeerId, bytes: u64) {
+        self.leader.iter_mut().for_each(|leader| leader.catch_up.handle_received(peer, bytes));
+    }
+
+    /// Whether so much was written during the transfer to `peer` that it must begin again from a newer mark.
+    #[must_use]
+    pub fn has_outrun(&self, peer: PeerId) -> bool {
+        self.leader.as_ref().is_some_and(|leader| leader.catch_up.is_outrun(&self.driver, peer))
+    }
+
+    /// Whether a member is catching up from a mark, so that [`Retention::Nothing`] would make it begin again.
+    #[must_use]
+    pub fn is_log_claimed(&self) -> bool {
+        self.leader.as_ref().is_some_and(|leader| leader.catch_up.has_claim())
+    }
+
+    /// Whether this peer leads, and a member that it can reach still lacks an entry.
+    #[must_use]
+    pub fn is_entry_needed(&self, index: LogIndex) -> bool {
+        self.leader.as_ref().is_some_and(|leader| leader.needed <= index)
+    }
+
+    /// Returns the server of a member that would never catch up if this leader did not slow down publishers.
+    #[must_use]
+    pub fn slows_publishers_for(&self, now: Moment) -> Option<ServerId> {
+        self.leader.as_ref()?.catch_up.slowing(&self.driver, now)
     }
 
     /// Ends an [`Output::SendMark`], with the mark that `peer` has fetched, or with `None` after a failure.
@@ -615,7 +648,8 @@ impl RaftGroup {
         let (is_waiting, needed) = match &mut self.leader {
             Some(leader) => {
                 leader.review(driver, &self.assignment, turn);
-                (leader.is_waiting(driver, turn), leader.first_needed(driver, turn))
+                leader.needed = leader.first_needed(driver, turn);
+                (leader.is_waiting(driver, turn), leader.needed)
             }
             None => {
                 self.search.review(driver, &self.assignment, turn);

@@ -161,6 +161,7 @@ impl World {
             budget: WindowBudget::new(3000),
             lag_bytes_max: profile.lag_bytes,
             catch_up_bytes_max: 8000,
+            ..Settings::default()
         };
         let (time, now) = (Timestamp::from_nanos(self.now as i64), server.clock(self.now));
         let start = Start { time, syncs_entries: settings.syncs_entries, machine_boot: server.machine_boot };

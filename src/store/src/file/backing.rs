@@ -231,7 +231,16 @@ impl FileBacking {
 
     /// A block's file decrypted but as compressed as it is.
     pub(super) fn read_decrypted(&self, number: u64) -> Result<Vec<u8>> {
-        let mut bytes = self.disk().read_into(&self.block_path(number), FILE_LEN_MAX, self.buffers.take())?;
+        self.decrypt(number, self.disk().read_into(&self.block_path(number), FILE_LEN_MAX, self.buffers.take())?)
+    }
+
+    /// As [`Self::read_whole_block`], for work that must not delay clients.
+    pub(super) fn read_block_in_pieces(&self, number: u64, piece_len: usize) -> Result<BlockFile> {
+        let bytes = self.disk().read_in_pieces(&self.block_path(number), FILE_LEN_MAX, piece_len)?;
+        Ok(BlockFile::unpack(self.decrypt(number, bytes)?, &Hasher::for_block(&self.stream, number)))
+    }
+
+    fn decrypt(&self, number: u64, mut bytes: Vec<u8>) -> Result<Vec<u8>> {
         if let Some(key) = self.block_key(number)? {
             key.apply_keystream(&mut bytes, 0);
         }

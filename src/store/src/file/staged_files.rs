@@ -6,7 +6,7 @@
 
 use std::path::{Path, PathBuf};
 
-use disk::{Disk, OpenMode};
+use disk::{Advice, Disk, OpenMode};
 
 use super::StoreLocation;
 use super::backing::{FileBacking, INDEX};
@@ -25,7 +25,7 @@ use crate::staging::{Base, Origin};
 pub const CATCH_UP: &str = "catch-up";
 const INSTALLING: &str = "installing";
 
-/// A fetched block is synced in pieces of this length. A sync of the Raft log may have to wait for one of them.
+/// A transfer reads and syncs blocks in pieces of this length. A sync of the Raft log may have to wait for one of them.
 const PIECE_LEN: usize = 256 << 10;
 
 /// The fetched blocks of one stream.
@@ -38,7 +38,7 @@ pub(crate) struct StagedFiles {
 impl FileBacking {
     /// The records of a block, without opening the store and without changing a file. A missing block has none.
     pub(crate) fn read_plain(location: &StoreLocation, stream: &str, number: u64) -> Result<Vec<u8>> {
-        match Self::new(location.clone(), stream, None).read_whole_block(number) {
+        match Self::new(location.clone(), stream, None).read_block_in_pieces(number, PIECE_LEN) {
             Err(Error::Disk(error)) if error.is_not_found() => Ok(Vec::new()),
             read => read.map(|file| file.plain),
         }
@@ -90,7 +90,7 @@ impl StagedFiles {
         // The store may still append to its last block, so that one is copied.
         let is_final = origin == Origin::Staging
             || stored.list_blocks().is_ok_and(|numbers| numbers.last().is_some_and(|last| number < *last));
-        let Ok(file) = backing.read_whole_block(number) else { return Base::default() };
+        let Ok(file) = backing.read_block_in_pieces(number, PIECE_LEN) else { return Base::default() };
         let parsed = Parsed::from_bytes(file.plain, &Hasher::for_block(&self.stream, number));
         if origin == Origin::Store && parsed.damage.iter().any(|damage| damage.before_seq.is_some()) {
             // The leader has the messages, so the transfer does not depend on the copy.
@@ -138,6 +138,7 @@ impl StagedFiles {
             let _ = disk.remove_file(&unfinished);
             return Err(error);
         }
+        file.advise(Advice::NotCached);
         disk.rename(&unfinished, path)
     }
 

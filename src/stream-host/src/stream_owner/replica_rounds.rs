@@ -129,6 +129,13 @@ impl StreamOwner {
         self.run_claimed(super::ROUNDS_MAX, batch);
     }
 
+    /// Takes the result of slow work, and lets a worker continue.
+    pub(crate) fn hand_over_done(self: Arc<Self>, done: WorkDone) {
+        if self.inbox.lock().push_input(ReplicaInput::Done(Box::new(done))) {
+            self.context.workers.push(Job::Run(Arc::clone(&self)));
+        }
+    }
+
     /// As [`StreamOwner::run_rounds`], for a replica.
     pub(super) fn run_replica(
         &self,
@@ -254,11 +261,11 @@ impl StreamOwner {
                         registration.perform(effect, batch);
                     }
                 }
-                ReplicaOutput::Work(work) => {
-                    if let Some(me) = self.me.upgrade() {
-                        self.context.sync_pool.push(Job::Work(me, work));
-                    }
-                }
+                ReplicaOutput::Work(work) => match self.me.upgrade() {
+                    Some(me) if work.is_transfer() => self.context.transfer_pool.push(Job::Transfer(me, work)),
+                    Some(me) => self.context.sync_pool.push(Job::Work(me, work)),
+                    None => {}
+                },
                 ReplicaOutput::Subscription(change) => {
                     if let Some(me) = self.me.upgrade() {
                         me.fulfil(change);

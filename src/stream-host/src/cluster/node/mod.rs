@@ -408,10 +408,11 @@ impl Node {
     }
 
     /// Reads the free space. It may wait for the disk.
-    fn measure_space(&self) {
+    fn measure_space(&self) -> DiskSpace {
         let space = disk_space(&self.logs.directory);
         self.logs.is_exhausted.store(space.is_exhausted(), Ordering::Relaxed);
         self.health.handle_space(space);
+        space
     }
 }
 

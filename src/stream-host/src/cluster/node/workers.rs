@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clock::{Moment, Rng};
 use parking_lot::{Condvar, Mutex};
-use raft_group::{EngineLog, Error, HostInput, LogRead, RaftLog, StreamId};
+use raft_group::{DiskSpace, EngineLog, Error, HostInput, LogRead, RaftLog, StreamId};
 use server_core::{Batch, Touched};
 
 use super::owners::GroupOwner;
@@ -159,17 +159,22 @@ impl Node {
             batch.flush();
         }
         if is_due || has_stopped {
-            self.measure_space();
+            let space = self.measure_space();
             if !self.has_failed() {
                 batch.begin(self.clock.now());
-                self.maintain_log(now, has_stopped, batch).unwrap_or_else(|error| self.fail(&error));
+                self.maintain_log(space, now, has_stopped, batch).unwrap_or_else(|error| self.fail(&error));
             }
         }
         !has_stopped
     }
 
-    fn maintain_log(&self, now: Moment, is_last: bool, batch: &mut Batch) -> raft_group::Result<()> {
+    fn maintain_log(&self, space: DiskSpace, now: Moment, is_last: bool, batch: &mut Batch) -> raft_group::Result<()> {
         let (writer, writes) = (&self.logs.disk, self.logs.disk.status().writes);
+        let (settings, is_large) = (&self.logs.settings, writer.log().needs_purge());
+        // A purge would make those transfers begin again, and an erasure would rewrite all that is kept for them.
+        let is_kept = is_large
+            && settings.claims.exist()
+            && space.may_keep_log(writer.log().used_bytes(), settings.catch_up_bytes_max);
         let mut upkeep = self.workers.upkeep.lock();
         let (synced_at, synced_writes) = upkeep.lazy_sync;
         let syncs =
@@ -177,11 +182,11 @@ impl Node {
         if syncs {
             upkeep.lazy_sync = (now, writes);
         }
-        let erases = upkeep.is_erase_wanted && (now >= upkeep.erase_due || is_last);
+        let erases = upkeep.is_erase_wanted && ((now >= upkeep.erase_due && !is_kept) || is_last);
         if erases {
             (upkeep.is_erase_wanted, upkeep.erase_due) = (false, now + ERASE_INTERVAL);
         }
-        let purges = now >= upkeep.purge_due && !is_last && writer.log().needs_purge();
+        let purges = now >= upkeep.purge_due && !is_last && is_large && !is_kept;
         let position = writer.log().synced_position();
         let has_moved = std::mem::replace(&mut upkeep.position, position) != position;
         drop(upkeep);
