@@ -47,14 +47,20 @@ impl Leader {
         let config = applied.config().clone();
         // Damage that the stream finds while it is opened is repaired before it delivers.
         applied.store_mut().set_allows_gaps(true);
+        let log_time = applied.time();
         let store = Box::new(LeaderStore::starting_at(applied, start));
         let consumers = store.consumers()?;
         let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, turn.now.wall)?;
         for parts in consumers {
             let name = parts.config.name.clone();
-            stream
-                .add_consumer(parts, turn)
-                .map_err(|error| LocalFault::Config { name, problem: error.description })?;
+            // A leader whose clock was ahead may have delivered in this server's future. The consumer starts at that time, and then
+            // moves its stored times as if the clock was set back. Only the delay of a `-NAK` leads beyond the time of the log.
+            let delivered_at = parts.store.state().pending.values().map(|pending| pending.delivered_at).max();
+            let wall = turn.now.wall;
+            turn.now.wall = delivered_at.map_or(wall, |time| time.min(log_time).max(wall));
+            let added = stream.add_consumer(parts, turn);
+            turn.now.wall = wall;
+            added.map_err(|error| LocalFault::Config { name, problem: error.description })?;
         }
         let mut leader = Self { stream };
         leader.applied_mut().store_mut().set_allows_gaps(false);

@@ -37,7 +37,7 @@ impl Replica {
             Stage::Closed => return self.continue_solo(turn).map(|()| Delivered::Idle),
             Stage::Failing(_) | Stage::Failed(_) => return Ok(Delivered::Idle),
         }
-        self.open_for_repair()?;
+        self.open_for_repair(turn)?;
         self.drain(servers, turn)?;
         // No leader and no arbiter helps the last member if it is in doubt, and no other server has more.
         if self.spec.is_solo && self.works == 0 && self.participant.as_mut().is_some_and(|it| it.stop_joining()) {

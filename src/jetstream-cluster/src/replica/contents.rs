@@ -125,6 +125,11 @@ impl Contents {
     }
 }
 
+/// Whether the blocks do not fit a mark that could be read.
+pub(super) fn is_damage_to_blocks(fault: &LocalFault) -> bool {
+    matches!(fault, LocalFault::Store(store::Error::Format { .. }))
+}
+
 /// Whether a fault shows that files are damaged. A newer version or a failing disk do not: the files may be good.
 ///
 /// A key file that cannot be opened is damaged, because a server with a wrong key cannot open its log and does not start.

@@ -142,7 +142,7 @@ impl Replica {
         let (participant, store) = loop {
             let store = contents.store();
             let recovered = Recovered { store: store.clone(), logs: logs.clone() };
-            let participant =
+            let mut participant =
                 Participant::new(settings.raft.clone(), soundness, spec.assignment.clone(), recovered, rng);
             let is_resumed = |group: &RaftGroup| logs.iter().any(|log| log.state.identity == group.identity());
             if participant.group().is_some_and(|group| is_resumed(group) || (logs.is_empty() && store == Store::Empty))
@@ -156,7 +156,12 @@ impl Replica {
                             spec.config.name
                         );
                         contents = Contents::without_mark(replayable);
-                        continue;
+                        if !matches!(contents, Contents::Unmarked) || !contents::is_damage_to_blocks(&fault) {
+                            continue;
+                        }
+                        // The mark is good, so the other blocks can serve a repair, and a group can begin from them.
+                        contents = Contents::find(&home, &[])?;
+                        participant.handle_doubt(raft_group::Evidence::MarkDoesNotFit);
                     }
                     Err(fault) => return Err(fault),
                 }

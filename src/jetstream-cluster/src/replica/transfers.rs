@@ -61,13 +61,20 @@ impl Replica {
 
     /// Opens the store of a replica that has not joined its group yet, when another replica asks it for damaged messages. It may
     /// have the only good copy, if the group has begun again from the damaged one.
-    pub(super) fn open_for_repair(&mut self) -> Result<(), LocalFault> {
+    pub(super) fn open_for_repair(&mut self, turn: &mut Turn<'_>) -> Result<(), LocalFault> {
         let Some(participant) = self.participant.as_mut().filter(|it| self.sync.is_asked() && it.has_earlier_state())
         else {
             return Ok(());
         };
         let is_marked = matches!(self.contents, Contents::Marked(_));
-        match self.contents.open_known(&self.home, &self.spec.config) {
+        let opened = match self.contents {
+            // Blocks that do not fit the mark are no reason to withhold the others.
+            Contents::Marked(_) => self.contents.open(&self.home, &self.spec.config, turn).map(drop),
+            Contents::Empty | Contents::Unmarked | Contents::Following(_) | Contents::Leading(_) | Contents::Ended => {
+                self.contents.open_known(&self.home, &self.spec.config)
+            }
+        };
+        match opened {
             Ok(()) => participant.apply_committed(),
             Err(fault) if is_marked && is_damage(&fault) => self.contents = Contents::find(&self.home, &[])?,
             Err(fault) => return Err(fault),

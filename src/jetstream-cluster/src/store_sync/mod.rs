@@ -242,11 +242,17 @@ impl StoreSync {
                 }
             }
             (SyncNote::Supply(round, supply), _) => {
+                let receivers = self.receivers();
                 if let Some(repair) = &mut self.repair {
-                    repair.handle_supply(from, (round, supply), context);
+                    repair.handle_supply((from, round, supply), &receivers, context);
                 }
             }
         }
+    }
+
+    /// Returns the servers to which a transfer is under way or waits.
+    fn receivers(&self) -> Vec<ServerId> {
+        self.sender.progress().into_iter().map(|(server, _)| server).collect()
     }
 
     fn review_repair(&mut self, context: &mut Context<'_>) {
@@ -265,7 +271,8 @@ impl StoreSync {
                     context.label()
                 );
             }
-            self.repair.get_or_insert_default().review(&mut self.count, context);
+            let receivers = self.receivers();
+            self.repair.get_or_insert_default().review(&mut self.count, &receivers, context);
         }
         if let Some(repair) = self.repair.take_if(|_| !is_damaged(context)) {
             tracing::info!("JetStream stream '{}' has no damaged blocks any more", context.label());

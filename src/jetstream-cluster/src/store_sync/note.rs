@@ -12,7 +12,7 @@
 //! | 8 | `Credit` | transfer, bytes |
 //! | 9 | `Digest` | group, index, hash, u8 (1 if the state's checksum follows), checksum |
 //! | 10 | `Ask` | group, round, sequences |
-//! | 11 | `Supply` | round, index, last sequence covered, damaged sequences, count, then sequence, time, subject, headers, payload |
+//! | 11 | `Supply` | round, 1 from a member or else 0, index, last sequence covered, damaged sequences, count, then sequence, time, subject, headers, payload |
 //! | 12 | `AskGone` | group, round, first sequence |
 //! | 13 | `Gone` | round, index, first message, next sequence, deleted sequences |
 
@@ -116,10 +116,11 @@ pub struct Chunk<'a> {
 /// What a replica has of the messages that another one lacks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Supply {
+    /// Whether it is a member. Any other replica only knows an earlier state, and sends nothing but `messages`.
+    pub is_member: bool,
     /// The last entry that it has applied.
     pub index: u64,
-    /// It has looked at the sequences up to this one. The log has removed those that are not listed here. 0 if it is
-    /// not a member, so that it only knows an earlier state.
+    /// It has looked at the sequences up to this one. The log has removed those that are not listed here.
     pub covered: u64,
     /// Those that are damaged there too.
     pub damaged: SequenceSet,
@@ -179,7 +180,7 @@ impl<'a> SyncNote<'a> {
                 out
             }
             Self::Supply(round, ref supply) => {
-                let mut out = numbers(11, &[round, supply.index, supply.covered]);
+                let mut out = numbers(11, &[round, supply.is_member.into(), supply.index, supply.covered]);
                 put_ranges(&mut out, &supply.damaged);
                 put_uvarint(&mut out, supply.messages.len() as u64);
                 for StoredMessage { seq, timestamp, subject, headers, payload } in &supply.messages {
@@ -237,6 +238,7 @@ impl<'a> SyncNote<'a> {
 
 impl Supply {
     fn decode(fields: &mut Cursor<'_>) -> Result<Self, FormatError> {
+        let is_member = fields.u8("a supply")? != 0;
         let (index, covered, damaged) = (number(fields)?, number(fields)?, ranges(fields)?);
         let mut messages: Vec<StoredMessage> = Vec::new();
         for _ in 0..number(fields)? {
@@ -252,7 +254,7 @@ impl Supply {
             }
             messages.push(StoredMessage { seq, timestamp, subject, headers, payload });
         }
-        Ok(Self { index, covered, damaged, messages })
+        Ok(Self { is_member, index, covered, damaged, messages })
     }
 }
 
@@ -285,7 +287,10 @@ mod tests {
             SyncNote::Ask { group: GroupId(4), round: 1, seqs: seqs.clone() },
             SyncNote::AskGone { group: GroupId(4), round: 1, from: 200 },
             SyncNote::Gone(1, Gone { index: 5, below: 2, deleted: seqs.clone(), next: 1 << 41 }),
-            SyncNote::Supply(1, Supply { index: 5, covered: 8, damaged: seqs, messages: vec![message.clone()] }),
+            SyncNote::Supply(
+                1,
+                Supply { is_member: true, index: 5, covered: 8, damaged: seqs, messages: vec![message.clone()] },
+            ),
         ];
         for note in steps.into_iter().map(|step| SyncNote::Transfer(500, step)).chain(others) {
             let bytes = note.encode();

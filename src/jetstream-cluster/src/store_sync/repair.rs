@@ -2,6 +2,9 @@
 //!
 //! A round asks the other replicas in turn, also those that have not joined the group yet. A message is lost only if all of them are
 //! members and respond that it is damaged there too.
+//!
+//! A message that comes back counts for the limits at once, and [`Surplus`] cannot undo what they remove then. So a replica takes no
+//! message that a purge may have removed: it waits until the supplier has applied that purge, unless it never will.
 
 use std::time::Duration;
 
@@ -30,8 +33,8 @@ pub(super) struct Repair {
     paused_until: Moment,
     awaits_mark: bool,
     has_lacked_messages: bool,
-    /// The servers whose last response had none of the missing messages, and how many were missing then.
-    drained: (Vec<ServerId>, u64),
+    /// The servers whose last response had none of the missing messages, and the messages that were missing then.
+    drained: (Vec<ServerId>, SequenceSet),
     /// The last part of the repair, when no message is missing any more.
     pub(super) surplus: Option<Surplus>,
 }
@@ -53,7 +56,7 @@ struct Round {
 pub(super) fn supply(group: GroupId, seqs: &SequenceSet, context: &mut Context<'_>) -> Supply {
     let is_sound = context.is_member() && context.group.identity().group == group;
     let is_usable = is_sound || (context.is_related && context.group.identity().group == group);
-    let mut supply = Supply { index: context.applied_index(), ..Supply::default() };
+    let mut supply = Supply { is_member: true, index: context.applied_index(), ..Supply::default() };
     let Some(applied) = context.applied.as_deref_mut().filter(|_| is_usable) else { return Supply::default() };
     let (store, mut len) = (applied.store_mut(), 0);
     store.set_allows_gaps(true);
@@ -78,7 +81,13 @@ pub(super) fn supply(group: GroupId, seqs: &SequenceSet, context: &mut Context<'
 }
 
 impl Repair {
-    pub(super) fn handle_supply(&mut self, from: ServerId, (number, supply): (u64, Supply), context: &mut Context<'_>) {
+    /// Takes a response. `receivers` are the servers whose stores this replica is about to replace.
+    pub(super) fn handle_supply(
+        &mut self,
+        (from, number, supply): (ServerId, u64, Supply),
+        receivers: &[ServerId],
+        context: &mut Context<'_>,
+    ) {
         let is_awaited = |round: &&mut Round| round.number == number && round.servers.last() == Some(&from);
         let Some((round, applied)) = self.round.as_mut().filter(is_awaited).zip(context.applied.as_deref_mut()) else {
             return;
@@ -92,13 +101,12 @@ impl Repair {
             applied.note_inexact_up_to(supply.index);
         }
         round.hopeless = set_of(round.hopeless.iter().filter(|seq| supply.damaged.contains(*seq)));
-        // A purge that a member has not applied yet may have removed them. A replica that waits to join never applies it, and
-        // is about to lose what may be the last copy.
-        let is_behind = supply.covered > 0 && supply.index < applied.purged_index();
-        if supply.messages.is_empty() || is_behind {
-            self.drained.0.retain(|server| *server != from);
+        // A replica that waits for a transfer never applies the purge, and is about to lose what may be the last copy.
+        let awaits_purge = supply.is_member && !receivers.contains(&from) && supply.index < applied.purged_index();
+        self.drained.0.retain(|server| *server != from);
+        if supply.messages.is_empty() {
             self.drained.0.push(from);
-        } else if !mend(&supply.messages, context) {
+        } else if !awaits_purge && !mend(&supply.messages, context) {
             (self.round, self.paused_until) = (None, context.turn.now + PAUSE);
             return;
         }
@@ -107,7 +115,7 @@ impl Repair {
     }
 
     /// Takes the next step. `rounds` counts those of the replica.
-    pub(super) fn review(&mut self, rounds: &mut u64, context: &mut Context<'_>) {
+    pub(super) fn review(&mut self, rounds: &mut u64, receivers: &[ServerId], context: &mut Context<'_>) {
         let now = context.turn.now;
         if let Some(round) = self.round.as_mut().filter(|round| now >= round.deadline && !round.servers.is_empty()) {
             round.hopeless = SequenceSet::new();
@@ -142,12 +150,12 @@ impl Repair {
         *rounds += 1;
         self.has_lacked_messages = true;
         let (asked, missing_msgs) = (set_of(missing.iter().take(ASKED_MAX)), missing.len());
-        if std::mem::replace(&mut self.drained.1, missing_msgs) < missing_msgs {
-            self.drained.0.clear();
+        if asked.iter().any(|seq| !self.drained.1.contains(seq)) {
+            self.drained = (Vec::new(), asked.clone());
         }
         let mut servers = context.other_servers_and(context.holders);
-        // The leader has applied the most entries, so it is asked first.
-        servers.sort_by_key(|server| Some(*server) == context.group.leader());
+        // The leader has applied the most entries, so it is asked first. Receivers have applied the fewest.
+        servers.sort_by_key(|server| (Some(*server) == context.group.leader(), !receivers.contains(server)));
         let mut round = Round { number: *rounds, hopeless: asked.clone(), asked, servers, deadline: now, missing_msgs };
         round.ask(context);
         self.round = Some(round);

@@ -15,8 +15,8 @@ use super::note::{Gone, SyncNote};
 use super::repair::RESPONSE_WAIT;
 use crate::Applied;
 
-/// A response lists at most so many runs of sequences.
-const RUNS_MAX: usize = 65_536;
+/// The most bytes that a run of sequences takes in a response, which is not longer than a chunk.
+const RUN_LEN_MAX: usize = 20;
 /// The pause after a round in which no voter had come far enough.
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -30,7 +30,9 @@ pub(super) struct Surplus {
     /// Its response, until this replica has reached the same entry.
     response: Option<Gone>,
     deadline: Moment,
-    /// The entry of the latest complete response.
+    /// The entry of the first page of a list that continues. Later pages say nothing new of the sequences before them.
+    first_page_index: Option<u64>,
+    /// The entry of the latest complete list.
     known_index: u64,
 }
 
@@ -50,7 +52,8 @@ pub(super) fn list_gone(group: GroupId, from: u64, context: &Context<'_>) -> Gon
     let (mut runs, first_seq) = (runs_without(deleted.ranges(), &damaged).into_iter(), store.state().first_seq);
     let mut gone = Gone { index: context.applied_index(), ..Gone::default() };
     gone.below = damaged.first().map_or(first_seq, |seq| seq.min(first_seq));
-    runs.by_ref().take(RUNS_MAX).for_each(|(first, last)| gone.deleted.insert_range(first, last));
+    let runs_max = context.settings.chunk_len.div_ceil(RUN_LEN_MAX).max(1);
+    runs.by_ref().take(runs_max).for_each(|(first, last)| gone.deleted.insert_range(first, last));
     gone.next = runs.next().map_or(0, |(first, _)| first);
     gone
 }
@@ -88,13 +91,16 @@ impl Surplus {
         if response.is_none() && now < self.deadline {
             return;
         }
-        let next = response.map_or(0, |gone| self.remove(gone, context));
+        let mut next = response.map_or(0, |gone| self.remove(gone, context));
+        self.first_page_index.take_if(|_| next == 0);
         if self.servers.is_empty() {
             self.servers = context.other_voters();
         } else if next == 0 {
             self.servers.pop();
         }
-        while self.servers.pop_if(|server| !context.is_live(*server)).is_some() {}
+        while self.servers.pop_if(|server| !context.is_live(*server)).is_some() {
+            (next, self.first_page_index) = (0, None);
+        }
         self.response = None;
         if let Some(server) = self.servers.last() {
             *questions += 1;
@@ -110,6 +116,7 @@ impl Surplus {
     /// Removes the messages that are gone on another replica. Returns where its list continues, or 0.
     fn remove(&mut self, gone: Gone, context: &mut Context<'_>) -> u64 {
         let Gone { index, below, mut deleted, next } = gone;
+        let index = *self.first_page_index.insert(self.first_page_index.map_or(index, |first| first.min(index)));
         let Some(store) = context.applied.as_deref_mut().map(Applied::store_mut) else { return 0 };
         let state = store.state();
         deleted.insert_range(state.first_seq, below.saturating_sub(1).min(state.last_seq));

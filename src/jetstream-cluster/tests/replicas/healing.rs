@@ -7,7 +7,7 @@ use std::time::Duration;
 use clock::Rng;
 use disk::Disk;
 use jetstream::{Input, InputKind};
-use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest};
+use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use jetstream_api::{ConsumerConfig, Nanos};
 use raft_group::{Evidence, Fact, Founder, GroupId, RaftLog};
 use store::Removal;
@@ -66,6 +66,18 @@ fn each_replica_gets_the_records_that_it_lacks_although_none_has_all() {
         assert!(trio.servers[at].disk.exists(Path::new("/data/nats-rs/A/streams/S/quarantine/1-1.blk")).unwrap());
     }
     assert_eq!((trio.counts.fetched, trio.counts.doubts), (0, [0; 3]));
+}
+
+#[test]
+fn a_replica_whose_last_block_does_not_fit_its_mark_still_supplies_the_others() {
+    let mut trio = filled();
+    (0..3).for_each(|at| trio.stop(at));
+    damage(&trio, 5, &[0, 2]);
+    let disk = trio.servers[1].disk.clone();
+    let (last, bytes) = (1..20).rev().find_map(|it| Some((it, disk.contents(&Trio::block(it))?))).unwrap();
+    disk.flip(&Trio::block(last), bytes.len() - 1, 1);
+    (0..3).for_each(|at| trio.start(at));
+    assert_eq!(trio.wait_until_equal().messages.len(), 100);
 }
 
 #[test]
@@ -187,6 +199,42 @@ fn a_repair_leaves_no_message_that_a_limit_has_removed_elsewhere() {
     trio.start(2);
     let picture = trio.wait_until_equal();
     assert_eq!((picture.state.msgs, picture.has(1), picture.has(50), trio.counts.doubts), (99, false, true, [0; 3]));
+}
+
+fn purge(trio: &mut Trio, subject: &str, keep: u64) {
+    let request = PurgeRequest { filter: subject.to_owned(), keep, ..PurgeRequest::default() };
+    trio.lead(|leader, turn| leader.stream().purge(&request, turn)).unwrap();
+}
+
+#[test]
+fn a_transfer_does_not_overwrite_the_last_copy_of_a_member_that_has_missed_a_purge() {
+    let mut trio = filled();
+    trio.stop(2);
+    trio.publish(100);
+    trio.pass(Duration::from_secs(11));
+    damage(&trio, 30, &[0, 1]);
+    (0..2).for_each(|at| scrub(&mut trio, at));
+    purge(&mut trio, "s.3", 0);
+    trio.start(2);
+    let picture = trio.wait_until_equal();
+    assert_eq!((picture.has(30), picture.has(31), trio.counts.fetched > 0), (true, false, true));
+}
+
+#[test]
+fn a_surplus_is_found_on_a_later_page_of_the_list() {
+    let mut trio = Trio::new(config(""));
+    trio.publish(300);
+    trio.pass(Duration::from_secs(11));
+    damage(&trio, 283, &[1]);
+    trio.drops_supplies = true;
+    scrub(&mut trio, 1);
+    // The second server counts without message 283, so it keeps 276. The 39 gaps before that fill two pages.
+    purge(&mut trio, "s.3", 3);
+    assert_eq!([0, 1].map(|at| trio.applied(at).store().contains(276)), [false, true]);
+    trio.drops_supplies = false;
+    let picture = trio.wait_until_equal();
+    assert_eq!((picture.has(276), picture.has(283), trio.counts.doubts), (false, true, [0; 3]));
+    assert!(trio.counts.continued_lists >= 2);
 }
 
 #[test]

@@ -46,6 +46,8 @@ pub(crate) struct Counts {
     pub(crate) fetched: u64,
     pub(crate) doubts: [u64; 3],
     pub(crate) log_erasures: [u64; 3],
+    /// Pages of removed messages after which the list continues.
+    pub(crate) continued_lists: u64,
     /// Bytes sent and confirmed in the current transfer.
     transfer: (u64, u64),
 }
@@ -59,6 +61,8 @@ pub(crate) struct Trio {
     pub(crate) cut_at: Option<u64>,
     /// So many messages are published whenever a chunk is sent.
     pub(crate) load: usize,
+    /// Whether responses to requests for damaged messages are lost.
+    pub(crate) drops_supplies: bool,
     /// The number of messages with which a stream has continued without its group.
     pub(crate) solo_msgs: Option<u64>,
     pub(crate) spec: StreamSpec,
@@ -90,8 +94,20 @@ impl Trio {
         let (account, config) = ("A".to_owned(), Arc::new(config));
         let spec = StreamSpec { account, created: START, config, config_version: 0, assignment, is_solo: false };
         let (counts, sent, solo_msgs, queue, elapsed) = Default::default();
-        let mut trio =
-            Self { servers, counts, sent, cut_at: None, load: 0, solo_msgs, spec, queue, elapsed, published: 0, rng };
+        let mut trio = Self {
+            servers,
+            counts,
+            sent,
+            cut_at: None,
+            load: 0,
+            drops_supplies: false,
+            solo_msgs,
+            spec,
+            queue,
+            elapsed,
+            published: 0,
+            rng,
+        };
         (0..3).for_each(|server| trio.open(server));
         trio.wait_until(|trio| trio.spec.assignment.is_complete());
         trio.counts = Counts::default();
@@ -314,6 +330,11 @@ impl Trio {
         match effect {
             HostEffect::Send(to, message) => self.queue.push_back((slot(to), HostInput::Message(ids[at], message))),
             HostEffect::Note(to, _, bytes) => {
+                match SyncNote::decode(&bytes) {
+                    Ok(SyncNote::Supply(..)) if self.drops_supplies => return,
+                    Ok(SyncNote::Gone(_, gone)) => self.counts.continued_lists += u64::from(gone.next > 0),
+                    Ok(_) | Err(_) => {}
+                }
                 self.observe((at, slot(to)), &bytes);
                 self.queue.push_back((slot(to), HostInput::Note(ids[at], bytes)));
             }

@@ -1,12 +1,14 @@
 //! What clients send, and what they make of the responses.
 
 use jetstream::{InputKind, OutputMessage};
+use jetstream_api::RetentionPolicy;
 use jetstream_meta::StreamRecord;
 use raft_group::StreamId;
 use serde_json::Value;
 
 use crate::history::{Condition, Epoch};
 use crate::server::Input;
+use crate::trials::Trial;
 use crate::world::{MS, World};
 
 /// The name of each stream's consumer.
@@ -34,7 +36,8 @@ pub(crate) enum ClientRequest {
         erases: bool,
     },
     PurgeBelow(u64),
-    AddConsumer,
+    /// With its configuration.
+    AddConsumer(String),
     StepDown,
 }
 
@@ -62,7 +65,9 @@ impl World {
     pub(crate) fn run_client(&mut self) {
         let Some(record) = self.pick(self.records()) else { return };
         let (stream, key) = (record.id, self.rng.below(KEYS));
-        if self.one_in(12) {
+        if self.profile.trial == Some(Trial::Deliveries) {
+            self.get_directly(&record, key);
+        } else if self.one_in(12) {
             return self.get_directly(&record, key);
         }
         let mut requests = Vec::new();
@@ -165,7 +170,13 @@ impl World {
     /// Pulls messages, once the consumer exists.
     pub(crate) fn pull(&mut self, record: &StreamRecord, batch: usize) -> ClientRequest {
         if self.history(record.id).consumer.is_none() {
-            return ClientRequest::AddConsumer;
+            let acks_all = self.profile.acks_all && record.config.retention != RetentionPolicy::WorkQueue;
+            let (deliver_max, history) = (self.profile.deliver_max, self.history(record.id));
+            (history.acks_all, history.deliver_max) = (acks_all, deliver_max);
+            let (policy, max) = (if acks_all { "all" } else { "explicit" }, deliver_max.map_or(-1, |max| max as i64));
+            return ClientRequest::AddConsumer(format!(
+                r#"{{"ack_policy":"{policy}","ack_wait":700000000,"max_waiting":99,"max_deliver":{max},"max_ack_pending":60}}"#
+            ));
         }
         let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{}.{CONSUMER}", record.name());
         message(InputKind::Pull, subject, "pulled".to_owned(), &format!(r#"{{"batch":{batch},"expires":300000000}}"#))
@@ -177,9 +188,9 @@ impl World {
         for _ in 0..count {
             let seqs: Vec<u64> = self.history(stream).delivered.keys().take(8).copied().collect();
             let Some(seq) = self.pick(seqs) else { break };
-            let reply = if self.one_in(4) { String::new() } else { format!("confirmed.{seq}") };
+            let reply = if self.one_in(4) { String::new() } else { format!("confirmed.{seq}.{}", self.now) };
             let history = self.history(stream);
-            history.processed.insert(seq);
+            history.processed.extend(history.covered_by(seq));
             requests
                 .extend(history.delivered.remove(&seq).map(|subject| message(InputKind::Ack, subject, reply, "+ACK")));
         }
@@ -234,14 +245,17 @@ impl World {
                 "acknowledged messages"
             }
             "pulled" if !reply.is_empty() => {
-                let seq = reply.split('.').nth(5).and_then(|word| word.parse().ok()).expect("a sequence");
+                let field = |place| reply.split('.').nth(place).and_then(|word| word.parse().ok()).expect("a number");
+                let (count, seq) = (field(4), field(5));
                 history.note_delivery((seq, number_of(body)), reply.into_owned(), epoch, now);
+                history.note_delivery_count(seq, count, epoch, now);
+                let is_last = history.deliver_max == Some(count);
                 self.check_delivering(slot, stream);
-                "deliveries"
+                if is_last { "last deliveries" } else { "deliveries" }
             }
             "confirmed" if headers.is_empty() => {
-                history.note_confirmed(number(1), epoch, now);
-                "confirmed acknowledgements"
+                history.note_confirmed(number(1), number(2), epoch, now);
+                if history.acks_all { "acknowledgements of all earlier messages" } else { "confirmed acknowledgements" }
             }
             "got" => {
                 let seq = headers.lines().find_map(|line| line.strip_prefix("Nats-Sequence: ")?.parse().ok());
@@ -250,8 +264,16 @@ impl World {
                     None if headers.starts_with("NATS/1.0 404") => {}
                     None => return,
                 }
-                history.note_read(number(1), number(2), seq.unwrap_or(0));
-                "direct gets"
+                let process = self.servers[slot].process.as_mut().expect("the server runs");
+                let (served, found) = (process.served.entry(stream).or_default(), seq.unwrap_or(0));
+                let missed = history.missed_by(number(1), *served, found);
+                assert!(missed.is_none(), "the reads of s{slot} go back: {found} after {served}, without {missed:?}");
+                history.note_read(number(1), number(2), found);
+                if std::mem::replace(served, found.max(*served)) > 0 {
+                    "direct gets after an earlier one"
+                } else {
+                    "direct gets"
+                }
             }
             _ => return,
         };

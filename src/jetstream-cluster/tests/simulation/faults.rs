@@ -225,7 +225,7 @@ impl World {
     }
 
     /// Whether a server that the arbiter would ask holds everything that any replica has applied.
-    fn has_copy(&self, slot: usize, record: &StreamRecord) -> bool {
+    pub(crate) fn has_copy(&self, slot: usize, record: &StreamRecord) -> bool {
         let server = &self.servers[slot];
         let Some(owner) = server.owner(record.id).filter(|_| record.assignment.wants(server.id) && !server.is_disk_bad)
         else {
@@ -258,7 +258,7 @@ impl World {
     }
 
     /// Notes that logs of a server have lost something. If it must notice that, they may never take part again.
-    fn mark_unsound(&mut self, slot: usize, concerns: impl Fn(StreamId) -> bool, must_notice: bool) {
+    pub(crate) fn mark_unsound(&mut self, slot: usize, concerns: impl Fn(StreamId) -> bool, must_notice: bool) {
         let logs = self.servers[slot].files.log.states().into_iter().map(|it| (it.identity.stream, it.identity.peer));
         for log in logs.filter(|(stream, _)| concerns(*stream)) {
             self.oracle.unsound.insert(log);

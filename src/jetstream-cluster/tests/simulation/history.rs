@@ -60,6 +60,8 @@ pub(crate) struct History {
     floors: BTreeMap<u64, u64>,
     /// Messages that a client has asked to remove.
     pub(crate) doomed: BTreeSet<u64>,
+    /// Messages that were damaged in the files of all replicas, and whether no other copy existed.
+    pub(crate) ruined: BTreeMap<u64, bool>,
     /// Messages whose removal was confirmed.
     pub(crate) removed: BTreeMap<u64, Epoch>,
     /// Who has confirmed that the consumer exists.
@@ -68,6 +70,13 @@ pub(crate) struct History {
     pub(crate) delivered: BTreeMap<u64, String>,
     /// Messages for which the client has sent an acknowledgement.
     pub(crate) processed: BTreeSet<u64>,
+    /// Whether an acknowledgement covers all earlier messages.
+    pub(crate) acks_all: bool,
+    pub(crate) deliver_max: Option<u64>,
+    /// The count and the time of the last delivery of each message by each leader.
+    counts: BTreeMap<(u64, Epoch), (u64, u64)>,
+    /// The time before which the deliveries of each leader are known to be committed.
+    committed_before: BTreeMap<Epoch, u64>,
     /// Who has confirmed an acknowledgement, and when.
     confirmed: BTreeMap<u64, (Epoch, u64)>,
     /// The lowest limits that the stream has had: of all messages, and of those of a key.
@@ -149,8 +158,13 @@ impl History {
         }
     }
 
-    /// Whether a request or a limit can have removed a message by now.
+    /// Whether a message may no longer exist.
     pub(crate) fn may_be_gone(&self, seq: u64) -> bool {
+        self.may_be_removed(seq) || self.ruined.contains_key(&seq)
+    }
+
+    /// Whether a request or a limit can have removed a message by now.
+    pub(crate) fn may_be_removed(&self, seq: u64) -> bool {
         let key = self.publishes[self.numbers[&seq]].key;
         self.has_max_age
             || self.doomed.contains(&seq)
@@ -165,6 +179,7 @@ impl History {
             || self.has_max_age
             || self.limits[0].is_some()
             || self.doomed.contains(&self.last_seq_of(key))
+            || self.ruined.contains_key(&self.last_seq_of(key))
     }
 
     /// Checks a read of a key's last message, which was invoked at `floor`.
@@ -174,24 +189,65 @@ impl History {
     }
 
     fn check_read(&self, &Read { key, floor, found }: &Read) {
-        // A limit for each key never removes the last message.
-        let is_kept = self.doomed.is_empty() && !self.may_lose_last(key);
-        let is_required = |seq: &u64| is_kept || !self.may_be_gone(*seq);
-        let missed = self.seqs_of(key, found).take_while(|seq| *seq <= floor).find(is_required);
+        let missed = self.missed_by(key, floor, found);
         assert!(missed.is_none(), "not linearizable: a read of key {key} finds {found}, after {missed:?} was stored");
     }
 
+    /// Returns a message of a key up to `floor` that a read should have found in place of `found`.
+    pub(crate) fn missed_by(&self, key: u64, floor: u64, found: u64) -> Option<u64> {
+        // A limit for each key never removes the last message.
+        let is_kept = self.doomed.is_empty() && self.ruined.is_empty() && !self.may_lose_last(key);
+        self.seqs_of(key, found).take_while(|seq| *seq <= floor).find(|seq| is_kept || !self.may_be_gone(*seq))
+    }
+
+    /// Notes a delivery. With a limit on deliveries, the client never acknowledges some messages.
     pub(crate) fn note_delivery(&mut self, (seq, number): (u64, usize), reply: String, epoch: Epoch, now: u64) {
         self.note_stored(seq, number);
         if let Some((confirmer, time)) = self.confirmed.get(&seq) {
             assert!(epoch < *confirmer, "a confirmed acknowledgement is forgotten: {seq} is delivered again");
             assert!(now - time <= STALE_DELIVERY_MAX, "a leader that was replaced long ago delivers {seq}");
         }
-        self.delivered.insert(seq, reply);
+        if self.deliver_max.is_none() || !seq.is_multiple_of(4) {
+            self.delivered.insert(seq, reply);
+        }
     }
 
-    pub(crate) fn note_confirmed(&mut self, seq: u64, epoch: Epoch, now: u64) {
-        self.confirmed.entry(seq).or_insert((epoch, now));
+    /// Checks how often a delivery says that its message was delivered.
+    pub(crate) fn note_delivery_count(&mut self, seq: u64, count: u64, epoch: Epoch, now: u64) {
+        assert!(self.deliver_max.is_none_or(|max| count <= max), "{seq} is delivered {count} times, above the limit");
+        // A new leader repeats the deliveries that were not committed.
+        for ((_, by), (earlier, time)) in self.counts.range((seq, Epoch::default())..=(seq, epoch)) {
+            let is_known = *by == epoch || self.committed_before.get(by).is_some_and(|before| time < before);
+            assert!(
+                count > *earlier || !is_known,
+                "a delivery is forgotten: {seq} has the count {count} after {earlier}"
+            );
+        }
+        self.counts.insert((seq, epoch), (count, now));
+    }
+
+    /// Whether the client has acknowledged a message, or has got it for the last time.
+    pub(crate) fn is_finished(&self, seq: u64) -> bool {
+        let mut counts = self.counts.range((seq, Epoch::default())..(seq + 1, Epoch::default()));
+        self.processed.contains(&seq) || counts.any(|(_, (count, _))| Some(*count) == self.deliver_max)
+    }
+
+    /// Returns the messages that an acknowledgement of `seq` covers.
+    pub(crate) fn covered_by(&self, seq: u64) -> std::ops::RangeInclusive<u64> {
+        (if self.acks_all { 1 } else { seq })..=seq
+    }
+
+    /// Notes the confirmation of an acknowledgement that the client has sent at `sent`.
+    pub(crate) fn note_confirmed(&mut self, seq: u64, sent: u64, epoch: Epoch, now: u64) {
+        self.covered_by(seq).for_each(|seq| _ = self.confirmed.entry(seq).or_insert((epoch, now)));
+        let before = self.committed_before.entry(epoch).or_default();
+        *before = sent.max(*before);
+    }
+
+    /// Checks that a work queue, or a stream with interest retention, has removed what was acknowledged.
+    pub(crate) fn check_consumed(&self, contains: impl Fn(u64) -> bool) {
+        let kept = self.confirmed.keys().find(|seq| self.is_work_queue && contains(**seq));
+        assert!(kept.is_none(), "an acknowledged message stays in the stream: {kept:?}");
     }
 
     /// Checks the messages of a leader, or of any replica at the end, against what leaders before `epoch` have promised.
@@ -220,8 +276,9 @@ impl History {
                 Condition::None | Condition::FollowsInBatch => true,
                 Condition::LastSeq(last) => seq == last + 1,
                 Condition::LastSeqOfKey(last) => {
-                    self.seqs_of(publish.key, last).find(|later| *later == seq || !self.doomed.contains(later))
-                        == Some(seq)
+                    self.seqs_of(publish.key, last).find(|later| {
+                        *later == seq || !(self.doomed.contains(later) || self.ruined.contains_key(later))
+                    }) == Some(seq)
                 }
             };
             assert!(holds, "not linearizable: {seq} is stored although it requires {:?}", publish.condition);

@@ -1,6 +1,7 @@
 //! Whole servers, made of the real cores, in one thread and from one seed: see "Simulation" in docs/testing.md.
 //!
 //! `CLUSTER_SEEDS=10000` runs more seeds, from `CLUSTER_FIRST_SEED` on. `CLUSTER_SEED=7` runs only that one, with its log.
+//! `CLUSTER_TRIALS=10000` runs more of the seeds that have a [`Trial`].
 
 mod bugs;
 mod clients;
@@ -13,6 +14,7 @@ mod oracle;
 mod owner;
 mod scenario;
 mod server;
+mod trials;
 mod world;
 
 use std::collections::BTreeMap;
@@ -21,6 +23,7 @@ use std::panic::catch_unwind;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use scenario::{Outcome, run};
+use trials::{FIRST_TRIAL_SEED, Trial};
 
 const SEEDS: u64 = 200;
 
@@ -36,6 +39,29 @@ const PATHS: [&str; 10] = [
     "marks installed",
     "reads of old entries",
     "replicas deleted",
+];
+
+/// What 1,000 trials must reach 50 times.
+const TRIAL_PATHS: [&str; 19] = [
+    "acknowledgements of all earlier messages",
+    "different records damaged on all replicas",
+    "direct gets after an earlier one",
+    "last deliveries",
+    "losses reported by all replicas",
+    "meta log deleted on a majority",
+    "meta log flipped on a majority",
+    "meta log old on a majority",
+    "meta log truncated on a majority",
+    "meta mark deleted on a majority",
+    "meta mark flipped on a majority",
+    "meta mark old on a majority",
+    "meta mark truncated on a majority",
+    "new leaders with AckAll",
+    "new leaders with MaxDeliver",
+    "new leaders with interest retention",
+    "rescues of streams",
+    "rescues of the meta group",
+    "streams forgotten by a rescue",
 ];
 
 fn variable(name: &str) -> Option<u64> {
@@ -69,9 +95,29 @@ fn every_seed_keeps_the_invariants() {
     if only.is_some() {
         tracing_subscriber::fmt().without_time().with_ansi(false).with_writer(std::io::stderr).init();
     }
+    let counts = run_all(seeds.clone(), only.is_some());
+    for path in PATHS.iter().filter(|_| seeds.end - seeds.start >= SEEDS) {
+        assert!(counts.get(path).is_some_and(|count| *count >= 10), "the seeds hardly reach: {path}");
+    }
+}
+
+#[test]
+fn every_trial_keeps_the_invariants() {
+    let first = FIRST_TRIAL_SEED + variable("CLUSTER_FIRST_SEED").unwrap_or(0);
+    let count = variable("CLUSTER_TRIALS").unwrap_or(Trial::ALL.len() as u64);
+    let counts = run_all(first..first + count, false);
+    for path in TRIAL_PATHS.iter().filter(|_| count >= 1000) {
+        assert!(counts.get(path).is_some_and(|times| *times >= count / 20), "the trials hardly reach: {path}");
+    }
+}
+
+/// Runs seeds, and prints and returns how often each fault and each path was reached.
+fn run_all(seeds: Range<u64>, is_verbose: bool) -> BTreeMap<&'static str, u64> {
     let results = side_by_side(seeds.clone(), |seed| {
-        let outcome = attempt(seed, only.is_some())?;
-        let is_repeatable = seed % 50 != 0 || attempt(seed, false).as_ref() == Ok(&outcome);
+        let outcome = attempt(seed, is_verbose)?;
+        // Every 50th trial would always be of the same kind.
+        let interval = if seed < FIRST_TRIAL_SEED { 50 } else { 49 };
+        let is_repeatable = seed % interval != 0 || attempt(seed, false).as_ref() == Ok(&outcome);
         if is_repeatable { Ok(outcome) } else { Err("two runs differ".to_owned()) }
     });
     let (mut faults, mut counts, mut failures, mut failovers) =
@@ -95,7 +141,6 @@ fn every_seed_keeps_the_invariants() {
         failovers.len()
     );
     assert!(failures.is_empty(), "{} seeds fail:\n{}", failures.len(), failures.join("\n"));
-    for path in PATHS.iter().filter(|_| seeds.end - seeds.start >= SEEDS) {
-        assert!(counts.get(path).is_some_and(|count| *count >= 10), "the seeds hardly reach: {path}");
-    }
+    counts.extend(faults);
+    counts
 }

@@ -17,13 +17,15 @@ pub(crate) const ACCOUNT: &str = "A";
 const TRANSIENT: &str = "T";
 
 /// The kinds of streams.
-pub(crate) const KINDS: [(&str, &str); 6] = [
+pub(crate) const KINDS: [(&str, &str); 8] = [
     ("LOG", r#""allow_atomic":true"#),
     ("KV", r#""max_msgs_per_subject":2,"deny_delete":true"#),
     ("WORK", r#""retention":"workqueue""#),
     ("RING", r#""max_msgs":20,"compression":"s2""#),
     ("MEMORY", r#""storage":"memory","allow_atomic":true"#),
     ("AGED", r#""max_age":900000000,"duplicate_window":900000000"#),
+    ("INTEREST", r#""retention":"interest""#),
+    ("SHORT", r#""max_msgs":30"#),
 ];
 
 #[derive(Default)]
@@ -39,12 +41,15 @@ pub(crate) struct Operator {
     /// Whether a stream was scaled to one replica. Damage that is not found before would take its only copy.
     pub(crate) has_shrunk: bool,
     pub(crate) has_damaged_files: bool,
+    /// The stream that a rescue of the meta group may not know.
+    pub(crate) may_forget: Option<&'static str>,
 }
 
 impl Operator {
     /// Whether a stream may leave the table. One that never ran is dropped when its creation times out.
     pub(crate) fn may_be_deleted(&self, record: &StreamRecord) -> bool {
         (self.deletes && record.name() == TRANSIENT)
+            || self.may_forget == Some(record.name())
             || (matches!(record.phase, Phase::Founding { .. }) && !self.created.contains(&record.id))
     }
 }
@@ -57,15 +62,19 @@ fn stream_request(config: StreamConfig) -> Box<StreamRequest> {
 
 impl World {
     /// Sends a request to all servers that take themselves for the meta leader.
-    fn submit(&mut self, request: &Request) {
+    pub(crate) fn submit(&mut self, request: &Request) {
         for slot in self.slots() {
             if self.servers[slot].process.as_ref().is_some_and(|process| process.is_meta_leader) {
-                self.operator.last_request += 1;
-                let (id, delay) = (RequestId(self.operator.last_request), self.between(100, 3 * MS));
-                self.operator.open.insert(id, (slot, self.servers[slot].run, matches!(request, Request::Create(_))));
-                self.schedule_input(slot, delay, Input::Submit(id, request.clone()));
+                self.submit_to(slot, request);
             }
         }
+    }
+
+    pub(crate) fn submit_to(&mut self, slot: usize, request: &Request) {
+        self.operator.last_request += 1;
+        let (id, delay) = (RequestId(self.operator.last_request), self.between(100, 3 * MS));
+        self.operator.open.insert(id, (slot, self.servers[slot].run, matches!(request, Request::Create(_))));
+        self.schedule_input(slot, delay, Input::Submit(id, request.clone()));
     }
 
     pub(crate) fn take_response(&mut self, id: RequestId, response: Result<Done, ApiError>) {
@@ -113,6 +122,16 @@ impl World {
         })));
     }
 
+    /// Changes the description of a stream, and its limit if it has one.
+    pub(crate) fn update(&mut self, record: &StreamRecord) {
+        let mut config = (*record.config).clone();
+        config.description = self.now.to_string();
+        if config.max_msgs > 0 {
+            config.max_msgs = self.between(8, 30) as i64;
+        }
+        self.submit(&Request::Update(stream_request(config)));
+    }
+
     /// Does something that an operator does, and returns what.
     pub(crate) fn operate(&mut self) -> Option<&'static str> {
         let record = self.pick(self.records())?;
@@ -130,12 +149,8 @@ impl World {
             }
             3 => ("step-down of the meta leader", Request::StepDown(None)),
             4 => {
-                let mut config = (*record.config).clone();
-                config.description = self.now.to_string();
-                if config.max_msgs > 0 {
-                    config.max_msgs = self.between(8, 30) as i64;
-                }
-                ("update", Request::Update(stream_request(config)))
+                self.update(&record);
+                return Some("update");
             }
             5 | 6 if self.records().iter().any(|it| it.name() == TRANSIENT) => {
                 self.operator.deletes = true;

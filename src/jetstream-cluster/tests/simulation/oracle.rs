@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use clock::Timestamp;
-use jetstream_api::StorageType;
 use jetstream_api::request::MsgGetRequest;
+use jetstream_api::{RetentionPolicy, StorageType};
 use jetstream_cluster::Applied;
-use jetstream_meta::{Phase, StoredStream, Table};
+use jetstream_meta::{Phase, StoredStream, StreamRecord, Table};
 use raft_group::{
     Body, Evidence, Fact, GroupId, HostEffect, LogChange, LogIndex, Member, Message, PeerId, Placed, RaftMessage,
     ServerId, StreamId, Term,
@@ -46,6 +46,8 @@ pub(crate) struct Oracle {
     pub(crate) memory_streams: BTreeSet<StreamId>,
     /// The newest entry that any replica has applied.
     pub(crate) newest: BTreeMap<StreamId, (GroupId, Term, LogIndex)>,
+    /// A stream that a rescue of the meta group has forgotten, with its servers.
+    pub(crate) forgotten: Option<(StreamRecord, Vec<usize>)>,
     /// Name and creation time of all streams that have existed.
     streams: BTreeMap<StreamId, (String, Timestamp)>,
     /// Servers that a table has released from a stream.
@@ -60,7 +62,8 @@ pub(crate) struct Oracle {
     installed: BTreeMap<PeerId, LogIndex>,
     leaders: BTreeMap<(StreamId, Epoch), usize>,
     votes: BTreeMap<(StreamId, PeerId, Term), PeerId>,
-    applied: BTreeMap<(StreamId, GroupId, LogIndex), Fingerprint>,
+    /// By entry, and by the records without a good copy that the replica has given up.
+    applied: BTreeMap<(StreamId, GroupId, LogIndex, Vec<u64>), Fingerprint>,
     tables: BTreeMap<u64, Arc<Table>>,
     /// The revision that each server has followed last.
     pub(crate) revisions: BTreeMap<ServerId, u64>,
@@ -170,7 +173,9 @@ impl World {
         let (id, own) = (applied.settled(), Fingerprint::of(applied));
         // One that has found damage knows what it lacks, and is compared when it has fetched that.
         if applied.is_exact() {
-            let first = *self.oracle.applied.entry((stream, identity.group, id.index)).or_insert(own);
+            let lost = history.ruined.keys().copied().filter(|seq| applied.store().lost().seqs.contains(*seq));
+            let key = (stream, identity.group, id.index, lost.collect());
+            let first = *self.oracle.applied.entry(key).or_insert(own);
             assert!(first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", self.oracle.name(stream));
         }
         let newest = self.oracle.newest.entry(stream).or_default();
@@ -216,6 +221,12 @@ impl World {
             }
         };
         assert!(has_consumer || history.consumer.is_none_or(|by| by >= epoch), "a consumer is lost");
+        let cases = [
+            (owner.record.config.retention == RetentionPolicy::Interest, "new leaders with interest retention"),
+            (history.acks_all, "new leaders with AckAll"),
+            (history.deliver_max.is_some(), "new leaders with MaxDeliver"),
+        ];
+        cases.into_iter().filter(|(is_case, _)| *is_case && has_consumer).for_each(|(_, name)| self.count(name));
     }
 
     /// Checks that a leader which delivers has heard from a quorum within a second of its clock.

@@ -111,7 +111,7 @@ impl Owner {
                     _ = replica.step_down(servers, turn.now.mono, |_| true)
                 }
                 (ClientRequest::StepDown, Held::Solo(_)) => {}
-                (ClientRequest::Delete { .. } | ClientRequest::PurgeBelow(_) | ClientRequest::AddConsumer, _) => {
+                (ClientRequest::Delete { .. } | ClientRequest::PurgeBelow(_) | ClientRequest::AddConsumer(_), _) => {
                     let promise = self.change(&request, servers, turn);
                     self.promises.extend(promise);
                     if let Held::Replica(replica) = &mut self.held {
@@ -143,10 +143,9 @@ impl Owner {
             let purged = self.stream(servers, turn)?.purge(&PurgeRequest { seq, ..PurgeRequest::default() }, turn);
             return Some((purged.ok()?.position, Promise::RemovedBelow(seq)));
         }
-        let Held::Replica(replica) = &mut self.held else { return None };
+        let (Held::Replica(replica), ClientRequest::AddConsumer(json)) = (&mut self.held, request) else { return None };
         let leader = replica.leader(servers, turn.now.mono)?;
         if leader.stream().consumer(CONSUMER).is_none() {
-            let json = r#"{"ack_policy":"explicit","ack_wait":700000000,"max_waiting":99,"max_deliver":-1,"max_ack_pending":60}"#;
             let (name, config) = (CONSUMER.to_owned(), serde_json::from_str(json).expect("a configuration"));
             let config = ConsumerConfig { durable_name: name.clone(), name, ..config };
             leader.add_consumer(config, turn.now.wall, turn).ok()?;

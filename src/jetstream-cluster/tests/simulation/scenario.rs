@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clock::Rng;
+use jetstream_api::RetentionPolicy;
 use jetstream_cluster::ReplicaRole;
 use jetstream_meta::StreamRecord;
 use raft_group::GroupId;
@@ -10,9 +11,8 @@ use raft_group::GroupId;
 use crate::clients::ClientRequest;
 use crate::operator::KINDS;
 use crate::server::Input;
-use crate::world::{MS, Profile, World};
-
-const SECOND: u64 = 1000 * MS;
+use crate::trials::Trial;
+use crate::world::{MS, Profile, SECOND, World};
 
 /// What a run has done. Two runs of a seed must be equal in it.
 #[derive(Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(crate) struct Outcome {
 pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     let mut rng = Rng::seeded(seed);
     let mut choose = |from: &[u64]| from[rng.below(from.len() as u64) as usize];
-    let profile = Profile {
+    let mut profile = Profile {
         is_short: seed < crate::SEEDS,
         servers: choose(&[3, 3, 3, 3, 4, 5]) as usize,
         syncs_entries: choose(&[0, 1, 1, 1, 1]) == 1,
@@ -37,13 +37,41 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         mark_bytes: choose(&[2500, 8000, 1 << 20]),
         window_bytes: choose(&[1500, 1 << 20]),
         lag_bytes: choose(&[0, 3000, 1 << 20]),
+        trial: Trial::of(seed),
+        acks_all: false,
+        deliver_max: None,
     };
+    match profile.trial {
+        None => {}
+        Some(Trial::Deliveries) => {
+            (profile.acks_all, profile.deliver_max) =
+                (choose(&[0, 1]) == 1, Some(choose(&[0, 2, 3])).filter(|it| *it > 0))
+        }
+        // No further fault may take the last good copy.
+        Some(Trial::ScatteredDamage | Trial::RuinedRecords) => {
+            (profile.syncs_entries, profile.loses_data, profile.moves) = (true, false, false)
+        }
+        Some(Trial::LostMeta | Trial::LostQuorum) => profile.syncs_entries = true,
+    }
     let mut world = World::new(rng, profile, is_verbose);
     world.note(format_args!("{profile:?}"));
     world.begin();
     // The seeds of the normal run are short, so that a debug build has time for all of them.
     let span = if profile.is_short { 3 * SECOND } else { world.between(2 * SECOND, 10 * SECOND) };
-    world.suffer(span);
+    match profile.trial {
+        None | Some(Trial::Deliveries) => world.suffer(span),
+        Some(Trial::ScatteredDamage | Trial::RuinedRecords) => {
+            world.load = Some(20 * MS);
+            world.run_for(SECOND);
+            world.damage_records();
+            world.suffer(span / 2);
+        }
+        Some(trial @ (Trial::LostMeta | Trial::LostQuorum)) => {
+            world.suffer(span / 4);
+            world.heal();
+            if trial == Trial::LostMeta { world.lose_meta() } else { world.lose_quorum() }
+        }
+    }
     world.heal();
     let failover = world.one_in(4).then(|| world.fail_over()).flatten();
     world.examine();
@@ -60,13 +88,28 @@ impl World {
     fn begin(&mut self) {
         self.slots().for_each(|slot| self.start(slot));
         self.expect("a cluster", 5 * SECOND, |world| (!world.is_meta_group_complete()).then(String::new));
-        let kinds = BTreeSet::from([0, 1].map(|_| [0, 0, 1, 1, 2, 2, 3, 3, 4, 5][self.below(10)]));
+        let choices: &[usize] = match self.profile.trial {
+            None => &[0, 0, 1, 1, 2, 2, 3, 3, 4, 5],
+            Some(Trial::Deliveries) => &[0, 1, 2, 6, 6, 6],
+            // Without compression, damage takes single records.
+            Some(Trial::ScatteredDamage | Trial::RuinedRecords) => &[0, 0, 0, 1, 2, 7],
+            Some(Trial::LostMeta | Trial::LostQuorum) => &[0, 0, 1, 2, 3, 5],
+        };
+        let kinds = BTreeSet::from([0, 1].map(|_| choices[self.below(choices.len())]));
         for kind in &kinds {
             let replicas = if self.one_in(2) { self.servers.len() } else { 3 };
             self.create_stream(KINDS[*kind], replicas);
         }
         self.expect("the streams", 2 * SECOND, |world| (world.operator.created.len() < kinds.len()).then(String::new));
-        self.load = Some(100 * MS);
+        // A stream with interest retention keeps no message before it has a consumer.
+        for record in self.records().iter().filter(|it| it.config.retention == RetentionPolicy::Interest) {
+            self.expect("a consumer", 2 * SECOND, |world| {
+                let request = world.history(record.id).consumer.is_none().then(|| world.pull(record, 1))?;
+                world.send_to_leaders(record.id, vec![request]);
+                Some(String::new())
+            });
+        }
+        self.load = Some(if self.profile.trial == Some(Trial::Deliveries) { 50 * MS } else { 100 * MS });
         self.run_for(200 * MS);
     }
 
@@ -122,9 +165,7 @@ impl World {
             let meta = (!world.is_meta_group_complete()).then(|| "the meta group is not complete".to_owned());
             meta.or_else(|| world.unanswered()).or_else(|| world.any_stream(World::lacks_replica))
         });
-        self.expect("a meta leader", 2 * SECOND, |world| {
-            (!world.servers.iter().flat_map(|it| &it.process).any(|it| it.is_meta_leader)).then(String::new)
-        });
+        self.expect("a meta leader", 2 * SECOND, |world| (!world.has_meta_leader()).then(String::new));
         for record in self.records().iter().filter(|record| record.is_solo) {
             self.scale(record, 3);
         }
@@ -134,6 +175,23 @@ impl World {
             )
         });
         self.oracle.healthy_since = Some(self.now);
+    }
+
+    pub(crate) fn has_meta_leader(&self) -> bool {
+        self.servers.iter().flat_map(|it| &it.process).any(|it| it.is_meta_leader)
+    }
+
+    /// Ends the load, and waits until all replicas are at the same entry.
+    pub(crate) fn settle(&mut self) {
+        self.load = None;
+        self.run_for(200 * MS);
+        self.expect_equal_replicas();
+    }
+
+    fn expect_equal_replicas(&mut self) {
+        self.expect("equal replicas", 10 * SECOND, |world| {
+            world.any_stream(World::lacks_replica).or_else(|| world.any_stream(World::differs))
+        });
     }
 
     fn needs_restart(&self, slot: usize) -> bool {
@@ -162,17 +220,20 @@ impl World {
     fn examine(&mut self) {
         self.load = None;
         self.expect("all messages processed", 60 * SECOND, |world| world.any_stream(World::lacks_processing));
-        self.expect("equal replicas", 10 * SECOND, |world| {
-            world.any_stream(World::lacks_replica).or_else(|| world.any_stream(World::differs))
-        });
+        self.expect_equal_replicas();
+        self.check_forgotten();
         let records = self.records();
         for record in &records {
+            if self.profile.trial.is_some_and(Trial::damages_records) {
+                self.check_losses(record);
+            }
             let history = &self.histories[&record.id];
             history.check_order();
             for slot in record.assignment.voters.iter().filter_map(|id| self.slot_of(*id)) {
                 let applied =
                     self.servers[slot].owner(record.id).and_then(|it| it.replica()?.applied()).expect("it was read");
                 history.check_contents((GroupId(u64::MAX), 0), |seq| applied.store().contains(seq));
+                history.check_consumed(|seq| applied.store().contains(seq));
             }
         }
         self.expect("only assigned streams on the disks", 10 * SECOND, |world| {
@@ -185,7 +246,10 @@ impl World {
         });
     }
 
-    fn any_stream(&mut self, mut missing: impl FnMut(&mut Self, &StreamRecord) -> Option<String>) -> Option<String> {
+    pub(crate) fn any_stream(
+        &mut self,
+        mut missing: impl FnMut(&mut Self, &StreamRecord) -> Option<String>,
+    ) -> Option<String> {
         self.records().iter().find_map(|record| Some(format!("{}: {}", record.name(), missing(self, record)?)))
     }
 
@@ -193,7 +257,7 @@ impl World {
         self.leaders_of(record.id).is_empty().then(|| "no server leads it".to_owned())
     }
 
-    fn lacks_write(&mut self, record: &StreamRecord, since: u64) -> Option<String> {
+    pub(crate) fn lacks_write(&mut self, record: &StreamRecord, since: u64) -> Option<String> {
         (self.history(record.id).last_write <= since).then(|| {
             if !self.leaders_of(record.id).is_empty() {
                 let request = self.publish(record);
@@ -224,10 +288,11 @@ impl World {
         })
     }
 
-    /// Pulls and acknowledges until the client has acknowledged every message that the stream still has.
+    /// Pulls and acknowledges until the client has acknowledged every message that the stream still has, or has got it
+    /// as often as the consumer allows.
     fn lacks_processing(&mut self, record: &StreamRecord) -> Option<String> {
         let history = &self.histories[&record.id];
-        let is_open = |seq: &&u64| !history.processed.contains(seq) && !history.may_be_gone(**seq);
+        let is_open = |seq: &&u64| !history.is_finished(**seq) && !history.may_be_gone(**seq);
         let missing = match history.acknowledged.keys().find(is_open) {
             Some(seq) => format!("{seq} is not delivered again"),
             None if history.consumer.is_none() => "it has no consumer".to_owned(),

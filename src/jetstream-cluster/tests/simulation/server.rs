@@ -78,6 +78,8 @@ pub(crate) struct Process {
     pub(crate) writing: Vec<LogChange>,
     pub(crate) queued: Vec<LogChange>,
     pub(crate) has_log_failed: bool,
+    /// The highest sequence of each stream in a response to a direct get.
+    pub(crate) served: BTreeMap<StreamId, u64>,
     /// What each server, also this one, has announced.
     leaders: BTreeMap<(StreamId, ServerId), Leadership>,
     /// When each owner is run next.
@@ -260,6 +262,7 @@ impl World {
             writing: Vec::new(),
             queued: Vec::new(),
             has_log_failed: false,
+            served: BTreeMap::new(),
             leaders: BTreeMap::new(),
             timers: BTreeMap::new(),
             pulse_due: now.mono,
@@ -364,7 +367,7 @@ impl World {
         self.report_routes(slot);
     }
 
-    fn report_routes(&mut self, slot: usize) {
+    pub(crate) fn report_routes(&mut self, slot: usize) {
         let is_missing = |other: &usize| *other != slot && !self.links[slot][*other].is_connected;
         let missing: Vec<_> = self.slots().filter(is_missing).map(|other| format!("s{other}")).collect();
         let linked = self.slots().filter(|other| self.links[slot][*other].is_connected).map(|it| self.servers[it].id);

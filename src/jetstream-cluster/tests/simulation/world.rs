@@ -14,9 +14,11 @@ use crate::network::Link;
 use crate::operator::Operator;
 use crate::oracle::Oracle;
 use crate::server::{Input, Server};
+use crate::trials::Trial;
 
 /// Times are microseconds.
 pub(crate) const MS: u64 = 1000;
+pub(crate) const SECOND: u64 = 1000 * MS;
 
 /// What a seed has chosen for its whole run.
 #[derive(Clone, Copy, Debug)]
@@ -35,6 +37,11 @@ pub(crate) struct Profile {
     pub(crate) mark_bytes: u64,
     pub(crate) window_bytes: u64,
     pub(crate) lag_bytes: u64,
+    pub(crate) trial: Option<Trial>,
+    /// Whether consumers have `AckAll`, where their streams allow it.
+    pub(crate) acks_all: bool,
+    /// The `MaxDeliver` of the consumers.
+    pub(crate) deliver_max: Option<u64>,
 }
 
 #[derive(Debug)]

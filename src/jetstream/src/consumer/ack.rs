@@ -168,8 +168,10 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
     ) -> Option<Position> {
         let state = self.store.state();
+        // The message may have left the stream or reached its last delivery. The earlier ones are acknowledged all the same.
+        let last = state.pending.range(..=stream_seq).next_back().filter(|_| stream_seq <= state.delivered.stream_seq);
         // The floor is counted in first deliveries. With that of a redelivery it would pass messages that are still out.
-        let consumer_seq = state.pending.get(&stream_seq).map_or(consumer_seq, |pending| pending.consumer_seq);
+        let (stream_seq, consumer_seq) = last.map_or((stream_seq, consumer_seq), |(seq, it)| (*seq, it.consumer_seq));
         if consumer_seq <= state.ack_floor.consumer_seq || stream_seq <= state.ack_floor.stream_seq {
             return Some(self.store.assigned());
         }

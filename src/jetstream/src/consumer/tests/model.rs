@@ -130,9 +130,9 @@ impl Model {
                 let body = if kind == 3 { "+TERM" } else { "+ACK" };
                 let reply = if kind > 5 { format!("done.{seq}") } else { String::new() };
                 // After a crash the consumer may know nothing of the delivery.
-                let out = self.bench.out();
+                let (out, last) = (self.bench.out(), self.bench.consumer.store.state().delivered.stream_seq);
                 let acked: Vec<u64> = match is_all {
-                    true => out.iter().copied().filter(|other| *other <= seq && out.contains(&seq)).collect(),
+                    true => out.iter().copied().filter(|other| *other <= seq && seq <= last).collect(),
                     false => out.into_iter().filter(|other| *other == seq).collect(),
                 };
                 for seq in acked {
