@@ -228,8 +228,12 @@ impl History {
 
     /// Whether the client has acknowledged a message, or has got it for the last time.
     pub(crate) fn is_finished(&self, seq: u64) -> bool {
+        self.processed.contains(&seq) || self.is_exhausted(seq)
+    }
+
+    fn is_exhausted(&self, seq: u64) -> bool {
         let mut counts = self.counts.range((seq, Epoch::default())..(seq + 1, Epoch::default()));
-        self.processed.contains(&seq) || counts.any(|(_, (count, _))| Some(*count) == self.deliver_max)
+        counts.any(|(_, (count, _))| Some(*count) == self.deliver_max)
     }
 
     /// Returns the messages that an acknowledgement of `seq` covers.
@@ -246,7 +250,9 @@ impl History {
 
     /// Checks that a work queue, or a stream with interest retention, has removed what was acknowledged.
     pub(crate) fn check_consumed(&self, contains: impl Fn(u64) -> bool) {
-        let kept = self.confirmed.keys().find(|seq| self.is_work_queue && contains(**seq));
+        // As in nats-server, `AckAll` does not cover earlier messages that the consumer has given up.
+        let is_covered = |seq: u64| !(self.acks_all && self.is_exhausted(seq));
+        let kept = self.confirmed.keys().find(|seq| self.is_work_queue && contains(**seq) && is_covered(**seq));
         assert!(kept.is_none(), "an acknowledged message stays in the stream: {kept:?}");
     }
 

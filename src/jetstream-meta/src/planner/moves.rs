@@ -148,7 +148,10 @@ impl Planner<'_> {
         if kept.is_empty() {
             kept.extend(left.iter().take(old.replicas()));
         }
-        let wanted = Wanted { kept: &kept, current: &left, excluded: lost, ..Wanted::new(&old.config) };
+        // The group begins again only when its servers have responded, so no new one may be missing.
+        let absent = self.table.servers().map(|it| it.id).filter(|it| !left.contains(it) && self.is_disconnected(*it));
+        let excluded: Vec<_> = absent.chain(lost.iter().copied()).collect();
+        let wanted = Wanted { kept: &kept, current: &left, excluded: &excluded, ..Wanted::new(&old.config) };
         let voters = match self.select_most(wanted, &old.cluster) {
             Some(voters) => voters,
             None if kept.is_empty() => self.select(Wanted { count: 1, ..wanted }, &old.cluster)?,

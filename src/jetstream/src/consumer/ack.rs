@@ -168,6 +168,11 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
     ) -> Option<Position> {
         let state = self.store.state();
+        let is_given_up = state.redelivered.contains_key(&stream_seq) && !state.pending.contains_key(&stream_seq);
+        if is_given_up && stream_seq > state.ack_floor.stream_seq {
+            self.acknowledge_one(stream_seq, upstream)?;
+        }
+        let state = self.store.state();
         // The message may have left the stream or reached its last delivery. The earlier ones are acknowledged all the same.
         let last = state.pending.range(..=stream_seq).next_back().filter(|_| stream_seq <= state.delivered.stream_seq);
         // The floor is counted in first deliveries. With that of a redelivery it would pass messages that are still out.
