@@ -45,6 +45,8 @@ struct Round {
     asked: SequenceSet,
     /// Those of them that are damaged on every server that has responded.
     hopeless: SequenceSet,
+    /// The latest entry in a response.
+    index: u64,
     /// The servers that have not responded; the last one is being asked.
     servers: Vec<ServerId>,
     deadline: Moment,
@@ -100,6 +102,7 @@ impl Repair {
             // They may exist until that entry.
             applied.note_inexact_up_to(supply.index);
         }
+        round.index = round.index.max(supply.index);
         round.hopeless = set_of(round.hopeless.iter().filter(|seq| supply.damaged.contains(*seq)));
         // A replica that waits for a transfer never applies the purge, and is about to lose what may be the last copy.
         let awaits_purge = supply.is_member && !receivers.contains(&from) && supply.index < applied.purged_index();
@@ -156,7 +159,8 @@ impl Repair {
         let mut servers = context.other_servers_and(context.holders);
         // The leader has applied the most entries, so it is asked first. Receivers have applied the fewest.
         servers.sort_by_key(|server| (Some(*server) == context.group.leader(), !receivers.contains(server)));
-        let mut round = Round { number: *rounds, hopeless: asked.clone(), asked, servers, deadline: now, missing_msgs };
+        let mut round =
+            Round { number: *rounds, hopeless: asked.clone(), asked, index: 0, servers, deadline: now, missing_msgs };
         round.ask(context);
         self.round = Some(round);
     }
@@ -167,6 +171,8 @@ impl Repair {
         let lost = set_of(round.hopeless.iter().filter(|seq| is_missing(applied, *seq)));
         applied.store_mut().forget_missing(&lost, true);
         if let Some((first, last)) = lost.first().zip(lost.last()) {
+            // The limits of the other replicas may have counted them until then.
+            applied.note_inexact_up_to(round.index);
             tracing::error!(
                 "JetStream stream '{label}' has lost {} messages from sequence {first} to {last}: they are damaged on every replica",
                 lost.len()

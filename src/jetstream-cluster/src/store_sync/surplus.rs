@@ -48,10 +48,13 @@ pub(super) fn list_gone(group: GroupId, from: u64, context: &Context<'_>) -> Gon
         .into_iter()
         .flat_map(SequenceSet::ranges)
         .for_each(|(first, last)| damaged.insert_range(first, last));
-    deleted.remove_below(from);
-    let (mut runs, first_seq) = (runs_without(deleted.ranges(), &damaged).into_iter(), store.state().first_seq);
-    let mut gone = Gone { index: context.applied_index(), ..Gone::default() };
+    let (mut gone, first_seq) = (Gone { index: context.applied_index(), ..Gone::default() }, store.state().first_seq);
     gone.below = damaged.first().map_or(first_seq, |seq| seq.min(first_seq));
+    if gone.below < first_seq {
+        deleted.insert_range(gone.below, first_seq - 1);
+    }
+    deleted.remove_below(from);
+    let mut runs = runs_without(deleted.ranges(), &damaged).into_iter();
     let runs_max = context.settings.chunk_len.div_ceil(RUN_LEN_MAX).max(1);
     runs.by_ref().take(runs_max).for_each(|(first, last)| gone.deleted.insert_range(first, last));
     gone.next = runs.next().map_or(0, |(first, _)| first);

@@ -238,6 +238,27 @@ fn a_surplus_is_found_on_a_later_page_of_the_list() {
 }
 
 #[test]
+fn a_surplus_is_found_after_a_message_that_was_lost_earlier() {
+    let mut trio = Trio::new(config(r#""max_msgs":100"#));
+    trio.publish(100);
+    trio.pass(Duration::from_secs(11));
+    damage(&trio, 1, &[0, 1, 2]);
+    (0..3).for_each(|at| scrub(&mut trio, at));
+    trio.wait_until_equal();
+    trio.publish(3);
+    trio.pass(Duration::from_secs(11));
+    damage(&trio, 50, &[1]);
+    trio.drops_supplies = true;
+    scrub(&mut trio, 1);
+    trio.publish(1);
+    trio.lead(|leader, turn| leader.stream().delete_message(MsgDeleteRequest { seq: 99, no_erase: true }, turn))
+        .unwrap();
+    trio.drops_supplies = false;
+    let picture = trio.wait_until_equal();
+    assert_eq!((picture.has(4), picture.has(5), picture.has(50), trio.counts.doubts), (false, true, true, [0; 3]));
+}
+
+#[test]
 fn a_limit_takes_no_other_message_in_place_of_a_damaged_one() {
     let mut trio = Trio::new(config(r#""max_msgs_per_subject":14"#));
     trio.publish(98);

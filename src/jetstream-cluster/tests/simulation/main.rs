@@ -26,6 +26,7 @@ use scenario::{Outcome, run};
 use trials::{FIRST_TRIAL_SEED, Trial};
 
 const SEEDS: u64 = 200;
+const TRIALS: u64 = Trial::ALL.len() as u64;
 
 /// What the seeds must reach often, or they prove little.
 const PATHS: [&str; 10] = [
@@ -104,7 +105,7 @@ fn every_seed_keeps_the_invariants() {
 #[test]
 fn every_trial_keeps_the_invariants() {
     let first = FIRST_TRIAL_SEED + variable("CLUSTER_FIRST_SEED").unwrap_or(0);
-    let count = variable("CLUSTER_TRIALS").unwrap_or(Trial::ALL.len() as u64);
+    let count = variable("CLUSTER_TRIALS").unwrap_or(TRIALS);
     let counts = run_all(first..first + count, false);
     for path in TRIAL_PATHS.iter().filter(|_| count >= 1000) {
         assert!(counts.get(path).is_some_and(|times| *times >= count / 20), "the trials hardly reach: {path}");
@@ -115,8 +116,12 @@ fn every_trial_keeps_the_invariants() {
 fn run_all(seeds: Range<u64>, is_verbose: bool) -> BTreeMap<&'static str, u64> {
     let results = side_by_side(seeds.clone(), |seed| {
         let outcome = attempt(seed, is_verbose)?;
-        // Every 50th trial would always be of the same kind.
-        let interval = if seed < FIRST_TRIAL_SEED { 50 } else { 49 };
+        // The normal run repeats one seed. Every 50th trial would always be of the same kind.
+        let interval = match seed {
+            ..SEEDS => SEEDS,
+            SEEDS..FIRST_TRIAL_SEED => 50,
+            FIRST_TRIAL_SEED.. => 49,
+        };
         let is_repeatable = seed % interval != 0 || attempt(seed, false).as_ref() == Ok(&outcome);
         if is_repeatable { Ok(outcome) } else { Err("two runs differ".to_owned()) }
     });

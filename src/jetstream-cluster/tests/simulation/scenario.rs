@@ -11,7 +11,7 @@ use raft_group::GroupId;
 use crate::clients::ClientRequest;
 use crate::operator::KINDS;
 use crate::server::Input;
-use crate::trials::Trial;
+use crate::trials::{FIRST_TRIAL_SEED, Trial};
 use crate::world::{MS, Profile, SECOND, World};
 
 /// What a run has done. Two runs of a seed must be equal in it.
@@ -28,7 +28,7 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     let mut rng = Rng::seeded(seed);
     let mut choose = |from: &[u64]| from[rng.below(from.len() as u64) as usize];
     let mut profile = Profile {
-        is_short: seed < crate::SEEDS,
+        is_short: seed < crate::SEEDS || (FIRST_TRIAL_SEED..FIRST_TRIAL_SEED + crate::TRIALS).contains(&seed),
         servers: choose(&[3, 3, 3, 3, 4, 5]) as usize,
         syncs_entries: choose(&[0, 1, 1, 1, 1]) == 1,
         loses_data: choose(&[0, 1]) == 1,

@@ -166,8 +166,14 @@ impl World {
         (0..agreed).for_each(|_| self.count("losses reported by all replicas"));
     }
 
+    /// Lets the starts pass that earlier faults have planned, so that a server which is stopped next stays so.
+    fn await_planned_starts(&mut self) {
+        self.run_for((self.chaos.end + 1900 * MS).saturating_sub(self.now));
+    }
+
     /// Damages the meta group's mark or log on a majority, and rescues the group if it has no leader then.
     pub(crate) fn lose_meta(&mut self) {
+        self.await_planned_starts();
         let mut victims = self.shuffled(self.slots().collect());
         let intact = victims.split_off(self.servers.len() / 2 + 1);
         victims.iter().for_each(|slot| self.take_image(*slot));
@@ -299,6 +305,7 @@ impl World {
 
     /// Kills most servers of a stream under load, and rescues what has no leader. Then they return.
     pub(crate) fn lose_quorum(&mut self) {
+        self.await_planned_starts();
         let Some(record) = self.pick(self.records()) else { return };
         let voters = self.voter_slots(&record);
         let mut victims = self.shuffled(voters);
