@@ -24,8 +24,8 @@ use store::format::consumer::ConsumerState;
 use store::format::cursor::{Cursor, put_counted, put_uvarint};
 use store::format::mark::Mark;
 use store::{
-    ConsumerStore, FileStore, HeldMark, MarkOutcome, MarkRequest, MemoryConsumerStore, ReplicaStore, StoreConfig,
-    StoreLocation,
+    ConsumerStore, FileStore, HeldMark, MarkOutcome, MarkRequest, MemoryConsumerStore, ReplicaStore, SequenceSet,
+    StoreConfig, StoreLocation,
 };
 
 use super::{Applied, AppliedConsumer, EntryId, configured, read_config};
@@ -82,6 +82,9 @@ pub(super) struct MarkPace {
     len: u64,
     /// The entry of the mark that is being written, and how many of `entry_bytes` it covers.
     making: Option<(EntryId, u64)>,
+    /// The missing and lost messages in that mark, and in the last one that this run has made durable.
+    making_damage: Option<Box<SequenceSet>>,
+    durable_damage: Option<Box<SequenceSet>>,
 }
 
 impl MarkPace {
@@ -118,6 +121,7 @@ impl Applied {
         let request = self.store.start_mark(self.encode(group))?;
         if request.is_some() {
             (self.marks.making, self.marks.started_at) = (Some((self.settled, self.marks.entry_bytes)), now);
+            self.marks.making_damage = Some(self.damaged()).filter(|seqs| !seqs.is_empty()).map(Box::new);
         }
         Ok(request)
     }
@@ -130,7 +134,21 @@ impl Applied {
         let (entry, entry_bytes) = self.marks.making.take().unwrap_or_default();
         self.marks.len = self.store.handle_marked(outcome)?;
         self.marks.entry_bytes -= entry_bytes;
+        self.marks.durable_damage = self.marks.making_damage.take();
         Ok(entry)
+    }
+
+    /// Returns the messages that are missing or lost.
+    pub(crate) fn damaged(&self) -> SequenceSet {
+        let mut damaged = self.store.lost().seqs.clone();
+        let missing = self.store.missing().into_iter().flat_map(SequenceSet::ranges);
+        missing.for_each(|(first, last)| damaged.insert_range(first, last));
+        damaged
+    }
+
+    /// Whether a restart would know that a message is damaged. Otherwise the limits would count it again, or the log would restore it.
+    pub(crate) fn is_marked_as_damaged(&self, seq: u64) -> bool {
+        self.marks.durable_damage.as_ref().is_some_and(|seqs| seqs.contains(seq))
     }
 
     /// Stops cleanly: makes a mark, and writes `index.db` for nats-server and the offline commands. It writes neither while

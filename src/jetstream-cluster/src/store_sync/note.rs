@@ -124,7 +124,7 @@ pub struct Supply {
     pub covered: u64,
     /// Those that are damaged there too.
     pub damaged: SequenceSet,
-    /// Those that it has, ascending.
+    /// Those that it has, ascending. There may be some after `covered`.
     pub messages: Vec<StoredMessage>,
 }
 

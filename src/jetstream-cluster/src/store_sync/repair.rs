@@ -1,7 +1,7 @@
 //! [`Repair`]: fetching messages whose records are damaged from the other replicas.
 //!
 //! A round asks the other replicas in turn, also those that have not joined the group yet. A message is lost only if all of them are
-//! members and respond that it is damaged there too.
+//! members and respond that it is damaged there too, and if the marks of all replicas have recorded that.
 //!
 //! A message that comes back counts for the limits at once, and [`Surplus`] cannot undo what they remove then. So a replica takes no
 //! message that a purge may have removed: it waits until the supplier has applied that purge, unless it never will.
@@ -78,6 +78,13 @@ pub(super) fn supply(group: GroupId, seqs: &SequenceSet, context: &mut Context<'
         supply.covered = seq;
     }
     store.set_allows_gaps(false);
+    // Nothing is said from the first message on whose damage a restart could forget.
+    let unmarked = supply.damaged.iter().find(|seq| is_sound && !applied.is_marked_as_damaged(*seq));
+    if let Some(seq) = unmarked {
+        supply.damaged.remove_range(seq, u64::MAX);
+        supply.covered = seq.saturating_sub(1);
+        context.outputs.push(SyncOutput::MarkDue);
+    }
     // An earlier state says nothing of what exists now.
     if is_sound { supply } else { Supply { messages: supply.messages, ..Supply::default() } }
 }
@@ -168,7 +175,9 @@ impl Repair {
     fn finish(&mut self, round: &Round, context: &mut Context<'_>) {
         let (label, now) = (context.label(), context.turn.now);
         let Some(applied) = context.applied.as_deref_mut() else { return };
-        let lost = set_of(round.hopeless.iter().filter(|seq| is_missing(applied, *seq)));
+        let hopeless = set_of(round.hopeless.iter().filter(|seq| is_missing(applied, *seq)));
+        let lost = set_of(hopeless.iter().filter(|seq| applied.is_marked_as_damaged(*seq)));
+        context.outputs.extend((lost.len() < hopeless.len()).then_some(SyncOutput::MarkDue));
         applied.store_mut().forget_missing(&lost, true);
         if let Some((first, last)) = lost.first().zip(lost.last()) {
             // The limits of the other replicas may have counted them until then.

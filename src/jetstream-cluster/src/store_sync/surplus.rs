@@ -39,15 +39,8 @@ pub(super) struct Surplus {
 /// Lists the messages from `from` on that the log has removed.
 pub(super) fn list_gone(group: GroupId, from: u64, context: &Context<'_>) -> Gone {
     let is_sound = context.is_member() && context.group.identity().group == group;
-    let Some(store) = context.applied.as_deref().filter(|_| is_sound).map(Applied::store) else {
-        return Gone::default();
-    };
-    let (mut damaged, mut deleted) = (store.lost().seqs.clone(), store.deleted());
-    store
-        .missing()
-        .into_iter()
-        .flat_map(SequenceSet::ranges)
-        .for_each(|(first, last)| damaged.insert_range(first, last));
+    let Some(applied) = context.applied.as_deref().filter(|_| is_sound) else { return Gone::default() };
+    let (store, damaged, mut deleted) = (applied.store(), applied.damaged(), applied.store().deleted());
     let (mut gone, first_seq) = (Gone { index: context.applied_index(), ..Gone::default() }, store.state().first_seq);
     gone.below = damaged.first().map_or(first_seq, |seq| seq.min(first_seq));
     if gone.below < first_seq {
