@@ -244,15 +244,21 @@ fn a_surplus_is_found_after_a_message_that_was_lost_earlier() {
     trio.pass(Duration::from_secs(11));
     damage(&trio, 1, &[0, 1, 2]);
     (0..3).for_each(|at| scrub(&mut trio, at));
+    trio.wait_until(|trio| (0..3).all(|at| trio.status(at).lost.contains(1)));
     trio.wait_until_equal();
     trio.publish(3);
-    trio.pass(Duration::from_secs(11));
+    trio.pass(Duration::from_secs(20));
     damage(&trio, 50, &[1]);
     trio.drops_supplies = true;
     scrub(&mut trio, 1);
+    assert_eq!(trio.status(1).damaged_msgs, 1);
     trio.publish(1);
     trio.lead(|leader, turn| leader.stream().delete_message(MsgDeleteRequest { seq: 99, no_erase: true }, turn))
         .unwrap();
+    assert_eq!(
+        [0, 1, 2].map(|at| (trio.applied(at).store().contains(4), trio.status(at).lost.len())),
+        [(false, 1), (true, 1), (false, 1)]
+    );
     trio.drops_supplies = false;
     let picture = trio.wait_until_equal();
     assert_eq!((picture.has(4), picture.has(5), picture.has(50), trio.counts.doubts), (false, true, true, [0; 3]));
@@ -289,6 +295,50 @@ fn a_new_leader_delivers_again_what_is_damaged_on_its_disk() {
     trio.lead(|leader, turn| leader.stream().handle(&pull, turn));
     trio.pass(Duration::from_secs(1));
     assert_eq!((1..=100).find(|seq| !trio.sent.contains(&payload(*seq))), None);
+}
+
+/// Three replicas, whose consumer has delivered five messages.
+fn delivering(policy: &str) -> Trio {
+    let mut trio = Trio::new(config(""));
+    trio.publish(5);
+    let policy = format!(r#""ack_policy":"{policy}""#);
+    let config = ConsumerConfig { ack_wait: Nanos::from_secs(5), ..consumer("C", &policy) };
+    trio.lead(|leader, turn| leader.add_consumer(config, START, turn)).unwrap();
+    pull_five(&mut trio);
+    trio
+}
+
+fn pull_five(trio: &mut Trio) {
+    let subject = b"$JS.API.CONSUMER.MSG.NEXT.S.C";
+    let pull = Input { kind: InputKind::Pull, subject, reply: b"r", headers: b"", payload: b"5" };
+    trio.sent.clear();
+    trio.lead(|leader, turn| leader.stream().handle(&pull, turn));
+    trio.pass(Duration::from_secs(1));
+}
+
+#[test]
+fn a_new_leader_whose_clock_is_behind_delivers_again_after_the_usual_wait() {
+    let mut trio = delivering("explicit");
+    trio.stop(0);
+    trio.clock_lag = Duration::from_secs(3600);
+    trio.leader();
+    pull_five(&mut trio);
+    assert!(!trio.sent.contains(&payload(1)));
+    trio.pass(Duration::from_secs(5));
+    assert!(trio.sent.contains(&payload(1)));
+}
+
+#[test]
+fn an_acknowledgement_of_a_deleted_message_covers_the_earlier_ones() {
+    let mut trio = delivering("all");
+    let request = MsgDeleteRequest { seq: 3, no_erase: true };
+    trio.lead(|leader, turn| leader.stream().delete_message(request, turn)).unwrap();
+    let subject = b"$JS.ACK.S.C.1.3.3.0.2";
+    let ack = Input { kind: InputKind::Ack, subject, reply: b"r", headers: b"", payload: b"+ACK" };
+    trio.lead(|leader, turn| leader.stream().handle(&ack, turn));
+    trio.pass(Duration::from_secs(1));
+    let (_, consumer) = trio.applied(1).consumers().next().unwrap();
+    assert_eq!(Vec::from_iter(consumer.state().pending.keys().copied()), [4, 5]);
 }
 
 #[test]

@@ -63,6 +63,8 @@ pub(crate) struct Trio {
     pub(crate) load: usize,
     /// Whether responses to requests for damaged messages are lost.
     pub(crate) drops_supplies: bool,
+    /// How far the wall clocks were set back.
+    pub(crate) clock_lag: Duration,
     /// The number of messages with which a stream has continued without its group.
     pub(crate) solo_msgs: Option<u64>,
     pub(crate) spec: StreamSpec,
@@ -101,6 +103,7 @@ impl Trio {
             cut_at: None,
             load: 0,
             drops_supplies: false,
+            clock_lag: Duration::ZERO,
             solo_msgs,
             spec,
             queue,
@@ -115,7 +118,7 @@ impl Trio {
     }
 
     fn now(&self) -> Now {
-        Now { wall: START + self.elapsed, mono: Moment::default() + self.elapsed }
+        Now { wall: START + self.elapsed - self.clock_lag, mono: Moment::default() + self.elapsed }
     }
 
     fn open(&mut self, at: usize) {

@@ -26,7 +26,7 @@ const BUGS: [(Bug, u64, &[&str]); 23] = [
     (Bug::ShortestLogBegins, 18, &["is lost", "assigned twice"]),
     (Bug::TailNotApplied, 16, &["is lost", "assigned twice"]),
     (Bug::ServesWithoutQuorum, 30, &["without a quorum"]),
-    (Bug::DeletesBeforePlaced, 8, &["without evidence"]),
+    (Bug::DeletesBeforePlaced, 1, &["without evidence"]),
     (Bug::OlderTableFollowed, 0, &["older table"]),
     (Bug::CompactsBeforeMarkIsDurable, 53, &["doubt without a cause"]),
     (Bug::IdsNotInMark, 87, &["stored twice"]),
