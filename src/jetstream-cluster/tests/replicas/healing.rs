@@ -7,7 +7,7 @@ use std::time::Duration;
 use clock::Rng;
 use disk::Disk;
 use jetstream::{Input, InputKind};
-use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest};
+use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use jetstream_api::{ConsumerConfig, Nanos};
 use raft_group::{Evidence, Fact, Founder, GroupId, RaftLog};
 use store::Removal;
@@ -66,6 +66,18 @@ fn each_replica_gets_the_records_that_it_lacks_although_none_has_all() {
         assert!(trio.servers[at].disk.exists(Path::new("/data/nats-rs/A/streams/S/quarantine/1-1.blk")).unwrap());
     }
     assert_eq!((trio.counts.fetched, trio.counts.doubts), (0, [0; 3]));
+}
+
+#[test]
+fn a_replica_whose_last_block_does_not_fit_its_mark_still_supplies_the_others() {
+    let mut trio = filled();
+    (0..3).for_each(|at| trio.stop(at));
+    damage(&trio, 5, &[0, 2]);
+    let disk = trio.servers[1].disk.clone();
+    let (last, bytes) = (1..20).rev().find_map(|it| Some((it, disk.contents(&Trio::block(it))?))).unwrap();
+    disk.flip(&Trio::block(last), bytes.len() - 1, 1);
+    (0..3).for_each(|at| trio.start(at));
+    assert_eq!(trio.wait_until_equal().messages.len(), 100);
 }
 
 #[test]
@@ -189,6 +201,69 @@ fn a_repair_leaves_no_message_that_a_limit_has_removed_elsewhere() {
     assert_eq!((picture.state.msgs, picture.has(1), picture.has(50), trio.counts.doubts), (99, false, true, [0; 3]));
 }
 
+fn purge(trio: &mut Trio, subject: &str, keep: u64) {
+    let request = PurgeRequest { filter: subject.to_owned(), keep, ..PurgeRequest::default() };
+    trio.lead(|leader, turn| leader.stream().purge(&request, turn)).unwrap();
+}
+
+#[test]
+fn a_transfer_does_not_overwrite_the_last_copy_of_a_member_that_has_missed_a_purge() {
+    let mut trio = filled();
+    trio.stop(2);
+    trio.publish(100);
+    trio.pass(Duration::from_secs(11));
+    damage(&trio, 30, &[0, 1]);
+    (0..2).for_each(|at| scrub(&mut trio, at));
+    purge(&mut trio, "s.3", 0);
+    trio.start(2);
+    let picture = trio.wait_until_equal();
+    assert_eq!((picture.has(30), picture.has(31), trio.counts.fetched > 0), (true, false, true));
+}
+
+#[test]
+fn a_surplus_is_found_on_a_later_page_of_the_list() {
+    let mut trio = Trio::new(config(""));
+    trio.publish(300);
+    trio.pass(Duration::from_secs(11));
+    damage(&trio, 283, &[1]);
+    trio.drops_supplies = true;
+    scrub(&mut trio, 1);
+    // The second server counts without message 283, so it keeps 276. The 39 gaps before that fill two pages.
+    purge(&mut trio, "s.3", 3);
+    assert_eq!([0, 1].map(|at| trio.applied(at).store().contains(276)), [false, true]);
+    trio.drops_supplies = false;
+    let picture = trio.wait_until_equal();
+    assert_eq!((picture.has(276), picture.has(283), trio.counts.doubts), (false, true, [0; 3]));
+    assert!(trio.counts.continued_lists >= 2);
+}
+
+#[test]
+fn a_surplus_is_found_after_a_message_that_was_lost_earlier() {
+    let mut trio = Trio::new(config(r#""max_msgs":100"#));
+    trio.publish(100);
+    trio.pass(Duration::from_secs(11));
+    damage(&trio, 1, &[0, 1, 2]);
+    (0..3).for_each(|at| scrub(&mut trio, at));
+    trio.wait_until(|trio| (0..3).all(|at| trio.status(at).lost.contains(1)));
+    trio.wait_until_equal();
+    trio.publish(3);
+    trio.pass(Duration::from_secs(20));
+    damage(&trio, 50, &[1]);
+    trio.drops_supplies = true;
+    scrub(&mut trio, 1);
+    assert_eq!(trio.status(1).damaged_msgs, 1);
+    trio.publish(1);
+    trio.lead(|leader, turn| leader.stream().delete_message(MsgDeleteRequest { seq: 99, no_erase: true }, turn))
+        .unwrap();
+    assert_eq!(
+        [0, 1, 2].map(|at| (trio.applied(at).store().contains(4), trio.status(at).lost.len())),
+        [(false, 1), (true, 1), (false, 1)]
+    );
+    trio.drops_supplies = false;
+    let picture = trio.wait_until_equal();
+    assert_eq!((picture.has(4), picture.has(5), picture.has(50), trio.counts.doubts), (false, true, true, [0; 3]));
+}
+
 #[test]
 fn a_limit_takes_no_other_message_in_place_of_a_damaged_one() {
     let mut trio = Trio::new(config(r#""max_msgs_per_subject":14"#));
@@ -220,6 +295,50 @@ fn a_new_leader_delivers_again_what_is_damaged_on_its_disk() {
     trio.lead(|leader, turn| leader.stream().handle(&pull, turn));
     trio.pass(Duration::from_secs(1));
     assert_eq!((1..=100).find(|seq| !trio.sent.contains(&payload(*seq))), None);
+}
+
+/// Three replicas, whose consumer has delivered five messages.
+fn delivering(policy: &str) -> Trio {
+    let mut trio = Trio::new(config(""));
+    trio.publish(5);
+    let policy = format!(r#""ack_policy":"{policy}""#);
+    let config = ConsumerConfig { ack_wait: Nanos::from_secs(5), ..consumer("C", &policy) };
+    trio.lead(|leader, turn| leader.add_consumer(config, START, turn)).unwrap();
+    pull_five(&mut trio);
+    trio
+}
+
+fn pull_five(trio: &mut Trio) {
+    let subject = b"$JS.API.CONSUMER.MSG.NEXT.S.C";
+    let pull = Input { kind: InputKind::Pull, subject, reply: b"r", headers: b"", payload: b"5" };
+    trio.sent.clear();
+    trio.lead(|leader, turn| leader.stream().handle(&pull, turn));
+    trio.pass(Duration::from_secs(1));
+}
+
+#[test]
+fn a_new_leader_whose_clock_is_behind_delivers_again_after_the_usual_wait() {
+    let mut trio = delivering("explicit");
+    trio.stop(0);
+    trio.clock_lag = Duration::from_secs(3600);
+    trio.leader();
+    pull_five(&mut trio);
+    assert!(!trio.sent.contains(&payload(1)));
+    trio.pass(Duration::from_secs(5));
+    assert!(trio.sent.contains(&payload(1)));
+}
+
+#[test]
+fn an_acknowledgement_of_a_deleted_message_covers_the_earlier_ones() {
+    let mut trio = delivering("all");
+    let request = MsgDeleteRequest { seq: 3, no_erase: true };
+    trio.lead(|leader, turn| leader.stream().delete_message(request, turn)).unwrap();
+    let subject = b"$JS.ACK.S.C.1.3.3.0.2";
+    let ack = Input { kind: InputKind::Ack, subject, reply: b"r", headers: b"", payload: b"+ACK" };
+    trio.lead(|leader, turn| leader.stream().handle(&ack, turn));
+    trio.pass(Duration::from_secs(1));
+    let (_, consumer) = trio.applied(1).consumers().next().unwrap();
+    assert_eq!(Vec::from_iter(consumer.state().pending.keys().copied()), [4, 5]);
 }
 
 #[test]

@@ -46,6 +46,8 @@ pub(crate) struct Counts {
     pub(crate) fetched: u64,
     pub(crate) doubts: [u64; 3],
     pub(crate) log_erasures: [u64; 3],
+    /// Pages of removed messages after which the list continues.
+    pub(crate) continued_lists: u64,
     /// Bytes sent and confirmed in the current transfer.
     transfer: (u64, u64),
 }
@@ -59,6 +61,10 @@ pub(crate) struct Trio {
     pub(crate) cut_at: Option<u64>,
     /// So many messages are published whenever a chunk is sent.
     pub(crate) load: usize,
+    /// Whether responses to requests for damaged messages are lost.
+    pub(crate) drops_supplies: bool,
+    /// How far the wall clocks were set back.
+    pub(crate) clock_lag: Duration,
     /// The number of messages with which a stream has continued without its group.
     pub(crate) solo_msgs: Option<u64>,
     pub(crate) spec: StreamSpec,
@@ -104,6 +110,8 @@ impl Trio {
             sent: Vec::new(),
             cut_at: None,
             load: 0,
+            drops_supplies: false,
+            clock_lag: Duration::ZERO,
             solo_msgs: None,
             spec,
             narrow_link: None,
@@ -121,7 +129,7 @@ impl Trio {
     }
 
     fn now(&self) -> Now {
-        Now { wall: START + self.elapsed, mono: Moment::default() + self.elapsed }
+        Now { wall: START + self.elapsed - self.clock_lag, mono: Moment::default() + self.elapsed }
     }
 
     fn open(&mut self, at: usize) {
@@ -378,6 +386,11 @@ impl Trio {
         match effect {
             HostEffect::Send(to, message) => self.send(slot(to), HostInput::Message(ids[at], message)),
             HostEffect::Note(to, _, bytes) => {
+                match SyncNote::decode(&bytes) {
+                    Ok(SyncNote::Supply(..)) if self.drops_supplies => return,
+                    Ok(SyncNote::Gone(_, gone)) => self.counts.continued_lists += u64::from(gone.next > 0),
+                    Ok(_) | Err(_) => {}
+                }
                 self.observe((at, slot(to)), &bytes);
                 self.send(slot(to), HostInput::Note(ids[at], bytes));
             }
