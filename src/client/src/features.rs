@@ -63,7 +63,7 @@ impl JetStream {
     /// # Errors
     /// As of [`JetStream::require`].
     pub async fn require_for_stream(&self, config: &StreamConfig) -> Result<(), Error> {
-        let mut upstreams = config.sources.iter().chain(&config.mirror);
+        let mut upstreams = config.sources.iter().chain(config.mirror.as_deref());
         let named = upstreams.any(|upstream| upstream.consumer.is_some()).then_some(NAMED_CONSUMER);
         self.require(stream_features(config).chain(named)).await
     }

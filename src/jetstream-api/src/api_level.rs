@@ -112,6 +112,7 @@ pub fn first_release(level: u64) -> &'static str {
 pub fn set_stream_level(config: &mut StreamConfig) {
     let level = stream_level(config);
     set_level(&mut config.metadata, level);
+    config.metadata.share();
 }
 
 /// Notes in a consumer's metadata which level it needs, and removes what only answers carry.
@@ -167,7 +168,7 @@ mod tests {
         let mut config = StreamConfig { allow_msg_ttl: true, allow_batched: true, ..StreamConfig::default() };
         add_answer_metadata(&mut config.metadata, "2.15.1");
         set_stream_level(&mut config);
-        assert_eq!(config.metadata, BTreeMap::from([(REQUIRED_LEVEL_KEY.to_owned(), "4".to_owned())]));
+        assert_eq!(*config.metadata, BTreeMap::from([(REQUIRED_LEVEL_KEY.to_owned(), "4".to_owned())]));
         let mut copied = config.metadata.clone();
         copy_level(&mut copied, &BTreeMap::new());
         assert!(copied.is_empty());

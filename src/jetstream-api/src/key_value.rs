@@ -178,7 +178,7 @@ impl BucketConfig {
             republish: self.republish.clone(),
             allow_msg_ttl: self.marker_ttl.is_some(),
             subject_delete_marker_ttl: self.marker_ttl.map(Nanos::from).unwrap_or_default(),
-            metadata: self.metadata.clone(),
+            metadata: self.metadata.clone().into(),
             ..StreamConfig::default()
         };
         self.add_upstreams(bucket, &mut config);
@@ -187,7 +187,7 @@ impl BucketConfig {
 
     fn add_upstreams(&self, bucket: &BucketName, config: &mut StreamConfig) {
         if let Some(mirror) = &self.mirror {
-            config.mirror = Some(StreamSource { name: upstream_stream(&mirror.name), ..mirror.clone() });
+            config.mirror = Some(Box::new(StreamSource { name: upstream_stream(&mirror.name), ..mirror.clone() }));
             config.mirror_direct = true;
             config.duplicate_window = Nanos::ZERO;
             return;

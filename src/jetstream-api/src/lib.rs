@@ -21,6 +21,7 @@ mod error_code;
 pub mod headers;
 pub mod json;
 pub mod key_value;
+mod metadata;
 mod names;
 mod nanos;
 pub mod object_store;
@@ -60,6 +61,7 @@ pub use consumer_update::{
 };
 pub use error::Error;
 pub use error_code::ErrorCode;
+pub use metadata::Metadata;
 pub use names::{ConsumerName, ConsumerSeq, NAME_LEN_MAX, StreamName, StreamSeq, is_valid_name};
 pub use nanos::Nanos;
 pub use pub_ack::{BatchFlow, CounterValue, PubAck, PubAckResponse};

@@ -112,7 +112,7 @@ impl ObjectStoreConfig {
             allow_rollup_hdrs: true,
             allow_direct: true,
             compression: if self.is_compressed { StoreCompression::S2 } else { StoreCompression::None },
-            metadata: self.metadata.clone(),
+            metadata: self.metadata.clone().into(),
             ..StreamConfig::default()
         }
     }

@@ -2,12 +2,11 @@
 //!
 //! Field names, order and defaults are those of the JSON. What is valid is decided in [`crate::stream_check`].
 
-use std::collections::BTreeMap;
-
 use clock::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::json::raw_text::{cannot_unmarshal, words};
+use crate::metadata::Metadata;
 use crate::nanos::Nanos;
 use crate::omit::is_empty;
 use crate::time::optional_time;
@@ -123,7 +122,7 @@ pub struct StreamConfig {
     pub placement: Option<Placement>,
     /// The stream that this one is a copy of.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub mirror: Option<StreamSource>,
+    pub mirror: Option<Box<StreamSource>>,
     /// The streams that this one collects from.
     #[serde(skip_serializing_if = "is_empty")]
     pub sources: Vec<StreamSource>,
@@ -177,7 +176,7 @@ pub struct StreamConfig {
     pub allow_batched: bool,
     /// What users and the server note about the stream.
     #[serde(skip_serializing_if = "is_empty")]
-    pub metadata: BTreeMap<String, String>,
+    pub metadata: Metadata,
 }
 
 /// Bounds and defaults for the consumers of a stream; 0 sets none.

@@ -112,7 +112,8 @@ impl<'a> Reader<'a> {
         if count > count_max as u64 {
             return Err(WireError::Invalid("count"));
         }
-        let mut list = Vec::new();
+        // Lists of members stay in memory for each stream, so short ones get no spare room.
+        let mut list = Vec::with_capacity(count.min(8) as usize);
         for _ in 0..count {
             list.push(one(self)?);
         }

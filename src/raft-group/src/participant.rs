@@ -53,11 +53,11 @@ pub struct Participant {
     rng: Rng,
     group: Option<RaftGroup>,
     /// What the store holds, unless that belongs to `group`.
-    retired: Option<Retired>,
+    retired: Option<Box<Retired>>,
     /// Logs that are removed when `group` has content.
     old_logs: Vec<PeerId>,
     /// The mark from which this server is about to begin the current group.
-    beginning: Option<Mark>,
+    beginning: Option<Box<Mark>>,
     /// The last group that this run has begun or resumed.
     begun: GroupId,
     closed: GroupId,
@@ -173,7 +173,7 @@ impl Participant {
 
     /// Notes that a mark is durable, and compacts the log up to it.
     pub fn handle_mark_durable(&mut self, mark: &Mark, retention: Retention) {
-        if let Some(mark) = self.beginning.take_if(|beginning| beginning == mark) {
+        if let Some(mark) = self.beginning.take_if(|beginning| **beginning == *mark) {
             self.start_peer(PeerId::founder(mark.group), (mark.point, mark.membership));
         } else if let Some(group) = &mut self.group {
             group.handle_mark_durable(mark, retention);
@@ -289,7 +289,7 @@ impl Participant {
         let log = logs.into_iter().filter(|log| log.state.last > 0).max_by_key(rank);
         let without_log = |group, end, memberships| {
             let summary = LogSummary { group, end, is_sound: false, memberships };
-            Retired { summary, unapplied: Vec::new(), commit: 0, identity: None }
+            Box::new(Retired { summary, unapplied: Vec::new(), commit: 0, identity: None })
         };
         self.retired = match &store {
             Store::Empty => None,
@@ -328,7 +328,8 @@ impl Participant {
                 log.entries.iter().filter(|entry| entry.point.index > applied.index).cloned().collect();
             let summary =
                 LogSummary { is_sound: false, ..summarize(identity, log.end(), &membership, unapplied.iter()) };
-            self.retired = Some(Retired { summary, unapplied, commit: log.state.commit, identity: Some(identity) });
+            self.retired =
+                Some(Box::new(Retired { summary, unapplied, commit: log.state.commit, identity: Some(identity) }));
         }
     }
 
@@ -372,7 +373,7 @@ impl Participant {
         // The log begins after index 1, so that all other members fetch a mark.
         let mark = Mark { group, point: LogPoint { term: 1, index: 1 }, membership };
         self.outputs.push_back(Output::MakeMark(mark.clone()));
-        self.beginning = Some(mark);
+        self.beginning = Some(Box::new(mark));
     }
 
     /// Whether the store may have messages that the current group has never seen.
@@ -416,7 +417,7 @@ impl Participant {
         if group.has_content() {
             let summary = summarize(identity, group.end(), group.membership(), group.unapplied());
             let (unapplied, commit) = (group.unapplied().cloned().collect(), group.committed());
-            self.retired = Some(Retired { summary, unapplied, commit, identity: Some(identity) });
+            self.retired = Some(Box::new(Retired { summary, unapplied, commit, identity: Some(identity) }));
             self.old_logs.push(identity.peer);
         } else {
             self.outputs.push_back(Output::Log(LogChange::Remove(identity.peer)));

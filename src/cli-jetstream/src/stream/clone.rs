@@ -101,7 +101,7 @@ async fn mirror(
     config.subjects.clear();
     config.sources.clear();
     config.subject_transform = None;
-    config.mirror = Some(StreamSource { name: args.source.clone(), ..StreamSource::default() });
+    config.mirror = Some(Box::new(StreamSource { name: args.source.clone(), ..StreamSource::default() }));
     config.duplicate_window = jetstream_api::Nanos::ZERO;
     config.first_seq = 0;
     config.mirror_direct = false;

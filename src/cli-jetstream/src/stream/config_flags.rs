@@ -315,7 +315,7 @@ impl LimitFlags {
 impl RouteFlags {
     fn apply(&self, config: &mut StreamConfig) {
         if self.mirror.is_some() {
-            config.mirror.clone_from(&self.mirror);
+            config.mirror = self.mirror.clone().map(Box::new);
         }
         if !self.source.is_empty() {
             config.sources.clone_from(&self.source);

@@ -65,7 +65,7 @@ pub(super) fn config_blocks(config: &StreamConfig) -> Vec<Block> {
         .row("Retention", config.retention)
         .row("Discard", config.discard)
         .row("Duplicate Window", plain_duration(config.duplicate_window.to_duration()))
-        .row_if("Mirror", config.mirror.as_ref().map_or_else(String::new, source_text))
+        .row_if("Mirror", config.mirror.as_deref().map_or_else(String::new, source_text))
         .row_if("Sources", config.sources.iter().map(source_text).collect::<Vec<_>>().join(", "))
         .row_if("Allows", allowed(config).join(", "))
         .row_if("Metadata", pairs(&config.metadata));

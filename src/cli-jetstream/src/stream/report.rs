@@ -181,7 +181,7 @@ fn replication_graph(streams: &[StreamInfo]) -> String {
     for info in streams {
         let own = quoted(&info.config.name);
         graph.push_str(&format!("  {own};\n"));
-        let mirror = info.config.mirror.iter().map(|mirror| ("mirror", mirror));
+        let mirror = info.config.mirror.as_deref().into_iter().map(|mirror| ("mirror", mirror));
         for (kind, source) in mirror.chain(info.config.sources.iter().map(|source| ("source", source))) {
             let origin = match source.external.as_ref().map_or("", |external| external.api.as_str()) {
                 "" => quoted(&source.name),

@@ -23,14 +23,14 @@ pub(super) struct Marks {
     /// The last one that is durable.
     latest: Option<Mark>,
     /// The one that is being written.
-    making: Option<(Mark, Retention)>,
+    making: Option<Box<(Mark, Retention)>>,
     /// How many were started. The outcome of an earlier one is ignored.
     started: u64,
     wanted: Option<Retention>,
     /// Whether blocks were found damaged or were repaired since the last one was started.
     is_outdated: bool,
     /// The mark from which a new group begins, until it is durable.
-    beginning: Option<Mark>,
+    beginning: Option<Box<Mark>>,
     retry_at: Option<Moment>,
     /// Whether the log is rewritten after the next durable mark, because messages were erased; and whether that is due.
     erases: (bool, bool),
@@ -79,7 +79,7 @@ impl Marks {
     /// Makes the present state the beginning of a new group. Its mark follows one that is being written.
     pub(super) fn begin(&mut self, applied: &mut Applied, mark: Mark) {
         applied.rebase(EntryId { index: mark.point.index, term: mark.point.term });
-        (self.latest, self.beginning, self.wanted) = (None, Some(mark), Some(Retention::Nothing));
+        (self.latest, self.beginning, self.wanted) = (None, Some(Box::new(mark)), Some(Retention::Nothing));
     }
 
     /// Starts the mark that is wanted. The participant has no outputs left, and may have new ones afterwards.
@@ -93,7 +93,9 @@ impl Marks {
         let Some(retention) = self.wanted.filter(|_| self.making.is_none() && self.retry_at.is_none()) else {
             return Ok(None);
         };
-        let Some(mark) = self.beginning.clone().or_else(|| present(applied, participant)) else { return Ok(None) };
+        let Some(mark) = self.beginning.as_deref().cloned().or_else(|| present(applied, participant)) else {
+            return Ok(None);
+        };
         self.wanted = None;
         self.erases.0 |= applied.take_erasures();
         let retention = if self.erases.0 { Retention::Nothing } else { retention };
@@ -107,7 +109,7 @@ impl Marks {
                 if Bug::CompactsBeforeMarkIsDurable.is_on() {
                     participant.handle_mark_durable(&mark, retention);
                 }
-                (self.making, self.started) = (Some((mark, retention)), self.started + 1);
+                (self.making, self.started) = (Some(Box::new((mark, retention))), self.started + 1);
                 Ok(Some(Work(Job::Mark(self.started, Box::new(request)))))
             }
             Ok(None) => {
@@ -128,7 +130,9 @@ impl Marks {
         (number, outcome): (u64, MarkOutcome),
         now: Moment,
     ) -> Result<(), LocalFault> {
-        let Some((mark, retention)) = self.making.take_if(|_| number == self.started) else { return Ok(()) };
+        let Some((mark, retention)) = self.making.take_if(|_| number == self.started).map(|it| *it) else {
+            return Ok(());
+        };
         applied.handle_marked(outcome).inspect_err(|_| self.retry(retention, now))?;
         self.handle_durable(participant, mark, retention);
         Ok(())
@@ -136,7 +140,7 @@ impl Marks {
 
     fn handle_durable(&mut self, participant: &mut Participant, mark: Mark, retention: Retention) {
         participant.handle_mark_durable(&mark, retention);
-        self.beginning.take_if(|beginning| *beginning == mark);
+        self.beginning.take_if(|beginning| **beginning == mark);
         self.latest = Some(mark);
         self.erases = (false, self.erases.0 || self.erases.1);
     }

@@ -99,7 +99,7 @@ pub struct Replica {
     contents: Contents,
     stage: Stage,
     marks: Marks,
-    sync: StoreSync,
+    sync: Box<StoreSync>,
     currency: Currency,
     upkeep: UpkeepPace,
     /// The last position that a leadership has used. The next one continues after it, so a position names its leadership.
@@ -172,7 +172,7 @@ impl Replica {
         Ok(Self {
             settings,
             spec,
-            sync: StoreSync::open(&home),
+            sync: Box::new(StoreSync::open(&home)),
             home,
             participant: Some(participant),
             contents,

@@ -33,6 +33,7 @@ impl Comparison {
         let is_member = |server| context.group.membership().members.iter().any(|member| member.server == server);
         if group == self.group && is_member(from) {
             self.others.retain(|(server, _)| *server != from && is_member(*server));
+            self.others.reserve_exact(1);
             self.others.insert(self.others.partition_point(|(server, _)| *server < from), (from, digest));
             self.compare(context);
         }

@@ -13,6 +13,7 @@ mod installation;
 mod marks;
 mod model;
 mod picture;
+mod sizes;
 mod trio;
 
 /// How many seeds a test runs.

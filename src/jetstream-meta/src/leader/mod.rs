@@ -72,6 +72,13 @@ impl Leader {
         &self.draft.table
     }
 
+    /// Frees the records that its decisions have made, if `applied` has them all.
+    pub(crate) fn share_table(&mut self, applied: &Table) {
+        if applied.revision() == self.draft.table.revision() {
+            self.draft.table = applied.clone();
+        }
+    }
+
     pub(crate) fn refused(&self) -> impl Iterator<Item = &String> {
         self.watch.refused.values()
     }

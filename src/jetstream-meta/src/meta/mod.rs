@@ -499,6 +499,7 @@ impl Meta {
     fn review_leader(&mut self, turn: MetaTurn<'_>) {
         let Some(leader) = &mut self.leader else { return };
         let context = Context { settings: &self.settings, peers: &self.belonging.peers, turn };
+        leader.share_table(&self.replica.table);
         leader.review(context, || self.replica.settled_members());
         let effects = leader.take_effects(context, self.replica.table.revision());
         let is_seal_due = self.seal_due.take_if(|due| turn.now.mono >= *due).is_some();

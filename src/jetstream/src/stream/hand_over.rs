@@ -1,5 +1,7 @@
 //! [`HandedOver`]: what a stream with one replica leaves to the replica that continues it.
 
+use std::sync::Arc;
+
 use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, StreamConfig};
 use store::StreamStore;
@@ -50,7 +52,7 @@ impl Stream {
         }
         let subscription_changes = std::iter::from_fn(|| self.next_subscription_change()).collect();
         Ok(HandedOver {
-            config: self.config,
+            config: Arc::unwrap_or_clone(self.config),
             store: self.store,
             consumers,
             ids: self.dedupe.all(),

@@ -14,7 +14,7 @@ impl Stream {
     #[must_use]
     pub fn info(&self, wants_deleted: bool, now: Now) -> StreamInfo {
         StreamInfo {
-            config: self.config.clone(),
+            config: self.config().clone(),
             created: Some(self.created),
             state: self.state(wants_deleted),
             domain: self.domain.clone().unwrap_or_default(),

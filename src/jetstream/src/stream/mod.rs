@@ -32,6 +32,8 @@ mod traced;
 mod update;
 mod upkeep;
 
+use std::sync::Arc;
+
 use clock::Timestamp;
 use jetstream_api::StreamConfig;
 use store::{Position, StoredMessage, StreamStore};
@@ -85,7 +87,7 @@ pub struct StreamParts {
 /// Checks on the way in look at what was assigned; what others see is durable. See [`Stream::start_sync`].
 #[derive(Debug)]
 pub struct Stream {
-    config: StreamConfig,
+    config: Arc<StreamConfig>,
     created: Timestamp,
     domain: Option<String>,
     store: Box<dyn StreamStore>,
@@ -116,14 +118,14 @@ pub struct Stream {
 /// What is made of the configuration once, for every message.
 #[derive(Debug, Default)]
 struct Rules {
-    transform: Option<SubjectTransform>,
-    republish: Option<SubjectTransform>,
+    transform: Option<Box<SubjectTransform>>,
+    republish: Option<Box<SubjectTransform>>,
 }
 
 impl Rules {
     fn new(config: &StreamConfig) -> Self {
         // Both were checked with the configuration; what does not parse after all changes nothing.
-        let transform = |source: &str, destination: &str| SubjectTransform::new(source, destination).ok();
+        let transform = |source: &str, destination: &str| SubjectTransform::new(source, destination).ok().map(Box::new);
         Self {
             transform: config.subject_transform.as_ref().and_then(|rule| transform(&rule.src, &rule.dest)),
             republish: config.republish.as_ref().and_then(|rule| transform(&rule.src, &rule.dest)),
@@ -182,7 +184,7 @@ impl Stream {
             consumers: Consumers::new(account),
             sourcing: Sourcing::default(),
             loaded: StoredMessage::default(),
-            config,
+            config: Arc::new(config),
             created,
             domain,
             store,
@@ -195,6 +197,19 @@ impl Stream {
     #[must_use]
     pub fn config(&self) -> &StreamConfig {
         &self.config
+    }
+
+    /// The configuration, for those who keep it without a copy.
+    #[must_use]
+    pub fn shared_config(&self) -> &Arc<StreamConfig> {
+        &self.config
+    }
+
+    /// Frees its copy of the configuration if `other` is equal to it.
+    pub fn share_config(&mut self, other: &Arc<StreamConfig>) {
+        if self.config == *other {
+            self.config = Arc::clone(other);
+        }
     }
 
     /// When it was created.

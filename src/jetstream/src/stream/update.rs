@@ -1,5 +1,7 @@
 //! Changes of a stream's configuration.
 
+use std::sync::Arc;
+
 use jetstream_api::{ApiError, DiscardPolicy, ErrorCode, PersistMode, RetentionPolicy, StoreCompression, StreamConfig};
 use store::{Durability, Limits, Position, StoreConfig};
 
@@ -55,7 +57,7 @@ impl Stream {
         }
         self.rules = Rules::new(&config);
         self.dedupe.set_window(config.duplicate_window.to_duration());
-        let old = std::mem::replace(&mut self.config, config);
+        let old = std::mem::replace(&mut self.config, Arc::new(config));
         self.update_sourcing(&old, turn);
         self.follow_removals();
         self.handle_removed(turn);

@@ -36,7 +36,7 @@ pub(crate) struct Block {
     pub(crate) is_damaged: bool,
     pub(crate) content: Option<Content>,
     /// Where its messages are, while the content is not in memory.
-    pub(crate) places: Option<Places>,
+    pub(crate) places: Option<Box<Places>>,
     /// Whether the last message of each subject that ends here is known; the written state doesn't tell.
     pub(crate) are_lasts_known: bool,
     /// When the content was last used, in uses.
@@ -201,7 +201,7 @@ impl Block {
     /// Drops the content but for where messages are, and what their subjects look like if `has_subjects`. Returns its memory.
     pub(crate) fn unload(&mut self, has_subjects: bool) -> Option<Vec<u8>> {
         let content = self.content.take()?;
-        self.places = content.places(has_subjects);
+        self.places = content.places(has_subjects).map(Box::new);
         Some(content.into_bytes())
     }
 

@@ -200,7 +200,7 @@ impl<B: Backing> BlockStore<B> {
     /// Puts a block in its place that a sync was to write anew, if it has and the block is as it was but for removals. If that
     /// fails, the next upkeep does it itself.
     pub(super) fn put_rewritten(&mut self, is_written: bool) {
-        let Some(Rewriting { number, bytes, is_same }) = self.upkeep.rewriting.take() else { return };
+        let Some(Rewriting { number, bytes, is_same }) = self.upkeep.rewriting.take().map(|it| *it) else { return };
         let full = self.blocks.len() - 1;
         let Some(index) = self.blocks.iter().take(full).position(|block| block.number == number) else { return };
         if !is_written || self.backing.put_staged_block(number).is_err() {

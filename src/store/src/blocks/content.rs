@@ -100,7 +100,7 @@ pub(crate) struct Content {
     /// Where messages start, ascending.
     offsets: Vec<u32>,
     /// Live messages by subject.
-    chains: Option<Chains>,
+    chains: Option<Box<Chains>>,
     /// Whether records have no checksum, since they never see a disk.
     is_unsummed: bool,
 }
@@ -237,7 +237,7 @@ impl Content {
 
     /// What it takes in memory, roughly.
     pub(crate) fn memory_len(&self) -> usize {
-        let chains = self.chains.as_ref().map_or(0, Chains::memory_len);
+        let chains = self.chains.as_deref().map_or(0, Chains::memory_len);
         self.bytes.capacity() + self.offsets.capacity() * size_of::<u32>() + chains
     }
 
@@ -283,7 +283,7 @@ impl Content {
         if self.chains.is_some() {
             return;
         }
-        let mut chains = Chains::with_capacity(self.offsets.len());
+        let mut chains = Box::new(Chains::with_capacity(self.offsets.len()));
         for offset in &self.offsets {
             let slot = self.slot_at(*offset);
             let subject = if is_live(slot.seq) { self.subject_at(*offset) } else { &[] };

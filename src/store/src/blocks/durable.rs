@@ -172,7 +172,7 @@ impl<B: Backing> BlockStore<B> {
         } else if let Some(rewriting) = rewriting {
             request =
                 self.backing.stage_block(rewriting.number, &rewriting.bytes, self.config.is_compressed, request)?;
-            self.upkeep.rewriting = Some(rewriting);
+            self.upkeep.rewriting = Some(Box::new(rewriting));
         }
         self.upkeep.has_failed_aside = self.upkeep.staged.is_none() && self.upkeep.rewriting.is_none();
         let request = request.map(|request| request.covering(self.ledger.assigned()));

@@ -158,7 +158,7 @@ impl<B: Backing> BlockStore<B> {
         let len_max = self.config.cache_len_max / 2;
         let mut total = 0;
         for block in self.blocks.iter_mut().rev() {
-            total += block.places.as_ref().map_or(0, Places::memory_len);
+            total += block.places.as_deref().map_or(0, Places::memory_len);
             if total > len_max {
                 block.places = None;
             }

@@ -104,7 +104,9 @@ impl<B: Backing> BlockStore<B> {
         self.side = SideState::from_mark(&mark.side);
         self.config.durability = Durability::Written;
         self.marks.insert(Box::new(Marks { erasing, durable, ..Marks::default() })).repair.missing = mark.missing;
-        self.lost.seqs = mark.lost;
+        if self.lost.seqs != mark.lost {
+            self.lost.seqs = mark.lost;
+        }
         if self.config.is_compressed {
             // The blocks that had waited for this mark may not be compressed yet.
             self.start_resealing();

@@ -18,6 +18,7 @@ mod durable;
 mod filter_counts;
 mod hold;
 mod load;
+mod losses;
 mod mark;
 mod places;
 mod purge;
@@ -69,7 +70,7 @@ pub struct BlockStore<B> {
     bytes: u64,
     subjects: SubjectIndex,
     side: SideState,
-    lost: Lost,
+    lost: losses::Losses,
     ledger: Ledger,
     debts: Debts,
     cache: Cache,
@@ -91,7 +92,7 @@ struct Upkeep {
     /// The same of a state that a sync is writing.
     staged: Option<(Position, Timestamp)>,
     /// A block that a sync is writing anew.
-    rewriting: Option<compaction::Rewriting>,
+    rewriting: Option<Box<compaction::Rewriting>>,
     /// Whether a sync could do nothing of that kind, or has failed, so that the next upkeep does what is due itself.
     has_failed_aside: bool,
     /// When a damaged block could not be written anew.
@@ -213,7 +214,7 @@ impl<B: Backing> BlockStore<B> {
             bytes,
             subjects,
             side: SideState::with_expiries(expiries),
-            lost,
+            lost: lost.into(),
             ledger: Ledger::default(),
             debts: Debts::default(),
             cache: Cache { needs_recount, ..Cache::default() },

@@ -100,7 +100,7 @@ impl StoreDirectory {
         check_name(stream)?;
         let mut aside = self.clone();
         for number in 1_u64.. {
-            aside.root = self.root.join(OWN).join("set-aside").join(number.to_string());
+            aside.root = self.root.join(OWN).join("set-aside").join(number.to_string()).into();
             if !self.disk.exists(&aside.streams_dir(account).join(stream))? {
                 break;
             }
@@ -115,6 +115,6 @@ impl StoreDirectory {
                 self.disk.sync_dir(from_dir)?;
             }
         }
-        Ok(aside.root)
+        Ok(aside.root.to_path_buf())
     }
 }

@@ -56,8 +56,8 @@ pub struct DirectoryKeys {
 #[derive(Clone, Debug)]
 pub struct StoreDirectory {
     disk: Arc<dyn Disk>,
-    root: PathBuf,
-    keys: Option<DirectoryKeys>,
+    root: Arc<Path>,
+    keys: Option<Arc<DirectoryKeys>>,
     durability: Durability,
     journal: Option<Arc<CreationJournal>>,
 }
@@ -77,7 +77,7 @@ impl StoreDirectory {
     /// The directory that a configuration names as `store_dir`.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, root: &Path, keys: Option<DirectoryKeys>) -> Self {
-        Self { disk, root: root.to_owned(), keys, durability: Durability::Synced, journal: None }
+        Self { disk, root: root.into(), keys: keys.map(Arc::new), durability: Durability::Synced, journal: None }
     }
 
     /// Returns the directory of a journal. Its new streams and consumers are durable after [`CreationJournal::commit`].
@@ -112,7 +112,7 @@ impl StoreDirectory {
     }
 
     fn store_keys(&self, account: &str) -> Option<StoreKeys> {
-        let keys = self.keys.clone()?;
+        let keys = self.keys.as_deref()?.clone();
         let DirectoryKeys { cipher, current, previous } = keys;
         Some(StoreKeys { cipher, current, previous, account: account.to_owned() })
     }
@@ -398,7 +398,7 @@ impl StoreDirectory {
         if self.disk.exists(&self.stream_location(account, stream).dir)? {
             return Err(Error::AlreadyThere { name: stream.to_owned() });
         }
-        let root = self.root.join(OWN).join(RESTORING).join(account).join(stream);
+        let root: Arc<Path> = self.root.join(OWN).join(RESTORING).join(account).join(stream).into();
         self.disk.remove_tree(&root)?;
         create_dir_durably(&*self.disk, &root)?;
         Ok(Self { root, journal: None, ..self.clone() })

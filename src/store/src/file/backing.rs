@@ -75,7 +75,7 @@ pub struct FileBacking {
     pub(super) location: StoreLocation,
     stream: String,
     /// The key of the stream's state, in an encrypted store.
-    pub(super) stream_key: Option<AssetKey>,
+    pub(super) stream_key: Option<Box<AssetKey>>,
     current: CurrentBlock,
     /// Files with writes that no sync has covered.
     unsynced: Vec<Arc<dyn File>>,
@@ -103,7 +103,7 @@ impl FileBacking {
         Self {
             location,
             stream: stream.to_owned(),
-            stream_key,
+            stream_key: stream_key.map(Box::new),
             current: CurrentBlock::default(),
             unsynced: Vec::new(),
             closed_unsynced: Vec::new(),
@@ -254,7 +254,7 @@ impl FileBacking {
     pub(super) fn read_index(&self) -> Option<Index> {
         let file = self.disk().read(&self.msgs_dir().join(INDEX), FILE_LEN_MAX).ok()?;
         let hasher = Hasher::named(&self.stream);
-        let index = Index::decode(&file, &hasher, self.stream_key.as_ref());
+        let index = Index::decode(&file, &hasher, self.stream_key.as_deref());
         // A store that is being encrypted may still have a plain one.
         index.or_else(|_| Index::decode(&file, &hasher, None)).ok()
     }
@@ -633,7 +633,7 @@ impl Backing for FileBacking {
 
     fn request_mark(&mut self, mark: Mark, is_first: bool) -> Result<Option<MarkRequest>> {
         let (disk, dir) = (Arc::clone(&self.location.disk), super::mark::dir_of(&self.location)?);
-        let (stream, key, permit) = (self.stream.clone(), self.stream_key.clone(), Permit::default());
+        let (stream, key, permit) = (self.stream.clone(), self.stream_key.as_deref().cloned(), Permit::default());
         let (stream_dir, blocks) = (self.location.dir.clone(), self.take_unsynced());
         Ok(Some(MarkRequest { disk, dir, stream_dir, stream, key, blocks, mark, is_first, permit }))
     }

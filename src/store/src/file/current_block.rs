@@ -27,7 +27,7 @@ pub(super) struct CurrentBlock {
     pub(super) file: Option<Arc<dyn File>>,
     /// The file between two writes.
     pub(super) idle: Option<IdleFile>,
-    pub(super) key: Option<AssetKey>,
+    pub(super) key: Option<Box<AssetKey>>,
     written_len: usize,
     /// Where the file ends: what lies behind the written bytes is zero.
     filled_len: usize,
@@ -39,7 +39,7 @@ pub(super) struct CurrentBlock {
 impl CurrentBlock {
     /// The block of a file that ends after `written_len` bytes.
     pub(super) fn new(number: u64, key: Option<AssetKey>, written_len: usize) -> Self {
-        Self { number, key, written_len, filled_len: written_len, ..Self::default() }
+        Self { number, key: key.map(Box::new), written_len, filled_len: written_len, ..Self::default() }
     }
 
     pub(super) fn written_len(&self) -> usize {

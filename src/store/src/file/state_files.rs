@@ -34,7 +34,7 @@ impl FileBacking {
         files.extend(schedules.as_ref().map(|schedules| (self.msgs_dir().join(SCHEDULES), Some(schedules.encode()))));
         let written = sources.as_ref().filter(|sources| !sources.entries.is_empty()).map(Sources::encode);
         files.extend(sources.as_ref().map(|_| (self.location.dir.join(SOURCES), written.clone())));
-        let bytes = index.encode(&Hasher::named(self.stream()), self.stream_key.as_ref());
+        let bytes = index.encode(&Hasher::named(self.stream()), self.stream_key.as_deref());
         let bytes = bytes.map_err(|source| Error::Format { file: INDEX.to_owned(), source })?;
         let mark = bytes.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default();
         files.push((self.msgs_dir().join(INDEX), Some(bytes)));

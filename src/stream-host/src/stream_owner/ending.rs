@@ -104,7 +104,7 @@ impl StreamOwner {
         self.listening.clear();
         running.outputs = Outputs::default();
         running.waiting.clear();
-        let taken = std::mem::take(&mut running.taken);
+        let taken = running.taken.take().unwrap_or_default();
         self.refuse_all(&taken, &mut running.outputs);
         for (_, answer) in std::mem::take(&mut running.answers) {
             answer(Err(ended_error()), &mut running.outputs);

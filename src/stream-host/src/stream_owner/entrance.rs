@@ -21,7 +21,7 @@ impl StreamOwner {
         self.announced.lock().get_or_insert_with(|| {
             let wanted = crate::receivers::consumer_subjects(&self.account, &self.name);
             wanted.iter().for_each(|subject| self.account.state().interest.announce(subject, Scope::AllPeers));
-            wanted
+            Box::new(wanted)
         });
         self.set_subjects(subjects);
     }
@@ -35,7 +35,7 @@ impl StreamOwner {
     pub(super) fn unsubscribe(&self) {
         self.set_subjects(&[]);
         self.set_withdrawn(false);
-        for subject in self.announced.lock().take().into_iter().flatten() {
+        for subject in self.announced.lock().take().into_iter().flat_map(|subjects| *subjects) {
             self.account.state().interest.withdraw(&subject, Scope::AllPeers);
         }
     }

@@ -102,7 +102,8 @@ struct Running {
     replica: Option<Box<Hosted>>,
     /// What is passed on when the claim is released.
     events: Vec<ReplicaEvent>,
-    taken: Inbox,
+    /// What was taken from the inbox; `None` while the stream is idle.
+    taken: Option<Box<Inbox>>,
     outputs: Outputs,
     answers: Vec<(Position, Answer)>,
     /// What is dropped when the messages up to a position are settled.
@@ -174,7 +175,7 @@ pub(crate) struct StreamOwner {
     is_withdrawn: AtomicBool,
     listening: Listening,
     /// What it has announced to other servers for its consumers.
-    announced: Mutex<Option<[String; 4]>>,
+    announced: Mutex<Option<Box<[String; 4]>>>,
     offline_consumers: Mutex<BTreeMap<String, String>>,
     changing: Mutex<()>,
     deadline: Alarm,
@@ -185,8 +186,8 @@ pub(crate) struct StreamOwner {
 impl StreamOwner {
     /// The owner of a stream that nobody publishes to yet, see [`StreamOwner::subscribe`].
     pub(crate) fn new(stream: Stream, account: Arc<JsAccount>, context: Arc<JetStreamContext>) -> Arc<Self> {
-        let (config, created) = (stream.config().clone(), stream.created());
-        Self::with(Ok(Box::new(stream)), (Arc::new(config), created), account, context)
+        let (config, created) = (Arc::clone(stream.shared_config()), stream.created());
+        Self::with(Ok(Box::new(stream)), (config, created), account, context)
     }
 
     fn with(
@@ -199,7 +200,7 @@ impl StreamOwner {
             stream,
             replica: None,
             events: Vec::new(),
-            taken: Inbox::default(),
+            taken: None,
             outputs: Outputs::default(),
             answers: Vec::new(),
             waiting: Vec::new(),
@@ -296,9 +297,9 @@ impl StreamOwner {
             let Running { stream: Ok(stream), outputs, has_changes, .. } = running else { return None };
             *has_changes = true;
             let acted = act(stream, &mut owner.turn(batch, outputs));
-            owner.config.rcu(|config| {
-                if **config == *stream.config() { Arc::clone(config) } else { Arc::new(stream.config().clone()) }
-            });
+            if !Arc::ptr_eq(&owner.config.load(), stream.shared_config()) {
+                owner.config.store(Arc::clone(stream.shared_config()));
+            }
             Some(acted)
         });
         acted.flatten()
@@ -487,13 +488,15 @@ impl StreamOwner {
     }
 
     fn take_inbox(&self, running: &mut Running) -> bool {
-        running.taken.clear();
-        std::mem::swap(&mut *self.inbox.lock(), &mut running.taken);
-        !running.taken.is_empty()
+        let taken = running.taken.get_or_insert_default();
+        taken.clear();
+        std::mem::swap(&mut *self.inbox.lock(), &mut **taken);
+        !taken.is_empty()
     }
 
     fn handle_taken(&self, running: &mut Running, batch: &mut Batch) {
         let Running { stream, taken, outputs, is_syncing, unwritten_bytes, bytes_since_checkpoint, .. } = running;
+        let Some(taken) = taken else { return };
         for reply in &taken.refused {
             refuse(&self.name, reply, outputs);
         }
@@ -681,5 +684,17 @@ impl std::fmt::Debug for StreamOwner {
             .field("account", &self.account.name())
             .field("name", &self.name)
             .finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each limit is a size class of the allocator. What most streams do not use belongs in a `Box`.
+    #[test]
+    fn the_owner_of_an_idle_replica_stays_in_its_size_classes() {
+        let (owner, hosted) = (size_of::<StreamOwner>() + 2 * size_of::<usize>(), size_of::<Hosted>());
+        assert!(owner <= 768 && hosted <= 2560, "StreamOwner takes {owner} bytes, Hosted {hosted}");
     }
 }

@@ -159,6 +159,7 @@ impl StreamOwner {
     pub(super) fn feed_replica(&self, running: &mut Running, batch: &mut Batch) -> bool {
         let Running { replica: Some(hosted), taken, outputs, .. } = running else { return false };
         let now = hosted.now(batch);
+        let taken = taken.get_or_insert_default();
         taken.clear();
         let has_messages = self.inbox.lock().take_inputs(taken);
         let has_inputs = !taken.inputs.is_empty();

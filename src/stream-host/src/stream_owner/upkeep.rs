@@ -8,7 +8,6 @@ use jetstream::Outputs;
 use server_core::Batch;
 
 use super::{CHECKPOINT_BYTES, Role, Round, Running, StreamOwner};
-use crate::inbox::Inbox;
 
 /// After so long without a change, a stream frees its caches. The allocator returns them to the system 10 s later.
 const REST_DELAY_MAX: Duration = Duration::from_secs(35);
@@ -95,7 +94,7 @@ impl StreamOwner {
     /// that are used in turn would each keep their own.
     pub(super) fn release_buffers(&self, running: &mut Running) {
         // What was taken from the inbox has been handled by whoever held the claim.
-        running.taken = Inbox::default();
+        running.taken = None;
         if running.outputs.is_empty() {
             running.outputs = Outputs::default();
         }

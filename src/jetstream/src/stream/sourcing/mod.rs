@@ -142,7 +142,7 @@ impl Sourcing {
 
 /// The parts of a configuration that name a mirror or sources.
 fn configured(config: &StreamConfig) -> impl Iterator<Item = (Role, &StreamSource)> {
-    let mirror = config.mirror.iter().map(|mirror| (Role::Mirror, mirror));
+    let mirror = config.mirror.as_deref().into_iter().map(|mirror| (Role::Mirror, mirror));
     mirror.chain(config.sources.iter().map(|source| (Role::Source, source)))
 }
 

@@ -1,0 +1,32 @@
+//! [`Losses`]: the [`Lost`] of a store, which takes no memory until there is damage.
+
+use std::ops::{Deref, DerefMut};
+use std::sync::LazyLock;
+
+use crate::state::Lost;
+
+/// A [`Lost`] that is allocated by its first change.
+#[derive(Debug, Default)]
+pub(super) struct Losses(Option<Box<Lost>>);
+
+static NONE: LazyLock<Lost> = LazyLock::new(Lost::default);
+
+impl From<Lost> for Losses {
+    fn from(lost: Lost) -> Self {
+        Self((lost != *NONE).then(|| Box::new(lost)))
+    }
+}
+
+impl Deref for Losses {
+    type Target = Lost;
+
+    fn deref(&self) -> &Lost {
+        self.0.as_deref().unwrap_or_else(|| &NONE)
+    }
+}
+
+impl DerefMut for Losses {
+    fn deref_mut(&mut self) -> &mut Lost {
+        self.0.get_or_insert_default()
+    }
+}
