@@ -147,7 +147,7 @@ impl Replica {
             Output::InstallMark(mark) => self.install(mark, turn)?,
             Output::SetAside => self.set_aside()?,
             Output::Delete => {
-                (self.contents, self.sync) = (Contents::Empty, StoreSync::default());
+                (self.contents, *self.sync) = (Contents::Empty, StoreSync::default());
                 self.marks.reset(None);
                 self.home.delete()?;
                 self.outputs.push_back(ReplicaOutput::Released);

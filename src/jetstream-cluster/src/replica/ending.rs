@@ -48,14 +48,14 @@ impl Replica {
             leading.leader.stream().dismiss_consumers(turn);
         }
         self.resign(true, turn);
-        (self.contents, self.sync) = (Contents::Ended, StoreSync::default());
+        (self.contents, *self.sync) = (Contents::Ended, StoreSync::default());
         self.remove_logs();
         self.home.delete()
     }
 
     /// Moves the files out of the way of a group that has never seen them, and continues empty.
     pub(super) fn set_aside(&mut self) -> Result<(), LocalFault> {
-        self.sync = StoreSync::default();
+        *self.sync = StoreSync::default();
         if let Some(applied) = self.contents.take() {
             self.home.stop(applied, &self.marks.latest().map(Group::of).unwrap_or_default())?;
         }
@@ -115,7 +115,7 @@ impl Replica {
     pub(super) fn continue_solo(&mut self, turn: &mut Turn<'_>) -> Result<(), LocalFault> {
         self.resign(true, turn);
         self.contents.open(&self.home, &self.spec.config, turn)?;
-        self.sync = StoreSync::default();
+        *self.sync = StoreSync::default();
         let Some(applied) = self.contents.take() else { return Ok(()) };
         let group = self.marks.latest().map(Group::of).unwrap_or_default();
         let stream = self.home.release(applied, &group, self.settings.domain.clone(), turn)?;
@@ -140,7 +140,7 @@ impl Replica {
             let resignation = HostEffect::Announce(Leadership { leads: false, ..leadership });
             self.outputs.push_back(ReplicaOutput::Host(resignation));
         }
-        (self.participant, self.sync) = (None, StoreSync::default());
+        (self.participant, *self.sync) = (None, StoreSync::default());
     }
 
     fn remove_logs(&mut self) {
