@@ -48,7 +48,8 @@ pub struct LeaderStore {
     sources: SourcePositions,
     next_slot: u64,
     purge_counts: BTreeMap<Position, u64>,
-    loaded: StoredMessage,
+    /// A message to load into, for streams that refuse new messages at a limit.
+    loaded: Option<Box<StoredMessage>>,
 }
 
 /// The positions of sources after the changes in flight. They change with each message, and are recorded once per round.
@@ -86,7 +87,7 @@ impl LeaderStore {
             sources: SourcePositions { by_name, ..SourcePositions::default() },
             next_slot,
             purge_counts: BTreeMap::new(),
-            loaded: StoredMessage::default(),
+            loaded: None,
             applied,
         }
     }
@@ -339,10 +340,13 @@ impl StreamStore for LeaderStore {
         if !exists || self.in_flight.has_removal(seq) {
             return Ok(None);
         }
-        let is_counted = self.limits.refuses_new && !is_missing && store.load_seq_into(seq, &mut self.loaded)?;
+        let is_counted =
+            self.limits.refuses_new && !is_missing && store.load_seq_into(seq, self.loaded.get_or_insert_default())?;
         let position = self.record(&Change::Remove(seq, how));
-        let StoredMessage { subject, headers, payload, .. } = &self.loaded;
-        self.in_flight.add_removal(position, seq, is_counted.then_some(NewMessage { subject, headers, payload }));
+        let loaded = self.loaded.as_deref().filter(|_| is_counted);
+        let counted =
+            loaded.map(|StoredMessage { subject, headers, payload, .. }| NewMessage { subject, headers, payload });
+        self.in_flight.add_removal(position, seq, counted);
         Ok(Some(position))
     }
 

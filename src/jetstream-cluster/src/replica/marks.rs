@@ -21,7 +21,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(super) struct Marks {
     /// The last one that is durable.
-    latest: Option<Mark>,
+    latest: Option<Box<Mark>>,
     /// The one that is being written.
     making: Option<Box<(Mark, Retention)>>,
     /// How many were started. The outcome of an earlier one is ignored.
@@ -39,11 +39,11 @@ pub(super) struct Marks {
 impl Marks {
     /// Continues from a mark that was found or installed. One that is being written is abandoned.
     pub(super) fn reset(&mut self, latest: Option<Mark>) {
-        *self = Self { latest, started: self.started, erases: self.erases, ..Self::default() };
+        *self = Self { latest: latest.map(Box::new), started: self.started, erases: self.erases, ..Self::default() };
     }
 
     pub(super) fn latest(&self) -> Option<&Mark> {
-        self.latest.as_ref()
+        self.latest.as_deref()
     }
 
     /// Asks for a mark as soon as one can be made.
@@ -99,7 +99,7 @@ impl Marks {
         self.wanted = None;
         self.erases.0 |= applied.take_erasures();
         let retention = if self.erases.0 { Retention::Nothing } else { retention };
-        let is_same = !std::mem::take(&mut self.is_outdated) && self.latest.as_ref() == Some(&mark);
+        let is_same = !std::mem::take(&mut self.is_outdated) && self.latest.as_deref() == Some(&mark);
         if applied.config().storage == StorageType::Memory || is_same {
             self.handle_durable(participant, mark, retention);
             return Ok(None);
@@ -141,7 +141,7 @@ impl Marks {
     fn handle_durable(&mut self, participant: &mut Participant, mark: Mark, retention: Retention) {
         participant.handle_mark_durable(&mark, retention);
         self.beginning.take_if(|beginning| **beginning == mark);
-        self.latest = Some(mark);
+        self.latest = Some(Box::new(mark));
         self.erases = (false, self.erases.0 || self.erases.1);
     }
 
