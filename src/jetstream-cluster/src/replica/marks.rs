@@ -23,16 +23,16 @@ const ERASURE_WAIT: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(super) struct Marks {
     /// The last one that is durable.
-    latest: Option<Mark>,
+    latest: Option<Box<Mark>>,
     /// The one that is being written.
-    making: Option<(Mark, Retention)>,
+    making: Option<Box<(Mark, Retention)>>,
     /// How many were started. The outcome of an earlier one is ignored.
     started: u64,
     wanted: Option<Retention>,
     /// Whether blocks were found damaged or were repaired since the last one was started.
     is_outdated: bool,
     /// The mark from which a new group begins, until it is durable.
-    beginning: Option<Mark>,
+    beginning: Option<Box<Mark>>,
     retry_at: Option<Moment>,
     erasure: Erasure,
 }
@@ -51,11 +51,11 @@ struct Erasure {
 impl Marks {
     /// Continues from a mark that was found or installed. One that is being written is abandoned.
     pub(super) fn reset(&mut self, latest: Option<Mark>) {
-        *self = Self { latest, started: self.started, erasure: self.erasure, ..Self::default() };
+        *self = Self { latest: latest.map(Box::new), started: self.started, erasure: self.erasure, ..Self::default() };
     }
 
     pub(super) fn latest(&self) -> Option<&Mark> {
-        self.latest.as_ref()
+        self.latest.as_deref()
     }
 
     /// Asks for a mark as soon as one can be made.
@@ -91,7 +91,7 @@ impl Marks {
     /// Makes the present state the beginning of a new group. Its mark follows one that is being written.
     pub(super) fn begin(&mut self, applied: &mut Applied, mark: Mark) {
         applied.rebase(EntryId { index: mark.point.index, term: mark.point.term });
-        (self.latest, self.beginning, self.wanted) = (None, Some(mark), Some(Retention::Nothing));
+        (self.latest, self.beginning, self.wanted) = (None, Some(Box::new(mark)), Some(Retention::Nothing));
     }
 
     /// Starts the mark that is wanted. The participant has no outputs left, and may have new ones afterwards.
@@ -106,10 +106,12 @@ impl Marks {
         let Some(retention) = self.wanted.filter(|_| self.making.is_none() && self.retry_at.is_none()) else {
             return Ok(None);
         };
-        let Some(mark) = self.beginning.clone().or_else(|| present(applied, participant)) else { return Ok(None) };
+        let Some(mark) = self.beginning.as_deref().cloned().or_else(|| present(applied, participant)) else {
+            return Ok(None);
+        };
         self.wanted = None;
         self.erasure.awaits_mark |= applied.take_erasures();
-        let is_same = !std::mem::take(&mut self.is_outdated) && self.latest.as_ref() == Some(&mark);
+        let is_same = !std::mem::take(&mut self.is_outdated) && self.latest.as_deref() == Some(&mark);
         if applied.config().storage == StorageType::Memory || is_same {
             self.handle_durable(participant, mark, retention, now);
             return Ok(None);
@@ -119,7 +121,7 @@ impl Marks {
                 if Bug::CompactsBeforeMarkIsDurable.is_on() {
                     participant.handle_mark_durable(&mark, retention);
                 }
-                (self.making, self.started) = (Some((mark, retention)), self.started + 1);
+                (self.making, self.started) = (Some(Box::new((mark, retention))), self.started + 1);
                 Ok(Some(Work(Job::Mark(self.started, Box::new(request)))))
             }
             Ok(None) => {
@@ -140,7 +142,9 @@ impl Marks {
         (number, outcome): (u64, MarkOutcome),
         now: Moment,
     ) -> Result<(), LocalFault> {
-        let Some((mark, retention)) = self.making.take_if(|_| number == self.started) else { return Ok(()) };
+        let Some((mark, retention)) = self.making.take_if(|_| number == self.started).map(|it| *it) else {
+            return Ok(());
+        };
         applied.handle_marked(outcome).inspect_err(|_| self.retry(retention, now))?;
         self.handle_durable(participant, mark, retention, now);
         Ok(())
@@ -148,8 +152,8 @@ impl Marks {
 
     fn handle_durable(&mut self, participant: &mut Participant, mark: Mark, retention: Retention, now: Moment) {
         participant.handle_mark_durable(&mark, retention);
-        self.beginning.take_if(|beginning| *beginning == mark);
-        self.latest = Some(mark);
+        self.beginning.take_if(|beginning| **beginning == mark);
+        self.latest = Some(Box::new(mark));
         if std::mem::take(&mut self.erasure.awaits_mark) {
             self.erasure.marked_at.get_or_insert(now);
         }
