@@ -16,6 +16,8 @@ use crate::healing::{setting, store_dir};
 
 /// In a long run, writes resume within this time after two of three servers were down.
 const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// The most messages that the writer sends before it waits.
+const BURST_MAX: u64 = 200;
 
 /// What a writer has seen.
 #[derive(Debug, Default)]
@@ -29,10 +31,12 @@ struct Writes {
 /// Publishes about 2,000 messages a second until the flag is set and one more was acknowledged.
 fn write_steadily(mut client: Client, is_done: &AtomicBool) -> Writes {
     client.set_patience(Duration::from_secs(1));
-    let (mut writes, mut acknowledged) = (Writes::default(), Instant::now());
+    let (mut writes, mut acknowledged, began) = (Writes::default(), Instant::now(), Instant::now());
     loop {
-        let (sent, before, is_last) = (Instant::now(), writes.count, is_done.load(Ordering::Relaxed));
-        let replies: Vec<String> = (0..20).map(|_| client.send_request("s", &[], b"steady").unwrap()).collect();
+        let (before, is_last) = (writes.count, is_done.load(Ordering::Relaxed));
+        // Larger bursts make up for delays.
+        let due = (2 * began.elapsed().as_millis() as u64).saturating_sub(writes.count).clamp(1, BURST_MAX);
+        let replies: Vec<String> = (0..due).map(|_| client.send_request("s", &[], b"steady").unwrap()).collect();
         for response in replies.iter().map_while(|reply| client.response(reply).ok()) {
             if let Some(seq) = response.json()["seq"].as_u64().filter(|seq| *seq > 0) {
                 assert!(seq > writes.last, "sequence {seq} was acknowledged after {}", writes.last);
@@ -43,7 +47,7 @@ fn write_steadily(mut client: Client, is_done: &AtomicBool) -> Writes {
         if is_last && (writes.count > before || acknowledged.elapsed() > 6 * PAUSE_MAX) {
             return Writes { longest_pause: writes.longest_pause.max(acknowledged.elapsed()), ..writes };
         }
-        thread::sleep(Duration::from_millis(10).saturating_sub(sent.elapsed()));
+        thread::sleep(Duration::from_millis(10));
     }
 }
 
