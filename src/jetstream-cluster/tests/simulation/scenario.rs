@@ -66,10 +66,20 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
             world.damage_records();
             world.suffer(span / 2);
         }
-        Some(trial @ (Trial::LostMeta | Trial::LostQuorum)) => {
+        Some(Trial::LostMeta) => {
             world.suffer(span / 4);
             world.heal();
-            if trial == Trial::LostMeta { world.lose_meta() } else { world.lose_quorum() }
+            if !profile.is_short {
+                world.lose_meta(false);
+                world.heal();
+            }
+            let is_outdated = world.one_in(2);
+            world.lose_meta(is_outdated);
+        }
+        Some(Trial::LostQuorum) => {
+            world.suffer(span / 4);
+            world.heal();
+            world.lose_quorum();
         }
     }
     world.heal();

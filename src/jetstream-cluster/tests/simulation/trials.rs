@@ -171,8 +171,9 @@ impl World {
         self.run_for((self.chaos.end + 1900 * MS).saturating_sub(self.now));
     }
 
-    /// Damages the meta group's mark or log on a majority, and rescues the group if it has no leader then.
-    pub(crate) fn lose_meta(&mut self) {
+    /// Damages the meta group's mark or log on a majority, and rescues the group if it has no leader then. With
+    /// `is_outdated`, the other servers have missed the creation of a stream.
+    pub(crate) fn lose_meta(&mut self, is_outdated: bool) {
         self.await_planned_starts();
         let mut victims = self.shuffled(self.slots().collect());
         let intact = victims.split_off(self.servers.len() / 2 + 1);
@@ -186,7 +187,7 @@ impl World {
         }
         self.oracle.healthy_since = None;
         self.settle();
-        let late = self.one_in(3).then(|| self.create_late(&intact)).flatten();
+        let late = is_outdated.then(|| self.create_late(&intact)).flatten();
         let has_copies = self.records().iter().all(|record| intact.iter().any(|slot| self.has_copy(*slot, record)));
         for slot in victims.iter().copied() {
             if self.one_in(2) { self.kill(slot) } else { self.stop_cleanly(slot) }
@@ -243,7 +244,7 @@ impl World {
         self.oracle.unsound.extend(logs.iter().map(|state| (StreamId::META, state.identity.peer)));
         self.oracle.revisions.remove(&self.servers[slot].id);
         let (offset, log) = (self.below(bytes.len()), logs.into_iter().find(|it| it.last > it.start.index));
-        match (self.below(if has_copies { 8 } else { 5 }), log) {
+        match (self.below(if has_copies { 11 } else { 5 }), log) {
             (0, _) => {
                 disk.flip(path, offset, 1 << self.below(8));
                 "meta mark flipped on a majority"
@@ -269,11 +270,11 @@ impl World {
                 self.mark_unsound(slot, |_| true, false);
                 let log = &mut self.servers[slot].files.log;
                 let name = match kind {
-                    5 => {
+                    5 | 6 => {
                         log.truncate_to(&image.log);
                         "meta log truncated on a majority"
                     }
-                    6 => {
+                    7 | 8 => {
                         *log = image.log;
                         "meta log old on a majority"
                     }
