@@ -129,6 +129,13 @@ impl StreamOwner {
         self.run_claimed(super::ROUNDS_MAX, batch);
     }
 
+    /// Takes the result of slow work, and lets a worker continue.
+    pub(crate) fn hand_over_done(self: Arc<Self>, done: WorkDone) {
+        if self.inbox.lock().push_input(ReplicaInput::Done(Box::new(done))) {
+            self.context.workers.push(Job::Run(Arc::clone(&self)));
+        }
+    }
+
     /// As [`StreamOwner::run_rounds`], for a replica.
     pub(super) fn run_replica(
         &self,
@@ -159,6 +166,7 @@ impl StreamOwner {
     pub(super) fn feed_replica(&self, running: &mut Running, batch: &mut Batch) -> bool {
         let Running { replica: Some(hosted), taken, outputs, .. } = running else { return false };
         let now = hosted.now(batch);
+        let taken = taken.get_or_insert_default();
         taken.clear();
         let has_messages = self.inbox.lock().take_inputs(taken);
         let has_inputs = !taken.inputs.is_empty();
@@ -254,11 +262,11 @@ impl StreamOwner {
                         registration.perform(effect, batch);
                     }
                 }
-                ReplicaOutput::Work(work) => {
-                    if let Some(me) = self.me.upgrade() {
-                        self.context.sync_pool.push(Job::Work(me, work));
-                    }
-                }
+                ReplicaOutput::Work(work) => match self.me.upgrade() {
+                    Some(me) if work.is_transfer() => self.context.transfer_pool.push(Job::Transfer(me, work)),
+                    Some(me) => self.context.sync_pool.push(Job::Work(me, work)),
+                    None => {}
+                },
                 ReplicaOutput::Subscription(change) => {
                     if let Some(me) = self.me.upgrade() {
                         me.fulfil(change);
