@@ -203,7 +203,7 @@ fn a_repair_leaves_no_message_that_a_limit_has_removed_elsewhere() {
 
 fn purge(trio: &mut Trio, subject: &str, keep: u64) {
     let request = PurgeRequest { filter: subject.to_owned(), keep, ..PurgeRequest::default() };
-    trio.lead(|leader, turn| leader.stream().purge(&request, turn)).unwrap();
+    trio.lead(|leader, turn| leader.stream().purge(&request, turn)).expect("the request is valid");
 }
 
 #[test]
@@ -303,7 +303,7 @@ fn delivering(policy: &str) -> Trio {
     trio.publish(5);
     let policy = format!(r#""ack_policy":"{policy}""#);
     let config = ConsumerConfig { ack_wait: Nanos::from_secs(5), ..consumer("C", &policy) };
-    trio.lead(|leader, turn| leader.add_consumer(config, START, turn)).unwrap();
+    trio.lead(|leader, turn| leader.add_consumer(config, START, turn)).expect("the consumer is valid");
     pull_five(&mut trio);
     trio
 }
