@@ -82,9 +82,17 @@ pub(super) struct MarkPace {
     len: u64,
     /// The entry of the mark that is being written, and how many of `entry_bytes` it covers.
     making: Option<(EntryId, u64)>,
-    /// The missing and lost messages in that mark, and in the last one that this run has made durable.
-    making_damage: Option<Box<SequenceSet>>,
-    durable_damage: Option<Box<SequenceSet>>,
+    /// `None` until a mark has damaged messages.
+    damage: Option<Box<MarkedDamage>>,
+}
+
+/// The missing and lost messages that marks have recorded.
+#[derive(Debug, Default)]
+struct MarkedDamage {
+    /// In the mark that is being written.
+    making: SequenceSet,
+    /// In the last one that this run has made durable.
+    durable: SequenceSet,
 }
 
 impl MarkPace {
@@ -121,7 +129,10 @@ impl Applied {
         let request = self.store.start_mark(self.encode(group))?;
         if request.is_some() {
             (self.marks.making, self.marks.started_at) = (Some((self.settled, self.marks.entry_bytes)), now);
-            self.marks.making_damage = Some(self.damaged()).filter(|seqs| !seqs.is_empty()).map(Box::new);
+            let damaged = self.damaged();
+            if !damaged.is_empty() || self.marks.damage.is_some() {
+                self.marks.damage.get_or_insert_default().making = damaged;
+            }
         }
         Ok(request)
     }
@@ -134,7 +145,9 @@ impl Applied {
         let (entry, entry_bytes) = self.marks.making.take().unwrap_or_default();
         self.marks.len = self.store.handle_marked(outcome)?;
         self.marks.entry_bytes -= entry_bytes;
-        self.marks.durable_damage = self.marks.making_damage.take();
+        if let Some(damage) = &mut self.marks.damage {
+            damage.durable = std::mem::take(&mut damage.making);
+        }
         Ok(entry)
     }
 
@@ -148,7 +161,7 @@ impl Applied {
 
     /// Whether a restart would know that a message is damaged. Otherwise the limits would count it again, or the log would restore it.
     pub(crate) fn is_marked_as_damaged(&self, seq: u64) -> bool {
-        self.marks.durable_damage.as_ref().is_some_and(|seqs| seqs.contains(seq))
+        self.marks.damage.as_ref().is_some_and(|damage| damage.durable.contains(seq))
     }
 
     /// Stops cleanly: makes a mark, and writes `index.db` for nats-server and the offline commands. It writes neither while
