@@ -500,6 +500,7 @@ impl JetStream {
             // What has ended a thread was told when it happened.
             let _ = thread.join();
         }
+        context.workers.clear();
         if let Err(error) = context.journal.close() {
             tracing::error!("Cannot sync the latest streams and consumers; the next start completes them: {error}");
         }

@@ -104,6 +104,12 @@ impl Pool {
         self.crowded.notify_all();
     }
 
+    /// Drops the jobs that came after the threads had ended, so that their streams are freed.
+    pub(super) fn clear(&self) {
+        let late = std::mem::take(&mut self.jobs.lock().waiting);
+        drop(late);
+    }
+
     fn run(&self, is_reserve: bool, mut batch: Batch, clock: &Clock) {
         // Other systems have one priority for the whole process. After a failure the thread only keeps its priority.
         if self.is_background && cfg!(target_os = "linux") {

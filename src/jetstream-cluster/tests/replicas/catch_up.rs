@@ -132,6 +132,18 @@ fn a_member_that_receives_nothing_any_more_stops_slowing_down_publishers() {
 }
 
 #[test]
+fn nor_does_one_whose_replica_has_stopped() {
+    let raft = Settings { catch_up_period: Duration::from_secs(1), ..Settings::default() };
+    let claims = raft.claims.clone();
+    let mut trio = behind_a_narrow_link("file", raft);
+    assert!((0..100).any(|_| !trio.offer(10)));
+    trio.fail_log(2);
+    trio.narrow_link = None;
+    trio.pass(Duration::from_secs(2));
+    assert!(!claims.exist() && (0..20).all(|_| trio.offer(10)));
+}
+
+#[test]
 fn erasures_wait_for_a_member_that_catches_up() {
     let raft = Settings::default();
     let claims = raft.claims.clone();

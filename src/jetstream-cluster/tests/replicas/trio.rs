@@ -168,6 +168,15 @@ impl Trio {
         self.servers[at].replica = None;
     }
 
+    /// Ends a replica as a failed sync does. Its server stays.
+    pub(crate) fn fail_log(&mut self, at: usize) {
+        self.with(at, |replica, servers, turn| {
+            replica.handle_host(HostInput::LogFailed, servers, turn.now.mono);
+            replica.advance(servers, turn);
+            while replica.poll_output().is_some() {}
+        });
+    }
+
     pub(crate) fn start(&mut self, at: usize) {
         let server = &mut self.servers[at];
         server.log.reopen();

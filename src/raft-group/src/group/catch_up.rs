@@ -42,8 +42,8 @@ struct Transfer {
 }
 
 impl CatchUp {
-    /// Turns what the raft crate has missed into outputs. A member that has the entry `goal` has caught up.
-    pub(super) fn review(&mut self, driver: &mut Driver, goal: LogIndex, turn: Turn<'_>) {
+    /// Turns what the raft crate has missed into outputs. A member that has the entry `goal` has caught up; `absent` ones never will.
+    pub(super) fn review(&mut self, driver: &mut Driver, goal: LogIndex, absent: &[PeerId], turn: Turn<'_>) {
         let (window, now) = (driver.node.store(), turn.now);
         let (start, in_memory) = (window.start().index, window.first_in_memory());
         let (missed, behind) = (window.missed.take(), window.behind.take());
@@ -70,7 +70,11 @@ impl CatchUp {
         }
         self.transfers.retain_mut(|transfer| {
             let Some(progress) = driver.node.raft.prs().get(transfer.peer.0) else { return false };
-            transfer.review(driver, progress.matched, turn);
+            let is_able = |server| turn.is_live(server) && !turn.servers.lacks_space(server);
+            if absent.contains(&transfer.peer) || !driver.server_of(transfer.peer).is_some_and(is_able) {
+                transfer.pace = Pace::default();
+            }
+            transfer.review(driver, progress.matched, now);
             transfer.ended.is_none() || progress.matched < goal.max(transfer.index).min(driver.committed())
         });
     }
@@ -157,7 +161,7 @@ impl Transfer {
         self.pace
     }
 
-    fn review(&mut self, driver: &Driver, matched: LogIndex, turn: Turn<'_>) {
+    fn review(&mut self, driver: &Driver, matched: LogIndex, now: Moment) {
         let window = driver.node.store();
         if let Some((index, bytes)) = self.reached.as_mut().filter(|(index, _)| matched > *index) {
             let before = std::mem::replace(bytes, window.bytes_through(matched));
@@ -165,11 +169,8 @@ impl Transfer {
             self.pace.handle_received(bytes.saturating_sub(before).max(1));
             *index = matched;
         }
-        if !driver.server_of(self.peer).is_some_and(|it| turn.is_live(it) && !turn.servers.lacks_space(it)) {
-            self.pace = Pace::default();
-        }
-        self.pace.review(window.bytes_through(window.last()), &driver.settings, turn.now);
+        self.pace.review(window.bytes_through(window.last()), &driver.settings, now);
         let add = || driver.settings.claims.add();
-        self.claim = self.pace.is_promising(turn.now).then(|| self.claim.take().unwrap_or_else(add));
+        self.claim = self.pace.is_promising(now).then(|| self.claim.take().unwrap_or_else(add));
     }
 }

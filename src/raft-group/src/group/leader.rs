@@ -118,6 +118,7 @@ impl Leader {
         committed < last
             || driver.node.raft.pending_read_count() > 0
             || self.hand_over.is_some()
+            || self.catch_up.is_holding()
             || self.followers(driver, turn).any(|(_, it)| it.matched < last || it.committed_index < committed)
     }
 
@@ -222,7 +223,7 @@ impl Leader {
         while let Some((read, _)) = driver.confirmed_reads.pop_front_if(|(_, index)| *index <= applied) {
             driver.outputs.push_back(Output::ReadReady(ReadId(read)));
         }
-        self.catch_up.review(driver, self.goal, turn);
+        self.catch_up.review(driver, self.goal, &self.absent, turn);
         self.continue_hand_over(driver, turn);
         if !driver.is_leader() {
             return;

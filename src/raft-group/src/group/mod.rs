@@ -148,7 +148,7 @@ impl RaftGroup {
             // A group with nothing in flight always accepts: no event of its own would tell it to try again.
             Err(Refusal::Busy)
         } else if self.serving()?.catch_up.is_holding() {
-            // The group is ticked while that member lags.
+            // The group is ticked meanwhile.
             Err(Refusal::Busy)
         } else {
             Ok(())
