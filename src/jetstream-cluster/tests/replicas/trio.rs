@@ -172,7 +172,7 @@ impl Trio {
     pub(crate) fn fail_log(&mut self, at: usize) {
         self.with(at, |replica, servers, turn| {
             replica.handle_host(HostInput::LogFailed, servers, turn.now.mono);
-            replica.advance(servers, turn);
+            let _ = replica.advance(servers, turn);
             while replica.poll_output().is_some() {}
         });
     }

@@ -277,8 +277,10 @@ impl RaftLog for EngineLog {
                     LogChange::Remove(peer) => batch.add_command(peer.0, Command::Clean),
                     LogChange::Write(write) => {
                         let region = write.state.identity.peer.0;
-                        // First, because the engine panics on entries after a gap.
-                        if write.compacts {
+                        // A start brings compacted entries back if a purge has moved them, and another has removed the
+                        // file with their compaction. They go first, because the engine panics on entries after a gap.
+                        let is_compacted = |first| first <= write.state.start.index;
+                        if write.compacts || self.engine.first_index(region).is_some_and(is_compacted) {
                             batch.add_command(region, Command::Compact { index: write.state.start.index + 1 });
                         }
                         let entries = write.entries.iter().map(|entry| seal::to_stored(entry, self.seal.as_deref()));

@@ -271,6 +271,27 @@ fn purging_names_the_peers_that_need_a_mark() {
 }
 
 #[test]
+fn a_log_continues_after_purges_have_removed_the_record_of_its_compaction() {
+    let place = Place::new();
+    let log = place.open();
+    let purge_after = |indexes: std::ops::RangeInclusive<u64>| {
+        indexes.for_each(|index| log.write(&[change(1, 1, index - 1, index, vec![entry(1, index)])]).unwrap());
+        log.purge().unwrap();
+    };
+    // The first purge moves the entry to a file that stays.
+    log.write(&[change(2, 7, 0, 1, vec![entry(7, 1)])]).unwrap();
+    purge_after(1..=50);
+    log.write(&[change(2, 7, 0, 2, vec![entry(7, 2)]), change(2, 7, 2, 2, Vec::new())]).unwrap();
+    purge_after(51..=100);
+    drop(log);
+
+    let log = place.open();
+    let LogChange::Write(write) = change(2, 7, 2, 3, vec![entry(7, 3)]) else { unreachable!("it is a write") };
+    log.write(&[LogChange::Write(LogWrite { compacts: false, ..write })]).unwrap();
+    assert_eq!(log.load(log.state(PeerId(2)).unwrap()).entries, [entry(7, 3)]);
+}
+
+#[test]
 fn both_logs_agree_on_random_changes() {
     for seed in 0..4 {
         let (place, model, mut rng) = (Place::new(), MemoryLog::default(), Rng::seeded(seed));
