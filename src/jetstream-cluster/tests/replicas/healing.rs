@@ -98,6 +98,22 @@ fn an_erased_message_does_not_stay_in_the_copy_of_a_repaired_block() {
 }
 
 #[test]
+fn a_message_stays_deleted_if_its_deletion_finds_it_damaged() {
+    let mut trio = filled();
+    trio.cut_power(2);
+    damage(&trio, 5, &[0, 1]);
+    damage(&trio, 6, &[0]);
+    let request = MsgDeleteRequest { seq: 5, no_erase: true };
+    trio.lead(|leader, turn| leader.stream().delete_message(request, turn)).unwrap();
+    trio.drops_supplies = true;
+    trio.pass(Duration::from_secs(1));
+    assert_eq!([0, 1].map(|at| trio.status(at).damaged_msgs), [1, 0]);
+    trio.drops_supplies = false;
+    trio.start(2);
+    assert!(trio.wait_until_equal().messages.iter().map(|message| message.seq).eq((1..=100).filter(|seq| *seq != 5)));
+}
+
+#[test]
 fn a_consumer_skips_no_message_that_is_damaged_on_the_leader() {
     let mut trio = filled();
     damage(&trio, 30, &[0]);

@@ -27,9 +27,9 @@ impl<B: Backing> BlockStore<B> {
         };
         let (number, before) = (self.blocks.get(index).map_or(0, |block| block.number), self.msgs);
         self.remove_marked(index, seq)?;
+        // Reading its block may have shown that it is damaged.
+        self.note_removed_if_missing(seq, seq);
         if self.msgs == before {
-            // Reading has shown that it is lost.
-            self.note_removed_if_missing(seq, seq);
             return Ok(None);
         }
         let position = self.change()?;
