@@ -320,8 +320,10 @@ impl ReplicaHome {
                     self.name(),
                     found.name
                 );
+                stream.note_absent_consumer();
             }
         }
+        stream.remove_settled(turn);
         Ok(stream)
     }
 }
