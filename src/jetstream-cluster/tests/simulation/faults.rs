@@ -134,6 +134,7 @@ impl World {
         }
         if self.restarts {
             let delay = if self.one_in(2) { self.between(30 * MS, 100 * MS) } else { self.between(30 * MS, 1500 * MS) };
+            self.last_planned_start = self.last_planned_start.max(self.now + delay);
             self.schedule(delay, Event::Start(slot));
         }
     }

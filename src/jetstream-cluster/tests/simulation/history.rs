@@ -60,8 +60,8 @@ pub(crate) struct History {
     floors: BTreeMap<u64, u64>,
     /// Messages that a client has asked to remove.
     pub(crate) doomed: BTreeSet<u64>,
-    /// Messages that were damaged in the files of all replicas, and whether no other copy existed.
-    pub(crate) ruined: BTreeMap<u64, bool>,
+    /// Messages that were damaged in the files of all replicas. A server may still have one in its memory or in its log.
+    pub(crate) ruined: BTreeSet<u64>,
     /// Messages whose removal was confirmed.
     pub(crate) removed: BTreeMap<u64, Epoch>,
     /// Who has confirmed that the consumer exists.
@@ -160,7 +160,7 @@ impl History {
 
     /// Whether a message may no longer exist.
     pub(crate) fn may_be_gone(&self, seq: u64) -> bool {
-        self.may_be_removed(seq) || self.ruined.contains_key(&seq)
+        self.may_be_removed(seq) || self.ruined.contains(&seq)
     }
 
     /// Whether a request or a limit can have removed a message by now.
@@ -179,7 +179,7 @@ impl History {
             || self.has_max_age
             || self.limits[0].is_some()
             || self.doomed.contains(&self.last_seq_of(key))
-            || self.ruined.contains_key(&self.last_seq_of(key))
+            || self.ruined.contains(&self.last_seq_of(key))
     }
 
     /// Checks a read of a key's last message, which was invoked at `floor`.
@@ -282,9 +282,9 @@ impl History {
                 Condition::None | Condition::FollowsInBatch => true,
                 Condition::LastSeq(last) => seq == last + 1,
                 Condition::LastSeqOfKey(last) => {
-                    self.seqs_of(publish.key, last).find(|later| {
-                        *later == seq || !(self.doomed.contains(later) || self.ruined.contains_key(later))
-                    }) == Some(seq)
+                    self.seqs_of(publish.key, last)
+                        .find(|later| *later == seq || !(self.doomed.contains(later) || self.ruined.contains(later)))
+                        == Some(seq)
                 }
             };
             assert!(holds, "not linearizable: {seq} is stored although it requires {:?}", publish.condition);

@@ -173,7 +173,7 @@ impl World {
         let (id, own) = (applied.settled(), Fingerprint::of(applied));
         // One that has found damage knows what it lacks, and is compared when it has fetched that.
         if applied.is_exact() {
-            let lost = history.ruined.keys().copied().filter(|seq| applied.store().lost().seqs.contains(*seq));
+            let lost = history.ruined.iter().copied().filter(|seq| applied.store().lost().seqs.contains(*seq));
             let key = (stream, identity.group, id.index, lost.collect());
             let first = *self.oracle.applied.entry(key).or_insert(own);
             assert!(first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", self.oracle.name(stream));

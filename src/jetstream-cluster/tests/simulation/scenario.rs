@@ -176,10 +176,12 @@ impl World {
             meta.or_else(|| world.unanswered()).or_else(|| world.any_stream(World::lacks_replica))
         });
         self.expect("a meta leader", 2 * SECOND, |world| (!world.has_meta_leader()).then(String::new));
-        for record in self.records().iter().filter(|record| record.is_solo) {
-            self.scale(record, 3);
-        }
+        // A request that was rejected as unavailable may take effect only now, under the new meta leader.
+        let mut scaled = BTreeSet::new();
         self.expect("groups for solo streams", 10 * SECOND, |world| {
+            for record in world.records().iter().filter(|record| record.is_solo && scaled.insert(record.id)) {
+                world.scale(record, 3);
+            }
             world.any_stream(
                 |world, it| if it.is_solo { Some("it is solo".to_owned()) } else { world.lacks_replica(it) },
             )

@@ -86,8 +86,7 @@ impl World {
 
     /// Flips bits in records on all replicas of each stream, while the servers run or after all have stopped.
     pub(crate) fn damage_records(&mut self) {
-        let is_stopped = self.one_in(2);
-        if is_stopped {
+        if self.one_in(2) {
             self.settle();
             self.slots().for_each(|slot| self.stop_cleanly(slot));
         } else {
@@ -118,8 +117,7 @@ impl World {
                     }
                 }
                 if keeper.is_none() {
-                    // A server that runs may have a good copy in its memory, or in its log.
-                    self.history(record.id).ruined.insert(seq, is_stopped);
+                    self.history(record.id).ruined.insert(seq);
                     self.count_fault("record damaged on all replicas", slots[0]);
                 }
             }
@@ -152,13 +150,14 @@ impl World {
         };
         let (history, slots) = (&self.histories[&record.id], self.voter_slots(record));
         let reports: Vec<_> = slots.iter().map(|slot| report(*slot)).collect();
-        let wrong = reports.iter().flatten().find(|seq| !history.ruined.contains_key(seq));
+        let wrong = reports.iter().flatten().find(|seq| !history.ruined.contains(seq));
         assert!(wrong.is_none(), "{wrong:?} is reported as lost although it had a good copy: {reports:?}");
         let mut agreed = 0;
         // The log may remove a message between the reports of two replicas.
-        for (seq, is_certain) in history.ruined.iter().filter(|(seq, _)| !history.may_be_removed(**seq)) {
+        for seq in history.ruined.iter().filter(|seq| !history.may_be_removed(**seq)) {
             let applied = self.servers[slots[0]].owner(record.id).and_then(|it| it.replica()?.applied());
-            let is_lost = *is_certain || !applied.expect("it was read").store().contains(*seq);
+            // One that is not lost was read from all replicas, and is equal on them.
+            let is_lost = !applied.expect("it was read").store().contains(*seq);
             let is_agreed = reports.iter().all(|report| report.contains(seq) == is_lost);
             assert!(is_agreed, "{seq} of {} is lost: {is_lost}, but {slots:?} report {reports:?}", record.name());
             agreed += u64::from(is_lost);
@@ -168,7 +167,7 @@ impl World {
 
     /// Lets the starts pass that earlier faults have planned, so that a server which is stopped next stays so.
     fn await_planned_starts(&mut self) {
-        self.run_for((self.chaos.end + 1900 * MS).saturating_sub(self.now));
+        self.run_for((self.chaos.end + 1900 * MS).max(self.last_planned_start + MS).saturating_sub(self.now));
     }
 
     /// Damages the meta group's mark or log on a majority, and rescues the group if it has no leader then. With

@@ -85,6 +85,8 @@ pub(crate) struct World {
     pub(crate) chaos: std::ops::Range<u64>,
     /// Whether servers that stop start again by themselves.
     pub(crate) restarts: bool,
+    /// When the last of them does.
+    pub(crate) last_planned_start: u64,
     pub(crate) faults: BTreeMap<&'static str, u64>,
     /// What else has happened.
     pub(crate) counts: BTreeMap<&'static str, u64>,
@@ -111,6 +113,7 @@ impl World {
             load: None,
             chaos: 0..0,
             restarts: false,
+            last_planned_start: 0,
             faults: BTreeMap::new(),
             counts: BTreeMap::new(),
             trace: 0,
