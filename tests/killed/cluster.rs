@@ -4,6 +4,7 @@
 //! `CLUSTER_SERVER=go` checks the test itself with nats-server.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
@@ -24,6 +25,18 @@ pub(crate) fn launch(size: usize, options: &str) -> ClusterLaunch {
         }
         _ => Cluster::launch(Implementation::NatsRs, size).jetstream(options),
     }
+}
+
+/// Prepares servers whose stores are on images in `folder`. Says so and returns `None` if this user may not mount them.
+pub(crate) fn launch_on_images(size: usize, folder: &Path, bytes: u64) -> Option<(ClusterLaunch, Vec<MountedImage>)> {
+    let mount = |index: usize| MountedImage::new(&folder.join(index.to_string()), bytes).expect("it can be written");
+    let Some(disks) = (0..size).map(mount).collect::<Option<Vec<_>>>() else {
+        println!("mounting is not allowed: no power cuts on mounted images");
+        return None;
+    };
+    let stores: Vec<_> = disks.iter().map(|disk| format!("\"{}\"", disk.place().join("js").display())).collect();
+    let launch = launch(size, "store_dir: $STORE");
+    Some((launch.adjust(move |index, launch| launch.environment("STORE", &stores[index])), disks))
 }
 
 /// Returns the state of each stream and consumer, as one server has stored it.
@@ -109,15 +122,8 @@ fn three_killed_servers_have_what_they_acknowledged() {
 
 #[test]
 fn three_servers_that_lose_their_power_have_what_they_acknowledged() {
-    let folders = [(); 3].map(|()| tempfile::tempdir().expect("a temporary folder"));
-    let mount = |folder: &tempfile::TempDir| MountedImage::new(folder.path(), 512 << 20).expect("it can be written");
-    let Some(mut disks) = folders.iter().map(mount).collect::<Option<Vec<_>>>() else {
-        println!("mounting is not allowed: no power cuts on mounted images");
-        return;
-    };
-    let stores: Vec<_> = disks.iter().map(|disk| format!("\"{}\"", disk.place().join("js").display())).collect();
-    let launch =
-        launch(3, "store_dir: $STORE").adjust(move |index, launch| launch.environment("STORE", &stores[index]));
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let Some((launch, mut disks)) = launch_on_images(3, folder.path(), 512 << 20) else { return };
     let mut cluster = launch.start().expect("the cluster starts");
     let cut = |server: usize| disks[server].cut_power().expect("it was mounted before");
     run(&mut cluster, "CLUSTER_POWER_CUTS", 2, cut).expect("the servers respond");

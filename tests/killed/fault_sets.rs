@@ -12,13 +12,13 @@ use std::time::{Duration, Instant};
 
 use support::{Random, Result};
 
-use crate::cluster::{EQUAL_WITHIN, await_equal_replicas, launch};
+use crate::cluster::{EQUAL_WITHIN, await_equal_replicas, launch, launch_on_images};
 use crate::count;
 use crate::faults::{Fault, Faults, SERVERS};
 use crate::load::Load;
 use crate::said::Said;
 
-const SETS: [&[Fault]; 10] = [
+const SETS: [&[Fault]; 11] = [
     &[Fault::Partition, Fault::Pause, Fault::Kill],
     &[Fault::Kill],
     &[Fault::Pause],
@@ -38,6 +38,7 @@ const SETS: [&[Fault]; 10] = [
         Fault::Move,
         Fault::Remove,
     ],
+    &[Fault::PowerCut, Fault::PauseAndKill, Fault::Partition],
 ];
 const RUNS_AT_ONCE: u64 = 4;
 /// The time between two bursts of a client. Five clients then publish about 400 messages a second.
@@ -78,7 +79,14 @@ impl Drop for Finish<'_> {
 fn run(number: u64, duration: Duration, patience: Duration) -> Result<()> {
     let set = SETS[number as usize % SETS.len()];
     let mut random = Random::new((number + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
-    let mut cluster = launch(SERVERS, "").behind_proxies().start()?;
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let prepared = if set.contains(&Fault::PowerCut) {
+        launch_on_images(SERVERS, folder.path(), 256 << 20)
+    } else {
+        Some((launch(SERVERS, ""), Vec::new()))
+    };
+    let Some((launch, mut disks)) = prepared else { return Ok(()) };
+    let mut cluster = launch.behind_proxies().start()?;
     let mut said = Said::of_cluster(SERVERS);
     Load::connect(cluster.server(0), &mut said)?.create_streams()?;
 
@@ -90,7 +98,7 @@ fn run(number: u64, duration: Duration, patience: Duration) -> Result<()> {
         };
         let clients: Vec<_> = cluster.servers().iter().enumerate().map(start_client).collect();
         let finish = Finish(is_finished);
-        let mut faults = Faults::new(&mut cluster, random, (duration / 4).min(Duration::from_secs(4)));
+        let mut faults = Faults::new(&mut cluster, &mut disks, random, (duration / 4).min(Duration::from_secs(4)));
         let end = Instant::now() + duration;
         while Instant::now() < end {
             faults.play_round(set)?;

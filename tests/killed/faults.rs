@@ -6,7 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use support::{Cluster, Implementation, Passage, Random, Result, damage_file, retry};
+use support::{Cluster, Implementation, MountedImage, Passage, Random, Result, damage_file, retry};
 
 use crate::load::{STREAMS, stream_config};
 
@@ -18,6 +18,8 @@ const REQUEST_PATIENCE: Duration = Duration::from_millis(300);
 pub(crate) enum Fault {
     /// One to all servers are killed.
     Kill,
+    /// The same, and they lose what they have not synced. In a set with this fault, every kill is a power failure.
+    PowerCut,
     /// One to all servers are paused.
     Pause,
     /// One or two servers are cut off: in both directions or one, from all others or all but one, silently or by resets.
@@ -44,6 +46,8 @@ pub(crate) enum Fault {
 /// Injects faults and ends them.
 pub(crate) struct Faults<'a> {
     cluster: &'a mut Cluster,
+    /// The disks of the servers; empty without power failures.
+    disks: &'a mut [MountedImage],
     random: Random,
     /// How long a fault lasts at most, and the time between two.
     period: Duration,
@@ -53,8 +57,21 @@ pub(crate) struct Faults<'a> {
 }
 
 impl<'a> Faults<'a> {
-    pub(crate) fn new(cluster: &'a mut Cluster, random: Random, period: Duration) -> Self {
-        Self { cluster, random, period, killed: BTreeSet::new(), paused: BTreeSet::new(), injected: BTreeMap::new() }
+    pub(crate) fn new(
+        cluster: &'a mut Cluster,
+        disks: &'a mut [MountedImage],
+        random: Random,
+        period: Duration,
+    ) -> Self {
+        Self {
+            cluster,
+            disks,
+            random,
+            period,
+            killed: BTreeSet::new(),
+            paused: BTreeSet::new(),
+            injected: BTreeMap::new(),
+        }
     }
 
     /// Injects up to three different faults of a set, one after the other, and ends them together.
@@ -84,7 +101,7 @@ impl<'a> Faults<'a> {
         let stream = STREAMS[self.random.below(STREAMS.len() as u64) as usize];
         let peer = json!({"peer": Cluster::name(servers[3])});
         match fault {
-            Fault::Kill => self.kill(some)?,
+            Fault::Kill | Fault::PowerCut => self.kill(some)?,
             Fault::Pause => self.pause(some)?,
             Fault::Partition => self.partition(&servers),
             Fault::Delay => {
@@ -142,13 +159,12 @@ impl<'a> Faults<'a> {
     }
 
     fn kill(&mut self, servers: &[usize]) -> Result<()> {
-        for server in servers {
+        let victims: Vec<usize> = servers.iter().copied().filter(|server| self.killed.insert(*server)).collect();
+        for server in &victims {
             self.paused.remove(server);
-            if self.killed.insert(*server) {
-                self.cluster.kill(*server)?;
-            }
+            self.cluster.kill(*server)?;
         }
-        Ok(())
+        victims.iter().try_for_each(|server| self.disks.get_mut(*server).map_or(Ok(()), MountedImage::cut_power))
     }
 
     fn pause(&mut self, servers: &[usize]) -> Result<()> {
