@@ -151,6 +151,19 @@ mod tests {
     }
 
     #[test]
+    fn a_log_is_kept_within_its_limit_and_a_tenth_of_the_disk_but_not_near_the_reserve() {
+        let may_keep = |total_mib: u64, free_mib: u64, log_mib: u64| {
+            let space = DiskSpace { total_bytes: total_mib * MIB, free_bytes: free_mib * MIB };
+            space.may_keep_log(log_mib * MIB, 10_240 * MIB)
+        };
+        assert!(may_keep(1 << 20, 2049, 10_239));
+        assert!(!may_keep(1 << 20, 2049, 10_240));
+        assert!(!may_keep(1 << 20, 2048, 10_239));
+        assert!(may_keep(40_000, 30_000, 3999));
+        assert!(!may_keep(40_000, 30_000, 4000));
+    }
+
+    #[test]
     fn a_disk_stays_slow_for_a_while() {
         let mut condition = Condition::default();
         for (second, millis, is_slow) in [(0, 900, false), (1, 1100, true), (10, 1, true), (11, 1, false)] {

@@ -58,6 +58,11 @@ fn note_place(info: &PanicHookInfo<'_>) {
     let _ = PLACE.try_with(|noted| noted.replace(place));
 }
 
+/// Returns where the last panic of this thread happened, if other code than [`catch`] has stopped it.
+pub fn take_place() -> Option<String> {
+    PLACE.take()
+}
+
 /// Does `work`; a panic in it is given back as a value.
 ///
 /// The caller must put in order or throw away whatever `work` had a mutable hold of.
@@ -65,7 +70,7 @@ pub fn catch<R>(work: impl FnOnce() -> R) -> Result<R, Fault> {
     let before = CONTAINED.replace(true);
     let result = catch_unwind(AssertUnwindSafe(work));
     CONTAINED.set(before);
-    result.map_err(|_| Fault::new(PLACE.take().unwrap_or_else(|| "an unknown place".to_owned())))
+    result.map_err(|_| Fault::new(take_place().unwrap_or_else(|| "an unknown place".to_owned())))
 }
 
 /// Runs a future; after a panic in it, it is not run any further. The caller has the same duty as that of [`catch`].
@@ -88,5 +93,8 @@ mod tests {
         let fault = catch(|| panic!("secret {}", 7)).expect_err("it panicked");
         assert!(fault.place.contains("src/fault.rs") && !fault.place.contains("secret"), "{}", fault.place);
         assert_eq!(catch(|| 5).expect("no panic"), 5);
+        assert_eq!(take_place(), None);
+        assert!(catch(|| catch_unwind(|| panic!("in a library")).is_err()).expect("it was stopped inside"));
+        assert!(take_place().is_some_and(|place| place.contains("src/fault.rs")));
     }
 }

@@ -470,7 +470,8 @@ impl Replica {
     }
 
     /// Returns the stream's name for the log.
-    fn label(&self) -> String {
+    #[must_use]
+    pub fn label(&self) -> String {
         format!("{} > {}", self.spec.account, self.spec.config.name)
     }
 }

@@ -2,7 +2,7 @@
 
 use clock::Timestamp;
 use jetstream::{Stream, SubscriptionChange};
-use raft_group::{GroupId, GroupStatus, HostEffect, Placed, ReadId};
+use raft_group::{GroupId, GroupStatus, HostEffect, Placed, ReadId, ServerId};
 use store::{MarkOutcome, MarkRequest};
 
 use crate::SyncStatus;
@@ -34,6 +34,8 @@ pub enum ReplicaOutput {
     UpkeepDue,
     /// The entries of erased messages are compacted: have the files of the log rewritten.
     EraseLog,
+    /// Publishers are now slowed down so that the replica on this server can catch up, or no longer.
+    SlowingFor(Option<ServerId>),
     /// The stream continues without a group. The replica has ended.
     Solo(Box<Stream>),
     /// The meta log has placed the stream elsewhere, and the files are deleted.

@@ -48,6 +48,7 @@ impl Replica {
                 }
                 SyncOutput::MarkDue => self.marks.want_anew(),
                 SyncOutput::UpkeepDue => self.upkeep.ask(&mut self.outputs),
+                SyncOutput::SlowingFor(server) => self.outputs.push_back(ReplicaOutput::SlowingFor(server)),
                 SyncOutput::Diverged => has_diverged = true,
                 // Reads have failed meanwhile, and a new leader reopens the consumers. Without a successor it continues.
                 SyncOutput::Repaired => _ = self.step_down(servers, now, |_| true),

@@ -16,6 +16,7 @@ mod receiver;
 mod repair;
 mod sender;
 mod settings;
+mod spacing;
 mod surplus;
 mod work;
 
@@ -102,6 +103,8 @@ pub(crate) enum SyncOutput {
     UpkeepDue,
     /// The replica's state is wrong, so it joins again.
     Diverged,
+    /// Publishers are now slowed down for the replica on this server, or no longer.
+    SlowingFor(Option<ServerId>),
     /// No message is missing any more.
     Repaired,
 }

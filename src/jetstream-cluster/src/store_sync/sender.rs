@@ -12,6 +12,7 @@ use store::HeldMark;
 use super::note::{Chunk, MARK_PART, Step};
 use super::repair::Repair;
 use super::settings::Slot;
+use super::spacing::Spacing;
 use super::work::Job;
 use super::{BLOCKS_AHEAD_MAX, Context, Progress, SILENCE_MAX, SyncOutput};
 use crate::{Group, LocalFault};
@@ -23,11 +24,6 @@ const OFFER_WAIT: Duration = Duration::from_secs(2);
 
 /// One step of the replica sends no further chunk after so many bytes, because the stream's clients wait meanwhile.
 const STEP_BYTES_MAX: u64 = 256 << 10;
-
-/// A stream counts as busy for this long after an entry.
-const BUSY_TIME: Duration = Duration::from_secs(1);
-/// A transfer of a busy stream may always send so many times the bytes that clients write.
-const LEAD_FACTOR: u64 = 4;
 
 /// The outgoing transfers of one replica.
 #[derive(Debug, Default)]
@@ -64,12 +60,7 @@ enum Phase {
 struct Sending {
     mark: Mark,
     held: Arc<HeldMark>,
-    /// How many bytes of entries the replica had applied at that mark.
-    applied_bytes: u64,
-    /// How many it has applied since, and until when it therefore counts as busy.
-    written: (u64, Moment),
-    /// The earliest time for the next chunk of a busy stream, and whether a chunk waits for it.
-    chunk_due: (Moment, bool),
+    spacing: Spacing,
     /// How many parts are being read.
     reading: usize,
     parts: VecDeque<Part>,
@@ -183,22 +174,17 @@ impl Sender {
         });
         let slow = context.group.slows_publishers_for(context.turn.now);
         let was_slowing = std::mem::replace(&mut self.is_slowing, slow.is_some());
-        match slow {
-            Some(server) if !was_slowing => tracing::warn!(
-                "JetStream stream '{}' slows down its publishers, so that the replica on server {server} can catch up",
-                context.label()
-            ),
-            None if was_slowing => {
-                tracing::info!("JetStream stream '{}' no longer slows down its publishers", context.label())
-            }
-            Some(_) | None => {}
+        if was_slowing != self.is_slowing {
+            context.outputs.push(SyncOutput::SlowingFor(slow));
         }
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         let deadline = |transfer: &Outgoing| match &transfer.phase {
-            Phase::Sending(sending) if sending.chunk_due.1 => sending.chunk_due.0.min(transfer.deadline),
-            Phase::Queued | Phase::Offered | Phase::Accepted | Phase::Sending(_) | Phase::Ended(_) => transfer.deadline,
+            Phase::Sending(sending) => {
+                sending.spacing.next_deadline().map_or(transfer.deadline, |at| at.min(transfer.deadline))
+            }
+            Phase::Queued | Phase::Offered | Phase::Accepted | Phase::Ended(_) => transfer.deadline,
         };
         self.transfers.iter().map(deadline).min()
     }
@@ -241,7 +227,7 @@ impl Outgoing {
             return;
         }
         let Some(mark) = context.group.mark().filter(|mark| applied.settles_at(mark)) else { return };
-        let applied_bytes = applied.applied_bytes();
+        let spacing = Spacing::new(applied.applied_bytes());
         match applied.hold_mark(&Group::of(&mark)) {
             Ok(held) => {
                 let (held, parts) = (Arc::new(held), VecDeque::new());
@@ -250,9 +236,7 @@ impl Outgoing {
                 self.phase = Phase::Sending(Box::new(Sending {
                     mark,
                     held,
-                    applied_bytes,
-                    written: Default::default(),
-                    chunk_due: Default::default(),
+                    spacing,
                     reading: 1,
                     parts,
                     sent_bytes: 0,
@@ -271,11 +255,10 @@ impl Sending {
     /// Sends chunks for as long as the credit lasts. Any chunk causes another step, which sends the rest.
     fn send(&mut self, (to, id): (ServerId, u64), context: &mut Context<'_>) {
         let (now, step_end) = (context.turn.now, self.sent_bytes + STEP_BYTES_MAX);
-        let is_paced = self.review_writes(context);
-        self.chunk_due.1 = false;
+        let applied_bytes = context.applied.as_ref().map_or(0, |applied| applied.applied_bytes());
+        self.spacing.review(applied_bytes, self.sent_bytes, now);
         while let Some(part) = self.parts.front_mut().filter(|_| self.sent_bytes < step_end) {
-            if is_paced && now < self.chunk_due.0 {
-                self.chunk_due.1 = true;
+            if self.spacing.hold_back(now) {
                 return;
             }
             let credit =
@@ -289,19 +272,9 @@ impl Sending {
             context.send_step(to, id, Step::Data(Chunk { part: part.number, kept: part.kept, len, offset, bytes }));
             self.sent_bytes += bytes.len() as u64;
             part.offset += bytes.len();
-            self.chunk_due.0 = now + context.settings.busy_pause(bytes.len());
+            self.spacing.note_chunk(now + context.settings.busy_pause(bytes.len()));
             self.parts.pop_front_if(|part| part.offset == part.rest.len());
         }
-    }
-
-    /// Returns whether the chunks leave one by one, so that they delay no client, although that takes longer.
-    fn review_writes(&mut self, context: &Context<'_>) -> bool {
-        let applied_bytes = context.applied.as_ref().map_or(0, |applied| applied.applied_bytes());
-        let (written, now) = (applied_bytes.saturating_sub(self.applied_bytes), context.turn.now);
-        if written > self.written.0 {
-            self.written = (written, now + BUSY_TIME);
-        }
-        now < self.written.1 && written.saturating_mul(LEAD_FACTOR) < self.sent_bytes
     }
 }
 

@@ -349,7 +349,7 @@ impl World {
             ReplicaOutput::Resigned { .. } => {
                 self.with_owner(slot, stream, |owner, _, _| (owner.epoch, owner.reads) = (None, BTreeMap::new()));
             }
-            ReplicaOutput::Subscription(_) | ReplicaOutput::EraseLog => {}
+            ReplicaOutput::Subscription(_) | ReplicaOutput::EraseLog | ReplicaOutput::SlowingFor(_) => {}
             ReplicaOutput::Placed(placed) => {
                 self.check_placed(stream, &placed);
                 self.report(slot, stream, StreamReport::Placed(placed));

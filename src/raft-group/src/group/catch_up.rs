@@ -71,10 +71,8 @@ impl CatchUp {
         self.transfers.retain_mut(|transfer| {
             let Some(progress) = driver.node.raft.prs().get(transfer.peer.0) else { return false };
             let is_able = |server| turn.is_live(server) && !turn.servers.lacks_space(server);
-            if absent.contains(&transfer.peer) || !driver.server_of(transfer.peer).is_some_and(is_able) {
-                transfer.pace = Pace::default();
-            }
-            transfer.review(driver, progress.matched, now);
+            let is_able = !absent.contains(&transfer.peer) && driver.server_of(transfer.peer).is_some_and(is_able);
+            transfer.review(driver, progress.matched, is_able, now);
             transfer.ended.is_none() || progress.matched < goal.max(transfer.index).min(driver.committed())
         });
     }
@@ -161,7 +159,7 @@ impl Transfer {
         self.pace
     }
 
-    fn review(&mut self, driver: &Driver, matched: LogIndex, now: Moment) {
+    fn review(&mut self, driver: &Driver, matched: LogIndex, is_able: bool, now: Moment) {
         let window = driver.node.store();
         if let Some((index, bytes)) = self.reached.as_mut().filter(|(index, _)| matched > *index) {
             let before = std::mem::replace(bytes, window.bytes_through(matched));
@@ -170,6 +168,9 @@ impl Transfer {
             *index = matched;
         }
         self.pace.review(window.bytes_through(window.last()), &driver.settings, now);
+        if !is_able {
+            self.pace.give_up();
+        }
         let add = || driver.settings.claims.add();
         self.claim = self.pace.is_promising(now).then(|| self.claim.take().unwrap_or_else(add));
     }

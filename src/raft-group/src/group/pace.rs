@@ -15,7 +15,7 @@ const HALVINGS_MAX: u32 = 8;
 const STALL_MAX: Duration = Duration::from_secs(5);
 /// A member that has received nothing for this long has no claim on the log.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
-/// After so many passes have failed midway, the cause is not speed.
+/// After so many passes in a row have failed midway, the cause is not speed, until the log outruns a later one.
 const FAILURES_MAX: u32 = 3;
 /// Messages wait at most this long for each halving, so that clients rarely time out.
 const HOLD_MAX: Duration = Duration::from_millis(500);
@@ -73,7 +73,7 @@ impl Pace {
             return;
         }
         if was_outrun {
-            self.halvings = HALVINGS_MAX.min(self.halvings + 1);
+            (self.halvings, self.failures) = (HALVINGS_MAX.min(self.halvings + 1), 0);
         } else {
             self.failures = self.failures.saturating_add(1);
         }
@@ -113,6 +113,11 @@ impl Pace {
         };
     }
 
+    /// Frees the publishers and the log, because the member cannot make progress now. Its pass can still be outrun.
+    pub(super) fn give_up(&mut self) {
+        *self = Self { log_bytes: self.log_bytes, pass_bytes: self.pass_bytes, ..Self::default() };
+    }
+
     /// Whether publishers have a share, and are not free.
     pub(super) fn is_slowing(&self, now: Moment) -> bool {
         self.halvings > 0 && self.is_promising(now)
@@ -130,5 +135,38 @@ impl Pace {
 
     fn has_received(&self, within: Duration, now: Moment) -> bool {
         self.failures < FAILURES_MAX && self.received_at.is_some_and(|at| now < at + within)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOW: Moment = Moment::from_nanos(1);
+
+    fn receive(pace: &mut Pace, log_bytes: u64) {
+        pace.handle_received(1);
+        pace.review(log_bytes, &Settings::default(), NOW);
+    }
+
+    #[test]
+    fn failed_passes_free_the_publishers_until_a_pass_is_outrun() {
+        let mut pace = Pace::default();
+        let passes = [(true, true), (false, true), (false, true), (false, false), (false, false), (true, true)];
+        for (number, (was_outrun, is_slowing)) in passes.into_iter().enumerate() {
+            receive(&mut pace, 0);
+            pace.begin_pass(was_outrun);
+            assert_eq!(pace.is_slowing(NOW), is_slowing, "after pass {number}");
+        }
+    }
+
+    #[test]
+    fn a_pass_to_a_member_without_space_is_outrun_too() {
+        let (mut pace, settings) = (Pace::default(), Settings::default());
+        for (log_bytes, is_outrun) in [(7, false), (settings.catch_up_bytes_max, false), (u64::MAX, true)] {
+            receive(&mut pace, log_bytes);
+            pace.give_up();
+            assert_eq!((pace.is_outrun(&settings), pace.is_promising(NOW)), (is_outrun, false));
+        }
     }
 }

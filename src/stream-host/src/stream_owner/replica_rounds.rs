@@ -274,6 +274,7 @@ impl StreamOwner {
                 }
                 ReplicaOutput::ReadReady(read) => _ = hosted.reading.take_if(|(awaited, _)| *awaited == read),
                 ReplicaOutput::EraseLog => hosted.registration.iter().for_each(|it| it.erase_compacted()),
+                ReplicaOutput::SlowingFor(server) => report_slowing(hosted, server),
                 ReplicaOutput::UpkeepDue => self.ask_upkeep(batch.now.wall + UPKEEP_DELAY),
                 ReplicaOutput::Leading => events.push(ReplicaEvent::Leading),
                 ReplicaOutput::Resigned { has_quorum } => {
@@ -360,4 +361,15 @@ impl StreamOwner {
         }
         Some(acted)
     }
+}
+
+fn report_slowing(hosted: &Hosted, server: Option<raft_group::ServerId>) {
+    let label = hosted.replica.label();
+    let Some(id) = server else {
+        return tracing::info!("JetStream stream '{label}' no longer slows down its publishers");
+    };
+    let name = hosted.node.server(id).map_or_else(|| id.to_string(), |server| server.name.clone());
+    tracing::warn!(
+        "JetStream stream '{label}' slows down its publishers, so that its replica on {name:?} can catch up"
+    );
 }

@@ -401,6 +401,9 @@ impl Node {
             return;
         }
         tracing::error!("JetStream: {}", Trouble::LogFailed(cause.to_string()));
+        if let Some(place) = threads::fault::take_place() {
+            threads::fault::Fault::new(place).report("the Raft log has stopped");
+        }
         self.resign_all();
         self.tell_all(|| HostInput::LogFailed);
         self.health.wake();
