@@ -206,6 +206,11 @@ fn no_file_of_a_server_with_a_key_has_a_message_in_plain_text() {
         fs::write(&path, key).unwrap();
         path.display().to_string()
     });
+    for (key_file, expected) in key_files.iter().zip(["opens", "locked"]) {
+        let (_, text) =
+            crate::life::store_command(&["key", "check"], &store_dir(&cluster, 1), &["--key-file", key_file]);
+        assert!(text.lines().any(|line| line.contains("Raft log") && line.contains(expected)), "{text}");
+    }
     let arguments = ["--key-file", &key_files[0], "--new-key-file", &key_files[1], "--yes", "--server-stopped"];
     let (status, text) = crate::life::store_command(&["key", "rotate"], &store_dir(&cluster, 1), &arguments);
     assert!(status != 0 && text.contains("start the server once with key and prev_key"), "{text}");

@@ -9,12 +9,9 @@ use std::path::{Path, PathBuf};
 use disk::Disk;
 use raft_group::Seal;
 use store::DirectoryKeys;
-use store::format::cipher::{AssetKey, Cipher, ServerKey};
+use store::format::cipher::{AssetKey, Cipher, LOG_KEY_CONTEXT, LOG_KEY_FILES, ServerKey};
 
-const FILES: [&str; 2] = ["log.key", "log.key.copy"];
 const FILE_LEN_MAX: u64 = 1024;
-/// What stands for the account and the stream in the derivation of the wrapping key.
-const CONTEXT: (&str, &str) = ("$SYS", "raft log");
 
 /// The key of a server's log.
 #[derive(Debug)]
@@ -40,7 +37,7 @@ impl LogKey {
     /// # Errors
     /// There are two equal key files that `keys` do not open, or the disk fails.
     pub fn open(disk: &dyn Disk, directory: &Path, keys: Option<&DirectoryKeys>) -> Result<Option<Self>, LogKeyError> {
-        let paths = FILES.map(|name| directory.join(name));
+        let paths = LOG_KEY_FILES.map(|name| directory.join(name));
         let wrong_key = || LogKeyError::WrongKey { path: paths[0].clone() };
         let mut files = Vec::new();
         for path in &paths {
@@ -49,7 +46,9 @@ impl LogKey {
         let is_new = files.iter().all(Option::is_none);
         let Some(keys) = keys else { return if is_new { Ok(None) } else { Err(wrong_key()) } };
         let unwrap = |key: &ServerKey, file: &[u8]| {
-            Cipher::ALL.into_iter().find_map(|cipher| AssetKey::open(cipher, key, CONTEXT.0, CONTEXT.1, file).ok())
+            Cipher::ALL
+                .into_iter()
+                .find_map(|cipher| AssetKey::open(cipher, key, LOG_KEY_CONTEXT.0, LOG_KEY_CONTEXT.1, file).ok())
         };
         let open = |file: &Vec<u8>| unwrap(&keys.current, file).or_else(|| unwrap(keys.previous.as_ref()?, file));
         let key = match files.iter().flatten().find_map(open) {
@@ -59,7 +58,7 @@ impl LogKey {
             }
             None => AssetKey::generate(keys.cipher),
         };
-        let wrapped = key.to_file(&keys.current, CONTEXT.0, CONTEXT.1).map_err(|_| wrong_key())?;
+        let wrapped = key.to_file(&keys.current, LOG_KEY_CONTEXT.0, LOG_KEY_CONTEXT.1).map_err(|_| wrong_key())?;
         for (path, _) in paths.iter().zip(&files).filter(|(_, file)| file.as_ref() != Some(&wrapped)) {
             disk.replace(path, &wrapped)?;
         }
@@ -102,12 +101,14 @@ mod tests {
         assert!(matches!(LogKey::open(&disk, directory, None), Err(LogKeyError::WrongKey { .. })));
         assert_eq!(disk.files(), before);
         open("new", Some("old")).unwrap();
-        for name in FILES {
+        for name in LOG_KEY_FILES {
             assert!(disk.flip(&directory.join(name), 20, 1));
             assert_eq!(open("new", None).unwrap().unseal(&sealed).as_deref(), Some(&b"entry"[..]));
         }
         assert!(open("old", None).is_err());
-        assert!(disk.flip(&directory.join(FILES[0]), 20, 1) && disk.flip(&directory.join(FILES[1]), 30, 1));
+        assert!(
+            disk.flip(&directory.join(LOG_KEY_FILES[0]), 20, 1) && disk.flip(&directory.join(LOG_KEY_FILES[1]), 30, 1)
+        );
         assert_eq!(open("new", None).unwrap().unseal(&sealed), None);
     }
 }

@@ -140,6 +140,8 @@ fn check(args: &CheckArgs, invocation: &mut Invocation) -> Result<(), CommandErr
         let reader = GroupReader::open(&place.root, &account, &group, &place.keys).map_err(inspect_error)?;
         rows.push(row(format!("group {group}"), &reader.log().meta().lock));
     }
+    let log_lock = place.root.log_lock(&place.keys).map_err(inspect_error)?;
+    rows.extend(log_lock.map(|lock| row("Raft log".to_owned(), &lock)));
     let locked = rows.iter().filter(|row| row.key == "locked").count() as u64;
     invocation.output.show_list(&rows, |rows| {
         let mut table = Table::new().text("Asset").text("Key").number("Number").text("Cipher");

@@ -26,6 +26,10 @@ use super::FormatError;
 
 /// Length of keys and seeds in bytes.
 pub const SEED_LEN: usize = 32;
+/// The key file of a server's Raft log and its second copy, in `nats-rs/raft`.
+pub const LOG_KEY_FILES: [&str; 2] = ["log.key", "log.key.copy"];
+/// What stands for the account and the context in the derivation of their key encryption key.
+pub const LOG_KEY_CONTEXT: (&str, &str) = ("$SYS", "raft log");
 const TAG_LEN: usize = 16;
 const NONCE_LEN_MAX: usize = 24;
 

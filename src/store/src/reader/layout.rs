@@ -5,7 +5,10 @@ use std::sync::Arc;
 
 use disk::Disk;
 
+use super::asset::Lock;
 use super::error::{InspectError, Result};
+use super::key_ring::KeyRing;
+use crate::format::cipher::{LOG_KEY_CONTEXT, LOG_KEY_FILES};
 
 /// The directory that servers make below the configured one.
 pub const JETSTREAM_DIR: &str = "jetstream";
@@ -157,6 +160,22 @@ impl StoreRoot {
             account.groups.into_iter().map(move |group| (name.clone(), group)).collect::<Vec<_>>()
         };
         Ok(self.accounts()?.into_iter().flat_map(of).collect())
+    }
+
+    /// Tries keys on the Raft log of a server in a nats-rs cluster; `None` if the store has no encrypted log.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn log_lock(&self, keys: &KeyRing) -> Result<Option<Lock>> {
+        let mut lock = None;
+        for name in LOG_KEY_FILES {
+            let Some(file) = read_key_file(&*self.disk, &self.own_dir().join("raft").join(name))? else { continue };
+            match keys.open(LOG_KEY_CONTEXT.0, LOG_KEY_CONTEXT.1, &file) {
+                Some(opened) => return Ok(Some(Lock::Open(opened))),
+                None => lock = Some(Lock::Locked),
+            }
+        }
+        Ok(lock)
     }
 
     /// A stream's directory.
