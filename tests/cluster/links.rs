@@ -1,11 +1,13 @@
 //! The connections between JetStream servers: logins and TLS, other kinds of servers, other clusters, gateways.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, Launch, Peer, ReservedPort, Server, TestAuthority, retry};
 
 use crate::conditions::{create, expect_messages, store};
+use crate::load::Finish;
 
 const JETSTREAM: &str = "jetstream { store_dir: \"@DIR@/store\" }";
 
@@ -258,9 +260,21 @@ fn two_clusters_with_gateways_share_one_jetstream() {
     store(&east[2], "S", 1..=3);
     assert_eq!(api(&west[1], "STREAM.NAMES", &Value::Null)["streams"], json!(["S"]));
 
-    api(&west[2], "STREAM.UPDATE.S", &placed("east"));
-    wait_in("east");
-    store(&west[1], "S", 4..=5);
-    west[2].kill().unwrap();
-    assert_eq!(api(&west[0], "STREAM.INFO.S", &Value::Null)["state"]["messages"], 5);
+    // The stream moves under load, and its leader is killed on the way.
+    let leader = api(&east[2], "STREAM.INFO.S", &Value::Null)["cluster"]["leader"].clone();
+    let leader = ["W1", "W2", "W3"].iter().position(|name| leader == *name).unwrap();
+    let is_finished = AtomicBool::new(false);
+    let last = std::thread::scope(|scope| {
+        let seqs = (4..).take_while(|_| !is_finished.load(Ordering::Relaxed));
+        let publisher = scope.spawn(|| seqs.inspect(|seq| store(&east[2], "S", *seq..=*seq)).last());
+        let finish = Finish(&is_finished);
+        api(&west[2], "STREAM.UPDATE.S", &placed("east"));
+        west[leader].kill().unwrap();
+        wait_in("east");
+        drop(finish);
+        publisher.join().unwrap().unwrap_or(3)
+    });
+    let other = &west[(leader + 1) % 3];
+    store(other, "S", last + 1..=last + 2);
+    assert_eq!(api(other, "STREAM.INFO.S", &Value::Null)["state"]["messages"], last + 2);
 }

@@ -3,16 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
+use std::time::Duration;
 
 use serde_json::{Value, json};
-use support::{Cluster, Implementation, retry};
+use support::{Cluster, Implementation, Passage, retry};
 
 use crate::application::{Application, move_leader, text};
 
 const PUBLISHERS: usize = 2;
 
 /// Sets a flag when it is dropped, so that a failed test ends its threads.
-struct Finish<'a>(&'a AtomicBool);
+pub(crate) struct Finish<'a>(pub(crate) &'a AtomicBool);
 
 impl Drop for Finish<'_> {
     fn drop(&mut self) {
@@ -117,6 +118,26 @@ fn a_file_stream_is_scaled_and_changes_leaders_under_load() {
 #[test]
 fn a_memory_stream_is_scaled_and_changes_leaders_under_load() {
     scale_under_load("memory");
+}
+
+#[test]
+fn a_distant_server_becomes_a_voter_while_clients_write() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).behind_proxies().start().unwrap();
+    cluster.create_stream(&config(3, "file")).unwrap();
+    let distant = cluster.grow().unwrap();
+    cluster.wait_ready().unwrap();
+    (0..distant).for_each(|near| cluster.set_passage(distant, near, Passage::Delayed(Duration::from_millis(300))));
+    under_load(&cluster, |progress| {
+        cluster.api("STREAM.UPDATE.S", &config(4, "file")).unwrap();
+        let has_joined = || {
+            let info = cluster.api("STREAM.INFO.S", &Value::Null)?;
+            let is_done = Cluster::members(&info).contains(&distant) && info["cluster"]["desired"].is_null();
+            if is_done { Ok(()) } else { Err(info["cluster"].to_string().into()) }
+        };
+        retry("a fourth voter", has_joined).unwrap();
+        cluster.heal();
+        progress();
+    });
 }
 
 #[test]

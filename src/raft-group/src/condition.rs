@@ -64,9 +64,11 @@ impl DiskSpace {
     }
 
     /// Whether a log of this size may grow for members that catch up: up to `bytes_max` and a tenth of the disk, and not into the reserve.
+    /// On a small disk, where it takes that tenth anyway, it may double.
     #[must_use]
     pub fn may_keep_log(self, log_bytes: u64, bytes_max: u64) -> bool {
-        log_bytes < bytes_max.min(self.total_bytes / 10) && self.free_bytes > 2 * self.reserve_bytes()
+        let share_bytes = (self.total_bytes / 10).max(2 * self.engine_settings().purge_bytes);
+        log_bytes < bytes_max.min(share_bytes) && self.free_bytes > 2 * self.reserve_bytes()
     }
 
     /// Returns sizes with which the log takes at most about a tenth of the disk.
@@ -161,6 +163,8 @@ mod tests {
         assert!(!may_keep(1 << 20, 2048, 10_239));
         assert!(may_keep(40_000, 30_000, 3999));
         assert!(!may_keep(40_000, 30_000, 4000));
+        assert!(may_keep(5000, 3000, 999));
+        assert!(!may_keep(5000, 3000, 1000));
     }
 
     #[test]

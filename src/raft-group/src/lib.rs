@@ -51,7 +51,7 @@ pub use condition::{Condition, DiskSpace, Trouble};
 pub use engine_log::{EngineLog, EngineSettings, Seal};
 pub use error::{Error, Refusal, Result, WireError};
 pub use greeting::{Figures, Hello};
-pub use group::{GroupStatus, MemberStatus, RaftGroup, Retention};
+pub use group::{GroupStatus, LastCopy, MemberStatus, RaftGroup, Retention};
 pub use host::{HostEffect, HostInput, Lane};
 pub use ids::{Boot, GroupId, LogIndex, LogPoint, PeerId, ReadId, ServerId, StreamId, Term};
 pub use liveness::{Fitness, Liveness, PULSE_INTERVAL, ServerChange, Turn};

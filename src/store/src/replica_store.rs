@@ -95,6 +95,9 @@ pub trait ReplicaStore: StreamStore {
     /// See there.
     fn scrub_number(&mut self, number: u64) -> Result<()>;
 
+    /// See [`BlockStore::block_before`].
+    fn block_before(&self, number: u64) -> Option<u64>;
+
     /// See [`BlockStore::is_mending_after_mark`].
     fn is_mending_after_mark(&self) -> bool;
 
@@ -171,6 +174,10 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
 
     fn scrub_number(&mut self, number: u64) -> Result<()> {
         Self::scrub_number(self, number)
+    }
+
+    fn block_before(&self, number: u64) -> Option<u64> {
+        Self::block_before(self, number)
     }
 
     fn is_mending_after_mark(&self) -> bool {

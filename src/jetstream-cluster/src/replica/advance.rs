@@ -37,7 +37,9 @@ impl Replica {
             Stage::Closed => return self.continue_solo(turn).map(|()| Delivered::Idle),
             Stage::Failing(_) | Stage::Failed(_) => return Ok(Delivered::Idle),
         }
+        let was_holding = self.group().is_some_and(raft_group::RaftGroup::is_holding);
         self.open_for_repair(turn)?;
+        let is_checking = self.review_last_copy(servers, turn.now.mono)?;
         self.drain(servers, turn)?;
         // No leader and no arbiter helps the last member if it is in doubt, and no other server has more.
         if self.spec.is_solo && self.works == 0 && self.participant.as_mut().is_some_and(|it| it.stop_joining()) {
@@ -46,7 +48,7 @@ impl Replica {
         }
         let is_closing = self.review_ending();
         self.start_mark(turn.now.mono)?;
-        let delivered = self.lead(turn)?;
+        let delivered = self.lead(was_holding, turn)?;
         let mut has_changed = self.drain(servers, turn)?;
         self.review_currency(servers, turn);
         self.note_term(turn.now.mono);
@@ -55,11 +57,11 @@ impl Replica {
         if let Some(leading) = self.contents.leading() {
             leading.report(&mut self.outputs);
         }
-        Ok(if has_changed || is_closing { Delivered::More } else { delivered })
+        Ok(if has_changed || is_closing || is_checking { Delivered::More } else { delivered })
     }
 
     /// Runs the stream on a leader, and proposes its changes.
-    fn lead(&mut self, turn: &mut Turn<'_>) -> Result<Delivered, LocalFault> {
+    fn lead(&mut self, was_holding: bool, turn: &mut Turn<'_>) -> Result<Delivered, LocalFault> {
         let (is_ending, lacks_messages) = (self.is_ending(), self.lacks_messages());
         let group = self.participant.as_mut().and_then(|participant| participant.group_mut());
         let Some((leading, group)) = self.contents.leading().zip(group) else { return Ok(Delivered::Idle) };
@@ -68,7 +70,10 @@ impl Replica {
         if !group.is_handing_over() {
             leading.configure(&self.spec, turn)?;
         }
-        if !is_finishing && !lacks_messages {
+        if was_holding {
+            // Acknowledgements have waited with the other messages. They go first, or a timer would redeliver their messages.
+            delivered = if group.is_holding() { Delivered::Idle } else { Delivered::More };
+        } else if !is_finishing && !lacks_messages {
             delivered = match leading.run(turn) {
                 // The timer that has found the damage runs again after the repair.
                 Err(LocalFault::Store(store::Error::Missing { .. })) => Delivered::Idle,

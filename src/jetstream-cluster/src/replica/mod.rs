@@ -8,6 +8,7 @@ mod advance;
 mod contents;
 mod currency;
 mod ending;
+mod last_copy;
 mod leading;
 mod marks;
 mod output;
@@ -106,6 +107,8 @@ pub struct Replica {
     position: Position,
     /// Whether this server or a quorum lacks disk space, so that the leader rejects publishers.
     lacks_space: bool,
+    /// The blocks from this number on were read, because this replica is about to be the only one.
+    checked_block: u64,
     /// How many marks are being written.
     works: usize,
     outputs: VecDeque<ReplicaOutput>,
@@ -174,6 +177,11 @@ impl Replica {
             // Removals and erasures may have waited for this mark.
             upkeep.ask(&mut outputs);
         }
+        // No file says whether the log was rewritten after the last erasure.
+        if contents.applied_mut().is_some_and(|applied| applied.cleared_erasures() > 0) {
+            marks.note_erased();
+            marks.want_one();
+        }
         Ok(Self {
             settings,
             spec,
@@ -187,6 +195,7 @@ impl Replica {
             upkeep,
             position: Position::default(),
             lacks_space: false,
+            checked_block: last_copy::NO_BLOCK,
             works: 0,
             outputs,
         })
@@ -326,7 +335,7 @@ impl Replica {
     /// Returns when [`Self::advance`] is due without an input; `None` while the replica is idle.
     pub fn next_deadline(&mut self, now: Now) -> Option<Timestamp> {
         let (participant, is_ending) = (self.participant.as_ref()?, self.is_ending() || self.lacks_messages());
-        let group = participant.group().filter(|group| !group.is_handing_over() && !is_ending);
+        let group = participant.group().filter(|group| !group.is_handing_over() && !group.is_holding() && !is_ending);
         let stream = self.contents.leading().zip(group).and_then(|(leading, group)| leading.next_deadline(group, now));
         let own = [
             participant.next_deadline(),

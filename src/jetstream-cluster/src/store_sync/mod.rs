@@ -139,6 +139,11 @@ impl StoreSync {
         self.inputs.iter().any(|input| matches!(input, SyncInput::Note(_, bytes) if note::is_ask(bytes)))
     }
 
+    /// Whether a server has none of the messages that are missing here.
+    pub(crate) fn has_drained(&self, server: ServerId) -> bool {
+        self.repair.as_ref().is_some_and(|repair| repair.has_drained(server))
+    }
+
     /// Does what the inputs, the store and the time call for.
     pub(crate) fn advance(&mut self, context: &mut Context<'_>) {
         for input in std::mem::take(&mut self.inputs) {

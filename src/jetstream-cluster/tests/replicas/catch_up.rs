@@ -168,6 +168,20 @@ fn erasures_wait_for_a_member_that_catches_up() {
 }
 
 #[test]
+fn a_restart_does_not_keep_an_erased_message_in_the_log() {
+    let mut trio = Trio::new(config(""));
+    trio.publish(5);
+    let request = MsgDeleteRequest { seq: 3, no_erase: false };
+    trio.lead(|leader, turn| leader.stream().delete_message(request, turn)).unwrap();
+    trio.wait_until_equal();
+    trio.stop(1);
+    assert_eq!(trio.counts.log_erasures[1], 0);
+    trio.start(1);
+    trio.wait_until(|trio| trio.counts.log_erasures[1] > 0);
+    assert!(trio.servers[1].log.states().iter().all(|state| state.start.index == state.last));
+}
+
+#[test]
 fn an_erased_message_leaves_blocks_and_logs_also_on_a_member_that_was_away() {
     let mut trio = Trio::new(config(""));
     trio.publish(5);

@@ -433,6 +433,20 @@ fn any_damage_to_the_files_of_one_replica_heals() {
 }
 
 #[test]
+fn the_replica_that_stays_alone_is_repaired_before_the_others_leave() {
+    for last in 0..3 {
+        let mut trio = filled();
+        damage(&trio, 5, &[last]);
+        Arc::make_mut(&mut trio.spec.assignment).reassign(vec![trio.servers[last].soundness.server()], Vec::new());
+        let replicas = trio.servers.iter_mut().filter_map(|server| server.replica.as_mut());
+        replicas.for_each(|replica| replica.handle_spec(trio.spec.clone()));
+        trio.wait_until(|trio| trio.spec.assignment.placed_membership().is_some_and(|it| it.members.len() == 1));
+        scrub(&mut trio, last);
+        assert_eq!(trio.applied(last).store().state().msgs, 100, "server {last}");
+    }
+}
+
+#[test]
 fn the_last_member_continues_alone_although_it_is_in_doubt() {
     for count in [3, 100] {
         let mut trio = Trio::new(config(""));

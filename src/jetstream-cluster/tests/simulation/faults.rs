@@ -341,7 +341,7 @@ impl World {
         let is_length = bytes[offset + 1..].windows(8).take(4).any(|text| text == b"NATS/1.0");
         let offset = if is_length && kind < 2 { offset + 4 } else { offset };
         self.note(format_args!("s{slot} {} at {offset} of {}, kind {kind}", path.display(), bytes.len()));
-        (self.servers[slot].is_disk_bad, self.operator.has_damaged_files) = (true, true);
+        self.servers[slot].is_disk_bad = true;
         if kind > 0 || part != ".blk" {
             self.kill(slot);
             disk.crash_at(u64::MAX);

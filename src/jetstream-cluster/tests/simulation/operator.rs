@@ -38,9 +38,8 @@ pub(crate) struct Operator {
     /// The server whose removal was requested.
     leaving: Option<usize>,
     deletes: bool,
-    /// Whether a stream was scaled to one replica. Damage that is not found before would take its only copy.
+    /// Whether a stream was scaled to one replica. Later damage would take its only copy.
     pub(crate) has_shrunk: bool,
-    pub(crate) has_damaged_files: bool,
     /// The stream that a rescue of the meta group may not know.
     pub(crate) may_forget: Option<&'static str>,
 }
@@ -167,7 +166,6 @@ impl World {
                 // Short runs have few chances to end a group.
                 let choices = if self.profile.is_short { [1, 2, 1, 3, 4, 5] } else { [1, 2, 3, 3, 4, 5] };
                 let replicas = choices[self.below(6)].min(self.servers.len());
-                let replicas = replicas.max(1 + usize::from(self.operator.has_damaged_files));
                 self.operator.has_shrunk |= replicas == 1;
                 self.scale(&record, replicas);
                 return Some("scale");

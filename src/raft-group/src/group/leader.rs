@@ -6,9 +6,10 @@ use bytes::Bytes;
 use clock::Moment;
 use raft::{Progress, ProgressState};
 
+use super::LastCopy;
 use super::catch_up::CatchUp;
 use super::driver::Driver;
-use super::reconfigure::next_membership;
+use super::reconfigure::{last_voter, next_membership};
 use crate::assignment::{Assignment, Placed};
 use crate::bugs::Bug;
 use crate::error::Refusal;
@@ -27,6 +28,9 @@ const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 
 /// How long a new group waits for all its live servers, so that one change adds them and its first report has them all.
 const GATHERING_MAX: Duration = Duration::from_millis(500);
+
+/// A learner that has the entries of so many ticks ago can become a voter. A distant one comes no closer while clients write.
+const LAG_TICKS_MAX: u8 = 10;
 
 /// The time after which `Placed` is reported again.
 const REPORT_PAUSE: Duration = Duration::from_millis(500);
@@ -48,8 +52,11 @@ pub(super) struct Leader {
     pub(super) commit_wanted: LogIndex,
     /// The sum of the commit indexes in the last heartbeat for that purpose.
     commits_sent: u64,
-    /// A learner that has this entry has caught up: the commit index at the last tick.
+    /// A learner that has this entry has caught up: the commit index at the last tick, or now and then `late_goal`.
     goal: LogIndex,
+    /// The commit index of `late_goal_ticks` ago.
+    late_goal: LogIndex,
+    late_goal_ticks: u8,
     /// The commit index at the last two ticks, the earlier one first. In an idle group both are the present one.
     recent_commits: [LogIndex; 2],
     /// The last entry that a follower has acknowledged, and the follower that did so first.
@@ -76,6 +83,8 @@ impl Leader {
             commit_wanted: 0,
             commits_sent: 0,
             goal: driver.committed(),
+            late_goal: driver.committed(),
+            late_goal_ticks: 0,
             recent_commits: [driver.last(); 2],
             quickest: (0, driver.peer()),
             confirmation: None,
@@ -150,10 +159,15 @@ impl Leader {
     pub(super) fn handle_tick(&mut self, driver: &Driver) {
         self.goal = driver.committed();
         self.recent_commits = [self.recent_commits[1], self.goal];
+        self.late_goal_ticks = (self.late_goal_ticks + 1) % LAG_TICKS_MAX;
+        if self.late_goal_ticks == 0 {
+            std::mem::swap(&mut self.goal, &mut self.late_goal);
+        }
     }
 
     pub(super) fn handle_idle(&mut self, driver: &Driver) {
         self.recent_commits = [driver.committed(); 2];
+        (self.late_goal, self.late_goal_ticks) = (driver.committed(), 0);
     }
 
     pub(super) fn handle_appended(&mut self, peer: PeerId, index: LogIndex) {
@@ -207,7 +221,7 @@ impl Leader {
     }
 
     /// Takes the steps that are due. The caller has performed all outputs, so it has proposed what it held back.
-    pub(super) fn review(&mut self, driver: &mut Driver, assignment: &Assignment, turn: Turn<'_>) {
+    pub(super) fn review(&mut self, driver: &mut Driver, assignment: &Assignment, last_copy: LastCopy, turn: Turn<'_>) {
         if !self.has_quorum(driver, turn) {
             return driver.forget_leader();
         }
@@ -232,7 +246,7 @@ impl Leader {
             && has_own_term
             && self.hand_over.is_none()
             && !driver.node.raft.has_pending_conf()
-            && !self.reconfigure(driver, assignment, turn)
+            && !self.reconfigure(driver, assignment, last_copy, turn)
         {
             self.report(driver, assignment, turn.now);
         } else {
@@ -287,7 +301,13 @@ impl Leader {
     }
 
     /// Returns whether it has taken a step.
-    fn reconfigure(&mut self, driver: &mut Driver, assignment: &Assignment, turn: Turn<'_>) -> bool {
+    fn reconfigure(
+        &mut self,
+        driver: &mut Driver,
+        assignment: &Assignment,
+        last_copy: LastCopy,
+        turn: Turn<'_>,
+    ) -> bool {
         let membership = &driver.membership;
         if membership.member(driver.peer()).is_some_and(|member| member.role == Role::Outgoing) {
             return self.hand_over(driver, turn, |_| true).is_ok();
@@ -305,7 +325,13 @@ impl Leader {
             |member: &Member| driver.node.raft.prs().get(member.peer.0).is_some_and(|it| it.matched >= goal);
         let next =
             next_membership(membership, assignment, &self.joiners, |it| self.is_reachable(it, turn), is_caught_up);
-        next.map(|next| driver.append(Payload::Membership(next))).is_some()
+        match next.as_ref().and_then(last_voter).filter(|_| last_copy != LastCopy::Trusted) {
+            Some(last) if last.peer != driver.peer() => {
+                is_caught_up(&last) && self.hand_over(driver, turn, |server| server == last.server).is_ok()
+            }
+            Some(_) if last_copy == LastCopy::Unchecked => false,
+            Some(_) | None => next.map(|next| driver.append(Payload::Membership(next))).is_some(),
+        }
     }
 
     /// Reports the members once an entry is committed that has carried their commit to the logs of a quorum.

@@ -47,6 +47,18 @@ pub enum Retention {
     Nothing,
 }
 
+/// What a group waits for before it shrinks to one of its voters, whose store is then the only copy.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LastCopy {
+    /// Nothing.
+    #[default]
+    Trusted,
+    /// That voter must lead, and this peer's store is not checked.
+    Unchecked,
+    /// That voter must lead, and this peer's store has no damage that the others could repair.
+    Checked,
+}
+
 /// A group as monitoring shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupStatus {
@@ -98,6 +110,7 @@ pub struct RaftGroup {
     fetched: Option<Box<Mark>>,
     /// Whether the store has content that does not belong to this log.
     needs_mark: bool,
+    last_copy: LastCopy,
 }
 
 impl fmt::Debug for RaftGroup {
@@ -147,7 +160,7 @@ impl RaftGroup {
         } else if in_flight > settings.window_bytes_max || (in_flight > 0 && settings.budget.is_exceeded()) {
             // A group with nothing in flight always accepts: no event of its own would tell it to try again.
             Err(Refusal::Busy)
-        } else if self.serving()?.catch_up.is_holding() {
+        } else if self.is_holding() {
             // The group is ticked meanwhile.
             Err(Refusal::Busy)
         } else {
@@ -185,6 +198,12 @@ impl RaftGroup {
         self.leader.as_deref().is_some_and(Leader::is_handing_over)
     }
 
+    /// Whether this peer leads, and lets the messages of clients wait so that a member can catch up.
+    #[must_use]
+    pub fn is_holding(&self) -> bool {
+        self.leader.as_deref().is_some_and(|leader| leader.catch_up.is_holding())
+    }
+
     /// Whether this peer leads, and commits without waiting for `peer`, because a quorum of voters is ahead of it.
     #[must_use]
     pub fn is_spare(&self, peer: PeerId, turn: Turn<'_>) -> bool {
@@ -195,6 +214,11 @@ impl RaftGroup {
     pub fn hasten_commit(&mut self) {
         let last = self.driver.last();
         self.leader.iter_mut().for_each(|leader| leader.commit_wanted = last);
+    }
+
+    /// Sets what the group waits for before it shrinks to one voter.
+    pub fn set_last_copy(&mut self, last_copy: LastCopy) {
+        self.last_copy = last_copy;
     }
 
     /// Whether this server and a quorum have the disk space for new messages. Deletions need none.
@@ -380,6 +404,7 @@ impl RaftGroup {
             reads: 0,
             fetched: None,
             needs_mark,
+            last_copy: LastCopy::default(),
         }
     }
 
@@ -647,7 +672,7 @@ impl RaftGroup {
         let driver = &mut self.driver;
         let (is_waiting, needed) = match &mut self.leader {
             Some(leader) => {
-                leader.review(driver, &self.assignment, turn);
+                leader.review(driver, &self.assignment, self.last_copy, turn);
                 leader.needed = leader.first_needed(driver, turn);
                 (leader.is_waiting(driver, turn), leader.needed)
             }

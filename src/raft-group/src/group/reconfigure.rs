@@ -58,3 +58,9 @@ pub(super) fn next_membership(
     let joint = next(current.version, members.iter().map(|member| Member { role: role(member), ..*member }).collect());
     joint.filter(|joint| joint.is_joint() && joint.has_quorum(&is_reachable))
 }
+
+/// Returns the only voter that a joint change leaves, unless it is new: a new one has just received its copy.
+pub(super) fn last_voter(joint: &Membership) -> Option<Member> {
+    let mut voters = joint.members.iter().filter(|member| member.role.is_new_voter());
+    voters.next().filter(|last| joint.is_joint() && last.role == Role::Voter && voters.next().is_none()).copied()
+}

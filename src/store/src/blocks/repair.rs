@@ -57,6 +57,12 @@ impl<B: Backing> BlockStore<B> {
         self.scrub_block(index, &mut super::ScrubStep::default())
     }
 
+    /// Returns the number of the last block before `number`.
+    pub fn block_before(&self, number: u64) -> Option<u64> {
+        let index = self.blocks.partition_point(|block| block.number < number);
+        self.blocks.get(index.checked_sub(1)?).map(|block| block.number)
+    }
+
     /// Whether a mark has to follow the damage first: the block in which the last one ends is never rewritten.
     pub fn is_mending_after_mark(&self) -> bool {
         self.needs_mending_from(self.changeable_blocks())
