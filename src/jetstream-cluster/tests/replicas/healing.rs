@@ -104,8 +104,8 @@ fn a_message_stays_deleted_if_its_deletion_finds_it_damaged() {
     damage(&trio, 5, &[0, 1]);
     damage(&trio, 6, &[0]);
     let request = MsgDeleteRequest { seq: 5, no_erase: true };
-    trio.lead(|leader, turn| leader.stream().delete_message(request, turn)).unwrap();
     trio.drops_supplies = true;
+    trio.lead(|leader, turn| leader.stream().delete_message(request, turn)).unwrap();
     trio.pass(Duration::from_secs(1));
     assert_eq!([0, 1].map(|at| trio.status(at).damaged_msgs), [1, 0]);
     trio.drops_supplies = false;

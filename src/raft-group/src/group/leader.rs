@@ -237,7 +237,7 @@ impl Leader {
         while let Some((read, _)) = driver.confirmed_reads.pop_front_if(|(_, index)| *index <= applied) {
             driver.outputs.push_back(Output::ReadReady(ReadId(read)));
         }
-        self.catch_up.review(driver, self.goal, &self.absent, turn);
+        self.catch_up.review(driver, self.recent_commits[1], &self.absent, turn);
         self.continue_hand_over(driver, turn);
         if !driver.is_leader() {
             return;
