@@ -78,6 +78,8 @@ pub(crate) struct Hello {
     pub(crate) is_forced: bool,
     /// While it knows no leader: where its meta log ends.
     pub(crate) end: Option<LogPoint>,
+    /// See [`Observations::brings_streams`](crate::Observations::brings_streams).
+    pub(crate) brings_streams: bool,
 }
 
 /// The cluster of a server.
@@ -93,7 +95,7 @@ pub(crate) struct Affiliation {
 }
 
 structs! {
-    Hello { info, level, boot, cluster, is_current, is_forced, end }
+    Hello { info, level, boot, cluster, is_current, is_forced, end, brings_streams }
     Affiliation { id, group, former, has_table, is_provisional }
 }
 

@@ -56,6 +56,11 @@ pub trait Observations {
 
     /// Returns what the streams of `server` use.
     fn figures(&self, server: ServerId) -> ServerFigures;
+
+    /// Whether this server is new in the cluster, and has streams on its disk whose offers have no response yet.
+    fn brings_streams(&self) -> bool {
+        false
+    }
 }
 
 /// What the streams of a server use.

@@ -78,6 +78,21 @@ fn one_server_with_streams_grows_to_three_and_five_and_shrinks_again() {
 }
 
 #[test]
+fn an_application_that_creates_its_stream_at_once_finds_the_one_that_a_server_brings() {
+    let mut cluster = unborn(3);
+    restart_clustered(&mut cluster, 0, false);
+    cluster.api("STREAM.CREATE.S", &config("S", 1)).unwrap();
+    publish(&cluster, "S", 1..=10);
+    cluster.stop(0).unwrap();
+    (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
+    let create = || {
+        let response = cluster.client(0)?.api("STREAM.CREATE.S", &config("S", 1))?;
+        response["state"]["messages"].as_u64().ok_or_else(|| response.to_string().into())
+    };
+    assert_eq!(support::retry("the stream", create).unwrap(), 10);
+}
+
+#[test]
 fn of_two_servers_that_bring_a_stream_of_one_name_one_keeps_an_orphan() {
     let mut cluster = unborn(3);
     for index in 0..2 {

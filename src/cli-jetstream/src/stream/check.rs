@@ -90,7 +90,11 @@ fn problems(info: &StreamInfo) -> Vec<String> {
         }
     }
     if let Some(lost) = &info.state.lost {
-        problems.push(format!("{} messages of {} bytes are lost", lost.msgs.len(), lost.bytes));
+        problems.push(match lost.msgs[..] {
+            [] => format!("{} bytes are damaged", lost.bytes),
+            [seq] => format!("the message {seq} is lost"),
+            [first, .., last] => format!("{} messages from sequence {first} to {last} are lost", lost.msgs.len()),
+        });
     }
     for upstream in info.mirror.iter().chain(&info.sources) {
         if let Some(error) = &upstream.error {

@@ -30,6 +30,9 @@ use crate::table::Table;
 /// Requests in progress. More get 10008.
 const REQUESTS_MAX: usize = 65_536;
 
+/// How long new streams wait for those that a new server brings along.
+const OFFERS_WAIT_MAX: Duration = Duration::from_secs(30);
+
 /// The interval in which arbiters are called.
 const JUDGE_TICK: Duration = Duration::from_millis(100);
 
@@ -47,6 +50,8 @@ pub(crate) struct Leader {
     judges: Judges,
     judges_due: Moment,
     offers: Offers,
+    /// When a request first had to wait for the streams of a new server.
+    offers_awaited_at: Option<Moment>,
     watch: Watch,
     has_server_news: bool,
     effects: VecDeque<Effect>,
@@ -61,6 +66,7 @@ impl Leader {
             judges: Judges::default(),
             judges_due: now,
             offers: Offers::default(),
+            offers_awaited_at: None,
             watch: Watch::new(now),
             has_server_news: true,
             effects: VecDeque::new(),
@@ -88,7 +94,7 @@ impl Leader {
     }
 
     pub(crate) fn submit(&mut self, context: Context<'_>, id: RequestId, request: &Request) {
-        if self.replies.open() >= REQUESTS_MAX {
+        if self.replies.open() >= REQUESTS_MAX || self.awaits_offers(context, request) {
             return self.effects.push_back(Effect::Respond(id, Err(ErrorCode::ClusterNotAvail.error())));
         }
         let (decided, table, changes) =
@@ -116,6 +122,19 @@ impl Leader {
             Some(record) => self.replies.when_serving(id, &record, done, revision, now),
             None => self.replies.after_spread(revision, Effect::Respond(id, Ok(done))),
         }
+    }
+
+    /// Whether a request for a new stream comes too early: it could take the name or a subject of a stream that a server brings along.
+    fn awaits_offers(&mut self, context: Context<'_>, request: &Request) -> bool {
+        let (Request::Create(new) | Request::Restore(new)) = request else { return false };
+        let (table, now) = (&self.draft.table, context.turn.now.mono);
+        let is_member = |server| table.server(server).is_some() && context.turn.is_live(server);
+        if !context.peers.iter().any(|(server, hello)| hello.brings_streams && is_member(server)) {
+            self.offers_awaited_at = None;
+            return false;
+        }
+        table.find(&new.account, &new.name).is_none()
+            && now < *self.offers_awaited_at.get_or_insert(now) + OFFERS_WAIT_MAX
     }
 
     pub(crate) fn preview(&mut self, context: Context<'_>, request: &Request) -> Result<Done, ApiError> {

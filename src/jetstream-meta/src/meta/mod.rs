@@ -533,6 +533,7 @@ impl Meta {
             is_current: self.shown.is_current && !is_changed,
             is_forced: self.belonging.is_forced(turn.now.mono),
             end: self.end,
+            brings_streams: turn.observations.brings_streams(),
         };
         let (mut notes, is_news) = self.belonging.greet(turn.own(), hello, is_tick);
         if is_news {

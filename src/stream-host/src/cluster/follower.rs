@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ use jetstream_meta::{StreamRecord, StreamReport, Table};
 use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 use raft_group::{ServerId, StreamId};
 use server_core::Batch;
+use store::StoreDirectory;
 use threads::fault::{self, Fault};
 
 use super::following::Following;
@@ -89,7 +91,9 @@ pub(super) struct Follower {
     arrived: Condvar,
     following: Mutex<()>,
     /// Whether every stream of the first table was started or has its reason in `idle`.
-    has_started: std::sync::atomic::AtomicBool,
+    has_started: AtomicBool,
+    /// Whether this server is new in the cluster, and the streams on its disk are not entered or refused yet.
+    brings_streams: AtomicBool,
     pub(super) idle: Mutex<BTreeMap<Name, Idle>>,
     pub(super) usage: SharedUsage,
     pub(super) load_account: AccountLoader,
@@ -102,6 +106,7 @@ impl Follower {
             arrived: Condvar::new(),
             following: Mutex::default(),
             has_started: false.into(),
+            brings_streams: false.into(),
             idle: Mutex::default(),
             usage: SharedUsage::default(),
             load_account,
@@ -127,7 +132,17 @@ impl Follower {
     }
 
     pub(super) fn has_started(&self) -> bool {
-        self.has_started.load(std::sync::atomic::Ordering::Acquire)
+        self.has_started.load(Ordering::Acquire)
+    }
+
+    /// Whether the streams of the first table were started, and no offer waits for its response.
+    pub(super) fn has_settled(&self) -> bool {
+        self.has_started() && !self.idle.lock().values().any(|idle| *idle == Idle::Offered)
+    }
+
+    /// Notes that this server has no cluster yet, so that it will offer the streams on its disk.
+    pub(super) fn note_new_server(&self, directory: &StoreDirectory) {
+        self.brings_streams.store(!names_on_disk(directory).is_empty(), Ordering::Release);
     }
 
     pub(super) fn stop(&self) {
@@ -136,6 +151,11 @@ impl Follower {
 }
 
 impl Cluster {
+    /// Whether this server is new in the cluster, and the streams on its disk are not entered or refused yet.
+    pub(crate) fn is_entering_streams(&self) -> bool {
+        self.follower.brings_streams.load(Ordering::Acquire)
+    }
+
     /// Starts the streams of an account that has just got JetStream.
     pub(crate) fn open_account(&self, account: &str) {
         self.follower.add(|work| _ = work.accounts.insert(account.to_owned()));
@@ -196,7 +216,7 @@ impl Driver {
             if let Err(fault) = fault::catch(|| self.turn(work)) {
                 fault.report("some streams may not follow the cluster's assignments");
                 self.batch.recover();
-                self.cluster.follower.has_started.store(true, std::sync::atomic::Ordering::Release);
+                self.cluster.follower.has_started.store(true, Ordering::Release);
             }
         }
     }
@@ -238,7 +258,7 @@ impl Driver {
         let mut names = self.names_of(&work, &table);
         self.table = table;
         if !follower.has_started() {
-            names.extend(self.names_on_disk());
+            names.extend(names_on_disk(&self.context.directory));
             let all = self.table.streams().filter(|record| is_holder(record, cluster.node.id()));
             names.extend(all.map(|record| (Arc::clone(&record.account), record.name().to_owned())));
         }
@@ -259,7 +279,10 @@ impl Driver {
             }
             self.follow(names);
         }
-        follower.has_started.store(true, std::sync::atomic::Ordering::Release);
+        follower.has_started.store(true, Ordering::Release);
+        if cluster.is_entering_streams() && follower.has_settled() {
+            follower.brings_streams.store(false, Ordering::Release);
+        }
         if self.commit_at.take_if(|at| *at <= self.context.clock.mono()).is_some() {
             // The next commit, or the first mark, tries again.
             let _ = self.commit();
@@ -288,18 +311,6 @@ impl Driver {
         // A stream that came and went between two tables may have been this server's before its log was lost.
         if work.streams.iter().any(|id| table.stream(*id).is_none() && self.table.stream(*id).is_none()) {
             names.extend(cluster.follower.idle.lock().keys().cloned());
-        }
-        names
-    }
-
-    fn names_on_disk(&self) -> Vec<Name> {
-        let directory = &self.context.directory;
-        let unlisted = |error| tracing::error!("JetStream cannot list its streams: {error}");
-        let mut names = Vec::new();
-        for account in directory.accounts().map_err(unlisted).unwrap_or_default() {
-            let streams = directory.streams(&account).map_err(unlisted).unwrap_or_default();
-            let account: Arc<str> = account.into();
-            names.extend(streams.into_iter().map(|stream| (Arc::clone(&account), stream.name)));
         }
         names
     }
@@ -353,4 +364,15 @@ impl Driver {
     fn commit(&self) -> bool {
         self.context.journal.commit().inspect_err(|error| tracing::error!("Cannot sync new streams: {error}")).is_ok()
     }
+}
+
+fn names_on_disk(directory: &StoreDirectory) -> Vec<Name> {
+    let unlisted = |error| tracing::error!("JetStream cannot list its streams: {error}");
+    let mut names = Vec::new();
+    for account in directory.accounts().map_err(unlisted).unwrap_or_default() {
+        let streams = directory.streams(&account).map_err(unlisted).unwrap_or_default();
+        let account: Arc<str> = account.into();
+        names.extend(streams.into_iter().map(|stream| (Arc::clone(&account), stream.name)));
+    }
+    names
 }

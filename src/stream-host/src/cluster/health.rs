@@ -47,7 +47,7 @@ impl Cluster {
         if status.standing != Standing::Current {
             return Err(status.standing.to_string());
         }
-        if !self.follower.has_started() || self.follower.idle.lock().values().any(|idle| *idle == Idle::Offered) {
+        if !self.follower.has_settled() {
             return Err("JetStream is starting its streams".to_owned());
         }
         let (own, table) = (self.node.id(), self.table());

@@ -139,6 +139,10 @@ impl Observations for Cluster {
         let (memory_bytes, file_bytes) = self.server_usage(server);
         ServerFigures { memory_bytes, file_bytes }
     }
+
+    fn brings_streams(&self) -> bool {
+        self.is_entering_streams()
+    }
 }
 
 /// Returns what the meta replica takes from the configuration.
@@ -231,7 +235,11 @@ impl Driver {
         let is_new = logs.is_empty();
         tracing::info!("Creating JetStream metadata controller");
         tracing::info!("JetStream cluster {}", if is_new { "bootstrapping" } else { "recovering state" });
-        Meta::open(settings, files, &raft, &node.soundness(), logs, &mut self.batch.rng)
+        let meta = Meta::open(settings, files, &raft, &node.soundness(), logs, &mut self.batch.rng)?;
+        if meta.cluster_id().is_none() {
+            self.cluster.follower.note_new_server(&self.context.directory);
+        }
+        Ok(meta)
     }
 
     /// Passes inputs to the core and performs its outputs. Returns its next deadline.

@@ -35,6 +35,10 @@ impl JetStream {
         if asked.scope() != HealthScope::Assets {
             return (JetStreamHealth::Checked(Vec::new()), warnings);
         }
+        if cluster.is_some_and(Cluster::is_entering_streams) {
+            let text = "JetStream is entering this server's streams into the cluster".to_owned();
+            return (JetStreamHealth::Checked(vec![HealthFinding::new(HealthFindingKind::JetStream, text)]), warnings);
+        }
         let accounts = self.accounts();
         let mut batch = self.report_batch.lock();
         batch.begin(self.context().clock.now());
