@@ -16,7 +16,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 RELEASES = pathlib.Path(os.environ.get("NATS_SERVER_RELEASES", ROOT / "tests" / ".venv" / "releases"))
 TEST = [os.environ.get("CARGO", "cargo"), "test", "--quiet", "--package", "nats-rs"]
-NEEDED = re.compile(r"needs (?:JetStream's API level \d+ \()?nats-server 2\.(\d+)")
+NEEDED = re.compile(r"needs (?:JetStream API level \d+ \()?nats-server 2\.(\d+)")
 
 
 def run_tests(release):

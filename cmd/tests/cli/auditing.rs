@@ -91,6 +91,8 @@ fn keys(value: &Value) -> Value {
                 "active_accounts",
                 "active_servers",
                 "git_commit",
+                // nats-server 2.10 has it only in the report that archives keep.
+                "gomaxprocs",
                 "inflight",
                 // nats-server lists subscriptions in no fixed order, and only the first one is compared.
                 "qgroup",

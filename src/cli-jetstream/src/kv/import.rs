@@ -53,7 +53,10 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             bucket.store(entry).await.map_err(|error| {
                 let error = CommandError::from(error);
                 CommandError::message(error.kind(), format!("the key {}: {}", entry.key, error.summary())).hint(
-                    format!("{} were stored before this error; another import skips them", counted_entries(stored)),
+                    format!(
+                        "the import has stored {} before this error; another import skips what is stored",
+                        counted_entries(stored)
+                    ),
                 )
             })?;
         }

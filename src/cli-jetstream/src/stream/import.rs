@@ -87,8 +87,8 @@ struct Tally {
 
 impl Tally {
     fn told(&self) -> String {
-        let stored = counted(self.stored, "message");
-        format!("{stored} were stored: all up to line {}, except rejected ones; resume after that line", self.last)
+        let (stored, verb) = (counted(self.stored, "message"), if self.stored == 1 { "was" } else { "were" });
+        format!("{stored} {verb} stored: all up to line {}, except rejected ones; resume after that line", self.last)
     }
 }
 

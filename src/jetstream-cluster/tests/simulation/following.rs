@@ -168,7 +168,8 @@ impl World {
     pub(crate) fn begin_solo(&mut self, slot: usize, stream: StreamId) {
         let Some(record) = self.servers[slot].owner(stream).map(|owner| owner.record.clone()) else { return };
         self.history(stream).solo_on.insert(slot);
-        if record.is_solo {
+        // A machine that has stopped while it opened the stream serves nothing.
+        if record.is_solo && !self.has_crashed(slot) {
             self.begin_serving(slot, stream, (record.assignment.group, (1 << 40) + self.now));
             self.report(slot, stream, StreamReport::Serving { config_version: record.config_version });
         }

@@ -86,7 +86,8 @@ impl World {
 
     /// Flips bits in records on all replicas of each stream, while the servers run or after all have stopped.
     pub(crate) fn damage_records(&mut self) {
-        if self.one_in(2) {
+        let is_stopped = self.one_in(2);
+        if is_stopped {
             self.settle();
             self.slots().for_each(|slot| self.stop_cleanly(slot));
         } else {
@@ -96,6 +97,9 @@ impl World {
             let slots = self.voter_slots(record);
             let places: Vec<_> = slots.iter().map(|slot| self.places(*slot, record.name())).collect();
             let history = self.history(record.id);
+            // A log records a commit with the next entry. A keeper that is killed before cannot vouch for the last messages.
+            let vouched =
+                if is_stopped { u64::MAX } else { history.floor_at(history.last_write.saturating_sub(20 * MS)) };
             let is_kept = |seq: &u64| history.acknowledged.contains_key(seq) && !history.may_be_gone(*seq);
             let seqs = places[0].keys().copied().filter(|seq| places.iter().all(|it| it.contains_key(seq)));
             let seqs = seqs.filter(is_kept).collect();
@@ -116,8 +120,10 @@ impl World {
                         self.servers[slot].is_disk_bad = true;
                     }
                 }
-                if keeper.is_none() {
+                if keeper.is_none() || seq > vouched {
                     self.history(record.id).ruined.insert(seq);
+                }
+                if keeper.is_none() {
                     self.count_fault("record damaged on all replicas", slots[0]);
                 }
             }
