@@ -85,9 +85,6 @@ fn a_dry_run_ends_as_the_change_does() {
     compare(
         &js,
         &[
-            ("stream edit W --replicas 3", false),
-            ("kv edit B --replicas 3", false),
-            ("object edit O --replicas 3", false),
             ("consumer reset S NEW --sequence 1", false),
             ("consumer reset S C --sequence 1", true),
             ("consumer reset S NONE", false),
@@ -97,6 +94,16 @@ fn a_dry_run_ends_as_the_change_does() {
             ("consumer unpin S NEW others", false),
         ],
     );
+}
+
+/// A single nats-server 2.12 accepts such updates.
+#[test]
+fn the_newest_server_and_a_dry_run_reject_more_replicas_without_a_cluster() {
+    let js = JetStream::start();
+    for (noun, more) in [("stream", &["--subjects", "w"][..]), ("kv", &[]), ("object", &[])] {
+        js.json(&[&[noun, "add", "W"], more].concat());
+        compare(&js, &[(&format!("{noun} edit W --replicas 3"), false)]);
+    }
 }
 
 #[test]
