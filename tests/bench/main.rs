@@ -149,6 +149,7 @@ fn measure_scenario(scenario: Scenario, arguments: &Arguments) -> Row {
                     let (cpu, rate) = (figures.cpu_micros(), figures.rate());
                     let load = figures.other_load_cores;
                     eprintln!("{title}: {cpu:.3} µs CPU, {rate:.0}/s, other load {load:.2}");
+                    figures.named.iter().for_each(|(name, value)| eprintln!("  {name}: {value:.3}"));
                     pair.set(implementation, figures);
                 }
                 Err(error) => {

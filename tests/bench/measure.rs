@@ -117,7 +117,7 @@ impl Span {
     pub fn begin_all<'a>(servers: impl IntoIterator<Item = &'a Server>) -> Result<Self, BenchError> {
         let processes: Vec<Process> = servers.into_iter().map(Server::process).collect();
         Ok(Self {
-            busy_seconds: busy_seconds()?,
+            busy_seconds: core_seconds(BUSY)?,
             own_cpu: own_cpu_time(),
             server_cpu: cpu_time(&processes)?,
             processes,
@@ -133,7 +133,7 @@ impl Span {
         let wall_seconds = self.start.elapsed().as_secs_f64();
         let cpu_seconds = cpu_time(&self.processes)?.saturating_sub(self.server_cpu).as_secs_f64();
         let own_seconds = own_cpu_time().saturating_sub(self.own_cpu).as_secs_f64();
-        let others = busy_seconds()? - self.busy_seconds - cpu_seconds - own_seconds;
+        let others = core_seconds(BUSY)? - self.busy_seconds - cpu_seconds - own_seconds;
         Ok(Figures {
             messages,
             cpu_seconds,
@@ -159,17 +159,28 @@ pub fn whole(count: u64) -> f64 {
     count as f64
 }
 
-/// Reads how long all cores together have been busy since the machine started.
-fn busy_seconds() -> Result<f64, BenchError> {
-    let text = fs::read_to_string("/proc/stat").map_err(BenchError::io("reading /proc/stat"))?;
-    Ok(busy_ticks(&text) / TICKS_PER_SECOND)
+/// The columns of /proc/stat in which a core is busy: user, nice, system, irq, softirq and steal.
+const BUSY: &[usize] = &[0, 1, 2, 5, 6, STEAL];
+const STEAL: usize = 7;
+
+/// Reads how long the host of this virtual machine has kept its cores from running, all together, since it started.
+///
+/// # Errors
+/// /proc/stat cannot be read.
+pub fn stolen_seconds() -> Result<f64, BenchError> {
+    core_seconds(&[STEAL])
 }
 
-/// Sums user, nice, system, irq, softirq and steal of the first line; idle and iowait are left out.
-fn busy_ticks(text: &str) -> f64 {
+/// Reads how long all cores together have spent in some states since the machine started.
+fn core_seconds(columns: &[usize]) -> Result<f64, BenchError> {
+    let text = fs::read_to_string("/proc/stat").map_err(BenchError::io("reading /proc/stat"))?;
+    Ok(sum_ticks(&text, columns) / TICKS_PER_SECOND)
+}
+
+fn sum_ticks(text: &str, columns: &[usize]) -> f64 {
     let first = text.lines().next().unwrap_or_default();
     let ticks: Vec<f64> = first.split_whitespace().skip(1).filter_map(|word| word.parse().ok()).collect();
-    [0, 1, 2, 5, 6, 7].iter().filter_map(|&index| ticks.get(index)).sum()
+    columns.iter().filter_map(|&index| ticks.get(index)).sum()
 }
 
 #[cfg(test)]
@@ -185,7 +196,7 @@ mod tests {
 
     #[test]
     fn idle_time_is_not_busy() {
-        assert_eq!(busy_ticks("cpu  1 2 4 1000 2000 8 16 32 64 0\ncpu0 9 9"), 63.0);
+        assert_eq!(sum_ticks("cpu  1 2 4 1000 2000 8 16 32 64 0\ncpu0 9 9", BUSY), 63.0);
     }
 
     #[test]

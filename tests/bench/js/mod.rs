@@ -2,6 +2,7 @@
 
 mod api;
 mod crowd;
+mod load;
 mod plain;
 mod publish;
 mod read;

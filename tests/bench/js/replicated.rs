@@ -1,17 +1,16 @@
 //! cl.r3: streams with a replica on each of three servers. CPU time and memory are those of all servers.
 
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use support::{Cluster, Implementation, Server};
 
-use super::publish::preload;
+use super::load::{Load, burst, under_load};
 use super::setup::{Client, NO_LIMIT};
 use super::writer::Writer;
 use super::{ApiTask, JsWork, Publish, Storage, Subjects, Sync, Task};
 use crate::error::BenchError;
-use crate::measure::{Figures, Latency, Memory, Span, whole};
+use crate::measure::{Figures, Memory, Span};
 use crate::round::{Round, scaled};
 use crate::scenario::{Goal, Scenario, Work};
 use crate::summary::median;
@@ -22,13 +21,13 @@ const IDLE_CORES: &str = "cores while idle";
 const ALL_LED: &str = "seconds from a kill until all streams have acknowledged";
 const LONGEST_WAIT: &str = "most seconds without an acknowledgement";
 const CATCH_UP: &str = "seconds to catch up";
-const P99_GROWTH: &str = "p99 during the catch-up / before";
+const P99_GROWTH: &str = "p99 during the catch-up / before, in quiet seconds";
+const WHOLE_P99_GROWTH: &str = "p99 during the catch-up / before, in all seconds";
+const STOLEN_BEFORE: &str = "stolen cores before the catch-up";
+const STOLEN_DURING: &str = "stolen cores during the catch-up";
 
 /// How long replicas may take to be current.
 const CURRENT_PATIENCE: Duration = Duration::from_secs(300);
-/// A writer under load sends [`BURST`] messages this often: 2,000 a second.
-const BURST_INTERVAL: Duration = Duration::from_millis(5);
-const BURST: usize = 10;
 
 /// What is done with three servers.
 #[derive(Clone, Copy, Debug)]
@@ -106,7 +105,6 @@ impl ReplicatedTask {
         let mut client = Client::open(round)?;
         client.create_stream("S", "s.>", Storage::File)?;
         let mut writer = Writer::new(servers.iter().map(Server::address).collect());
-        let mut loaded = 0;
         let figures = match self {
             Self::Plain(..) => unreachable!("it has returned"),
             Self::Failover { kills } if implementation == Implementation::NatsServer => {
@@ -115,12 +113,9 @@ impl ReplicatedTask {
             Self::Failover { kills } => fail_over(cluster, &mut writer, scaled(kills, scale))?,
             Self::Idle { streams } => return idle(cluster, client, writer, scaled(streams, scale)),
             Self::RollingRestart { steps } => restart_in_turn(cluster, &mut writer, scaled(steps, scale))?,
-            Self::CatchUp { messages } => {
-                loaded = scaled(messages, scale);
-                catch_up(cluster, client, &mut writer, loaded)?
-            }
+            Self::CatchUp { messages } => catch_up(cluster, &mut writer, scaled(messages, scale))?,
         };
-        let (stored, expected) = (cluster.wait_current("S")?["state"]["messages"].take(), writer.written + loaded);
+        let (stored, expected) = (cluster.wait_current("S")?["state"]["messages"].take(), writer.written);
         if stored != expected {
             let text = format!("{stored} messages where {expected} were acknowledged");
             return Err(BenchError::protocol("a stream with", text.as_bytes()));
@@ -140,10 +135,6 @@ fn restart(cluster: &mut Cluster, index: usize) -> Result<(), BenchError> {
         thread::sleep(Duration::from_millis(50));
     }
     Ok(cluster.wait_current("S").map(drop)?)
-}
-
-fn burst() -> impl Iterator<Item = String> {
-    std::iter::repeat_n("s.a".to_owned(), BURST)
 }
 
 /// Returns the figures of a task that restarts servers, and so has no CPU time.
@@ -190,28 +181,9 @@ fn idle(cluster: &mut Cluster, mut client: Client, mut writer: Writer, streams: 
     Ok(Figures { memory, named: vec![(IDLE_CORES, cores), (ALL_LED, killed.elapsed().as_secs_f64())], ..figures })
 }
 
-/// Writes 2,000 messages a second while `work` runs, and returns how many nanoseconds each burst took.
-fn under_load(writer: &mut Writer, work: impl FnOnce() -> Result<(), BenchError>) -> Result<Vec<u64>, BenchError> {
-    let is_done = AtomicBool::new(false);
-    thread::scope(|scope| {
-        let load = scope.spawn(|| {
-            let mut nanos = Vec::new();
-            while nanos.is_empty() || !is_done.load(Ordering::Relaxed) {
-                let took = writer.write(burst())?;
-                nanos.push(u64::try_from(took.as_nanos()).unwrap_or(u64::MAX));
-                thread::sleep(BURST_INTERVAL.saturating_sub(took));
-            }
-            Ok(nanos)
-        });
-        let result = work();
-        is_done.store(true, Ordering::Relaxed);
-        result.and(load.join().unwrap_or(Err(BenchError::Abandoned)))
-    })
-}
-
 fn restart_in_turn(cluster: &mut Cluster, writer: &mut Writer, steps: u64) -> Result<Figures, BenchError> {
     let start = Instant::now();
-    let nanos = under_load(writer, || {
+    let load = under_load(writer, |_| {
         for (_, index) in (0..steps).zip((0..3).cycle()) {
             thread::sleep(Duration::from_millis(500));
             cluster.stop(index)?;
@@ -219,32 +191,39 @@ fn restart_in_turn(cluster: &mut Cluster, writer: &mut Writer, steps: u64) -> Re
         }
         Ok(())
     })?;
-    let longest = whole(nanos.iter().copied().max().unwrap_or_default()) / 1e9;
-    let figures = timed(steps, start.elapsed().as_secs_f64(), cluster, &[(LONGEST_WAIT, longest)])?;
-    Ok(Figures { latency: Latency::of(nanos), ..figures })
+    let figures = timed(steps, start.elapsed().as_secs_f64(), cluster, &[(LONGEST_WAIT, load.longest_seconds())])?;
+    Ok(Figures { latency: load.latency(), ..figures })
 }
 
-fn catch_up(
-    cluster: &mut Cluster,
-    mut client: Client,
-    writer: &mut Writer,
-    messages: u64,
-) -> Result<Figures, BenchError> {
+fn catch_up(cluster: &mut Cluster, writer: &mut Writer, messages: u64) -> Result<Figures, BenchError> {
     // At full size 20 s, about as long as the catch-up: a short sample misses the rare delays that the disk has anyway.
     let usual_time = Duration::from_micros(600 * messages).max(Duration::from_secs(1));
-    let before = Latency::of(under_load(writer, || {
-        thread::sleep(usual_time);
-        Ok(())
-    })?);
+    let write_quietly = |writer: &mut Writer, span: Duration| {
+        under_load(writer, |quiet_time| {
+            let end = Instant::now() + usual_time * 3;
+            while quiet_time() < span && Instant::now() < end {
+                thread::sleep(Duration::from_millis(50));
+            }
+            Ok(())
+        })
+    };
+    let before = write_quietly(writer, usual_time)?;
     cluster.kill(2)?;
-    client.connection.send(b"SUB _INBOX.bench1234.* 1\r\n")?;
-    preload(&mut client.connection, messages, 32, |_| "s.large".to_owned(), &"x".repeat(64 * 1024))?;
+    writer.write_large("s.large", messages)?;
     // The system still writes those messages to the disk, which would count as an effect of the catch-up.
     rustix::fs::sync();
-    thread::sleep(usual_time / 4);
+    write_quietly(writer, usual_time / 4)?;
     let start = Instant::now();
-    let during = Latency::of(under_load(writer, || restart(cluster, 2))?);
+    let during = under_load(writer, |_| restart(cluster, 2))?;
     let seconds = start.elapsed().as_secs_f64();
-    let growth = during.zip(before).map_or(f64::INFINITY, |(during, before)| during.p99 / before.p99);
-    Ok(Figures { latency: during, ..timed(messages, seconds, cluster, &[(CATCH_UP, seconds), (P99_GROWTH, growth)])? })
+    let mut named = vec![
+        (CATCH_UP, seconds),
+        (LONGEST_WAIT, during.longest_seconds()),
+        (STOLEN_BEFORE, before.stolen_cores()),
+        (STOLEN_DURING, during.stolen_cores()),
+    ];
+    for (name, read) in [(P99_GROWTH, Load::quiet_latency as fn(&Load) -> _), (WHOLE_P99_GROWTH, Load::latency)] {
+        named.extend(read(&during).zip(read(&before)).map(|(during, before)| (name, during.p99 / before.p99)));
+    }
+    Ok(Figures { latency: during.latency(), ..timed(messages, seconds, cluster, &named)? })
 }

@@ -13,6 +13,7 @@ use crate::error::BenchError;
 
 /// After this silence, messages are sent again.
 const SILENCE_MAX: Duration = Duration::from_millis(50);
+const LARGE_SILENCE_MAX: Duration = Duration::from_secs(5);
 /// The pause before rejected messages are sent again.
 const RETRY_PAUSE: Duration = Duration::from_millis(5);
 /// What each rejected message adds to that pause, so that repeating thousands does not keep the servers busy.
@@ -25,6 +26,8 @@ pub struct Writer {
     /// The first one is in use.
     addresses: Vec<SocketAddr>,
     peer: Option<Peer>,
+    payload: String,
+    silence_max: Duration,
     /// Messages that were acknowledged.
     pub written: u64,
 }
@@ -32,7 +35,7 @@ pub struct Writer {
 impl Writer {
     /// Connects with the first message.
     pub fn new(addresses: Vec<SocketAddr>) -> Self {
-        Self { addresses, peer: None, written: 0 }
+        Self { addresses, peer: None, payload: " ".repeat(128), silence_max: SILENCE_MAX, written: 0 }
     }
 
     /// Changes to another server if the one at `address` is in use.
@@ -41,6 +44,22 @@ impl Writer {
             self.addresses.rotate_left(1);
             self.peer = None;
         }
+    }
+
+    /// Publishes `count` messages of 64 KiB, 32 at a time.
+    ///
+    /// A sync may take over a second meanwhile. The leader then hands over, and some messages get "no responders".
+    ///
+    /// # Errors
+    /// As [`Writer::write`].
+    pub fn write_large(&mut self, subject: &str, count: u64) -> Result<(), BenchError> {
+        let (addresses, payload) = (self.addresses.clone(), "x".repeat(64 << 10));
+        let mut large = Self { addresses, peer: None, payload, silence_max: LARGE_SILENCE_MAX, written: self.written };
+        self.written += count;
+        while large.written < self.written {
+            large.write((large.written..self.written).take(32).map(|_| subject.to_owned()))?;
+        }
+        Ok(())
     }
 
     /// Publishes a message of 128 bytes on each subject, and returns how long it took until all were acknowledged.
@@ -68,13 +87,13 @@ impl Writer {
     fn attempt(&mut self, waiting: &mut BTreeMap<u64, String>) -> support::Result<()> {
         let mut peer = match self.peer.take() {
             Some(peer) => peer,
-            None => connect(self.addresses[0])?,
+            None => connect(self.addresses[0], self.silence_max)?,
         };
         let mut text = String::new();
         for (number, subject) in &*waiting {
             let headers = format!("NATS/1.0\r\nNats-Msg-Id: {number}\r\n\r\n");
-            let (head, all) = (headers.len(), headers.len() + 128);
-            write!(text, "HPUB {subject} _W.{number} {head} {all}\r\n{headers}{:128}\r\n", "").expect("a string");
+            let (head, all) = (headers.len(), headers.len() + self.payload.len());
+            write!(text, "HPUB {subject} _W.{number} {head} {all}\r\n{headers}{}\r\n", self.payload).expect("a string");
         }
         peer.send(text)?;
         let peer = self.peer.insert(peer);
@@ -94,10 +113,10 @@ impl Writer {
     }
 }
 
-fn connect(address: SocketAddr) -> support::Result<Peer> {
+fn connect(address: SocketAddr, silence_max: Duration) -> support::Result<Peer> {
     let mut peer = Peer::open(address)?;
     peer.handshake("{\"verbose\":false,\"headers\":true,\"no_responders\":true}")?;
     peer.send("SUB _W.* 1\r\n")?;
-    peer.set_patience(SILENCE_MAX);
+    peer.set_patience(silence_max);
     Ok(peer)
 }
