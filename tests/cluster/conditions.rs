@@ -142,6 +142,11 @@ fn a_failed_sync_stops_the_replicas_of_its_server_and_not_the_server() {
         store(cluster.server(leader), "S", last + 1..=last + 3);
         faults.set(leader, "fail", true);
         let began = Instant::now();
+        let mut client = cluster.client(leader).unwrap();
+        let first = client.request("S", &[("Nats-Msg-Id", &(last + 4).to_string())], &[b'x'; 100]).unwrap();
+        // The followers may have committed it without the leader, or another write may have failed before.
+        let is_explicit = first.status() == Some(503) || first.json()["error"]["err_code"] == 10077;
+        assert!(is_explicit || first.json()["seq"] == last + 4, "{}", first.json());
         // Its clients still reach the stream.
         store(cluster.server(leader), "S", last + 4..=last + 6);
         wait_for_other_leader(&cluster, "S", leader);

@@ -127,6 +127,9 @@ impl Replica {
     /// Ends the replica after a local fault. Its files and logs stay, so it continues from them after a restart.
     pub(super) fn fail(&mut self, reason: String, turn: &mut Turn<'_>) {
         tracing::error!("The replica of JetStream stream '{}' has stopped: {reason}", self.label());
+        if let Some(leading) = self.contents.leading() {
+            leading.leader.stream().abandon_in_flight(turn);
+        }
         self.resign(true, turn);
         self.leave();
         self.contents = Contents::Ended;

@@ -4,6 +4,7 @@
 //! republished, consumers hear of it, and its publisher gets the acknowledgement.
 
 use clock::{Moment, Timestamp};
+use jetstream_api::ApiError;
 use jetstream_api::headers::{self, Rollup};
 use store::{Filter, Position, Purge, SyncOutcome, SyncRequest};
 use subject::subject::is_valid_publish_subject;
@@ -233,6 +234,14 @@ impl Stream {
         self.dedupe.revoke_from(from.max(self.durable_seq + 1));
         self.counters.retain(|_, counter| counter.seq < from);
         let refusal = store_error(error);
+        self.refuse_in_flight(from, &refusal, turn);
+        let revoked_from = Some(from).filter(|from| *from > 0);
+        self.restart_sourcing(revoked_from, &refusal, turn);
+        self.answer_postponed(turn);
+    }
+
+    /// Sends an error to the publishers of the messages from sequence `from` on; with 0, to all that wait.
+    pub(super) fn refuse_in_flight(&mut self, from: u64, refusal: &ApiError, turn: &mut Turn<'_>) {
         if from == 0 {
             for held in self.held_acks.take() {
                 self.refuse(&held.reply, refusal.clone(), turn);
@@ -244,9 +253,6 @@ impl Stream {
         }
         in_flight.forget_done();
         self.in_flight = in_flight;
-        let revoked_from = Some(from).filter(|from| *from > 0);
-        self.restart_sourcing(revoked_from, &refusal, turn);
-        self.answer_postponed(turn);
     }
 }
 

@@ -75,6 +75,14 @@ impl Stream {
         self.handle_durable(turn);
     }
 
+    /// Sends an error to the publishers of all messages in flight, before a leader with a local fault resigns.
+    ///
+    /// The next leader may still commit these messages.
+    pub fn abandon_in_flight(&mut self, turn: &mut Turn<'_>) {
+        let reason = "the stream leader has stopped after a fault; the message may or may not be stored";
+        self.refuse_in_flight(0, &jetstream_api::ErrorCode::StreamStoreFailed.because(reason), turn);
+    }
+
     /// Ends the stream on a server that no longer leads it. Waiting pull requests receive `409 Leadership Change`; publishers of
     /// messages in flight receive no response. Only [`Stream::next_subscription_change`] and [`Stream::into_store`] may follow.
     pub fn resign(&mut self, turn: &mut Turn<'_>) {
