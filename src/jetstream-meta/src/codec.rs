@@ -29,13 +29,6 @@ pub(crate) fn encode(value: &impl Field) -> Vec<u8> {
     out
 }
 
-/// Decodes bytes that hold exactly one value.
-pub(crate) fn decode<T: Field>(bytes: &[u8]) -> Decoded<T> {
-    let mut input = Cursor::new(bytes);
-    let value = T::read(&mut input)?;
-    if input.remaining() == 0 { Ok(value) } else { Err(invalid("bytes follow the last field")) }
-}
-
 pub(crate) fn invalid(what: &'static str) -> FormatError {
     FormatError::Inconsistent { what }
 }

@@ -18,7 +18,7 @@ use store::format::cipher::{AssetKey, Cipher};
 use store::format::cursor::{Cursor, put_counted};
 
 use crate::change::{decode_entry, new_entry};
-use crate::codec::{Decoded, Field, decode, encode};
+use crate::codec::{Decoded, Field, encode};
 use crate::error::Error;
 use crate::note::Note;
 use crate::table::{Position, Table};
@@ -182,5 +182,5 @@ pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
         out
     });
     let content = decode_content(bytes).map(|(mark, table)| encode_content(&mark, &table));
-    [decode::<Note>(bytes).map(|note| encode(&note)).ok(), entry.ok(), content.ok()]
+    [Note::decode(bytes).map(|note| encode(&note)).ok(), entry.ok(), content.ok()]
 }

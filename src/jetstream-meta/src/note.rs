@@ -1,12 +1,16 @@
 //! What the [`Meta`](crate::Meta)s of two servers say to each other besides Raft. Any note may be lost.
+//!
+//! Servers of different versions meet during an upgrade. A receiver ignores unknown kinds, and bytes after the fields that it knows.
+//! So a later version may add kinds, and optional fields at the end of a note, but must not change the existing ones.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use jetstream_api::ApiError;
 use raft_group::{Boot, GroupId, LogPoint, Mark, StreamId};
+use store::format::cursor::Cursor;
 
-use crate::codec::{structs, variants};
+use crate::codec::{Decoded, Field, structs, variants};
 use crate::record::{ClusterId, ServerInfo};
 use crate::request::{Offer, RequestId, StreamReport};
 
@@ -64,6 +68,12 @@ pub(crate) enum Note {
     },
 }
 
+impl Note {
+    pub(crate) fn decode(bytes: &[u8]) -> Decoded<Self> {
+        Self::read(&mut Cursor::new(bytes))
+    }
+}
+
 /// What a server says about itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Hello {
@@ -113,4 +123,36 @@ variants! { Note:
     11 => Entered { request, error },
     13 => Piece { transfer, number, entry, mark },
     14 => Received { transfer, number },
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::codec::encode;
+
+    #[test]
+    fn the_bytes_of_a_hello_stay_and_a_later_version_may_extend_them() {
+        let (name, cluster, tags) = ("n".to_owned(), "C".to_owned(), vec!["t".to_owned()]);
+        let hello = Hello {
+            info: ServerInfo { name, cluster, tags, memory_bytes_max: 2, file_bytes_max: 3, ..ServerInfo::default() },
+            level: 1,
+            boot: Boot(4),
+            cluster: Some(Affiliation {
+                id: ClusterId(5),
+                group: GroupId(6),
+                former: vec![ClusterId(7)],
+                has_table: true,
+                is_provisional: false,
+            }),
+            is_current: true,
+            is_forced: false,
+            end: Some(LogPoint { index: 8, term: 9 }),
+            brings_streams: true,
+        };
+        let note = Note::Hello { hello: hello.into(), is_request: true };
+        let bytes = [1, 1, b'n', 1, b'C', 0, 1, 1, b't', 2, 3, 1, 4, 1, 5, 6, 1, 7, 1, 0, 1, 0, 1, 9, 8, 1, 1];
+        assert_eq!(encode(&note), bytes);
+        assert_eq!(Note::decode(&[bytes.as_slice(), b"later"].concat()), Ok(note));
+        assert!((0..bytes.len()).all(|len| Note::decode(&bytes[..len]).is_err()));
+    }
 }

@@ -6,6 +6,7 @@ use clock::Now;
 use jetstream_api::ServerLimits;
 use raft_group::{Liveness, ServerId, StreamId, Turn};
 
+use crate::change::LEVEL;
 use crate::record::ServerInfo;
 
 /// The configuration of a server.
@@ -32,11 +33,13 @@ pub struct Tuning {
     pub mark_bytes: u64,
     /// The size of the pieces in which the table is sent to a server.
     pub piece_bytes: usize,
+    /// The highest level of entries that the server claims to read. With a higher one, it stands for a later version.
+    pub level: u8,
 }
 
 impl Default for Tuning {
     fn default() -> Self {
-        Self { lost_after: Duration::from_secs(300), mark_bytes: 4 << 20, piece_bytes: 512 << 10 }
+        Self { lost_after: Duration::from_secs(300), mark_bytes: 4 << 20, piece_bytes: 512 << 10, level: LEVEL }
     }
 }
 

@@ -85,6 +85,12 @@ impl Table {
         (self.head.group != GroupId::default()).then_some(self.head.cluster)
     }
 
+    /// Returns the level of entries that all servers read.
+    #[must_use]
+    pub fn level(&self) -> u8 {
+        self.head.level
+    }
+
     /// Finds a stream by its number.
     #[must_use]
     pub fn stream(&self, id: StreamId) -> Option<&Arc<StreamRecord>> {

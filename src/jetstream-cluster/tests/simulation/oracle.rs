@@ -16,6 +16,7 @@ use raft_group::{
 use crate::clients::{CONSUMER, number_of};
 use crate::history::Epoch;
 use crate::owner::Held;
+use crate::server::Server;
 use crate::world::{MS, World, hash};
 
 /// What must be equal on all replicas after the same entry.
@@ -108,8 +109,13 @@ impl World {
             "tables differ at {revision}"
         );
         assert!(first.cluster_id() == table.cluster_id(), "two clusters have begun");
+        let is_read = |server: &Server| table.server(server.id).is_none() || server.level >= table.level();
+        assert!(self.servers.iter().all(is_read), "the level rises before all servers are upgraded");
         if self.table.as_ref().is_some_and(|newest| newest.revision() >= revision) {
             return;
+        }
+        if self.table.as_ref().is_some_and(|newest| newest.level() < table.level()) {
+            self.count("levels raised");
         }
         for old in self.records() {
             let Some(new) = table.stream(old.id) else {

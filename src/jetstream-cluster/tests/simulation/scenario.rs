@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clock::Rng;
 use jetstream_api::RetentionPolicy;
-use jetstream_cluster::ReplicaRole;
+use jetstream_cluster::{LEVEL, ReplicaRole};
 use jetstream_meta::StreamRecord;
 use raft_group::GroupId;
 
@@ -34,6 +34,7 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         loses_data: choose(&[0, 1]) == 1,
         moves: choose(&[0, 1]) == 1,
         loses_resignations: choose(&[0, 1]) == 1,
+        upgrades: seed.is_multiple_of(3),
         mark_bytes: choose(&[2500, 8000, 1 << 20]),
         window_bytes: choose(&[1500, 1 << 20]),
         lag_bytes: choose(&[0, 3000, 1 << 20]),
@@ -85,6 +86,10 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     world.heal();
     let failover = world.one_in(4).then(|| world.fail_over()).flatten();
     world.examine();
+    if profile.upgrades && !profile.is_short {
+        world.finish_upgrade();
+        world.examine();
+    }
     if profile.syncs_entries && world.one_in(3) && world.cut_all_power() {
         world.count_fault("power failure of all", 0);
         world.slots().for_each(|slot| world.start(slot));
@@ -227,6 +232,28 @@ impl World {
         self.start(leader);
         self.expect("all replicas after a kill", 10 * SECOND, |world| world.any_stream(World::lacks_replica));
         Some(span)
+    }
+
+    /// Restarts the servers that still run the old version, one at a time and under load.
+    fn finish_upgrade(&mut self) {
+        (self.load, self.oracle.healthy_since) = (Some(100 * MS), None);
+        for slot in self.slots() {
+            if self.servers[slot].level == LEVEL {
+                self.input(slot, Input::Drain);
+                self.run_for(100 * MS);
+                self.expect("a copy on another server", 10 * SECOND, |world| (!world.may_kill(slot)).then(String::new));
+                self.stop_cleanly(slot);
+                self.start(slot);
+                self.expect("all replicas after an upgrade", 10 * SECOND, |world| {
+                    let meta = (!world.is_meta_group_complete()).then(String::new);
+                    meta.or_else(|| world.any_stream(World::lacks_replica))
+                });
+            }
+        }
+        self.expect("the next level", 10 * SECOND, |world| {
+            world.table.as_ref().is_none_or(|table| table.level() == LEVEL).then(String::new)
+        });
+        self.count("finished upgrades");
     }
 
     fn examine(&mut self) {

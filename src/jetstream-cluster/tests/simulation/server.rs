@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Now, Rng, Timestamp};
 use disk::SimDisk;
-use jetstream_cluster::{ReplicaSettings, SyncSettings, Work};
+use jetstream_cluster::{LEVEL, ReplicaSettings, SyncSettings, Work};
 use jetstream_meta::{
     MarkJob, Meta, MetaFiles, MetaOutput, MetaSettings, MetaTurn, Observations, Request, RequestId, Routes,
     ServerFigures, ServerInfo, Table, Tuning,
@@ -45,6 +45,8 @@ pub(crate) struct Server {
     /// Changes when the process starts or ends.
     pub(crate) run: u64,
     pub(crate) machine_boot: u64,
+    /// The highest level of entries that its version reads.
+    pub(crate) level: u8,
     pub(crate) files: Files,
     /// An older copy of the files.
     pub(crate) image: Option<Files>,
@@ -140,6 +142,7 @@ impl Server {
             ids: BTreeSet::new(),
             run: 0,
             machine_boot: 0,
+            level: LEVEL,
             files: Files::empty(),
             image: None,
             is_disk_slow: false,
@@ -204,6 +207,9 @@ impl World {
         let (profile, server) = (self.profile, &mut self.servers[slot]);
         if server.process.is_some() {
             return;
+        }
+        if profile.upgrades && server.run > 0 {
+            server.level = LEVEL + 1;
         }
         let now = server.clock(self.now);
         let start = Start { time: now.wall, syncs_entries: profile.syncs_entries, machine_boot: server.machine_boot };
@@ -454,8 +460,8 @@ impl World {
             memory_bytes_max: 1 << 30,
             file_bytes_max: 1 << 30,
         };
-        let tuning =
-            Tuning { lost_after: Duration::from_secs(4), mark_bytes: self.profile.mark_bytes / 2, piece_bytes: 500 };
+        let (lost_after, mark_bytes) = (Duration::from_secs(4), self.profile.mark_bytes / 2);
+        let tuning = Tuning { lost_after, mark_bytes, piece_bytes: 500, level: server.level };
         let settings = MetaSettings { server: info, tuning, ..MetaSettings::default() };
         let files =
             MetaFiles { disk: Arc::new(server.files.disk.clone()), directory: "/data/nats-rs/meta".into(), keys: None };

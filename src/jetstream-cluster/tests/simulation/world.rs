@@ -34,6 +34,8 @@ pub(crate) struct Profile {
     pub(crate) moves: bool,
     /// Whether followers must find out by themselves that a leader has resigned.
     pub(crate) loses_resignations: bool,
+    /// Whether each server that restarts runs a later version from then on.
+    pub(crate) upgrades: bool,
     pub(crate) mark_bytes: u64,
     pub(crate) window_bytes: u64,
     pub(crate) lag_bytes: u64,

@@ -23,8 +23,7 @@ use self::belonging::Belonging;
 use self::outbox::Outbox;
 use self::replica::Replica;
 use self::transfers::Transfers;
-use crate::change::LEVEL;
-use crate::codec::{decode, encode};
+use crate::codec::encode;
 use crate::error::Error;
 use crate::leader::{Effect, Leader};
 use crate::mark::{MarkWritten, MetaFiles};
@@ -170,7 +169,7 @@ impl Meta {
             // No arbiter judges the meta group.
             HostInput::Message(_, Message::Query { .. }) => {}
             HostInput::Message(from, message) => participant.handle_message(turn.raft(), from, message),
-            HostInput::Note(from, bytes) => match decode(&bytes) {
+            HostInput::Note(from, bytes) => match Note::decode(&bytes) {
                 Ok(note) => self.handle_note(turn, from, note),
                 Err(error) => tracing::debug!("JetStream cluster ignores a message of server {from}: {error}"),
             },
@@ -527,7 +526,7 @@ impl Meta {
         }
         let hello = Hello {
             info: self.settings.server.clone(),
-            level: LEVEL,
+            level: self.settings.tuning.level,
             boot: self.replica.own.boot,
             cluster: self.belonging.affiliation(is_provisional && !is_changed),
             is_current: self.shown.is_current && !is_changed,

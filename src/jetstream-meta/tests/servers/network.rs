@@ -47,7 +47,12 @@ impl Network {
             let (name, cluster) = (format!("n{at}"), "C".to_owned());
             let server =
                 ServerInfo { name, cluster, memory_bytes_max: 1000, file_bytes_max: 1000, ..Default::default() };
-            let tuning = Tuning { lost_after: Duration::from_secs(20), mark_bytes: 4000, piece_bytes: 1000 };
+            let tuning = Tuning {
+                lost_after: Duration::from_secs(20),
+                mark_bytes: 4000,
+                piece_bytes: 1000,
+                ..Tuning::default()
+            };
             let settings = MetaSettings { server, tuning, ..MetaSettings::default() };
             let routes = (0..count.min(3)).filter(|other| *other != at).collect();
             Server {
