@@ -28,7 +28,7 @@ fn run(cluster: &Cluster, user: &str, line: &str) -> Run {
 }
 
 /// Repeats a command until it has this exit status and its JSON meets a condition. An election may come at any time.
-fn until(cluster: &Cluster, user: &str, line: &str, status: i32, is_met: impl Fn(&Value) -> bool) -> Value {
+pub fn until(cluster: &Cluster, user: &str, line: &str, status: i32, is_met: impl Fn(&Value) -> bool) -> Value {
     retry(line, || match run(cluster, user, line) {
         run if run.status == status && is_met(&run.json) => Ok(run.json),
         run => Err(format!("{run:?}").into()),

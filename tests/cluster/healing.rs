@@ -20,6 +20,7 @@ use store_inspect::{InspectError, change};
 use support::{Client, Cluster, Implementation, Launch, Random, damage_file, retry};
 
 use crate::application::{Application, move_leader};
+use crate::commands::until;
 
 /// With this limit, blocks have 32,000 bytes.
 const SMALL_STREAM_BYTES: u64 = 127_000;
@@ -186,6 +187,21 @@ fn a_record_that_is_damaged_on_every_replica_is_reported_by_its_sequence() {
         reported.unwrap();
         cluster.server(server).wait_for_log("from sequence 5 to 5: they are damaged on every replica").unwrap();
     }
+    let is_reported = |cluster: &Cluster| {
+        let names_it = |text: &'static str| move |report: &Value| report.to_string().contains(text);
+        until(cluster, "sys", "server check replicas", 1, names_it("1 message lost: APP > S"));
+        until(cluster, "sys", "server check replicas --lost-warn 1", 0, |_| true);
+        until(cluster, "app", "stream check S", 4, names_it("the message 5 is lost"));
+    };
+    is_reported(&cluster);
+    let mut config = cluster.api("STREAM.INFO.S", &Value::Null).unwrap()["config"].take();
+    config["num_replicas"] = 1.into();
+    cluster.api("STREAM.UPDATE.S", &config).unwrap();
+    let last = Cluster::members(&cluster.wait_current("S").unwrap()).pop_first().unwrap();
+    let mark = store_dir(&cluster, last).join("nats-rs/APP/streams/S/mark");
+    retry("the end of the group", || if mark.exists() { Err("it has a mark".to_owned().into()) } else { Ok(()) })
+        .unwrap();
+    is_reported(&cluster);
 }
 
 #[test]

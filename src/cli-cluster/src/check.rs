@@ -39,6 +39,9 @@ pub struct ReplicaArgs {
     /// Only streams with this name
     #[arg(long = "stream", value_name = "NAME")]
     only_stream: Option<String>,
+    /// Warn if the streams have lost more messages to disk damage; raise it to accept known losses
+    #[arg(long, value_name = "MESSAGES", default_value_t = 0)]
+    lost_warn: u64,
     #[command(flatten)]
     lag: LagFlag,
 }
@@ -111,6 +114,7 @@ async fn check_replicas(args: &ReplicaArgs, invocation: &Invocation, check: &mut
         check.critical("stream not found");
     }
     judge_streams(&streams, args.lag, check);
+    judge_losses(&streams, args.lost_warn, check);
     let mut diverged = Vec::new();
     let suspects: Vec<&PlacedStream> = streams.iter().filter(|stream| !stream.diverged(stream).is_empty()).collect();
     if !suspects.is_empty() {
@@ -223,6 +227,15 @@ fn judge_streams(streams: &[PlacedStream], lag: LagFlag, check: &mut Check) {
             .map(move |it| (format!("{} on {}", stream.title(), it.server), it.state, it.lag, it.condition.as_str()))
     });
     judge_members(replicas, lag, ["replicas_offline", "replicas_lagged", "replicas_recovering"], check);
+}
+
+fn judge_losses(streams: &[PlacedStream], accepted: u64, check: &mut Check) {
+    let lost: u64 = streams.iter().map(|stream| stream.lost_messages).sum();
+    gauge(check, ("messages_lost", "Messages that disk damage has taken"), usize::try_from(lost).unwrap_or(usize::MAX));
+    if lost > accepted {
+        let names: Vec<_> = streams.iter().filter(|it| it.lost_messages > 0).map(PlacedStream::title).collect();
+        check.add(CheckStatus::Warning, format!("{} lost: {}", quantity::counted(lost, "message"), listed(&names)));
+    }
 }
 
 /// Judges members by name, state, lag and condition. A small lag is normal while clients write.

@@ -7,7 +7,7 @@ use std::any::Any;
 
 use clock::Timestamp;
 use jetstream::{ConsumerParts, Stream, StreamParts, SubscriptionChange, Turn, consumer_store_config};
-use jetstream_api::{ConsumerConfig, StorageType, StreamConfig, read_stored_consumer};
+use jetstream_api::{ConsumerConfig, StorageType, StreamConfig};
 use store::{
     ConsumerStore, Durability, FileConsumerStore, FileStore, MemoryStore, Purge, ReplicaStore, StoreConfig,
     StoreDirectory, StoreLocation, StreamStore,
@@ -192,9 +192,15 @@ impl ReplicaHome {
                 // A replica that was installed has never synced its metadata, and no log vouches for it from now on.
                 let directory = self.directory.with_durability(Durability::Synced);
                 directory.update_stream(&self.account, self.name(), &stream_meta(&config, self.created))?;
+                // Only the mark records them.
+                let lost = applied.store().lost().seqs.clone();
                 applied.stop(group)?;
                 self.directory.remove_mark(&self.account, self.name())?;
-                self.open_solo(config, domain, turn)?
+                let mut stream = self.open_solo(config, domain, turn)?;
+                if let Some(store) = stream.store_as_mut::<FileStore>().filter(|_| !lost.is_empty()) {
+                    store.note_lost(&lost);
+                }
+                stream
             }
         };
         for parts in unfiled {
@@ -303,17 +309,10 @@ impl ReplicaHome {
         let (created, account) = (self.created, self.account.clone());
         let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, turn.now.wall)?;
         for found in self.directory.consumers(&self.account, self.name())? {
-            let mut open = || -> Result<(), String> {
-                let meta = found.meta.as_ref().map_err(ToString::to_string)?;
-                let stored = read_stored_consumer(meta).map_err(|problem| problem.to_string())?;
-                let config = ConsumerConfig { name: found.name.clone(), ..stored.config };
-                let location = self.directory.consumer_location(&self.account, self.name(), &found.name);
-                let opened = FileConsumerStore::open(location, consumer_store_config(&config, durability));
-                let store = Box::new(opened.map_err(|error| error.to_string())?.0);
-                let parts = ConsumerParts { config, created: stored.created, store };
-                stream.add_consumer(parts, turn).map_err(|error| error.description)
-            };
-            if let Err(reason) = open() {
+            let location = self.directory.consumer_location(&self.account, self.name(), &found.name);
+            let added = ConsumerParts::open(&found, location, durability)
+                .and_then(|parts| stream.add_consumer(parts, turn).map_err(|error| error.description));
+            if let Err(reason) = added {
                 tracing::warn!(
                     "Consumer '{} > {} > {}' cannot be opened: {reason}",
                     self.account,

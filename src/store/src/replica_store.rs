@@ -93,7 +93,7 @@ pub trait ReplicaStore: StreamStore {
     ///
     /// # Errors
     /// See there.
-    fn scrub_number(&mut self, number: u64) -> Result<()>;
+    fn scrub_number(&mut self, number: u64) -> Result<u64>;
 
     /// See [`BlockStore::block_before`].
     fn block_before(&self, number: u64) -> Option<u64>;
@@ -172,7 +172,7 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         Self::set_allows_gaps(self, allows_gaps);
     }
 
-    fn scrub_number(&mut self, number: u64) -> Result<()> {
+    fn scrub_number(&mut self, number: u64) -> Result<u64> {
         Self::scrub_number(self, number)
     }
 

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clock::{Rng, Timestamp};
-use jetstream::{ConsumerParts, consumer_store_config};
-use jetstream_api::{StoredConfig, StreamConfig, read_stored_consumer, read_stored_stream};
+use jetstream::ConsumerParts;
+use jetstream_api::{StoredConfig, StreamConfig, read_stored_stream};
 use jetstream_meta::StoredStream;
 use server_core::Batch;
-use store::{FileConsumerStore, FileStore, FoundAsset};
+use store::{FileStore, FoundAsset};
 
 use super::account::{JsAccount, OfflineStream};
 use super::assets::{durability_of_consumer, stream_store_config};
@@ -242,20 +242,9 @@ fn recover_consumer(
     found: &FoundAsset,
     batch: &mut Batch,
 ) -> Result<(), String> {
-    let meta = found.meta.as_ref().map_err(ToString::to_string)?;
-    let StoredConfig { mut config, created, unsupported } =
-        read_stored_consumer(meta).map_err(|problem| problem.to_string())?;
-    if let Some(reason) = unsupported {
-        return Err(reason);
-    }
-    if config.name.is_empty() {
-        config.name.clone_from(&found.name);
-    }
     let location = context.directory.consumer_location(account.name(), owner.name(), &found.name);
     let durability = durability_of_consumer(&owner.config(), &context.settings());
-    let opened = FileConsumerStore::open(location, consumer_store_config(&config, durability));
-    let (store, _) = opened.map_err(|error| error.to_string())?;
-    let parts = ConsumerParts { config, created, store: Box::new(store) };
+    let parts = ConsumerParts::open(found, location, durability)?;
     let added = owner.with_stream(batch, |stream, turn| stream.add_consumer(parts, turn));
     added.unwrap_or(Ok(())).map_err(|error| error.description)
 }

@@ -3,6 +3,7 @@
 use std::fs;
 
 use serde_json::{Value, json};
+use store::Label;
 use support::{Cluster, retry};
 
 use super::{
@@ -90,6 +91,36 @@ fn an_application_that_creates_its_stream_at_once_finds_the_one_that_a_server_br
         response["state"]["messages"].as_u64().ok_or_else(|| response.to_string().into())
     };
     assert_eq!(support::retry("the stream", create).unwrap(), 10);
+}
+
+#[test]
+fn new_streams_also_wait_for_a_server_that_restarts_before_its_streams_are_entered() {
+    let mut cluster = unborn(3);
+    restart_clustered(&mut cluster, 0, false);
+    cluster.api("STREAM.CREATE.S", &config("S", 1)).unwrap();
+    publish(&cluster, "S", 1..=10);
+    cluster.stop(0).unwrap();
+    // The offer stays without a response, because the meta leader waits for those of the other two replicas.
+    let label = Label::Adopt.path(&store(&cluster, 0), "APP", "S");
+    fs::write(&label, [0, 1, 2].map(Cluster::name).join("\n")).unwrap();
+    (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
+    cluster.server(0).wait_for_log("Entering stream 'APP > S'").unwrap();
+    cluster.stop(0).unwrap();
+    cluster.restart(0).unwrap();
+    let is_entering = || {
+        let health = cluster.monitor(0, "/healthz")?.to_string();
+        if health.contains("is entering") { Ok(()) } else { Err(health.into()) }
+    };
+    retry("the health check", is_entering).unwrap();
+    let response = cluster.client(0).unwrap().api("STREAM.CREATE.S", &config("S", 1));
+    assert!(!response.is_ok_and(|response| response["error"].is_null()));
+
+    cluster.stop(0).unwrap();
+    fs::remove_file(label).unwrap();
+    cluster.restart(0).unwrap();
+    wait_readyz(&cluster, 0);
+    assert_holds(&cluster, "S", 10);
+    cluster.create_stream(&config("T", 3)).unwrap();
 }
 
 #[test]

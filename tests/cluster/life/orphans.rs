@@ -97,6 +97,10 @@ fn without_any_metadata_replicas_are_orphans_until_they_are_adopted() {
     let aside = |index| store(&cluster, index).join("nats-rs/set-aside/1/jetstream/APP/streams/OLD");
     assert!((0..3).all(|index| aside(index).exists()));
     assert_eq!(messages_in(&aside(leader)), 9);
+    let orphans = || cluster.monitor(leader, "/jsz").unwrap()["orphans"].to_string();
+    assert!(orphans().contains("OLD") && orphans().contains("set-aside/1"), "{}", orphans());
+    fs::remove_dir_all(store(&cluster, leader).join("nats-rs/set-aside/1")).unwrap();
+    assert!(orphans().contains("R3") && !orphans().contains("OLD"), "{}", orphans());
     cluster.stop(1).unwrap();
     let (status, listed) = store_command(&["orphans", "ls"], &store(&cluster, 1), &[]);
     assert!(status == 4 && listed.contains("R3"), "{listed}");

@@ -92,6 +92,9 @@ fn remarks(stream: &PlacedStream) -> Vec<String> {
     if (stream.replicas.len() as u64) < stream.num_replicas {
         remarks.push("too few replicas".to_owned());
     }
+    if stream.lost_messages > 0 {
+        remarks.push(format!("{} lost", quantity::counted(stream.lost_messages, "message")));
+    }
     if !stream.desired.is_empty() {
         remarks.push(format!("moves to {}: {}", stream.desired.join(", "), stream.progress));
     }

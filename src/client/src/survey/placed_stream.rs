@@ -25,6 +25,8 @@ pub struct PlacedStream {
     pub leader: String,
     /// The replicas, by server.
     pub replicas: Vec<StreamReplica>,
+    /// The number of messages that damage has taken, as the leader reports it.
+    pub lost_messages: u64,
     /// The servers that it moves to; empty unless its replicas are changing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub desired: Vec<String>,
@@ -139,6 +141,7 @@ impl Survey {
             num_replicas: assignment.map(|assignment| assignment.replicas).or(configured).unwrap_or(1),
             leader: leader.map(|(server, ..)| (*server).to_owned()).unwrap_or_default(),
             replicas: servers.into_iter().map(replica).collect(),
+            lost_messages: leader.map_or(0, |(_, detail, _)| count_lost(&detail.state)),
             is_cancellable: desired.origin.is_some(),
             desired: desired.replicas.into_iter().map(|peer| peer.name).collect(),
             progress: desired.status.map(|status| status.description).unwrap_or_default(),
@@ -152,6 +155,11 @@ impl ReplicaContent {
             ["messages", "bytes", "first_seq", "last_seq"].map(|name| number(state, name));
         Self { messages, bytes, first_seq, last_seq }
     }
+}
+
+fn count_lost(state: &OrderedJson) -> u64 {
+    let lost = serde_json::to_value(state.get("lost")).unwrap_or_default();
+    lost["msgs"].as_array().map_or(0, Vec::len) as u64
 }
 
 pub(super) fn number(object: &OrderedJson, name: &str) -> u64 {

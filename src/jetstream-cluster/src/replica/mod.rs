@@ -32,6 +32,7 @@ use crate::{Applied, Leader, LocalFault, ReplicaHome, SyncSettings};
 use contents::Contents;
 use currency::Currency;
 use ending::Stage;
+use last_copy::LastCopyCheck;
 use marks::Marks;
 use output::Done;
 use upkeep::UpkeepPace;
@@ -107,8 +108,8 @@ pub struct Replica {
     position: Position,
     /// Whether this server or a quorum lacks disk space, so that the leader rejects publishers.
     lacks_space: bool,
-    /// The blocks from this number on were read, because this replica is about to be the only one.
-    checked_block: u64,
+    /// Exists while this replica is about to be the only one.
+    last_copy: Option<Box<LastCopyCheck>>,
     /// How many marks are being written.
     works: usize,
     outputs: VecDeque<ReplicaOutput>,
@@ -195,7 +196,7 @@ impl Replica {
             upkeep,
             position: Position::default(),
             lacks_space: false,
-            checked_block: last_copy::NO_BLOCK,
+            last_copy: None,
             works: 0,
             outputs,
         })
@@ -342,6 +343,7 @@ impl Replica {
             self.marks.next_deadline(),
             self.sync.next_deadline(),
             self.currency.next_deadline(),
+            self.last_copy.as_ref().and_then(|check| check.next_deadline()),
         ];
         own.into_iter().flatten().map(|due| now.wall + due.since(now.mono)).chain(stream).min()
     }
@@ -414,6 +416,7 @@ impl Replica {
             is_joining: self.group().is_some_and(|group| !is_member(group)),
             config_version: self.applied().and_then(Applied::config_version),
             sync: self.sync.status(self.applied()),
+            last_copy_check: self.last_copy.as_ref().map(|check| check.progress()),
             leader_since: if let Contents::Leading(leading) = &self.contents { Some(leading.since) } else { None },
             failure: if let Stage::Failed(reason) = &self.stage { Some(reason.clone()) } else { None },
         }

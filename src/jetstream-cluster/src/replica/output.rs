@@ -124,6 +124,8 @@ pub struct ReplicaStatus {
     pub config_version: Option<u64>,
     /// Its transfers, digests and damage.
     pub sync: SyncStatus,
+    /// How much of its store it has read, while it is about to become the only replica.
+    pub last_copy_check: Option<crate::Progress>,
     /// When this replica began to lead.
     pub leader_since: Option<Timestamp>,
     /// The fault that has ended it.

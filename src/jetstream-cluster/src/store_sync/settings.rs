@@ -72,7 +72,7 @@ impl SyncSettings {
     }
 
     /// Returns the pause after a chunk while clients write to the stream. More bytes in transit also allow a higher rate.
-    pub(super) fn busy_pause(&self, chunk_len: usize) -> Duration {
+    pub(crate) fn busy_pause(&self, chunk_len: usize) -> Duration {
         let bytes_per_second = self.bytes_in_transit_max.max(BUSY_RATE_MIN);
         Duration::from_nanos((chunk_len as u64).saturating_mul(1_000_000_000) / bytes_per_second)
     }

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use jetstream::{Input, InputKind};
 use jetstream_api::request::MsgDeleteRequest;
+use jetstream_api::{ConsumerConfig, Nanos};
 use raft_group::{RaftLog, Settings};
 use store::format::compression::is_compressed;
 
@@ -119,6 +121,23 @@ fn publishers_are_slowed_down_only_if_a_member_would_never_catch_up() {
         trio.wait_until_equal();
         assert!((0..20).all(|_| trio.offer(10)), "{storage}: publishers are free again");
     }
+}
+
+#[test]
+fn no_message_is_delivered_again_while_its_acknowledgement_may_wait_with_the_publishers() {
+    let raft = Settings { catch_up_period: Duration::from_secs(1), ..Settings::default() };
+    let mut trio = behind_a_narrow_link("file", raft);
+    let config = consumer("C", r#""ack_policy":"explicit","max_ack_pending":1"#);
+    let config = ConsumerConfig { ack_wait: Nanos::from(2 * TICK), ..config };
+    trio.lead(|leader, turn| leader.add_consumer(config, START, turn)).unwrap();
+    let subject = b"$JS.API.CONSUMER.MSG.NEXT.S.C";
+    let pull = Input { kind: InputKind::Pull, subject, reply: b"r", headers: b"", payload: b"1000" };
+    trio.lead(|leader, turn| leader.stream().handle(&pull, turn));
+    // For each tick: whether it began with messages held back, and whether the first message was delivered in it.
+    let ticks = [(); 100].map(|()| (!trio.offer(10), std::mem::take(&mut trio.sent).contains(&payload(1))));
+    let while_held: Vec<bool> = ticks.windows(2).filter(|two| two[0].0 && two[1].0).map(|two| two[0].1).collect();
+    assert!(ticks.iter().filter(|(_, is_delivered)| *is_delivered).count() > 3, "{ticks:?}");
+    assert!(while_held.len() > 10 && !while_held.contains(&true), "{ticks:?}");
 }
 
 #[test]

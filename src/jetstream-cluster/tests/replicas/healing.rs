@@ -447,6 +447,21 @@ fn the_replica_that_stays_alone_is_repaired_before_the_others_leave() {
 }
 
 #[test]
+fn the_replica_that_stays_alone_pauses_between_its_blocks_while_clients_write() {
+    let mut trio = filled();
+    let last = trio.leader();
+    Arc::make_mut(&mut trio.spec.assignment).reassign(vec![trio.servers[last].soundness.server()], Vec::new());
+    let replicas = trio.servers.iter_mut().filter_map(|server| server.replica.as_mut());
+    replicas.for_each(|replica| replica.handle_spec(trio.spec.clone()));
+    let read: Vec<u64> = std::iter::from_fn(|| trio.offer(1).then(|| trio.last_copy_check(last))?)
+        .map(|progress| progress.done_bytes)
+        .take(20)
+        .collect();
+    assert!((4..20).contains(&read.len()) && read.is_sorted_by(|one, next| one < next), "{read:?}");
+    assert!(trio.spec.assignment.placed_membership().is_some_and(|it| it.members.len() == 1));
+}
+
+#[test]
 fn the_last_member_continues_alone_although_it_is_in_doubt() {
     for count in [3, 100] {
         let mut trio = Trio::new(config(""));

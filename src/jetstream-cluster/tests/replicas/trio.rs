@@ -11,8 +11,8 @@ use disk::{CrashOutcome, SimDisk};
 use jetstream::{Delivered, Input, InputKind, Outputs, Turn};
 use jetstream_api::{StorageType, StreamConfig};
 use jetstream_cluster::{
-    Applied, Leader, Replica, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, Step, StreamSpec, SyncNote,
-    SyncSettings, SyncStatus, Upkeep,
+    Applied, Leader, Progress, Replica, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, Step, StreamSpec,
+    SyncNote, SyncSettings, SyncStatus, Upkeep,
 };
 use raft_group::{
     Assignment, Body, Entry, Fact, Founder, GroupId, HostEffect, HostInput, Leaders, Liveness, LogChange, MemoryLog,
@@ -259,6 +259,10 @@ impl Trio {
 
     pub(crate) fn status(&mut self, at: usize) -> SyncStatus {
         self.with(at, |replica, servers, turn| replica.status(servers, turn.now.mono).sync).expect("it runs")
+    }
+
+    pub(crate) fn last_copy_check(&mut self, at: usize) -> Option<Progress> {
+        self.with(at, |replica, servers, turn| replica.status(servers, turn.now.mono).last_copy_check)?
     }
 
     /// The file of a block.

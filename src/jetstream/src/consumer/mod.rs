@@ -21,6 +21,7 @@ mod push;
 mod redelivery;
 mod settings;
 mod status;
+mod stored;
 #[cfg(test)]
 mod tests;
 mod update;

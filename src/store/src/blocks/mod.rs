@@ -323,6 +323,11 @@ impl<B: Backing> BlockStore<B> {
             seqs.insert_range(block.first_seq, block.last_seq);
             block.deleted.iter().for_each(|seq| _ = seqs.remove(seq));
         }
+        self.note_lost(&seqs);
+    }
+
+    /// Adds messages to those that [`BlockStore::lost`] reports. They must not be in the store.
+    pub fn note_lost(&mut self, seqs: &SequenceSet) {
         seqs.ranges().for_each(|(first, last)| self.lost.seqs.insert_range(first, last));
     }
 

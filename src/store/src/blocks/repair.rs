@@ -47,14 +47,15 @@ impl<B: Backing> BlockStore<B> {
         marks.repair.missing.first().map_or(Ok(()), |seq| Err(Error::Missing { seq }))
     }
 
-    /// Reads one block from its file, as the scrub does.
+    /// Reads one block from its file, as the scrub does. Returns its length.
     ///
     /// # Errors
     /// The disk fails, or the store is poisoned.
-    pub fn scrub_number(&mut self, number: u64) -> Result<()> {
+    pub fn scrub_number(&mut self, number: u64) -> Result<u64> {
         self.flush()?;
-        let Ok(index) = self.blocks.binary_search_by_key(&number, |block| block.number) else { return Ok(()) };
-        self.scrub_block(index, &mut super::ScrubStep::default())
+        let Ok(index) = self.blocks.binary_search_by_key(&number, |block| block.number) else { return Ok(0) };
+        let mut step = super::ScrubStep::default();
+        self.scrub_block(index, &mut step).map(|()| step.bytes)
     }
 
     /// Returns the number of the last block before `number`.

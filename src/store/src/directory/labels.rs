@@ -2,13 +2,17 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{FoundAsset, OWN, StoreDirectory, check_name, found, own_stream_dir};
+use super::{FoundAsset, StoreDirectory, check_name, found, own_stream_dir};
 use crate::error::Result;
 use crate::mark_request::MARK;
 use crate::meta_pair::{MetaProblem, create_dir_durably};
 
 /// Where a server of a cluster has its Raft log, and its copy of the cluster's table, relative to `store_dir`.
 pub const CLUSTER_DIRECTORIES: [&str; 2] = ["nats-rs/raft", "nats-rs/meta"];
+
+/// Exists from a server's first start in a cluster until the streams that it brings along are entered.
+const ENTERING: &str = "nats-rs/meta/entering";
+const SET_ASIDE: &str = "nats-rs/set-aside";
 
 const LABEL_LEN_MAX: u64 = 1 << 16;
 
@@ -38,6 +42,26 @@ impl StoreDirectory {
     #[must_use]
     pub fn is_clustered(&self) -> bool {
         self.disk.exists(&self.root.join(CLUSTER_DIRECTORIES[0]).join("doubt")).unwrap_or(false)
+    }
+
+    /// Whether a run has begun to enter the directory's streams into a cluster, and has not finished.
+    #[must_use]
+    pub fn is_entering(&self) -> bool {
+        self.disk.exists(&self.root.join(ENTERING)).unwrap_or(false)
+    }
+
+    /// Sets what [`StoreDirectory::is_entering`] returns. Durable on return.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn set_entering(&self, is_entering: bool) -> Result<()> {
+        let (dir, path) = (self.root.join(CLUSTER_DIRECTORIES[1]), self.root.join(ENTERING));
+        if is_entering {
+            create_dir_durably(&*self.disk, &dir)?;
+            return Ok(self.disk.replace(&path, b"")?);
+        }
+        self.disk.remove_file(&path)?;
+        Ok(self.disk.sync_dir(&dir)?)
     }
 
     /// Returns one stream as [`StoreDirectory::streams`] lists it.
@@ -100,7 +124,7 @@ impl StoreDirectory {
         check_name(stream)?;
         let mut aside = self.clone();
         for number in 1_u64.. {
-            aside.root = self.root.join(OWN).join("set-aside").join(number.to_string()).into();
+            aside.root = self.root.join(SET_ASIDE).join(number.to_string()).into();
             if !self.disk.exists(&aside.streams_dir(account).join(stream))? {
                 break;
             }
@@ -116,5 +140,22 @@ impl StoreDirectory {
             }
         }
         Ok(aside.root.to_path_buf())
+    }
+
+    /// Returns directory, account and name of each stream that [`StoreDirectory::set_aside`] has moved and that still exists.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn streams_set_aside(&self) -> Result<Vec<(PathBuf, String, String)>> {
+        let (root, mut aside, mut found) = (self.root.join(SET_ASIDE), self.clone(), Vec::new());
+        // The offline commands name their directories by time.
+        for number in self.list(&root)?.iter().filter(|name| name.parse::<u64>().is_ok()) {
+            aside.root = root.join(number).into();
+            for account in aside.accounts()? {
+                let names = aside.list(&aside.streams_dir(&account))?;
+                found.extend(names.into_iter().map(|name| (aside.root.to_path_buf(), account.clone(), name)));
+            }
+        }
+        Ok(found)
     }
 }

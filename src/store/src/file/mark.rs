@@ -69,7 +69,7 @@ impl FileStore {
         let mut store = BlockStore::from_books(config, backing, books_of(&mark.index));
         store.resume_applying(mark);
         store.doom_files(dead);
-        damaged.into_iter().try_for_each(|number| store.scrub_number(number))?;
+        damaged.into_iter().try_for_each(|number| store.scrub_number(number).map(drop))?;
         store.leave_previous_key()?;
         if has_keys {
             store.start_reforming()?;

@@ -64,6 +64,8 @@ pub(super) enum Idle {
     WithoutAccount,
     /// The files were offered to the cluster, which has not responded yet.
     Offered,
+    /// The cluster was not available for the offer, which is repeated.
+    OfferFailed,
     /// The cluster has refused the offer.
     Refused(String),
     Orphan(String),
@@ -137,12 +139,16 @@ impl Follower {
 
     /// Whether the streams of the first table were started, and no offer waits for its response.
     pub(super) fn has_settled(&self) -> bool {
-        self.has_started() && !self.idle.lock().values().any(|idle| *idle == Idle::Offered)
+        self.has_started() && !self.idle.lock().values().any(|idle| matches!(idle, Idle::Offered | Idle::OfferFailed))
     }
 
-    /// Notes that this server has no cluster yet, so that it will offer the streams on its disk.
-    pub(super) fn note_new_server(&self, directory: &StoreDirectory) {
-        self.brings_streams.store(!names_on_disk(directory).is_empty(), Ordering::Release);
+    /// Finds out whether this server will offer the streams on its disk. `is_new`: it has no cluster yet.
+    pub(super) fn note_start(&self, directory: &StoreDirectory, is_new: bool) {
+        let begins = is_new && !names_on_disk(directory).is_empty();
+        self.brings_streams.store(begins || directory.is_entering(), Ordering::Release);
+        if begins && let Err(error) = directory.set_entering(true) {
+            tracing::warn!("JetStream cannot record that it enters its streams into the cluster: {error}");
+        }
     }
 
     pub(super) fn stop(&self) {
@@ -265,7 +271,9 @@ impl Driver {
         if now >= self.retry_at || !follower.has_started() {
             self.retry_at = now + RETRY_INTERVAL;
             let idle = follower.idle.lock().clone();
-            let waiting = idle.into_iter().filter(|(_, idle)| matches!(idle, Idle::Faulty(_) | Idle::WithoutAccount));
+            let waiting = idle
+                .into_iter()
+                .filter(|(_, idle)| matches!(idle, Idle::Faulty(_) | Idle::WithoutAccount | Idle::OfferFailed));
             names.extend(waiting.map(|(name, _)| name));
             self.remove_stale_logs();
             // At the start, the other servers may not be connected yet.
@@ -281,6 +289,8 @@ impl Driver {
         }
         follower.has_started.store(true, Ordering::Release);
         if cluster.is_entering_streams() && follower.has_settled() {
+            // If the file stays, the next start has nothing to enter and removes it.
+            let _ = self.context.directory.set_entering(false);
             follower.brings_streams.store(false, Ordering::Release);
         }
         if self.commit_at.take_if(|at| *at <= self.context.clock.mono()).is_some() {

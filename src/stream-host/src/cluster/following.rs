@@ -55,7 +55,7 @@ impl Following<'_> {
             Some(Idle::Orphan(reason)) => tracing::warn!(
                 "Stream '{account} > {stream}' is an orphan, because {reason}; its files stay, see 'nats-rs store adopt --help'"
             ),
-            Some(Idle::Offered | Idle::Refused(_) | Idle::WithoutAccount) | None => {}
+            Some(Idle::Offered | Idle::OfferFailed | Idle::Refused(_) | Idle::WithoutAccount) | None => {}
         }
         let mut known = self.cluster.follower.idle.lock();
         match idle {
@@ -212,7 +212,7 @@ impl Following<'_> {
             let Some(cluster) = cluster.upgrade() else { return };
             if let (Err(error), Some(idle @ Idle::Offered)) = (response, cluster.follower.idle.lock().get_mut(&name)) {
                 let is_final = !error.is(ErrorCode::ClusterNotAvail);
-                *idle = if is_final { Idle::Refused(error.description) } else { Idle::Faulty(error.description) };
+                *idle = if is_final { Idle::Refused(error.description) } else { Idle::OfferFailed };
                 if !is_final {
                     return;
                 }

@@ -9,14 +9,20 @@ use super::{Cluster, Orphan};
 use crate::stream_owner::Role;
 
 impl Cluster {
-    /// Returns the streams on disk that the cluster does not assign to this server.
+    /// Returns the streams on disk that the cluster does not assign to this server, also those that were moved aside.
     pub(crate) fn orphans(&self) -> Vec<Orphan> {
+        let aside = self.context.upgrade().and_then(|context| context.directory.streams_set_aside().ok());
+        let aside = aside.into_iter().flatten().map(|(dir, account, name)| Orphan {
+            account,
+            name,
+            reason: format!("its files were moved to {}", dir.display()),
+        });
         let idle = self.follower.idle.lock();
         let orphans = idle.iter().filter_map(|((account, name), idle)| {
             let Idle::Orphan(reason) = idle else { return None };
             Some(Orphan { account: account.to_string(), name: name.clone(), reason: reason.clone() })
         });
-        orphans.collect()
+        orphans.chain(aside).collect()
     }
 
     /// Returns why a stream that is assigned to this server does not run, once that is known.
@@ -26,7 +32,7 @@ impl Cluster {
         match self.follower.idle.lock().get(&(record.account.clone(), record.name().to_owned()))? {
             Idle::Faulty(reason) => Some(reason.clone()),
             Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),
-            Idle::Offered | Idle::Refused(_) | Idle::Orphan(_) => None,
+            Idle::Offered | Idle::OfferFailed | Idle::Refused(_) | Idle::Orphan(_) => None,
         }
     }
 

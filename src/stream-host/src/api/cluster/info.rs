@@ -113,7 +113,13 @@ fn desired(
             }
             None => ("catchup", format!("{} is catching up, {} entries behind", peer.name, peer.lag)),
         },
-        (None, None) => ("membership", "the new replicas vote, and the old ones are being removed".to_owned()),
+        (None, None) => match status.and_then(|status| status.last_copy_check) {
+            Some(read) => (
+                "membership",
+                format!("the last replica has checked {} of {} bytes", read.done_bytes, read.total_bytes),
+            ),
+            None => ("membership", "the new replicas vote, and the old ones are being removed".to_owned()),
+        },
     };
     DesiredClusterInfo {
         name: record.cluster.to_string(),
