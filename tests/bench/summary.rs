@@ -215,7 +215,8 @@ fn checks(goal: Goal, ours: Option<&Side>, ratios: Option<&Ratios>) -> Vec<Check
     add("bytes", ours.and_then(|it| it.item_bytes), goal.item_bytes);
     add("bytes each", ratios.and_then(|it| it.item_bytes), goal.item_ratio);
     for &(name, at_most) in goal.limits {
-        add(name, ours.and_then(|it| it.named.get(name).copied()), Some(at_most));
+        // A goal that no round could measure is not reached.
+        add(name, ours.map(|it| it.named.get(name).copied().unwrap_or(f64::INFINITY)), Some(at_most));
     }
     checks
 }

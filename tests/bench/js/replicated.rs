@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use support::{Cluster, Implementation, Server};
 
-use super::load::{Load, burst, under_load};
+use super::load::{burst, under_load};
 use super::setup::{Client, NO_LIMIT};
 use super::writer::Writer;
 use super::{ApiTask, JsWork, Publish, Storage, Subjects, Sync, Task};
@@ -21,8 +21,9 @@ const IDLE_CORES: &str = "cores while idle";
 const ALL_LED: &str = "seconds from a kill until all streams have acknowledged";
 const LONGEST_WAIT: &str = "most seconds without an acknowledgement";
 const CATCH_UP: &str = "seconds to catch up";
-const P99_GROWTH: &str = "p99 during the catch-up / before, in quiet seconds";
-const WHOLE_P99_GROWTH: &str = "p99 during the catch-up / before, in all seconds";
+const P99_BEFORE: &str = "p99 before the catch-up, in µs";
+const P99_GROWTH: &str = "p99 during the catch-up / before";
+const DISTURBED_P99_GROWTH: &str = "p99 during the catch-up / before, in rounds that the host has disturbed";
 const STOLEN_BEFORE: &str = "stolen cores before the catch-up";
 const STOLEN_DURING: &str = "stolen cores during the catch-up";
 
@@ -183,7 +184,7 @@ fn idle(cluster: &mut Cluster, mut client: Client, mut writer: Writer, streams: 
 
 fn restart_in_turn(cluster: &mut Cluster, writer: &mut Writer, steps: u64) -> Result<Figures, BenchError> {
     let start = Instant::now();
-    let load = under_load(writer, |_| {
+    let load = under_load(writer, || {
         for (_, index) in (0..steps).zip((0..3).cycle()) {
             thread::sleep(Duration::from_millis(500));
             cluster.stop(index)?;
@@ -198,32 +199,33 @@ fn restart_in_turn(cluster: &mut Cluster, writer: &mut Writer, steps: u64) -> Re
 fn catch_up(cluster: &mut Cluster, writer: &mut Writer, messages: u64) -> Result<Figures, BenchError> {
     // At full size 20 s, about as long as the catch-up: a short sample misses the rare delays that the disk has anyway.
     let usual_time = Duration::from_micros(600 * messages).max(Duration::from_secs(1));
-    let write_quietly = |writer: &mut Writer, span: Duration| {
-        under_load(writer, |quiet_time| {
-            let end = Instant::now() + usual_time * 3;
-            while quiet_time() < span && Instant::now() < end {
-                thread::sleep(Duration::from_millis(50));
-            }
-            Ok(())
-        })
+    let write_undisturbed = |writer: &mut Writer, span: Duration, attempts: usize| {
+        let mut write = || {
+            under_load(writer, || {
+                thread::sleep(span);
+                Ok(())
+            })
+        };
+        (1..attempts).try_fold(write()?, |load, _| if load.is_disturbed() { write() } else { Ok(load) })
     };
-    let before = write_quietly(writer, usual_time)?;
+    let before = write_undisturbed(writer, usual_time, 4)?;
     cluster.kill(2)?;
     writer.write_large("s.large", messages)?;
     // The system still writes those messages to the disk, which would count as an effect of the catch-up.
     rustix::fs::sync();
-    write_quietly(writer, usual_time / 4)?;
+    write_undisturbed(writer, usual_time / 4, 8)?;
     let start = Instant::now();
-    let during = under_load(writer, |_| restart(cluster, 2))?;
+    let during = under_load(writer, || restart(cluster, 2))?;
     let seconds = start.elapsed().as_secs_f64();
-    let mut named = vec![
+    let [p99_before, p99_during] = [&before, &during].map(|load| load.latency().map_or(f64::NAN, |it| it.p99));
+    let is_disturbed = before.is_disturbed() || during.is_disturbed();
+    let named = [
         (CATCH_UP, seconds),
         (LONGEST_WAIT, during.longest_seconds()),
-        (STOLEN_BEFORE, before.stolen_cores()),
-        (STOLEN_DURING, during.stolen_cores()),
+        (P99_BEFORE, p99_before),
+        (STOLEN_BEFORE, before.stolen_cores),
+        (STOLEN_DURING, during.stolen_cores),
+        (if is_disturbed { DISTURBED_P99_GROWTH } else { P99_GROWTH }, p99_during / p99_before),
     ];
-    for (name, read) in [(P99_GROWTH, Load::quiet_latency as fn(&Load) -> _), (WHOLE_P99_GROWTH, Load::latency)] {
-        named.extend(read(&during).zip(read(&before)).map(|(during, before)| (name, during.p99 / before.p99)));
-    }
     Ok(Figures { latency: during.latency(), ..timed(messages, seconds, cluster, &named)? })
 }
