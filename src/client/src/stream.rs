@@ -284,7 +284,7 @@ impl JetStream {
     }
 
     /// Sends a message for a stream. In a cluster, it is sent again if that cannot store it twice: while no leader receives
-    /// it, and after a timeout if it has an ID.
+    /// it, and if it has an ID, also after a timeout or a fault of the leader.
     async fn request_across_elections(
         &self,
         subject: &str,
@@ -295,15 +295,17 @@ impl JetStream {
         let (mut unreceived, mut unanswered) = (0, 0);
         loop {
             let result = self.connection().request(subject, headers.clone(), payload.clone()).await;
+            let is_open = has_id
+                && match &result {
+                    Ok(response) => PubAckResponse::decode(&response.payload)
+                        .is_ok_and(|response| response.error.is_some_and(|error| error.leaves_outcome_open())),
+                    Err(error) => matches!(error, Error::RequestTimeout { .. }),
+                };
             match &result {
                 Err(Error::NoResponders { .. }) if unreceived < UNRECEIVED_MAX && !self.is_single_server() => {
                     unreceived += 1
                 }
-                Err(Error::RequestTimeout { .. })
-                    if has_id && unanswered < UNANSWERED_MAX && !self.is_single_server() =>
-                {
-                    unanswered += 1;
-                }
+                _ if is_open && unanswered < UNANSWERED_MAX && !self.is_single_server() => unanswered += 1,
                 Ok(_) | Err(_) => return result,
             }
             tokio::time::sleep(RESEND_INTERVAL).await;

@@ -259,7 +259,7 @@ catalogue! {
     NotEnabled = 10076, 503, "JSNotEnabledErr", "JetStream not enabled",
         "Start the server with JetStream.";
     StreamStoreFailed = 10077, 503, "JSStreamStoreFailedF", "{err}",
-        "The message was not stored; the text says why. It may be sent again with the same Nats-Msg-Id.";
+        "The text says why. After a fault of a disk or server, the message may be stored anyway. Send it again with the same Nats-Msg-Id.";
     ConsumerConfigRequired = 10078, 400, "JSConsumerConfigRequiredErr", "consumer config required", "";
     ConsumerDeliverToWildcards = 10079, 400, "JSConsumerDeliverToWildcardsErr",
         "consumer deliver subject has wildcards",

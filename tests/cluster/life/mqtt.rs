@@ -185,3 +185,26 @@ fn a_message_with_qos_2_is_released_only_when_its_stream_will_not_repeat_it() {
     });
     settled.unwrap();
 }
+
+#[test]
+fn an_error_that_leaves_the_outcome_open_closes_the_connection_and_frees_no_packet_id() {
+    let (cluster, ports) = start("");
+    let mut sensor = Device { peer: Peer::open(ports[0].address()).unwrap(), has_session: false };
+    sensor.send(0x10, &[&text("MQTT"), &[5, 2, 0, 0, 0], &text("sensor")]).unwrap();
+    sensor.expect(CONNACK).unwrap();
+    // This client responds in place of the stream.
+    let mut stream = cluster.client(0).unwrap();
+    stream.api("STREAM.DELETE.$MQTT_qos2in", &Value::Null).unwrap();
+    let sid = stream.subscribe("$MQTT.qos2.in.>").unwrap();
+    for (id, description, is_open) in [(1, "maximum bytes exceeded", false), (2, "the leader has stopped", true)] {
+        sensor.send(PUBLISH_ONCE, &[&text("t"), &[0, id, 0], b"21"]).unwrap();
+        let error = json!({"error": {"code": 503, "err_code": 10077, "description": description}, "seq": 0});
+        let reply = stream.next(&sid).unwrap().reply;
+        stream.publish(&reply, "", &[], error.to_string().as_bytes()).unwrap();
+        if is_open {
+            assert_ne!(sensor.peer.read_to_close().unwrap().first(), Some(&PUBREC));
+        } else {
+            assert_eq!(sensor.expect(PUBREC).unwrap()[..3], [0, id, 0x80]);
+        }
+    }
+}

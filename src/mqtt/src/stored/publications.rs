@@ -195,8 +195,11 @@ impl Publications {
             Ok(()) => {}
             Err(Error::Refused(error)) if is_harmless(purpose, &error) => {}
             Err(source) => {
-                let mut is_fatal = purpose != Purpose::Retained;
+                // A reason code would free the packet ID, and the next message with that ID would release this one.
+                let is_open = matches!(&source, Error::Refused(error) if error.leaves_outcome_open());
+                let mut is_fatal = is_open || purpose != Purpose::Retained;
                 if let Receipt::Ack(kind, id, reason) = &mut pending.receipt
+                    && !is_open
                     && self.version == Version::V5
                     && *kind != AckKind::Complete
                 {
