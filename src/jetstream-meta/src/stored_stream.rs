@@ -85,9 +85,7 @@ impl StoredStream {
         let created = match &self.meta {
             Ok((_, created)) => *created,
             // The log shows whose files these are, and the replica writes its metadata again. After a power failure, all replicas may be so.
-            Err(_) if is_needed && has_taken_part && (self.has_mark || record.is_some_and(|it| !it.is_solo)) => {
-                return Verdict::Follow;
-            }
+            Err(_) if is_needed && has_taken_part => return Verdict::Follow,
             // The other replicas have what these files had. A stream with one replica has nothing else.
             Err(_) if is_needed && record.is_some_and(|record| !record.is_solo) => return Verdict::SetAside,
             Err(_) if is_needed && self.orphaned.is_some() => return Verdict::SetAside,

@@ -8,7 +8,7 @@ use clock::Rng;
 use disk::Disk;
 use jetstream::{Input, InputKind};
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
-use jetstream_api::{ConsumerConfig, Nanos};
+use jetstream_api::{ConsumerConfig, Nanos, PubAckResponse};
 use raft_group::{Evidence, Fact, Founder, GroupId, RaftLog};
 use store::Removal;
 
@@ -459,6 +459,16 @@ fn the_replica_that_stays_alone_pauses_between_its_blocks_while_clients_write() 
         .collect();
     assert!((4..20).contains(&read.len()) && read.is_sorted_by(|one, next| one < next), "{read:?}");
     assert!(trio.spec.assignment.placed_membership().is_some_and(|it| it.members.len() == 1));
+}
+
+#[test]
+fn a_leader_whose_log_fails_sends_an_error_for_each_message_in_flight() {
+    let mut trio = Trio::new(config(""));
+    let leader = trio.leader();
+    (0..2).for_each(|_| trio.publish_at(leader));
+    trio.fail_log(leader);
+    let responses = trio.sent.iter().map(|text| PubAckResponse::decode(text.as_bytes()).unwrap().error);
+    assert_eq!(responses.map(|error| error.is_some_and(|it| it.leaves_outcome_open())).collect::<Vec<_>>(), [true; 2]);
 }
 
 #[test]

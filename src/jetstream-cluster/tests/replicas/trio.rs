@@ -234,7 +234,7 @@ impl Trio {
         last_seq(&self.servers[0]).zip(last_seq(&self.servers[2])).is_some_and(|(first, last)| last + 50 >= first)
     }
 
-    fn publish_at(&mut self, at: usize) {
+    pub(crate) fn publish_at(&mut self, at: usize) {
         self.published += 1;
         let (subject, payload) = (format!("s.{}", self.published % 7), payload(self.published));
         let (subject, payload) = (subject.as_bytes(), payload.as_bytes());

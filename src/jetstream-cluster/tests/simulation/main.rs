@@ -97,6 +97,8 @@ fn every_seed_keeps_the_invariants() {
         tracing_subscriber::fmt().without_time().with_ansi(false).with_writer(std::io::stderr).init();
     }
     let counts = run_all(seeds.clone(), only.is_some());
+    let upgrades = counts.get("finished upgrades").copied().unwrap_or(0);
+    assert!(seeds.end - seeds.start < 1000 || upgrades >= (seeds.end - seeds.start) / 5, "few upgrades finish");
     for path in PATHS.iter().filter(|_| seeds.end - seeds.start >= SEEDS) {
         assert!(counts.get(path).is_some_and(|count| *count >= 10), "the seeds hardly reach: {path}");
     }

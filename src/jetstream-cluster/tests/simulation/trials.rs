@@ -342,13 +342,15 @@ impl World {
         self.expect("writes after a rescue", 10 * SECOND, |world| {
             world.any_stream(|world, it| world.lacks_write(it, start))
         });
-        // One at a time: together they are a quorum of the old groups, which the manual warns of.
+        // Together they are a quorum of the old groups.
+        let pause = [0, 30 * MS, SECOND][self.below(3)];
         for slot in victims {
             if self.one_in(2) {
                 self.empty_disk(slot);
             }
             self.start(slot);
-            self.run_for(SECOND);
+            self.run_for(pause);
         }
+        self.run_for(SECOND);
     }
 }

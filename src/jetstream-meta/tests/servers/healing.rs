@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use jetstream_meta::{Observations, Request};
+use jetstream_meta::{Observations, Request, StoredStream, Verdict};
 
 use crate::moves::named;
 use crate::network::{ACCOUNT, Network, code, config, stream_request};
@@ -268,4 +268,16 @@ fn heal(network: &mut Network) {
             network.start(at);
         }
     }
+}
+
+#[test]
+fn the_last_replica_continues_from_its_log_although_a_power_failure_took_its_metadata_and_its_first_mark() {
+    let mut network = with_stream(9);
+    network.update(tagged("S", 1, &["a"])).unwrap();
+    network.settle();
+    let (table, server) = (network.table(), network.record("S").solo_server().expect("it has one replica"));
+    let (account, name, meta) = (ACCOUNT.to_owned(), "S".to_owned(), Err("meta.inf is missing".to_owned()));
+    let files = StoredStream { account, name, meta, has_mark: false, adoption: None, orphaned: None };
+    assert_eq!(files.judge(&table, server, true), Verdict::Follow);
+    assert!(matches!(files.judge(&table, server, false), Verdict::Offline(_)));
 }
