@@ -57,6 +57,15 @@ fn members(cluster: &Cluster) -> Vec<usize> {
     Cluster::members(&cluster.wait_current("S").unwrap()).into_iter().collect()
 }
 
+#[test]
+fn the_check_of_replicas_fails_while_the_cluster_has_not_begun() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).spawn().unwrap();
+    (0..3).for_each(|index| cluster.kill(index).unwrap());
+    std::fs::remove_dir_all(cluster.server(0).folder().join("store")).unwrap();
+    cluster.restart(0).unwrap();
+    until(&cluster, "sys", "server check replicas --timeout 1s", 2, |it| it.to_string().contains("has not begun"));
+}
+
 fn shows_and_steers(implementation: Implementation) {
     let cluster = start(implementation, 4);
     until(&cluster, "sys", "meta info", 0, |meta| in_state(&meta["peers"], "current").len() == 3);

@@ -102,6 +102,11 @@ pub async fn replicas(args: &ReplicaArgs, invocation: &Invocation) -> Check {
 async fn check_replicas(args: &ReplicaArgs, invocation: &Invocation, check: &mut Check) -> Result<(), CommandError> {
     let mut cluster = Cluster::survey(invocation, Survey::stream_options()).await?;
     let meta = cluster.meta()?;
+    if meta.leader.is_empty() {
+        // Streams may still run, but no server knows all of them for certain.
+        let status = if meta.waiting_for.is_empty() { CheckStatus::Warning } else { CheckStatus::Critical };
+        check.add(status, leaderless(&meta).summary());
+    }
     let is_wanted = |account: &str, name: &str| {
         args.account.as_deref().is_none_or(|it| it == account)
             && args.only_stream.as_deref().is_none_or(|it| it == name)

@@ -7,8 +7,8 @@ use store::Label;
 use support::{Cluster, retry};
 
 use super::{
-    ack_floor, assert_holds, config, consume, publish, restart_clustered, store, stream_dir, tagged, three, variants,
-    wait_deleted, wait_held, wait_readyz,
+    ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, store, stream_dir, tagged, three,
+    variants, wait_deleted, wait_held, wait_readyz,
 };
 
 /// Returns a cluster whose servers are stopped and have no store yet.
@@ -94,7 +94,7 @@ fn an_application_that_creates_its_stream_at_once_finds_the_one_that_a_server_br
 }
 
 #[test]
-fn new_streams_also_wait_for_a_server_that_restarts_before_its_streams_are_entered() {
+fn a_replica_that_waits_in_vain_for_the_others_keeps_its_name_across_a_restart_and_becomes_an_orphan() {
     let mut cluster = unborn(3);
     restart_clustered(&mut cluster, 0, false);
     cluster.api("STREAM.CREATE.S", &config("S", 1)).unwrap();
@@ -102,7 +102,7 @@ fn new_streams_also_wait_for_a_server_that_restarts_before_its_streams_are_enter
     cluster.stop(0).unwrap();
     // The offer stays without a response, because the meta leader waits for those of the other two replicas.
     let label = Label::Adopt.path(&store(&cluster, 0), "APP", "S");
-    fs::write(&label, [0, 1, 2].map(Cluster::name).join("\n")).unwrap();
+    fs::write(label, [0, 1, 2].map(Cluster::name).join("\n")).unwrap();
     (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
     cluster.server(0).wait_for_log("Entering stream 'APP > S'").unwrap();
     cluster.stop(0).unwrap();
@@ -112,11 +112,16 @@ fn new_streams_also_wait_for_a_server_that_restarts_before_its_streams_are_enter
         if health.contains("is entering") { Ok(()) } else { Err(health.into()) }
     };
     retry("the health check", is_entering).unwrap();
-    let response = cluster.client(0).unwrap().api("STREAM.CREATE.S", &config("S", 1));
-    assert!(!response.is_ok_and(|response| response["error"].is_null()));
+    cluster.meta_leader().unwrap();
+    let response = cluster.client(0).unwrap().api("STREAM.CREATE.S", &config("S", 1)).unwrap();
+    assert_eq!(response["error"]["err_code"], 10008, "{response}");
 
+    wait_readyz(&cluster, 0);
+    let orphans = cluster.monitor(0, "/jsz").unwrap()["orphans"].to_string();
+    assert!(orphans.contains("most of its 3 replicas are missing"), "{orphans}");
     cluster.stop(0).unwrap();
-    fs::remove_file(label).unwrap();
+    let plan = adopt(&stream_dir(&cluster, 0, "S"), &["--cluster"]);
+    assert!(plan.contains("only its missing replicas"), "{plan}");
     cluster.restart(0).unwrap();
     wait_readyz(&cluster, 0);
     assert_holds(&cluster, "S", 10);

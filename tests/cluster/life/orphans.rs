@@ -99,6 +99,8 @@ fn without_any_metadata_replicas_are_orphans_until_they_are_adopted() {
     assert_eq!(messages_in(&aside(leader)), 9);
     let orphans = || cluster.monitor(leader, "/jsz").unwrap()["orphans"].to_string();
     assert!(orphans().contains("OLD") && orphans().contains("set-aside/1"), "{}", orphans());
+    let (status, refusal) = store_command(&["adopt"], &aside(leader), &["--cluster", "--dry-run"]);
+    assert!(status != 0 && refusal.contains("--stream-dir"), "{refusal}");
     fs::remove_dir_all(store(&cluster, leader).join("nats-rs/set-aside/1")).unwrap();
     assert!(orphans().contains("R3") && !orphans().contains("OLD"), "{}", orphans());
     cluster.stop(1).unwrap();

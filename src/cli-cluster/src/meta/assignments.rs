@@ -8,7 +8,7 @@ use client::survey::{PeerState, PlacedStream, Survey};
 use monitor::Orphan;
 use serde::Serialize;
 
-use crate::system_account::Cluster;
+use crate::system_account::{Cluster, leaderless};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -47,6 +47,9 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         .filter(|row| is_account(&row.orphan.account))
         .collect();
     invocation.output.show(&Assignments { streams, orphans })?;
+    if meta.leader.is_empty() {
+        invocation.remark(&format!("warning: {}", leaderless(&meta).summary()));
+    }
     let offline = meta.names(true);
     if !offline.is_empty() && servers().all(|(_, jsz)| jsz.assignments.is_none()) {
         invocation.remark(&format!("warning: streams that are only on {} are not listed", offline.join(", ")));

@@ -31,6 +31,11 @@ pub fn orphan_reason(root: &StoreRoot, stream: &StreamEntry) -> Result<Option<St
 /// # Errors
 /// That nats-server was not stopped cleanly, a stream is locked, or the disk fails.
 pub fn plan_join_cluster(root: &StoreRoot, selected: &[StreamEntry], keys: &KeyRing, now: Timestamp) -> Result<Plan> {
+    if root.store_dir.parent().is_some_and(|parent| parent.ends_with("nats-rs/set-aside")) {
+        return Err(InspectError::refused(
+            "no server opens this directory; copy a stream from it with 'store adopt STORE_DIR --stream-dir DIR --into ACCOUNT'",
+        ));
+    }
     let mut plan = Plan::new("adopt", root, now);
     let Some(mut assigned) = assigned_streams(root, keys)? else {
         for entry in selected {
@@ -39,7 +44,10 @@ pub fn plan_join_cluster(root: &StoreRoot, selected: &[StreamEntry], keys: &KeyR
                 let last = Picture::load(&StreamReader::open(root, entry, keys)?, &mut |_| {})?.totals.last_seq;
                 let does =
                     format!("offers {} of {} to the cluster, with the last sequence {last}", entry.name, entry.account);
-                plan.push(label(root, entry, Label::Adopt, String::new()), does, "");
+                let path = Label::Adopt.path(&root.store_dir, &entry.account, &entry.name);
+                let awaited = read_or_none(root.disk.as_ref(), &path, LABEL_LEN_MAX)?.unwrap_or_default();
+                let loses = if awaited.is_empty() { "" } else { "the messages that only its missing replicas have" };
+                plan.push(label(root, entry, Label::Adopt, String::new()), does, loses);
                 plan.note_stream(root, &entry.account, &entry.name)?;
             }
         }

@@ -62,8 +62,8 @@ pub(super) enum Idle {
     Faulty(String),
     /// The same while its account has no JetStream here.
     WithoutAccount,
-    /// The files were offered to the cluster, which has not responded yet.
-    Offered,
+    /// The files were offered to the cluster, which has not responded since this time.
+    Offered(Moment),
     /// The cluster was not available for the offer, which is repeated.
     OfferFailed,
     /// The cluster has refused the offer.
@@ -139,7 +139,8 @@ impl Follower {
 
     /// Whether the streams of the first table were started, and no offer waits for its response.
     pub(super) fn has_settled(&self) -> bool {
-        self.has_started() && !self.idle.lock().values().any(|idle| matches!(idle, Idle::Offered | Idle::OfferFailed))
+        self.has_started()
+            && !self.idle.lock().values().any(|idle| matches!(idle, Idle::Offered(_) | Idle::OfferFailed))
     }
 
     /// Finds out whether this server will offer the streams on its disk. `is_new`: it has no cluster yet.
@@ -271,9 +272,9 @@ impl Driver {
         if now >= self.retry_at || !follower.has_started() {
             self.retry_at = now + RETRY_INTERVAL;
             let idle = follower.idle.lock().clone();
-            let waiting = idle
-                .into_iter()
-                .filter(|(_, idle)| matches!(idle, Idle::Faulty(_) | Idle::WithoutAccount | Idle::OfferFailed));
+            let waiting = idle.into_iter().filter(|(_, idle)| {
+                matches!(idle, Idle::Faulty(_) | Idle::WithoutAccount | Idle::Offered(_) | Idle::OfferFailed)
+            });
             names.extend(waiting.map(|(name, _)| name));
             self.remove_stale_logs();
             // At the start, the other servers may not be connected yet.

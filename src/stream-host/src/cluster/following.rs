@@ -3,6 +3,7 @@
 //! [`StoredStream::judge`] decides about files. This module carries its verdicts out.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use clock::Timestamp;
 use jetstream_api::{ErrorCode, StorageType};
@@ -20,6 +21,9 @@ use crate::account::JsAccount;
 use crate::assets::stream_store_config;
 use crate::stream_owner::{Role, StreamOwner};
 use crate::{JetStreamContext, JsAccounts, recover};
+
+/// How long a replica of a nats-server waits for most of the others, before it is reported as an orphan.
+const MAJORITY_WAIT: Duration = Duration::from_secs(15);
 
 /// Why a stream does not run, as a sentence.
 type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
@@ -55,12 +59,12 @@ impl Following<'_> {
             Some(Idle::Orphan(reason)) => tracing::warn!(
                 "Stream '{account} > {stream}' is an orphan, because {reason}; its files stay, see 'nats-rs store adopt --help'"
             ),
-            Some(Idle::Offered | Idle::OfferFailed | Idle::Refused(_) | Idle::WithoutAccount) | None => {}
+            Some(Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::WithoutAccount) | None => {}
         }
         let mut known = self.cluster.follower.idle.lock();
         match idle {
             // The response may have come already.
-            Some(Idle::Offered) => {}
+            Some(Idle::Offered(_)) => {}
             Some(idle) => _ = known.insert(name.clone(), idle),
             None => _ = known.remove(name),
         }
@@ -184,12 +188,19 @@ impl Following<'_> {
                 );
                 return Ok(Files::Gone);
             }
-            (Verdict::Offer, Some(Idle::Offered)) => return Ok(Files::Idle(Idle::Offered)),
+            (Verdict::Offer, Some(&Idle::Offered(since))) => match &stored.adoption {
+                // The offer stays open, so the stream still starts if the other replicas appear.
+                Some(servers) if servers.len() > 1 && batch.now.mono >= since + MAJORITY_WAIT => format!(
+                    "most of its {} replicas are missing; start their servers, or adopt this one and lose what only they have",
+                    servers.len()
+                ),
+                Some(_) | None => return Ok(Files::Idle(Idle::Offered(since))),
+            },
             (Verdict::Offer, Some(Idle::Refused(reason))) => {
                 directory.set_label(account, stream, Label::Adopt, None)?;
                 format!("the cluster has refused it: {reason}")
             }
-            (Verdict::Offer, _) => return self.offer(name, &stored, batch).map(|()| Files::Idle(Idle::Offered)),
+            (Verdict::Offer, _) => return self.offer(name, &stored, batch).map(Files::Idle),
             (Verdict::Orphan(reason), _) => reason,
             (Verdict::Offline(problem), _) => return Err(problem.into()),
         };
@@ -198,7 +209,7 @@ impl Following<'_> {
     }
 
     /// Asks the cluster to take over a stream that it does not know.
-    fn offer(&self, name: &Name, stored: &StoredStream, batch: &mut Batch) -> Outcome<()> {
+    fn offer(&self, name: &Name, stored: &StoredStream, batch: &mut Batch) -> Outcome<Idle> {
         let mut offer = stored.offer(0).ok_or("its metadata cannot be read")?;
         if offer.servers.len() > 1 {
             let location = self.context.directory.stream_location(&name.0, &name.1);
@@ -206,11 +217,13 @@ impl Following<'_> {
             offer.last_sequence = FileStore::open(location, config, Timestamp::EPOCH)?.state().last_seq;
         }
         tracing::info!("Entering stream '{} > {}' into the cluster", name.0, name.1);
-        self.cluster.follower.idle.lock().insert(name.clone(), Idle::Offered);
+        let offered = Idle::Offered(batch.now.mono);
+        self.cluster.follower.idle.lock().insert(name.clone(), offered.clone());
         let (cluster, name) = (Arc::downgrade(self.cluster), name.clone());
         let done = move |response: Result<_, jetstream_api::ApiError>, _: &mut Batch| {
             let Some(cluster) = cluster.upgrade() else { return };
-            if let (Err(error), Some(idle @ Idle::Offered)) = (response, cluster.follower.idle.lock().get_mut(&name)) {
+            if let (Err(error), Some(idle @ Idle::Offered(_))) = (response, cluster.follower.idle.lock().get_mut(&name))
+            {
                 let is_final = !error.is(ErrorCode::ClusterNotAvail);
                 *idle = if is_final { Idle::Refused(error.description) } else { Idle::OfferFailed };
                 if !is_final {
@@ -220,7 +233,7 @@ impl Following<'_> {
             cluster.follower.revisit(name);
         };
         self.cluster.submit(Request::Adopt(Box::new(offer)), batch, Box::new(done));
-        Ok(())
+        Ok(offered)
     }
 
     /// Opens or creates the store of a record, and starts its owner.
