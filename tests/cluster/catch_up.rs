@@ -1,7 +1,6 @@
 //! A replica that is far behind catches up while clients write, also if a second server was killed meanwhile.
 //!
-//! `BEHIND_MIB` and `BEHIND_ROUNDS` set the sizes of longer runs. In every tenth round the replica misses that much; in the others it
-//! loses its copy of the stream, which takes less time.
+//! `BEHIND_MIB` and `BEHIND_ROUNDS` set the sizes of longer runs. In each round the replica misses that much.
 
 use std::fs;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -69,16 +68,14 @@ fn catch_up_under_load(storage: &str, mebibytes: u64, rounds: u64) {
     cluster.create_stream(&config).unwrap();
     for round in 0..rounds {
         let leader = cluster.stream_leader("S").unwrap();
-        let (server, misses) = (cluster.other_than(leader), round % 10 == 0);
+        let server = cluster.other_than(leader);
         let survivor = 3 - leader - server;
         cluster.kill(server).unwrap();
         let mut app = Application::connect(&cluster, leader);
-        for number in 0..if misses { mebibytes * 8 } else { 0 } {
+        for number in 0..mebibytes * 8 {
             app.publish_with("s", &format!("{round} {number}"), &[], &"x".repeat(128 << 10));
         }
-        if storage == "file" && !misses {
-            fs::remove_dir_all(store_dir(&cluster, server).join("jetstream/APP/streams/S")).unwrap();
-        } else if storage == "file" && mebibytes < 200 {
+        if storage == "file" && mebibytes < 200 {
             // The leader's log still has so few entries. A replica without its mark cannot use them.
             fs::write(store_dir(&cluster, server).join("nats-rs/APP/streams/S/mark"), "damaged").unwrap();
             fs::remove_dir_all(store_dir(&cluster, server).join("nats-rs/raft/log")).unwrap();

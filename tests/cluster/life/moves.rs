@@ -164,6 +164,10 @@ fn a_move_to_a_dead_server_keeps_all_copies_until_it_is_cancelled() {
 
 #[test]
 fn a_stream_is_rescued_from_its_last_replica_and_gets_the_others_back() {
+    [true, false].into_iter().for_each(rescue_and_return);
+}
+
+fn rescue_and_return(is_disk_lost: bool) {
     let mut cluster = start(Implementation::NatsRs, "", &["a", "a", "a", "none", "none"]);
     cluster.create_stream(&placed(3, &["a"])).unwrap();
     publish(&cluster, "S", 1..=20);
@@ -176,10 +180,12 @@ fn a_stream_is_rescued_from_its_last_replica_and_gets_the_others_back() {
     assert!(matches!(error_code(&rescued), None | Some(10224)), "{rescued}");
     publish(&cluster, "S", 21..=30);
     cluster.restart(1).unwrap();
-    cluster.replace(2).unwrap();
+    if is_disk_lost { cluster.replace(2) } else { cluster.restart(2) }.unwrap();
+    // With both disks, these two are a quorum of the old group, which would assign 21 again.
+    assert_eq!(publish_one(&mut cluster.client(2).unwrap(), "S", 31), 31);
     wait_on(&cluster, &[0, 1, 2]);
-    (0..3).for_each(|server| wait_held(&cluster, server, "S", 30));
-    assert_holds(&cluster, "S", 30);
+    (0..3).for_each(|server| wait_held(&cluster, server, "S", 31));
+    assert_holds(&cluster, "S", 31);
 }
 
 #[test]

@@ -29,13 +29,12 @@ fn spec(record: &StreamRecord) -> StreamSpec {
 
 impl World {
     pub(crate) fn follow_table(&mut self, slot: usize, table: Arc<Table>, changed: &[StreamId]) {
-        // A server that starts waits for a newer table that it hears of. Only that of a rescue is waited for here.
-        let is_rescued = |other: usize| {
+        // A server that starts waits for a newer table that it hears of. Here it does so only after a rescue.
+        let has_newer = |other: usize| {
             let theirs = self.servers[other].process.as_ref().and_then(|process| process.table.as_ref());
-            let is_newer = |it: &Arc<Table>| it.cluster_id() != table.cluster_id() && it.revision() > table.revision();
-            self.can_talk(slot, other) && theirs.is_some_and(is_newer)
+            self.can_talk(slot, other) && theirs.is_some_and(|it| it.revision() > table.revision())
         };
-        if self.slots().any(is_rescued) && self.process(slot).table.is_none() {
+        if self.operator.has_rescued && self.slots().any(has_newer) && self.process(slot).table.is_none() {
             return;
         }
         let before = self.process(slot).table.replace(table.clone());

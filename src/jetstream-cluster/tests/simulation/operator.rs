@@ -40,6 +40,8 @@ pub(crate) struct Operator {
     deletes: bool,
     /// Whether a stream was scaled to one replica. Later damage would take its only copy.
     pub(crate) has_shrunk: bool,
+    /// Whether servers were given up that may return.
+    pub(crate) has_rescued: bool,
     /// The stream that a rescue of the meta group may not know.
     pub(crate) may_forget: Option<&'static str>,
 }

@@ -342,6 +342,7 @@ impl World {
         self.expect("writes after a rescue", 10 * SECOND, |world| {
             world.any_stream(|world, it| world.lacks_write(it, start))
         });
+        self.operator.has_rescued = true;
         // Together they are a quorum of the old groups.
         let pause = [0, 30 * MS, SECOND][self.below(3)];
         for slot in victims {
