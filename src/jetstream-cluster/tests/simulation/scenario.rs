@@ -74,7 +74,7 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
                 world.lose_meta(false);
                 world.heal();
             }
-            let is_outdated = world.one_in(2);
+            let is_outdated = !world.one_in(3);
             world.lose_meta(is_outdated);
         }
         Some(Trial::LostQuorum) => {
