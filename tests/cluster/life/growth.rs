@@ -21,6 +21,15 @@ fn unborn(size: usize) -> Cluster {
     cluster
 }
 
+/// Returns three servers of which only the first runs, alone, with ten messages in `S`.
+fn single_with_stream() -> Cluster {
+    let mut cluster = unborn(3);
+    restart_clustered(&mut cluster, 0, false);
+    cluster.api("STREAM.CREATE.S", &config("S", 1)).unwrap();
+    publish(&cluster, "S", 1..=10);
+    cluster
+}
+
 fn scale(cluster: &Cluster, replicas: usize) -> Value {
     cluster.api("STREAM.UPDATE.S", &config("S", replicas)).unwrap();
     cluster.wait_current("S").unwrap()
@@ -43,10 +52,7 @@ fn remove_server(cluster: &mut Cluster, index: usize) {
 
 #[test]
 fn one_server_with_streams_grows_to_three_and_five_and_shrinks_again() {
-    let mut cluster = unborn(3);
-    restart_clustered(&mut cluster, 0, false);
-    cluster.api("STREAM.CREATE.S", &config("S", 1)).unwrap();
-    publish(&cluster, "S", 1..=10);
+    let mut cluster = single_with_stream();
     consume(&cluster, "S", 4);
     cluster.stop(0).unwrap();
     (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
@@ -80,10 +86,7 @@ fn one_server_with_streams_grows_to_three_and_five_and_shrinks_again() {
 
 #[test]
 fn an_application_that_creates_its_stream_at_once_finds_the_one_that_a_server_brings() {
-    let mut cluster = unborn(3);
-    restart_clustered(&mut cluster, 0, false);
-    cluster.api("STREAM.CREATE.S", &config("S", 1)).unwrap();
-    publish(&cluster, "S", 1..=10);
+    let mut cluster = single_with_stream();
     cluster.stop(0).unwrap();
     (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
     let create = || {
@@ -95,10 +98,7 @@ fn an_application_that_creates_its_stream_at_once_finds_the_one_that_a_server_br
 
 #[test]
 fn a_replica_that_waits_in_vain_for_the_others_keeps_its_name_across_a_restart_and_becomes_an_orphan() {
-    let mut cluster = unborn(3);
-    restart_clustered(&mut cluster, 0, false);
-    cluster.api("STREAM.CREATE.S", &config("S", 1)).unwrap();
-    publish(&cluster, "S", 1..=10);
+    let mut cluster = single_with_stream();
     cluster.stop(0).unwrap();
     // The offer stays without a response, because the meta leader waits for those of the other two replicas.
     let label = Label::Adopt.path(&store(&cluster, 0), "APP", "S");
