@@ -13,7 +13,7 @@ struct Run {
 }
 
 /// Prepares a command that uses the first running server, as the user `app` or `sys`.
-fn command(cluster: &Cluster, user: &str, line: &str) -> Command {
+pub fn command(cluster: &Cluster, user: &str, line: &str) -> Command {
     let server = cluster.server(cluster.running()[0]);
     let mut command = Command::new(Implementation::NatsRs.program().unwrap());
     command.args(line.split(' ')).env_clear().env("HOME", server.folder()).stdin(Stdio::null());

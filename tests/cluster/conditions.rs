@@ -133,6 +133,17 @@ fn wait_for_other_leader(cluster: &Cluster, stream: &str, old: usize) {
 }
 
 #[test]
+fn the_tools_repeat_a_message_with_an_id_whose_leader_fails() {
+    let (faults, cluster) = Faults::start();
+    let leader = create(&cluster, "S");
+    store(cluster.server(leader), "S", 1..=3);
+    faults.set(leader, "fail", true);
+    let output = crate::commands::command(&cluster, "app", "pub -J S x -H Nats-Msg-Id:4").output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    store(cluster.server(leader), "S", 5..=5);
+}
+
+#[test]
 fn a_failed_sync_stops_the_replicas_of_its_server_and_not_the_server() {
     let (faults, mut cluster) = Faults::start();
     let mut slowest = Duration::ZERO;
