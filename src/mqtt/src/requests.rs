@@ -191,8 +191,8 @@ impl Requests {
         bytes.extend_from_slice(payload);
         bytes.extend_from_slice(LINE_END);
         let message =
-            Message::new(&bytes[..subject_end], &bytes[subject_end..reply_end], header_length, &bytes[reply_end..]);
-        let (published, messages) = (&server.published, std::iter::once((message, is_request)));
+            Message::checked(&bytes[..subject_end], &bytes[subject_end..reply_end], header_length, &bytes[reply_end..]);
+        let (published, messages) = (&server.published, message.into_iter().zip([is_request]));
         publish_all(batch, &published.counters, &published.view(), &self.account.state, messages);
         batch.pool.put(bytes);
     }

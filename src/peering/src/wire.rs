@@ -21,6 +21,9 @@ use crate::topology::Dial;
 /// The first PING follows the handshake within this time, so that the round trip is known early.
 const FIRST_PING_MAX: Duration = Duration::from_secs(1);
 
+/// Lines of servers may be this many times as long as those of clients, as in nats-server.
+const CONTROL_LINE_FACTOR: usize = 16;
+
 /// Lines that one read may log; further ones are dropped.
 const LOG_LINES_MAX: usize = 16;
 
@@ -283,6 +286,11 @@ impl Wire {
         rtt
     }
 
+    /// Bytes of a line between servers, at most.
+    pub(crate) fn line_bytes_max(&self) -> usize {
+        self.view.settings.control_line_max.saturating_mul(CONTROL_LINE_FACTOR)
+    }
+
     /// What every kind of peer says of itself in the same way.
     pub(crate) fn traits(&self, info: &PeerInfo) -> PeerTraits {
         PeerTraits {
@@ -290,6 +298,7 @@ impl Wire {
             has_account: self.grammar.has_account,
             has_headers: info.headers && self.view.settings.headers,
             has_traces: info.proto >= PROTOCOL,
+            line_bytes_max: self.line_bytes_max(),
             ..PeerTraits::default()
         }
     }

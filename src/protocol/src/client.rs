@@ -1,18 +1,21 @@
 //! The lines a server sends to clients.
 
-/// Writes `-ERR 'text'`.
+use crate::word::{Word, escape};
+
+/// Writes `-ERR 'text'`. Line ends in the text, which may quote a peer, are percent-encoded.
 pub fn write_error(out: &mut Vec<u8>, text: &str) {
     out.extend_from_slice(b"-ERR '");
-    out.extend_from_slice(text.as_bytes());
+    out.extend_from_slice(&escape(text.as_bytes(), |byte| matches!(byte, b'\r' | b'\n')));
     out.extend_from_slice(b"'\r\n");
 }
 
 /// Writes the status that tells a requester that nobody listens.
-pub fn write_no_responders(out: &mut Vec<u8>, reply: &[u8], sid: &[u8], subject: &[u8]) {
+pub fn write_no_responders(out: &mut Vec<u8>, reply: &Word, sid: &[u8], subject: &Word) {
     const STATUS: &[u8] = b"NATS/1.0 503\r\nNats-Subject: ";
     let header_length = STATUS.len() + subject.len() + b"\r\n\r\n".len();
     let mut digits = itoa::Buffer::new();
     let length = digits.format(header_length).as_bytes();
+    let (reply, subject): (&[u8], &[u8]) = (reply, subject);
     for part in [b"HMSG ", reply, b" ", sid, b" ", length, b" ", length, b"\r\n", STATUS, subject, b"\r\n\r\n\r\n"] {
         out.extend_from_slice(part);
     }
@@ -43,7 +46,7 @@ impl MessageHeads {
     }
 
     /// Prepares the lines for a message; `reply` is empty if there is none, `header_length` is `None` without headers.
-    pub fn prepare(&mut self, subject: &[u8], reply: &[u8], header_length: Option<usize>, size: usize) -> MessageHead {
+    pub fn prepare(&mut self, subject: &Word, reply: &Word, header_length: Option<usize>, size: usize) -> MessageHead {
         let start = self.bytes.len();
         let verb: &[u8] = if header_length.is_some() { b"HMSG " } else { b"MSG " };
         let prefix_end = self.push_prefix(verb, subject);
@@ -57,14 +60,14 @@ impl MessageHeads {
         MessageHead { start, prefix_end, suffix_end, stripped_prefix_end, stripped_suffix_end }
     }
 
-    fn push_prefix(&mut self, verb: &[u8], subject: &[u8]) -> usize {
+    fn push_prefix(&mut self, verb: &[u8], subject: &Word) -> usize {
         self.bytes.extend_from_slice(verb);
         self.bytes.extend_from_slice(subject);
         self.bytes.push(b' ');
         self.bytes.len()
     }
 
-    fn push_suffix(&mut self, reply: &[u8], header_length: Option<usize>, size: usize) -> usize {
+    fn push_suffix(&mut self, reply: &Word, header_length: Option<usize>, size: usize) -> usize {
         let out = &mut self.bytes;
         out.push(b' ');
         if !reply.is_empty() {
@@ -110,8 +113,8 @@ mod tests {
     #[test]
     fn a_message_without_headers_is_a_msg_line() {
         let mut heads = MessageHeads::default();
-        let first = heads.prepare(b"a.b", b"", None, 11);
-        let second = heads.prepare(b"a.b", b"r", None, 0);
+        let first = heads.prepare(Word::constant(b"a.b"), Word::EMPTY, None, 11);
+        let second = heads.prepare(Word::constant(b"a.b"), Word::constant(b"r"), None, 0);
         assert_eq!(line(heads.line(&first)), "MSG a.b 7 11\r\n");
         assert_eq!(line(heads.line(&second)), "MSG a.b 7 r 0\r\n");
         assert_eq!(line(heads.stripped_line(&second)), "MSG a.b 7 r 0\r\n");
@@ -120,8 +123,8 @@ mod tests {
     #[test]
     fn a_message_with_headers_has_a_form_without_them() {
         let mut heads = MessageHeads::default();
-        heads.prepare(b"x", b"", None, 1);
-        let head = heads.prepare(b"a", b"r", Some(12), 20);
+        heads.prepare(Word::constant(b"x"), Word::EMPTY, None, 1);
+        let head = heads.prepare(Word::constant(b"a"), Word::constant(b"r"), Some(12), 20);
         assert_eq!(line(heads.line(&head)), "HMSG a 7 r 12 20\r\n");
         assert_eq!(line(heads.stripped_line(&head)), "MSG a 7 r 8\r\n");
     }
@@ -129,10 +132,13 @@ mod tests {
     #[test]
     fn nobody_listening_is_said_with_a_status() {
         let mut out = Vec::new();
-        write_no_responders(&mut out, b"_INBOX.1", b"9", b"svc");
+        write_no_responders(&mut out, Word::constant(b"_INBOX.1"), b"9", Word::constant(b"svc"));
         assert_eq!(out, b"HMSG _INBOX.1 9 35 35\r\nNATS/1.0 503\r\nNats-Subject: svc\r\n\r\n\r\n");
         out.clear();
         write_error(&mut out, "Stale Connection");
         assert_eq!(out, b"-ERR 'Stale Connection'\r\n");
+        out.clear();
+        write_error(&mut out, "a\r\nPING");
+        assert_eq!(out, b"-ERR 'a%0D%0APING'\r\n");
     }
 }

@@ -1,7 +1,7 @@
 //! Bytes to operations and back, one file per kind of peer. Payloads are not copied.
 //!
 //! This crate knows no accounts, no subscriptions and no sockets: it turns what arrived into [`ClientOp`]s that borrow from
-//! the input, and writes the lines a server sends.
+//! the input, and writes the lines a server sends. Subjects and names enter a line only as a [`Word`].
 
 mod client;
 mod closed_reason;
@@ -15,6 +15,7 @@ mod peer_info;
 mod peer_line;
 mod proxy;
 mod server_error;
+mod word;
 
 pub use client::{MessageHead, MessageHeads, write_error, write_no_responders};
 pub use closed_reason::ClosedReason;
@@ -29,3 +30,4 @@ pub use info_line::{ClientPart, InfoLine};
 pub use peer_info::{PeerConnect, PeerInfo, PeerPermission};
 pub use proxy::{ProxyDecoded, ProxyError, ProxySource, decode_proxy};
 pub use server_error::ServerError;
+pub use word::{Queues, QueuesBuf, Word, WordBuf};

@@ -1,6 +1,7 @@
 //! The lines that a server sends to other servers.
 
 use crate::decoder::peer::{PeerInterest, PeerMessage};
+use crate::word::Word;
 
 impl PeerMessage<'_> {
     /// Writes the line that precedes the body.
@@ -15,7 +16,11 @@ impl PeerMessage<'_> {
         if !self.queues.is_empty() {
             out.extend_from_slice(if self.reply.is_empty() { b" |" } else { b" +" });
         }
-        write_words(&[self.reply, self.queues], out);
+        write_words(&[self.reply], out);
+        if !self.queues.is_empty() {
+            out.push(b' ');
+            out.extend_from_slice(self.queues);
+        }
         if let Some(length) = self.header_length.or(has_origin.then_some(0)) {
             write_number(length, out);
         }
@@ -38,7 +43,7 @@ impl PeerInterest<'_> {
 }
 
 #[inline]
-fn write_words(words: &[&[u8]], out: &mut Vec<u8>) {
+fn write_words(words: &[&Word], out: &mut Vec<u8>) {
     for word in words.iter().filter(|word| !word.is_empty()) {
         out.push(b' ');
         out.extend_from_slice(word);

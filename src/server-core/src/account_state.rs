@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use account::AccountName;
 use parking_lot::Mutex;
+use protocol::{Word, WordBuf};
 
 use crate::batch::OutCount;
 use crate::imports::{ReplyRoutes, secret_name};
@@ -72,6 +73,8 @@ impl AccountCounters {
 pub struct AccountState {
     /// Its name.
     pub name: AccountName,
+    /// The name for lines to other servers; `None` if it is empty or not a word, which only a single server allows.
+    pub(crate) word: Option<WordBuf>,
     /// Who wants what.
     pub interest: Interest,
     /// Counters.
@@ -99,6 +102,7 @@ impl AccountState {
     #[must_use]
     pub fn continuing(name: AccountName, counters: &AccountCounters) -> Arc<Self> {
         Arc::new(Self {
+            word: Word::required(name.as_str()).map(Word::to_owned),
             name,
             interest: Interest::default(),
             counters: counters.continued(),

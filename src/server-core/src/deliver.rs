@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use protocol::{MessageHead, MessageHeads};
+use protocol::{MessageHead, MessageHeads, Word};
 
 use crate::account_state::AccountState;
 use crate::batch::{Batch, Stall};
@@ -116,11 +116,11 @@ impl<'a> Publisher<'a> {
 #[derive(Debug, Clone, Copy)]
 pub struct Message<'a> {
     /// The subject that it is published to: interest, imports, mappings and permissions are decided by this one.
-    pub subject: &'a [u8],
+    pub subject: &'a Word,
     /// The subject that receivers see. It differs where a stream delivers what it has stored.
-    pub shown: &'a [u8],
+    pub shown: &'a Word,
     /// The reply subject; empty for none.
-    pub reply: &'a [u8],
+    pub reply: &'a Word,
     /// Bytes of the header block; `None` without one.
     pub header_length: Option<usize>,
     /// Headers, payload, CR LF.
@@ -131,12 +131,20 @@ impl<'a> Message<'a> {
     /// A message that receivers see under the subject that it is published to.
     #[must_use]
     #[inline]
-    pub const fn new(subject: &'a [u8], reply: &'a [u8], header_length: Option<usize>, body: &'a [u8]) -> Self {
+    pub const fn new(subject: &'a Word, reply: &'a Word, header_length: Option<usize>, body: &'a [u8]) -> Self {
         Self { subject, shown: subject, reply, header_length, body }
     }
 
+    /// The same for subjects that no decoder has split off a line. `None` if the subject is empty, or one of them is not a
+    /// [`Word`]; no client could have published such a message, and none can receive it.
+    #[must_use]
+    #[inline]
+    pub fn checked(subject: &'a [u8], reply: &'a [u8], header_length: Option<usize>, body: &'a [u8]) -> Option<Self> {
+        Some(Self::new(Word::required(subject)?, Word::new(reply)?, header_length, body))
+    }
+
     /// The same message in another account, which knows it by `subject`. What a stream shows, it shows there, too.
-    pub(crate) fn moved_to(&self, subject: &'a [u8]) -> Self {
+    pub(crate) fn moved_to(&self, subject: &'a Word) -> Self {
         let shown = if self.shown == self.subject { subject } else { self.shown };
         Self { subject, shown, ..*self }
     }
@@ -326,9 +334,10 @@ impl Delivery<'_> {
         }
         let import = importing.import.load();
         let subject = import.local_subject(self.message.subject);
+        let Some(subject) = Word::required(&*subject) else { return false };
         let mut from = *self.from;
         if let Some(trace) = from.trace {
-            trace.stream_export(batch.now.wall, connection, &subject);
+            trace.stream_export(batch.now.wall, connection, subject);
             if !import.allow_trace {
                 // What happens behind the import is nobody's business; a message that is only traced ends here.
                 if trace.is_only() {
@@ -337,7 +346,7 @@ impl Delivery<'_> {
                 from.trace = None;
             }
         }
-        let message = self.message.moved_to(&subject);
+        let message = self.message.moved_to(subject);
         let mut heads = MessageHeads::default();
         let head = heads.prepare(message.shown, message.reply, message.header_length, message.size());
         let matches = self.matches;

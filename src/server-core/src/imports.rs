@@ -18,7 +18,7 @@ use jetstream_api::short_hash;
 use monitor::message_trace::TRACE_DESTINATION;
 use monitor::{ClientInfo, LatencyStatus};
 use parking_lot::Mutex;
-use protocol::{has_header, set_header};
+use protocol::{Word, has_header, set_header};
 
 use crate::account_state::AccountState;
 use crate::batch::Batch;
@@ -320,7 +320,7 @@ pub(crate) fn send_request(
     let (body, header_length) = with_request_info(from, message, &import_chain, route.import.share);
     // A service relies on the tokens of its subject, which an export may tie to the account that asks. So it is shown the
     // subject of the import, also for what a stream has stored under another one.
-    let mut request = Message::new(&subject, &reply, Some(header_length), &body);
+    let Some(mut request) = Message::checked(&subject, &reply, Some(header_length), &body) else { return false };
     let ingress = from.ingress.map(Ingress::after_import);
     let mut publisher =
         Publisher { account: &route.exporter, ingress: ingress.as_ref(), import_chain: Some(&import_chain), ..*from };
@@ -401,7 +401,7 @@ fn reply_in(
     }
     let reply_route = ReplyRoute {
         importer: Arc::clone(from.account),
-        reply: message.reply.into(),
+        reply: (**message.reply).into(),
         terms,
         until: batch.now.mono + terms.threshold,
         may_command: from.connection.is_none(),
@@ -506,7 +506,8 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
     let has_room = route.importer.reply_routes.len() < REPLIES_TO_ANSWERS_MAX;
     let reply = has_room.then(|| reply_in(batch, from, message, &route.importer, route.terms, None)).flatten();
     let reply = reply.unwrap_or_default();
-    let mut answer = Message { reply: &reply, ..message.moved_to(&route.reply) };
+    let (Some(subject), Some(reply)) = (Word::required(&*route.reply), Word::new(&*reply)) else { return false };
+    let mut answer = Message { reply, ..message.moved_to(subject) };
     let rewritten = with_true_info(from, message);
     if let Some((body, header_length)) = &rewritten {
         answer = Message { body, header_length: Some(*header_length), ..answer };
@@ -529,7 +530,7 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
     let is_only_traced = from.trace.is_some_and(trace::Trace::is_only);
     let delivered = !is_only_traced && deliver_matching(batch, &publisher, &answer);
     if !delivered && !reply.is_empty() {
-        route.importer.reply_routes.remove(&reply);
+        route.importer.reply_routes.remove(reply);
     }
     if let Some(measured) = &route.measured {
         latency::report_answer(batch, from, message.subject, measured);

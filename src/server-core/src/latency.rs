@@ -111,7 +111,7 @@ pub(crate) fn publish(
 ) {
     let Ok(mut body) = to_compact_json(measurement) else { return };
     body.extend_from_slice(b"\r\n");
-    let message = Message::new(subject.as_bytes(), b"", None, &body);
+    let Some(message) = Message::checked(subject.as_bytes(), b"", None, &body) else { return };
     deliver_matching(batch, &Publisher::server(exporter, view), &message);
 }
 

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use protocol::Word;
+
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::deliver::{Message, Publisher, deliver};
@@ -35,7 +37,7 @@ pub fn publish_all<'a>(
 ) {
     let publisher = Publisher::server(account, view);
     let mut matches = std::mem::take(&mut batch.import_matches);
-    let mut known: Option<&[u8]> = None;
+    let mut known: Option<&Word> = None;
     count_at_once(batch, counters, |batch| {
         batch.count_in(account, |batch| {
             for (message, is_request) in messages {

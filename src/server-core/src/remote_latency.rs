@@ -103,7 +103,8 @@ pub(crate) fn report_response(batch: &mut Batch, from: &Publisher<'_>, reply: &[
     let subject = server_subject::remote_latency(request.rsplit('.').nth(1).unwrap_or_default());
     let Ok(mut body) = to_compact_json(&RemoteLatency { account, request, half }) else { return };
     body.extend_from_slice(b"\r\n");
-    deliver_matching(batch, &Publisher::server(system, from.view), &Message::new(subject.as_bytes(), b"", None, &body));
+    let Some(message) = Message::checked(subject.as_bytes(), b"", None, &body) else { return };
+    deliver_matching(batch, &Publisher::server(system, from.view), &message);
 }
 
 /// Keeps this server's half until the other one has arrived.

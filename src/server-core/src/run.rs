@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use protocol::{MessageHead, MessageHeads};
+use protocol::{MessageHead, MessageHeads, Queues, Word, WordBuf};
 
 use crate::batch::Batch;
 use crate::connection::Connection;
@@ -80,8 +80,8 @@ pub(crate) struct Run {
     segments: Vec<Segment>,
     /// The only receiver of the run. With several segments there is one.
     sole: Option<Arc<Connection>>,
-    subjects: Vec<u8>,
-    replies: Vec<u8>,
+    subjects: WordBuf,
+    replies: WordBuf,
     heads: MessageHeads,
     messages: Vec<RunMessage>,
     bytes: usize,
@@ -126,7 +126,7 @@ impl Run {
         }
         let size = body.len() - 2;
         let head = self.heads.prepare(message.subject, message.reply, message.header_length, size);
-        self.replies.extend_from_slice(message.reply);
+        self.replies.push(message.reply);
         self.bytes += message.subject.len() + message.reply.len() + body.len();
         let reply_length = message.reply.len();
         self.messages.push(RunMessage { head, header_length: message.header_length, reply_length, body });
@@ -135,14 +135,14 @@ impl Run {
             self.segments.last_mut().expect("a run that repeats has a segment").messages_end = messages_end;
             return;
         }
-        self.subjects.extend_from_slice(message.subject);
+        self.subjects.push(message.subject);
         let subject_end = self.subjects.len();
         self.segments.push(Segment { matches: Arc::clone(&receivers.matches), subject_end, messages_end });
     }
 
     /// Every message with its reply and its receivers, borrowing bodies from `input`.
     fn messages<'a>(&'a self, input: &'a [u8]) -> impl Iterator<Item = (&'a Matches, Message<'a>, MessageHead)> {
-        let mut replies: &'a [u8] = &self.replies;
+        let mut replies: &'a Word = &self.replies;
         let mut subject_start = 0;
         self.parts()
             .flat_map(move |(segment, messages)| {
@@ -151,8 +151,8 @@ impl Run {
                 messages.iter().map(move |message| (segment, subject, message))
             })
             .map(move |(segment, subject, message)| {
-                let (reply, rest) = replies.split_at(message.reply_length);
-                replies = rest;
+                let reply = &replies[..message.reply_length];
+                replies = &replies[message.reply_length..];
                 let body = &input[message.body.clone()];
                 let header_length = message.header_length;
                 (&*segment.matches, Message::new(subject, reply, header_length, body), message.head)
@@ -287,24 +287,31 @@ fn run_to_peer(batch: &mut Batch, from: &Publisher<'_>, run: &Run, input: &[u8],
     let is_uniform = run.replies.is_empty() && run.messages.iter().all(|message| message.header_length.is_none());
     if !is_uniform || to.import.is_some() || !takes_runs(&peer.connection) {
         for (matches, message, head) in run.messages(input) {
-            Delivery { from, message: &message, matches, heads: &run.heads, head, shared: None }
-                .to_destination(batch, to, b"");
+            Delivery { from, message: &message, matches, heads: &run.heads, head, shared: None }.to_destination(
+                batch,
+                to,
+                Queues::NONE,
+            );
         }
         return;
     }
     if from.stalled(batch, &peer.connection) {
         return;
     }
+    let Some(empty) = wire_message(from, &Message::new(&run.subjects, Word::EMPTY, None, b"\r\n"), peer) else {
+        return;
+    };
     let mut line = std::mem::take(&mut batch.peer_line);
     line.clear();
-    wire_message(from, &Message::new(&run.subjects, b"", None, b"\r\n"), peer)
-        .write_line(peer.kind.is_leafnode(), &mut line);
-    let start = &line[..line.len() - b" 0\r\n".len()];
-    append_to_peer(
-        batch,
-        peer,
-        run.messages.iter().map(|message| [start, run.heads.line(&message.head).1, &input[message.body.clone()]]),
-    );
+    empty.write_line(peer.kind.is_leafnode(), &mut line);
+    if peer.takes_line(line.len()) {
+        let start = &line[..line.len() - b" 0\r\n".len()];
+        append_to_peer(
+            batch,
+            peer,
+            run.messages.iter().map(|message| [start, run.heads.line(&message.head).1, &input[message.body.clone()]]),
+        );
+    }
     batch.peer_line = line;
 }
 

@@ -19,7 +19,7 @@ use monitor::message_trace::{
 };
 use monitor::{AnswerEncoding, to_compact_json};
 use parking_lot::Mutex;
-use protocol::set_header;
+use protocol::{Word, set_header};
 
 use crate::account_state::AccountState;
 use crate::batch::Batch;
@@ -42,6 +42,11 @@ static DESTINATION: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(TRA
 #[inline]
 pub(crate) fn may_ask(block: &[u8], account_traces: bool) -> bool {
     account_traces || DESTINATION.find(block).is_some()
+}
+
+/// Whether a trace may go to a subject: a pedantic client could publish to it.
+pub(crate) fn is_destination(subject: &str) -> bool {
+    Word::new(subject).is_some_and(subject::subject::is_valid_literal_subject)
 }
 
 /// The headers of a message that asks for a trace.
@@ -292,7 +297,7 @@ impl Report {
         let header_length = (!body.is_empty()).then_some(body.len());
         body.extend_from_slice(&payload);
         body.extend_from_slice(b"\r\n");
-        let message = Message::new(self.destination.as_bytes(), b"", header_length, &body);
+        let Some(message) = Message::checked(self.destination.as_bytes(), b"", header_length, &body) else { return };
         publish_internal(batch, &published.counters, view, &self.account, &message);
     }
 }

@@ -59,7 +59,10 @@ impl OwnMessage<'_> {
     pub(crate) fn publish(&self, shared: &Shared, batch: &mut Batch, account: &Arc<AccountState>) {
         let body = [self.headers.as_bytes(), self.payload, b"\r\n"].concat();
         let header_length = Some(self.headers.len()).filter(|length| *length > 0);
-        let message = Message::new(self.subject.as_bytes(), self.reply.as_bytes(), header_length, &body);
+        let Some(message) = Message::checked(self.subject.as_bytes(), self.reply.as_bytes(), header_length, &body)
+        else {
+            return;
+        };
         batch.begin(shared.clock.now());
         // The subject of a response is chosen by others, so it must not count as a request.
         let is_request = !self.reply.is_empty();

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::short_hash;
-use protocol::ClosedReason;
+use protocol::{ClosedReason, Word};
 use server_core::{Batch, ClientSession, LogLine};
 
 use super::connect::Hello;
@@ -526,7 +526,7 @@ impl Attached {
         let (record, now) = (&self.stored.record, batch.now.mono);
         let lifetime = if record.is_clean { 0 } else { record.expiry_seconds.unwrap_or(u32::MAX) };
         let will = self.hello.will.filter(|_| has_will).and_then(|mut will| {
-            will.subject = super::publish::admit(batch, client, &will.subject, b"").ok()?.into_owned();
+            will.subject = super::publish::admit(batch, client, Word::new(&will.subject)?, Word::EMPTY).ok()?.to_vec();
             Some((now + will.delay.min(Duration::from_secs(lifetime.into())), will))
         });
         let in_flight = in_flight.filter(|_| self.duty != Duty::None);

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use protocol::Word;
 use server_core::{Admission, Batch, ClientSession, LogLine, Message};
 
 use super::Refusal;
@@ -85,17 +86,17 @@ impl Topics {
 pub(super) fn admit<'a>(
     batch: &mut Batch,
     client: &mut ClientSession,
-    subject: &'a [u8],
-    reply: &[u8],
-) -> Result<Cow<'a, [u8]>, Reason> {
+    subject: &'a Word,
+    reply: &Word,
+) -> Result<Cow<'a, Word>, Reason> {
     if is_reserved(subject) || is_reserved(reply) {
         let subject = String::from_utf8_lossy(if is_reserved(subject) { subject } else { reply });
         client.log(LogLine::Error(format!("Publish Violation - Subject {subject:?}")));
         return Err(Reason::NotAuthorized);
     }
     match client.admit(batch, subject, reply) {
-        Admission::Unchanged => Ok(subject.into()),
-        Admission::Mapped(subject) => Ok(subject.into()),
+        Admission::Unchanged => Ok(Cow::Borrowed(subject)),
+        Admission::Mapped(subject) => Ok(Cow::Owned(subject)),
         Admission::Dropped => Err(Reason::Success),
         Admission::Denied => Err(Reason::NotAuthorized),
     }
@@ -143,7 +144,8 @@ impl Attached {
         if size > max {
             return Err(Refusal::new(Reason::PacketTooLarge, format!("maximum payload exceeded: {size} vs {max}")));
         }
-        let live = Message::new(subject, &reply, Some(header_length), &bodies[start..]);
+        let live = Message::checked(subject, &reply, Some(header_length), &bodies[start..])
+            .ok_or_else(|| Refusal::new(Reason::TopicNameInvalid, "the topic is not valid"))?;
         if is_plain {
             client.publish_in_run(batch, &live, bodies);
             return Ok(());
@@ -169,7 +171,7 @@ impl Attached {
         if message.qos == Qos::ExactlyOnce {
             self.check_exactly_once(id)?;
         }
-        let subject = match admit(batch, client, message.subject, live.reply) {
+        let subject = match admit(batch, client, live.subject, live.reply) {
             Ok(subject) => subject,
             Err(reason) => {
                 self.publications.respond(receipt(reason));
@@ -200,7 +202,9 @@ impl Attached {
 
     /// The reply subject that NATS subscribers see; empty for none.
     fn reply_subject(&mut self, batch: &mut Batch, client: &mut ClientSession, lines: &[u8]) -> Vec<u8> {
-        let response = properties::find(lines, header::RESPONSE).filter(|response| response.len() <= REPLY_BYTES_MAX);
+        // The lines of a released message come from a stream.
+        let is_reply = |response: &&[u8]| response.len() <= REPLY_BYTES_MAX && Word::new(response).is_some();
+        let response = properties::find(lines, header::RESPONSE).filter(is_reply);
         let Some(response) = response else { return Vec::new() };
         let Some(correlation) = properties::find(lines, header::CORRELATION) else { return response.to_vec() };
         let inbox = self.topics.inbox.get_or_insert_with(|| {
@@ -237,7 +241,9 @@ impl Attached {
         self.publications.store(batch, &self.stored, &message, receipt, Some(loaded.seq));
         let (reply, mut body) = (self.reply_subject(batch, client, message.lines), Vec::new());
         let header_length = write_body(&message, &mut body);
-        client.publish_admitted(batch, &Message::new(message.subject, &reply, Some(header_length), &body));
+        if let Some(live) = Message::checked(message.subject, &reply, Some(header_length), &body) {
+            client.publish_admitted(batch, &live);
+        }
         client.publish_counters(batch);
     }
 }

@@ -31,7 +31,7 @@ impl Publishers {
         if !self
             .current
             .as_ref()
-            .is_some_and(|current| bound.is_some() || current.account().name.as_str().as_bytes() == message.account)
+            .is_some_and(|current| bound.is_some() || current.account().name.as_str().as_bytes() == &**message.account)
         {
             self.switch(batch, context, bound, message.account);
         }

@@ -16,8 +16,6 @@ use crate::s2::{Chunk, decode_chunk};
 use crate::settings::PortKind;
 use crate::wire::{Failure, Handled, with_remedy};
 
-/// Lines of servers may be this many times as long as those of clients, as in nats-server.
-const CONTROL_LINE_FACTOR: usize = 16;
 /// The largest message of a server that has checked `max_payload` itself.
 const PAYLOAD_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// The content of an S2 chunk, after the login and before it.
@@ -170,7 +168,7 @@ impl PeerSession {
             Role::Route(_) | Role::Gateway(_) | Role::Frames(_) => None,
         };
         let wire = &mut self.wire;
-        let control_line_max = wire.view.settings.control_line_max.saturating_mul(CONTROL_LINE_FACTOR);
+        let control_line_max = wire.line_bytes_max();
         let limits =
             DecoderLimits { control_line_max, payload_max: payload_max.unwrap_or(PAYLOAD_BYTES_MAX), headers: true };
         let is_traced = wire.connection.traced.load(Ordering::Relaxed);
@@ -279,7 +277,7 @@ impl PeerSession {
         let exchange = wire.exchange.as_mut().ok_or_else(too_early)?;
         // Clients of this server can't subscribe to subjects that are not UTF-8, either.
         let [Ok(origin), Ok(account), Ok(subject), Ok(queue)] =
-            [interest.origin, interest.account, interest.subject, interest.queue].map(std::str::from_utf8)
+            [interest.origin, interest.account, interest.subject, interest.queue].map(|word| std::str::from_utf8(word))
         else {
             return Ok(());
         };

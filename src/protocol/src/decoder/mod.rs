@@ -9,6 +9,7 @@ pub(crate) mod frame;
 pub(crate) mod peer;
 
 use crate::error::Error;
+use crate::word::{Word, ends_word};
 
 /// Limits that hold while decoding.
 #[derive(Debug, Clone, Copy)]
@@ -24,10 +25,10 @@ pub struct DecoderLimits {
 /// A message that a client publishes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Publish<'a> {
-    /// The subject, unchecked.
-    pub subject: &'a [u8],
+    /// The subject; its tokens are unchecked.
+    pub subject: &'a Word,
     /// The reply subject; empty if there is none.
-    pub reply: &'a [u8],
+    pub reply: &'a Word,
     /// Bytes of the header block at the start of the body; `None` for PUB.
     pub header_length: Option<usize>,
     /// Headers, payload and the closing CR LF.
@@ -268,10 +269,6 @@ const fn is_blank(byte: u8) -> bool {
     matches!(byte, b' ' | b'\t')
 }
 
-const fn is_blank_or_line_end(byte: u8) -> bool {
-    matches!(byte, b' ' | b'\t' | b'\r' | b'\n')
-}
-
 /// A decimal number of at most nine digits.
 #[inline]
 fn parse_size(digits: &[u8]) -> Option<usize> {
@@ -307,8 +304,8 @@ fn decode_publish<'a>(input: &'a [u8], with_headers: bool, limits: &DecoderLimit
         Front::Partial { needed } => return Ok(Decoded::Partial { needed }),
     };
     let publish = Publish {
-        subject: head.subject,
-        reply: head.reply,
+        subject: Word::unchecked(head.subject),
+        reply: Word::unchecked(head.reply),
         header_length: head.header_length,
         body,
         arguments: line.arguments,
@@ -382,7 +379,7 @@ fn publish_with_headers(arguments: &[u8]) -> Result<PublishHead<'_>, Error> {
 fn fast_publish<'a>(input: &'a [u8], limits: &DecoderLimits) -> Option<(Publish<'a>, usize)> {
     let arguments = input.strip_prefix(b"PUB ")?;
     let subject = word(arguments)?;
-    let mut reply: &[u8] = &[];
+    let mut reply = Word::EMPTY;
     let mut rest = &arguments[subject.len() + 1..];
     let (mut size, mut digits) = leading_number(rest);
     if rest.get(digits) != Some(&b'\r') {
@@ -406,9 +403,9 @@ fn fast_publish<'a>(input: &'a [u8], limits: &DecoderLimits) -> Option<(Publish<
 
 /// A word of at least one byte before a space; other blanks and line ends are not for the fast way.
 #[inline]
-fn word(bytes: &[u8]) -> Option<&[u8]> {
+fn word(bytes: &[u8]) -> Option<&Word> {
     let end = bytes.iter().position(|byte| *byte <= b' ')?;
-    (end > 0 && bytes[end] == b' ').then(|| &bytes[..end])
+    (end > 0 && bytes[end] == b' ').then(|| Word::unchecked(&bytes[..end]))
 }
 
 /// The number at the front and how many digits it has; at most nine are looked at.
@@ -427,7 +424,7 @@ fn leading_number(bytes: &[u8]) -> (usize, usize) {
 }
 
 fn decode_subscribe(arguments: &[u8]) -> Result<ClientOp<'_>, Error> {
-    let words = Words::<3>::split(arguments, is_blank_or_line_end).ok_or_else(|| bad("SUB", arguments))?;
+    let words = Words::<3>::split(arguments, ends_word).ok_or_else(|| bad("SUB", arguments))?;
     match *words.get() {
         [subject, sid] => Ok(ClientOp::Subscribe { subject, queue: None, sid }),
         [subject, queue, sid] => Ok(ClientOp::Subscribe { subject, queue: Some(queue), sid }),
@@ -436,7 +433,7 @@ fn decode_subscribe(arguments: &[u8]) -> Result<ClientOp<'_>, Error> {
 }
 
 fn decode_unsubscribe(arguments: &[u8]) -> Result<ClientOp<'_>, Error> {
-    let words = Words::<2>::split(arguments, is_blank_or_line_end).ok_or_else(|| bad("UNSUB", arguments))?;
+    let words = Words::<2>::split(arguments, ends_word).ok_or_else(|| bad("UNSUB", arguments))?;
     match *words.get() {
         [sid] => Ok(ClientOp::Unsubscribe { sid, max: None }),
         [sid, max] => Ok(ClientOp::Unsubscribe { sid, max: parse_size(max).map(|max| max as u64) }),

@@ -3,10 +3,11 @@
 //! Source: NATS documentation, "NATS Cluster Protocol" and "Leaf Node Protocol". Observed: nats-server 2.15.1.
 
 use super::{
-    ClientOp, Decoded, DecoderLimits, Front, Words, bad, decode_any, has_line_end, is_blank, is_blank_or_line_end,
-    parse_size, take_body, take_line, unknown,
+    ClientOp, Decoded, DecoderLimits, Front, Words, bad, decode_any, has_line_end, is_blank, parse_size, take_body,
+    take_line, unknown,
 };
 use crate::error::Error;
+use crate::word::{Queues, Word, ends_word};
 
 /// Which words the operations of a connection have.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -23,15 +24,15 @@ pub struct PeerGrammar {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PeerMessage<'a> {
     /// The cluster of the leafnode that it comes from.
-    pub origin: &'a [u8],
+    pub origin: &'a Word,
     /// The account.
-    pub account: &'a [u8],
+    pub account: &'a Word,
     /// The subject.
-    pub subject: &'a [u8],
+    pub subject: &'a Word,
     /// The reply subject.
-    pub reply: &'a [u8],
+    pub reply: &'a Word,
     /// The queue groups that the receiver must serve, separated by blanks.
-    pub queues: &'a [u8],
+    pub queues: &'a Queues,
     /// Bytes of the header block at the start of the body.
     pub header_length: Option<usize>,
     /// Headers, payload and the closing CR LF.
@@ -42,13 +43,13 @@ pub struct PeerMessage<'a> {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PeerInterest<'a> {
     /// The cluster of the leafnode that has the interest.
-    pub origin: &'a [u8],
+    pub origin: &'a Word,
     /// The account.
-    pub account: &'a [u8],
+    pub account: &'a Word,
     /// The subject, unchecked.
-    pub subject: &'a [u8],
+    pub subject: &'a Word,
     /// The queue group.
-    pub queue: &'a [u8],
+    pub queue: &'a Word,
     /// The members of the queue group, 1 without a group, and 0 if the interest has ended.
     pub weight: u32,
 }
@@ -139,7 +140,7 @@ fn decode_interest<'a>(
 ) -> Result<PeerDecoded<'a>, Error> {
     let Some(line) = take_line(input, verb.as_bytes(), limits)? else { return Ok(PARTIAL) };
     let parse = || {
-        let words = Words::<5>::split(line.arguments, is_blank_or_line_end)?;
+        let words = Words::<5>::split(line.arguments, ends_word)?;
         let mut words = words.get();
         let origin = if grammar.has_origin { *words.split_off_first()? } else { &[] };
         let account = if grammar.has_account { *words.split_off_first()? } else { &[] };
@@ -153,6 +154,7 @@ fn decode_interest<'a>(
             }
             _ => return None,
         };
+        let [origin, account, subject, queue] = [origin, account, subject, queue].map(Word::unchecked);
         Some(PeerInterest { origin, account, subject, queue, weight })
     };
     let interest = parse().ok_or_else(|| bad(verb, line.arguments))?;
@@ -198,7 +200,19 @@ fn message_head(mut rest: &[u8], grammar: PeerGrammar, has_header_length: bool) 
         return None;
     }
     let header_length = (header_length > 0).then_some(header_length);
-    Some((PeerMessage { origin, account, subject, reply, queues: rest.trim_ascii(), header_length, body: &[] }, size))
+    let [origin, account, subject, reply] = [origin, account, subject, reply].map(Word::unchecked);
+    Some((
+        PeerMessage {
+            origin,
+            account,
+            subject,
+            reply,
+            queues: Queues::unchecked(rest.trim_ascii()),
+            header_length,
+            body: &[],
+        },
+        size,
+    ))
 }
 
 #[inline]

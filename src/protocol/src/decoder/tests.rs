@@ -43,7 +43,7 @@ fn every_operation_is_read() {
     else {
         panic!("a message with a reply")
     };
-    assert_eq!((publish.subject, publish.reply, publish.body), (&b"a.b"[..], &b"r.1"[..], &b"hello\r\n"[..]));
+    assert_eq!((&**publish.subject, &**publish.reply, publish.body), (&b"a.b"[..], &b"r.1"[..], &b"hello\r\n"[..]));
     assert_eq!(publish.size(), 5);
 }
 

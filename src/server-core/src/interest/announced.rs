@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 
 use account::{AccountName, PeerRules};
 use hashbrown::{DefaultHashBuilder, HashTable};
-use protocol::PeerInterest;
+use protocol::{PeerInterest, Word};
 use smallvec::SmallVec;
 
 use super::InterestKey;
@@ -24,6 +24,9 @@ const PAGE_KEYS: usize = 1024;
 const LEAFNODE_WEIGHT_MAX: u64 = 256;
 /// The highest weight that routes are sent; nats-server allocates memory in proportion to it.
 const ROUTE_WEIGHT_MAX: u64 = 1_000_000;
+
+/// What a line has besides its words: verb, blanks, weight and line end.
+const LINE_REST_BYTES_MAX: usize = 20;
 
 /// Who has an interest.
 #[derive(Clone, Debug)]
@@ -148,13 +151,20 @@ impl Audience {
         }
     }
 
+    /// Writes nothing for interest that no line can express. That is the same when it ends, so the peer's state stays consistent.
     fn write(&self, key: InterestKey<'_>, origin: &str, weight: u64, text: &mut Vec<u8>) {
         let omits_origin = weight == 0 && self.peer.traits.omits_origin_in_removals;
+        let account = self.peer.account_word(Word::required(self.account.as_str()));
+        let words = (Word::new(origin), account, Word::required(key.subject), Word::new(key.queue.unwrap_or_default()));
+        let (Some(origin), Some(account), Some(subject), Some(queue)) = words else { return };
+        if !self.peer.takes_line(origin.len() + account.len() + subject.len() + queue.len() + LINE_REST_BYTES_MAX) {
+            return;
+        }
         let interest = PeerInterest {
-            origin: if omits_origin { &[] } else { origin.as_bytes() },
-            account: if self.peer.traits.has_account { self.account.as_str().as_bytes() } else { &[] },
-            subject: key.subject.as_bytes(),
-            queue: key.queue.unwrap_or_default().as_bytes(),
+            origin: if omits_origin { Word::EMPTY } else { origin },
+            account,
+            subject,
+            queue,
             weight: u32::try_from(weight).unwrap_or(u32::MAX),
         };
         interest.write(self.peer.kind.is_leafnode() || !origin.is_empty(), text);

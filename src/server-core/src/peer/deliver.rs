@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use jetstream_api::api_subjects::ACK_PREFIX;
 use monitor::message_trace::not_delivered;
-use protocol::PeerMessage;
+use protocol::{PeerMessage, Queues, QueuesBuf, Word, WordBuf};
 use smallvec::SmallVec;
 use subject::subject::token_at;
 
@@ -18,7 +18,7 @@ use crate::subscription::SubscriptionRef;
 use crate::wire_trace;
 
 /// The peers that were chosen for queue groups, each with the names of these groups.
-type Chosen<'a> = SmallVec<[(&'a Destination, SmallVec<[u8; 32]>); 2]>;
+type Chosen<'a> = SmallVec<[(&'a Destination, QueuesBuf); 2]>;
 
 /// Who serves a queue group.
 enum Member<'a> {
@@ -33,7 +33,7 @@ impl<'a> Delivery<'a> {
         if let Some(redirect) =
             matches.redirect.filter(|redirect| from.follows_redirects && batch.now.mono < redirect.until)
         {
-            let subject = [&redirect.prefix, self.message.subject].concat();
+            let subject = redirect.prefixed(self.message.subject);
             if gateway_reply::forward(batch, from, &self.message.moved_to(&subject)) {
                 return true;
             }
@@ -56,13 +56,13 @@ impl<'a> Delivery<'a> {
                 None => {}
                 Some(Member::Local) => delivered = true,
                 Some(Member::Remote(member)) => {
-                    match chosen.iter_mut().find(|(to, _)| to.line_key() == member.destination.line_key()) {
-                        None => chosen.push((&member.destination, queue.as_bytes().into())),
-                        Some((_, names)) => {
-                            names.push(b' ');
-                            names.extend_from_slice(queue.as_bytes());
-                        }
-                    }
+                    let Some(queue) = Word::required(queue) else { continue };
+                    let known = chosen.iter().position(|(to, _)| to.line_key() == member.destination.line_key());
+                    let place = known.unwrap_or_else(|| {
+                        chosen.push((&member.destination, QueuesBuf::default()));
+                        chosen.len() - 1
+                    });
+                    chosen[place].1.push(queue);
                 }
             }
         }
@@ -74,7 +74,7 @@ impl<'a> Delivery<'a> {
                 continue;
             }
             if found.is_permitted {
-                delivered |= self.to_destination(batch, to, b"");
+                delivered |= self.to_destination(batch, to, Queues::NONE);
             } else if let Some(trace) = from.trace.filter(|_| to.import.is_none()) {
                 trace.peer_egress(batch.now.wall, &to.peer, String::new(), not_delivered::PUBLISH_DENIED);
             }
@@ -93,7 +93,7 @@ impl<'a> Delivery<'a> {
         local: &[SubscriptionRef],
         remote: &'a [RemoteMatch],
     ) -> Option<Member<'a>> {
-        let origin = self.from.ingress.map_or(&[][..], |ingress| ingress.origin);
+        let origin = self.from.ingress.map_or(Word::EMPTY, |ingress| ingress.origin);
         let usable = remote.iter().filter(|member| {
             member.is_permitted
                 && !member.destination.is_in(origin)
@@ -145,13 +145,14 @@ impl<'a> Delivery<'a> {
     }
 
     /// Sends the message to a destination, under the subject that its account knows it by.
-    pub(crate) fn to_destination(&self, batch: &mut Batch, to: &Destination, queues: &[u8]) -> bool {
+    pub(crate) fn to_destination(&self, batch: &mut Batch, to: &Destination, queues: &Queues) -> bool {
         let Some(import) = &to.import else { return to_peer(batch, self.from, self.message, &to.peer, queues) };
         let subject = import.local_subject(self.message.subject);
-        let message = self.message.moved_to(&subject);
+        let Some(subject) = Word::required(&*subject) else { return false };
+        let message = self.message.moved_to(subject);
         let Some(trace) = self.from.trace else { return to_peer(batch, self.from, &message, &to.peer, queues) };
         // The leafnode would publish its trace in the importing account, so the trace ends here.
-        trace.stream_export(batch.now.wall, &to.peer.connection, &subject);
+        trace.stream_export(batch.now.wall, &to.peer.connection, subject);
         let (body, header_length) = message.with_headers(crate::trace::disable);
         let message = Message { body: &body, header_length, ..message };
         trace.is_only() || to_peer(batch, &Publisher { trace: None, ..*self.from }, &message, &to.peer, queues)
@@ -199,7 +200,7 @@ pub(crate) fn to_peer(
     from: &Publisher<'_>,
     message: &Message<'_>,
     peer: &Peer,
-    queues: &[u8],
+    queues: &Queues,
 ) -> bool {
     let connection = &peer.connection;
     if from.stalled(batch, connection) {
@@ -220,37 +221,39 @@ pub(crate) fn to_peer(
     }
     // The subject that a stream has stored travels at the end of the acknowledgement subject.
     let reply = if message.shown != message.subject && message.reply.starts_with(ACK_PREFIX.as_bytes()) {
-        Some([message.reply, b"@", message.shown].concat())
+        Some(WordBuf::concat([message.reply, const { Word::constant(b"@") }, message.shown]))
     } else if peer.kind == PeerKind::Gateway {
         gateway_reply::prefixed(from, message.reply, batch.now.mono)
     } else {
         None
     };
-    let sent =
-        PeerMessage { reply: reply.as_deref().unwrap_or(message.reply), queues, ..wire_message(from, &message, peer) };
+    let Some(sent) = wire_message(from, &message, peer) else { return false };
+    let sent = PeerMessage { reply: reply.as_deref().unwrap_or(message.reply), queues, ..sent };
     let mut line = std::mem::take(&mut batch.peer_line);
     line.clear();
     sent.write_line(peer.kind.is_leafnode(), &mut line);
     if connection.traced.load(Ordering::Relaxed) {
         connection.log_trace(&wire_trace::operation("->>", &String::from_utf8_lossy(line.trim_ascii_end()), b""));
     }
-    let is_queued = append_to_peer(batch, peer, std::iter::once([&line[..], &[], sent.body]));
+    let is_queued =
+        peer.takes_line(line.len()) && append_to_peer(batch, peer, std::iter::once([&line[..], &[], sent.body]));
     batch.peer_line = line;
     is_queued
 }
 
-/// A message with the words that a peer understands.
+/// A message with the words that a peer understands; `None` if its account has none.
 #[inline]
-pub(crate) fn wire_message<'a>(from: &Publisher<'a>, message: &Message<'a>, peer: &Peer) -> PeerMessage<'a> {
+pub(crate) fn wire_message<'a>(from: &Publisher<'a>, message: &Message<'a>, peer: &Peer) -> Option<PeerMessage<'a>> {
     let traits = &peer.traits;
     let origin =
-        from.ingress.filter(|_| traits.origins > OriginSupport::None).map_or(&[][..], |ingress| ingress.origin);
-    let account = if traits.has_account { from.account.name.as_str().as_bytes() } else { &[] };
+        from.ingress.filter(|_| traits.origins > OriginSupport::None).map_or(Word::EMPTY, |ingress| ingress.origin);
+    let account = peer.account_word(from.account.word.as_deref())?;
     let (header_length, body) = match message.header_length {
         Some(length) if !traits.has_headers => (None, &message.body[length..]),
         kept => (kept, message.body),
     };
-    PeerMessage { origin, account, subject: message.subject, reply: message.reply, queues: &[], header_length, body }
+    let (subject, reply) = (message.subject, message.reply);
+    Some(PeerMessage { origin, account, subject, reply, queues: Queues::NONE, header_length, body })
 }
 
 /// Appends messages, each as two parts of its line and its body, and counts them.

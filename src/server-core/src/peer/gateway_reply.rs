@@ -4,6 +4,7 @@
 //! request removes the prefix, remembers it, and sends the response to that server.
 
 use std::collections::VecDeque;
+use std::ops::{Index, RangeFrom};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -14,6 +15,7 @@ use hashbrown::HashMap;
 use jetstream_api::api_subjects::ACK_PREFIX;
 use jetstream_api::short_hash;
 use parking_lot::Mutex;
+use protocol::{Queues, Word, WordBuf};
 
 use super::{Ingress, Peer, PeerKind, to_peer};
 use crate::batch::Batch;
@@ -45,6 +47,8 @@ pub fn name_hash(name: &str) -> NameHash {
 pub struct Gateways {
     cluster: NameHash,
     server: NameHash,
+    /// What the reply subjects that lead to this server start with.
+    prefix: WordBuf,
     outbound: ArcSwap<Vec<Arc<Peer>>>,
 }
 
@@ -52,7 +56,9 @@ impl Gateways {
     /// A server that has no connection to another cluster yet.
     #[must_use]
     pub fn new(cluster: &str, server_id: &str) -> Self {
-        Self { cluster: name_hash(cluster), server: name_hash(server_id), outbound: ArcSwap::default() }
+        let (cluster, server) = (name_hash(cluster), name_hash(server_id));
+        let prefix = Word::escaped(&[GATEWAY_REPLIES, &cluster, b".", &server, b"."].concat()).into_owned();
+        Self { cluster, server, prefix, outbound: ArcSwap::default() }
     }
 
     /// Adds an outbound connection.
@@ -69,8 +75,15 @@ impl Gateways {
 /// The prefix that a response gets, and until when.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Redirect {
-    pub(crate) prefix: [u8; PREFIX_LENGTH],
+    prefix: [u8; PREFIX_LENGTH],
     pub(crate) until: Moment,
+}
+
+impl Redirect {
+    /// The reply subject as it has arrived.
+    pub(crate) fn prefixed(&self, reply: &Word) -> WordBuf {
+        WordBuf::concat([&Word::escaped(&self.prefix), reply])
+    }
 }
 
 /// What an account remembers for replies across gateways. The locks are leaves.
@@ -154,25 +167,25 @@ pub(crate) fn has_prefix(subject: &[u8]) -> bool {
 
 /// The subject as clients know it.
 #[inline]
-pub(crate) fn without_prefix(subject: &[u8]) -> &[u8] {
-    if has_prefix(subject) { &subject[PREFIX_LENGTH..] } else { subject }
+pub(crate) fn without_prefix<S: AsRef<[u8]> + Index<RangeFrom<usize>, Output = S> + ?Sized>(subject: &S) -> &S {
+    if has_prefix(subject.as_ref()) { &subject[PREFIX_LENGTH..] } else { subject }
 }
 
 /// The reply subject for another cluster, if it needs a prefix.
-pub(crate) fn prefixed(from: &Publisher<'_>, reply: &[u8], now: Moment) -> Option<Vec<u8>> {
+pub(crate) fn prefixed(from: &Publisher<'_>, reply: &Word, now: Moment) -> Option<WordBuf> {
     let own = from.view.gateways.as_ref()?;
     let is_exempt = reply.is_empty() || has_prefix(reply) || reply.starts_with(ACK_PREFIX.as_bytes());
     let is_needed = !is_exempt
         && from.account.interest.gateway_replies.has_recent_interest(now)
         && from.account.has_receiver(reply);
-    is_needed.then(|| [GATEWAY_REPLIES, &own.cluster, b".", &own.server, b".", reply].concat())
+    is_needed.then(|| WordBuf::concat([&own.prefix, reply]))
 }
 
 /// Passes a message whose subject has the prefix towards the server that it names, or delivers it here.
 pub(crate) fn forward(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>) -> bool {
     // A leafnode leaves it to its hub, which has announced the prefix.
     let Some(own) = &from.view.gateways else { return deliver_matching(batch, from, message) };
-    let hashes = &message.subject[GATEWAY_REPLIES.len()..PREFIX_LENGTH];
+    let hashes: &[u8] = &message.subject[GATEWAY_REPLIES.len()..PREFIX_LENGTH];
     let (cluster, server) = (&hashes[..HASH_LENGTH], &hashes[HASH_LENGTH + 1..][..HASH_LENGTH]);
     let came_by = from.ingress.map(|ingress| ingress.peer.kind);
     let next = if cluster != own.cluster {
@@ -188,7 +201,7 @@ pub(crate) fn forward(batch: &mut Batch, from: &Publisher<'_>, message: &Message
         None
     };
     if let Some(peer) = next {
-        return to_peer(batch, from, message, &peer, b"");
+        return to_peer(batch, from, message, &peer, Queues::NONE);
     }
     // Without a peer, the response of a client has found this very server; it must not be redirected again.
     let ingress = from.ingress.map(|ingress| Ingress { queues: None, is_redirected: true, ..*ingress });

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use protocol::queue_names;
+use protocol::{Word, queue_names};
 
 use super::{Destination, Peer, PeerKind};
 use crate::imports::REPLY_PREFIX;
@@ -13,20 +13,19 @@ pub struct Ingress<'a> {
     /// That server.
     pub peer: &'a Arc<Peer>,
     /// The leafnode cluster that it was published in; empty for none.
-    pub origin: &'a [u8],
+    pub origin: &'a Word,
     /// The queue groups to serve, separated by blanks; `None` for all.
     pub queues: Option<&'a [u8]>,
     /// It is a reply that was sent to this server alone, which passes it on like a message of a client.
     pub is_redirected: bool,
     /// The reply subject with its `_GR_` prefix, which only other servers see; empty if it has none.
-    pub prefixed_reply: &'a [u8],
+    pub prefixed_reply: &'a Word,
 }
 
 impl<'a> Ingress<'a> {
     /// A message for plain subscriptions.
     pub(crate) fn plain(peer: &'a Arc<Peer>) -> Self {
-        let origin = peer.traits.cluster.as_bytes();
-        Self { peer, origin, queues: Some(&[]), is_redirected: false, prefixed_reply: &[] }
+        Self { peer, origin: &peer.origin, queues: Some(&[]), is_redirected: false, prefixed_reply: Word::EMPTY }
     }
 
     /// The one place that decides which other servers may receive a message from a server.
@@ -49,8 +48,8 @@ impl<'a> Ingress<'a> {
 
     /// The same message in the account of an imported service. A leafnode could not know the queue groups there.
     pub(crate) fn after_import(&self) -> Self {
-        let origin = if self.peer.kind.gets_imports_back() { &[] } else { self.origin };
-        Self { origin, queues: None, prefixed_reply: &[], ..*self }
+        let origin = if self.peer.kind.gets_imports_back() { Word::EMPTY } else { self.origin };
+        Self { origin, queues: None, prefixed_reply: Word::EMPTY, ..*self }
     }
 
     /// Whether this server must choose a member of a queue group.

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use account::{ImportedStream, PeerRules};
 use arc_swap::ArcSwap;
+use protocol::{Word, WordBuf};
 
 use crate::connection::Connection;
 
@@ -97,6 +98,8 @@ pub struct PeerTraits {
     pub origins: OriginSupport,
     /// Its `LS-` names no cluster: it has `lnoc` without `lnocu`.
     pub omits_origin_in_removals: bool,
+    /// Bytes of a line that it accepts. Servers do not announce this, so it is what this server accepts.
+    pub line_bytes_max: usize,
 }
 
 /// A connection to another server after its handshake.
@@ -110,6 +113,8 @@ pub struct Peer {
     pub traits: PeerTraits,
     /// The messages that it may receive. After a change, call [`crate::Interest::invalidate_matches`].
     pub may_receive: ArcSwap<PeerRules>,
+    /// [`PeerTraits::cluster`] for lines. The handshake rejects a name that is not a word.
+    origin: WordBuf,
     is_closed: AtomicBool,
 }
 
@@ -118,12 +123,26 @@ impl Peer {
     #[must_use]
     pub fn new(connection: Arc<Connection>, kind: PeerKind, traits: PeerTraits, may_receive: PeerRules) -> Arc<Self> {
         let may_receive = ArcSwap::from_pointee(may_receive);
-        Arc::new(Self { connection, kind, traits, may_receive, is_closed: AtomicBool::new(false) })
+        let origin = Word::escaped(traits.cluster.as_bytes()).into_owned();
+        Arc::new(Self { connection, kind, traits, may_receive, origin, is_closed: AtomicBool::new(false) })
     }
 
     /// Stops deliveries to it at once; removing its interest takes longer.
     pub fn close(&self) {
         self.is_closed.store(true, Ordering::Relaxed);
+    }
+
+    /// The word for an account in lines to this peer, which is empty if they have none. `None` if no line can name the account.
+    #[inline]
+    pub(crate) fn account_word<'a>(&self, name: Option<&'a Word>) -> Option<&'a Word> {
+        if self.traits.has_account { name } else { Some(Word::EMPTY) }
+    }
+
+    /// Whether a line of this length may be sent. A peer closes the connection at a longer one, with the messages of all
+    /// accounts on it. Subjects from headers and configurations, and many queue groups together, can be that long.
+    #[inline]
+    pub(crate) fn takes_line(&self, length: usize) -> bool {
+        length <= self.traits.line_bytes_max
     }
 
     pub(crate) fn is_closed(&self) -> bool {

@@ -6,9 +6,8 @@ use std::sync::atomic::Ordering;
 use account::{AccountView, Mapped, PeerRules};
 use jetstream_api::api_subjects::ACK_PREFIX;
 use monitor::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceIngress};
-use protocol::{PeerMessage, queue_names};
+use protocol::{PeerMessage, Word, queue_names};
 use subject::Shard;
-use subject::subject::is_valid_literal_subject;
 
 use super::gateway_reply::{self, GATEWAY_REPLIES};
 use super::{Ingress, Peer, PeerKind};
@@ -18,7 +17,7 @@ use crate::deliver::{Message, Publisher, deliver};
 use crate::imports::{REPLY_PREFIX, send_answer, with_true_info};
 use crate::match_cache::{Known, MatchCache};
 use crate::run::{Receivers, Run, deliver_run};
-use crate::trace::{Trace, TraceHeaders, connection_kind, may_ask};
+use crate::trace::{Trace, TraceHeaders, connection_kind, is_destination, may_ask};
 use crate::view::{Published, ServerView};
 
 /// The tokens of an acknowledgement subject before its last one; only these may contain an `@` of their own.
@@ -148,6 +147,7 @@ impl PeerPublisher {
             mappings.map(message.subject, context.view.cluster(), batch.rng.next_u64())
         });
         if let Mapped::To(subject) = &mapped {
+            let Some(subject) = Word::required(subject) else { return Ok(()) };
             message = message.moved_to(subject);
             // The leafnode could not know the queue groups of the new subject.
             ingress.queues = ingress.queues.filter(|queues| !queues.is_empty());
@@ -177,8 +177,7 @@ impl PeerPublisher {
         let Some(headers) = block.and_then(TraceHeaders::read) else { return Asked::Untraced };
         let is_only = headers.is_only();
         let destination = headers.get(TRACE_DESTINATION).or(of_account.map(|config| config.destination.as_str()));
-        let destination =
-            destination.filter(|to| is_valid_literal_subject(to) && headers.get(TRACE_ORIGIN_ACCOUNT).is_none());
+        let destination = destination.filter(|to| is_destination(to) && headers.get(TRACE_ORIGIN_ACCOUNT).is_none());
         let Some(destination) = destination.map(str::to_owned) else {
             return if is_only { Asked::Dropped } else { Asked::Untraced };
         };

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use protocol::queue_names;
+use protocol::{QueuesBuf, Word, queue_names};
 
 use super::{Ingress, Peer, PeerKind, name_hash, to_peer};
 use crate::batch::Batch;
@@ -75,10 +75,12 @@ pub fn relay(
     // This server has published the trace.
     let untraced = trace::may_ask(message.headers, false).then(|| trace::disable(message.headers));
     let headers = untraced.as_deref().unwrap_or(message.headers);
-    let prefixed =
-        interest.gateway_replies.get(message.reply).map(|redirect| [&redirect.prefix, message.reply].concat());
     let body = [headers, message.payload, b"\r\n"].concat();
     let header_length = (!headers.is_empty()).then_some(headers.len());
-    let relayed = Message::new(message.subject, prefixed.as_deref().unwrap_or(message.reply), header_length, &body);
-    to_peer(batch, &Publisher::server(message.account, view), &relayed, peer, RELAYED)
+    let Some(relayed) = Message::checked(message.subject, message.reply, header_length, &body) else { return false };
+    let prefixed = interest.gateway_replies.get(relayed.reply).map(|redirect| redirect.prefixed(relayed.reply));
+    let relayed = Message { reply: prefixed.as_deref().unwrap_or(relayed.reply), ..relayed };
+    let mut queues = QueuesBuf::default();
+    [const { Word::constant(SERVER_QUEUE.as_bytes()) }; 2].into_iter().for_each(|name| queues.push(name));
+    to_peer(batch, &Publisher::server(message.account, view), &relayed, peer, &queues)
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use account::Mapped;
-use protocol::{ConnectOptions, Publish, ServerError};
+use protocol::{ConnectOptions, Publish, ServerError, Word};
 
 use subject::Shard;
 
@@ -101,6 +101,7 @@ impl ClientSession {
         match &mapped {
             Mapped::Unchanged => {}
             Mapped::To(subject) => {
+                let Some(subject) = Word::required(subject) else { return };
                 publish.subject = subject;
                 if let Some(trace) = trace {
                     trace.mapped(batch.now.wall, subject);

@@ -10,7 +10,7 @@ use super::{ClientSession, LogLine};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::peer::GATEWAY_REPLIES;
-use crate::trace::{Trace, TraceHeaders, disable, may_ask};
+use crate::trace::{Trace, TraceHeaders, disable, is_destination, may_ask};
 
 /// What becomes of a message whose headers were looked at.
 enum Asked {
@@ -110,7 +110,7 @@ impl ClientSession {
         } else {
             headers.get(TRACE_DESTINATION).unwrap_or_default().to_owned()
         };
-        if !subject::subject::is_valid_literal_subject(destination.as_bytes()) {
+        if !is_destination(&destination) {
             let text = format!("Destination {destination:?} is not valid, won't be able to trace events");
             self.log(LogLine::Error(text));
             return untraced;

@@ -7,7 +7,7 @@ use account::{Login, Mapped, SubscribeVerdict};
 use clock::Now;
 use jwt::Claims;
 use jwt::claims::User;
-use protocol::{Publish, ServerError};
+use protocol::{Publish, ServerError, Word, WordBuf};
 
 use super::{ClientSession, Phase};
 use crate::account_state::AccountState;
@@ -22,7 +22,7 @@ pub enum Admission {
     /// To its subject.
     Unchanged,
     /// To this subject.
-    Mapped(Vec<u8>),
+    Mapped(WordBuf),
     /// Nowhere, because of a mapping.
     Dropped,
     /// Nowhere, because the client may not publish it. That has been logged.
@@ -94,20 +94,21 @@ impl ClientSession {
     }
 
     /// Maps a subject and checks the permission for it, for a message that is stored before or instead of its delivery.
-    pub fn admit(&mut self, batch: &mut Batch, subject: &[u8], reply: &[u8]) -> Admission {
+    pub fn admit(&mut self, batch: &mut Batch, subject: &Word, reply: &Word) -> Admission {
         let Some(account) = self.identity.account.take() else { return Admission::Denied };
         let mapped = self.map_subject(batch, subject, &account);
-        let subject = if let Mapped::To(subject) = &mapped { subject.as_slice() } else { subject };
+        let subject = if let Mapped::To(subject) = &mapped { Word::new(subject).unwrap_or_default() } else { subject };
         let publish = as_publish(&Message::new(subject, reply, None, b""));
         let admission = match mapped {
             Mapped::Dropped => Admission::Dropped,
+            _ if subject.is_empty() => Admission::Dropped,
             _ if self.publish_reserved(batch, &publish, &account, None) => Admission::Denied,
             _ if !self.may_publish_uncached(subject) && !self.spend_reply_permit(batch, subject) => {
                 self.refuse_publish(batch, subject, None);
                 Admission::Denied
             }
             Mapped::Unchanged => Admission::Unchanged,
-            Mapped::To(subject) => Admission::Mapped(subject),
+            Mapped::To(_) => Admission::Mapped(subject.to_owned()),
         };
         self.identity.account = Some(account);
         admission

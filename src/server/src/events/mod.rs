@@ -223,7 +223,7 @@ fn publish_body(
         body.splice(0..0, headers.iter().copied());
     }
     let header_length = (!headers.is_empty()).then_some(headers.len());
-    let message = Message::new(subject.as_bytes(), b"", header_length, &body);
+    let Some(message) = Message::checked(subject.as_bytes(), b"", header_length, &body) else { return };
     trace_message(&view.settings.wire_trace, &message);
     publish_internal(batch, &published.counters, view, account, &message);
 }

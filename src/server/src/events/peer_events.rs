@@ -106,13 +106,13 @@ impl SystemTask {
             return false;
         }
         let body = json + "\r\n";
-        let request = Message::new(
+        let request = Message::checked(
             server_subject::ACCOUNT_SUBSCRIPTION_COUNT.as_bytes(),
             inbox.as_bytes(),
             None,
             body.as_bytes(),
         );
-        publish_all(&mut self.batch, &published.counters, &view, system, std::iter::once((request, true)));
+        publish_all(&mut self.batch, &published.counters, &view, system, request.into_iter().zip([true]));
         true
     }
 
@@ -126,8 +126,8 @@ impl SystemTask {
         {
             self.shared.events.tell_account_connections(&mut self.batch, published, &view, &entry.state);
             let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
-            let request = Message::new(subject.as_bytes(), inbox.as_bytes(), None, b"\r\n");
-            publish_all(&mut self.batch, &published.counters, &view, system, std::iter::once((request, true)));
+            let request = Message::checked(subject.as_bytes(), inbox.as_bytes(), None, b"\r\n");
+            publish_all(&mut self.batch, &published.counters, &view, system, request.into_iter().zip([true]));
         }
     }
 }

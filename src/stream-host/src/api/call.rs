@@ -113,7 +113,7 @@ impl Api {
     ) -> bool {
         let body = [headers, payload, b"\r\n"].concat();
         let header_length = (!headers.is_empty()).then_some(headers.len());
-        let message = Message::new(subject, reply, header_length, &body);
+        let Some(message) = Message::checked(subject, reply, header_length, &body) else { return false };
         let published = &self.context.published;
         publish_internal(batch, &published.counters, &published.view(), account, &message)
     }

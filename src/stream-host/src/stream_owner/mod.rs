@@ -655,10 +655,11 @@ impl StreamOwner {
         }
         let published = &self.context.published;
         let view = published.view();
-        let messages = outputs.iter().map(|output| {
+        let messages = outputs.iter().filter_map(|output| {
             let header_length = (output.header_length > 0).then_some(output.header_length);
             let OutputMessage { to, subject, reply, body, is_request, .. } = output;
-            (Message { subject: to, shown: subject, reply, header_length, body }, is_request)
+            let message = Message::checked(to, reply, header_length, body)?;
+            Some((Message { shown: protocol::Word::required(subject)?, ..message }, is_request))
         });
         publish_all(batch, &published.counters, &view, self.account.state(), messages);
         outputs.clear(KEPT_OUTPUT_BYTES);

@@ -48,7 +48,9 @@ impl HeldAck {
         let InternalMessage { subject, reply, headers, payload, account, .. } = &self.message;
         let body = [headers, payload, b"\r\n".as_slice()].concat();
         let header_length = (!headers.is_empty()).then_some(headers.len());
-        let message = Message::new(subject.as_bytes(), reply.as_bytes(), header_length, &body);
+        let Some(message) = Message::checked(subject.as_bytes(), reply.as_bytes(), header_length, &body) else {
+            return;
+        };
         let published = &api.context().published;
         publish_all(batch, &published.counters, &published.view(), account, std::iter::once((message, true)));
     }

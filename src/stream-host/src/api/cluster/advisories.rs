@@ -103,7 +103,7 @@ pub(crate) fn announce_removal(context: &JetStreamContext, batch: &mut Batch) {
     let advisory =
         Advisory::new(batch.rng.alphanumeric(ID_LENGTH), batch.now.wall, Event::ServerRemoved { of, cluster, domain });
     let (subject, body) = (advisory.subject(), [advisory.encode().as_slice(), b"\r\n"].concat());
-    let message = Message::new(subject.as_bytes(), b"", None, &body);
+    let Some(message) = Message::checked(subject.as_bytes(), b"", None, &body) else { return };
     publish_internal(batch, &context.published.counters, &view, system, &message);
 }
 
