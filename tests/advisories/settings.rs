@@ -68,3 +68,13 @@ fn flags_do_not_lose_the_restrictions_of_the_tls_block() {
     let server = start(&format!("verify: true, ca_file: \"{}\"", certificate_path.display()));
     assert!(!connects(&server, NEW), "client certificates are asked for");
 }
+
+/// Source: the System V ABI, "ELF Header": `e_type` is at offset 16, and `ET_DYN` is 3.
+#[test]
+#[cfg(target_os = "linux")]
+fn the_program_can_be_placed_at_a_random_address() {
+    let mut header = [0; 18];
+    let mut program = std::fs::File::open(Implementation::NatsRs.program().expect("it is built")).expect("it is there");
+    std::io::Read::read_exact(&mut program, &mut header).expect("it has a header");
+    assert_eq!((&header[..4], u16::from_ne_bytes([header[16], header[17]])), (&b"\x7fELF"[..], 3));
+}

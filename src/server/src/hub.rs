@@ -167,9 +167,6 @@ impl Server {
         let early = crate::signal::EarlySignals::catch();
         #[cfg(unix)]
         raise_file_limit();
-        // Each part of the start touches much that the next one doesn't: without this the start would be the server's peak.
-        #[cfg(target_os = "linux")]
-        crate::program_pages::give_back();
         let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
         let mut hub = Hub::new(start, commands.clone())?;
         let address = hub.client_ports.standard();
@@ -177,8 +174,6 @@ impl Server {
         // Whoever watches the server sees it recover; clients are let in when everything is there.
         hub.start_monitor()?;
         hub.start_jetstream()?;
-        #[cfg(target_os = "linux")]
-        crate::program_pages::give_back();
         hub.start_resolver()?;
         let listeners = hub.client_ports.open_standard(&hub.options, thread_count())?;
         let mut others = hub.client_ports.open_others(&hub.options)?;
@@ -497,9 +492,6 @@ impl Hub {
         let mut batch = Batch::new(SWEEP_BATCH, Rng::from_system());
         sweep.tick().await;
         self.sweep(&mut batch);
-        // What the start alone has used is let go, now that everything that goes on has been used once.
-        #[cfg(target_os = "linux")]
-        crate::program_pages::give_back();
         loop {
             let command = tokio::select! {
                 command = inbox.recv() => command,

@@ -23,8 +23,6 @@ mod own_subscription;
 mod peers;
 mod process_files;
 mod process_stats;
-#[cfg(target_os = "linux")]
-mod program_pages;
 mod publish_view;
 mod readiness;
 mod registry;
