@@ -11,6 +11,7 @@ mod life;
 mod links;
 mod load;
 mod monitoring;
+mod races;
 mod reading;
 mod requests;
 mod steering;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::{Error, Message, Peer, Received, Result};
 
@@ -129,6 +129,24 @@ impl Client {
     pub fn api(&mut self, request: &str, body: &Value) -> Result<Value> {
         let body = if body.is_null() { String::new() } else { body.to_string() };
         Ok(self.request(&format!("$JS.API.{request}"), &[], body.as_bytes())?.json())
+    }
+
+    /// Makes a backup of a stream on this client's server. Returns the body of the request that restores it, and its chunks.
+    ///
+    /// # Errors
+    /// As of [`Client::response`].
+    pub fn back_up(&mut self, stream: &str) -> Result<(Value, Vec<Vec<u8>>)> {
+        let subject = format!("{}.backup.{}", self.inbox, self.last_number);
+        let sid = self.subscribe(&subject)?;
+        let response = self.api(&format!("STREAM.SNAPSHOT.{stream}"), &json!({"deliver_subject": subject}))?;
+        let mut chunks = Vec::new();
+        while let Some(chunk) = Some(self.next(&sid)?).filter(|chunk| !chunk.payload.is_empty()) {
+            if !chunk.reply.is_empty() {
+                self.publish(&chunk.reply, "", &[], b"")?;
+            }
+            chunks.push(chunk.payload);
+        }
+        Ok((json!({"config": response["config"], "state": response["state"]}), chunks))
     }
 
     /// Waits for the next message of a subscription.

@@ -22,6 +22,6 @@ pub use environment::{BatchKind, Environment, InterestWatch, PublishLimits, Turn
 pub use input::{Input, InputKind};
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
-    ConsumerBackup, ConsumerCounts, DirectGets, HandedOver, Listener, Purged, StateWrites, Stream, StreamParts,
-    SubscriptionChange, TraceResult, WrittenStates, store_config, store_state,
+    ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, HandedOver, Listener, Purged, StateWrites, Stream,
+    StreamParts, SubscriptionChange, TraceResult, WrittenStates, store_config, store_state,
 };

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use clock::Timestamp;
-use jetstream_api::{AccountLimits, StorageType, StreamConfig};
+use jetstream_api::{AccountLimits, ApiError, ErrorCode, StorageType, StreamConfig};
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use server_core::{AccountState, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 use subject::overlap::filters_overlap;
@@ -58,7 +58,8 @@ pub(crate) struct JsAccount {
     unreadable: Mutex<Option<String>>,
     /// Consumers whose directories are lost, each with its stream.
     missing_consumers: Mutex<Vec<(String, String)>>,
-    changing: Mutex<()>,
+    /// Its lock is that of [`JsAccount::lock_changes`].
+    is_closed: Mutex<bool>,
     restoring: Mutex<()>,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     mirrors: Mirrors,
@@ -92,7 +93,7 @@ impl JsAccount {
             missing: Mutex::default(),
             unreadable: Mutex::default(),
             missing_consumers: Mutex::default(),
-            changing: Mutex::default(),
+            is_closed: Mutex::default(),
             restoring: Mutex::default(),
             subscriptions: Mutex::default(),
             mirrors: Mirrors::default(),
@@ -211,9 +212,21 @@ impl JsAccount {
         self.offline.read().get(name).cloned()
     }
 
-    /// Whoever makes, changes or deletes streams holds this, so that what was checked still holds.
-    pub(crate) fn lock_changes(&self) -> MutexGuard<'_, ()> {
-        self.changing.lock()
+    /// A request that creates, changes or deletes streams holds this, so that what was checked still holds.
+    ///
+    /// # Errors
+    /// 10039 if a reload has taken JetStream from the account since the request arrived. Nothing would stop a stream that began
+    /// now, and the next reload would open its files a second time.
+    pub(crate) fn lock_changes(&self) -> Result<MutexGuard<'_, bool>, ApiError> {
+        Some(self.is_closed.lock())
+            .filter(|is_closed| !**is_closed)
+            .ok_or_else(|| ErrorCode::NotEnabledForAccount.error())
+    }
+
+    /// Waits for the change that is under way, and rejects further ones.
+    pub(super) fn close(&self) {
+        self.stop_listening();
+        *self.is_closed.lock() = true;
     }
 
     /// A restore holds this, so that no two restores prepare the same stream. It is locked before
@@ -231,15 +244,15 @@ impl JsAccount {
         self.streams.write().insert(owner.name().to_owned(), owner);
     }
 
-    /// Takes a stream out of the table; it is not ended by that.
-    pub(crate) fn remove(&self, name: &str) -> Option<Arc<StreamOwner>> {
-        let removed = self.streams.write().remove(name);
-        if let Some(owner) = &removed {
-            let config = owner.config();
-            self.usage.release(&config);
-            self.stored.remove(owner, &config.subjects);
-        }
-        removed
+    /// Takes a stream that has ended out of the table. Another stream of its name stays.
+    pub(crate) fn remove(&self, owner: &StreamOwner) {
+        let mut streams = self.streams.write();
+        let is_listed = streams.get(owner.name()).is_some_and(|listed| std::ptr::eq(&**listed, owner));
+        let Some(owner) = is_listed.then(|| streams.remove(owner.name())).flatten() else { return };
+        drop(streams);
+        let config = owner.config();
+        self.usage.release(&config);
+        self.stored.remove(&owner, &config.subjects);
     }
 
     /// Takes note that a stream has another configuration.
@@ -346,7 +359,7 @@ impl JsAccount {
     }
 
     /// Ends what [`JsAccount::listen`] has begun.
-    pub(super) fn stop_listening(&self) {
+    fn stop_listening(&self) {
         for subscription in self.subscriptions.lock().drain(..) {
             if subscription.close() {
                 self.state.interest.remove(&subscription);

@@ -9,13 +9,13 @@ pub(crate) use jetstream_cluster::{consumer_meta, stream_meta};
 use server_core::Batch;
 use store::{
     ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, MemoryConsumerStore, MemoryStore,
-    Position, StoreConfig, StoreDirectory, StreamStore,
+    StoreConfig, StoreDirectory, StreamStore,
 };
 
 use super::JetStreamContext;
 use super::account::{JsAccount, OfflineStream};
 use super::settings::Settings;
-use super::stream_owner::{Role, StreamOwner, UPKEEP_DELAY};
+use super::stream_owner::{Changing, Fate, Receipt, StreamOwner, UPKEEP_DELAY, not_leading};
 
 /// How a stream's store is to be kept.
 pub(super) fn stream_store_config(config: &StreamConfig, settings: &Settings) -> StoreConfig {
@@ -126,7 +126,7 @@ impl JsAccount {
 
     /// Gives a stream another configuration, which has been checked against the one in force, and lets its subjects lead to it.
     ///
-    /// What it says is durable on return, what follows from it (lower limits) with the position.
+    /// What it says is durable on return, what follows from it (lower limits) with the receipt.
     ///
     /// # Errors
     /// 10069 if that can't be written; the old configuration stays in force.
@@ -135,7 +135,7 @@ impl JsAccount {
         owner: &Arc<StreamOwner>,
         config: &StreamConfig,
         batch: &mut Batch,
-    ) -> Result<Position, ApiError> {
+    ) -> Result<Receipt, ApiError> {
         let old = owner.config();
         let ended = || ErrorCode::StreamNotFound.error();
         let directory = self.context().directory();
@@ -146,7 +146,10 @@ impl JsAccount {
             }
         };
         write(config).map_err(|error| ErrorCode::StreamUpdate.because(error))?;
-        let updated = owner.with_stream(batch, |stream, turn| stream.update(config.clone(), turn)).ok_or_else(ended)?;
+        let update = |stream: &mut Stream, turn: &mut Turn<'_>| {
+            stream.update(config.clone(), turn).map(|_| owner.receipt(stream))
+        };
+        let updated = owner.with_solo(batch, update).ok_or_else(ended)?;
         if updated.is_err()
             && let Err(error) = write(&old)
         {
@@ -156,10 +159,10 @@ impl JsAccount {
                 owner.name()
             );
         }
-        let position = updated?;
+        let receipt = updated?;
         self.note_updated(owner, &old, config);
         owner.subscribe(&config.subjects);
-        Ok(position)
+        Ok(receipt)
     }
 
     /// Ends a stream, with its consumers, and removes its files; whether it was there. Durable on return, unless nothing is
@@ -168,17 +171,8 @@ impl JsAccount {
     /// # Errors
     /// 10050 if the files can't be removed; the stream stays offline then, and can be deleted again.
     pub(crate) fn delete_stream(&self, name: &str, batch: &mut Batch) -> Result<bool, ApiError> {
-        let Some(owner) = self.remove(name) else { return Ok(false) };
-        let _changing = owner.lock_changes();
-        owner.with_stream(batch, |stream, turn| {
-            stream.leave_origins(turn);
-            // Their files go with those of the stream, in one step.
-            stream.dismiss_consumers(turn);
-        });
-        drop(owner.take_stream());
-        if owner.config().storage == StorageType::File
-            && let Err(error) = self.context().directory().delete_stream(self.name(), name)
-        {
+        let Some(owner) = self.stream(name) else { return Ok(false) };
+        if let Err(error) = owner.end(Fate::Delete, batch) {
             let (config, reason) = (Some((*owner.config()).clone()), format!("it can't be deleted: {error}"));
             self.insert_offline(name, OfflineStream { config, reason });
             return Err(ErrorCode::StreamDelete.because(error));
@@ -207,6 +201,11 @@ impl StreamOwner {
         if !self.offline_consumers().contains_key(name) {
             return Ok(false);
         }
+        // Otherwise the files may be those of the next stream or consumer of this name by now.
+        let _changing = self.lock_changes();
+        if self.is_retired() || !self.offline_consumers().contains_key(name) {
+            return Ok(false);
+        }
         let directory = &self.account().context().directory;
         let location = directory.consumer_location(self.account().name(), self.name(), name);
         FileConsumerStore::remove(&location).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
@@ -219,15 +218,19 @@ impl StreamOwner {
     /// Makes a consumer, and lets `then` look at it before it delivers anything. Durable after the next commit of the journal.
     ///
     /// # Errors
-    /// 10104 if its store can't be made; 10059 if the stream has ended.
+    /// 10104 if its store can't be made; 10059 if the stream has ended; 10008 if the checks under `changing` are outdated.
     pub(crate) fn create_consumer<T>(
         &self,
+        changing: &Changing<'_>,
         config: ConsumerConfig,
         batch: &mut Batch,
         then: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
     ) -> Result<T, ApiError> {
-        if self.role() != Role::Solo {
-            return self.create_replicated_consumer(config, batch, then);
+        if self.stream_id().is_some() {
+            return self.create_replicated_consumer(changing, config, batch, then);
+        }
+        if !changing.is_current() {
+            return Err(not_leading());
         }
         let refused = |error: store::Error| ErrorCode::ConsumerStoreFailed.because(error);
         let context = self.account().context();
@@ -237,14 +240,14 @@ impl StreamOwner {
         let store_config = consumer_store_config(&config, durability);
         let store = self.make_consumer_store(&config, store_config, created).map_err(refused)?;
         let name = config.name.clone();
-        let added = self.with_stream(batch, |stream, turn| {
+        let added = self.with_solo(batch, |stream, turn| {
             stream.add_consumer(ConsumerParts { config, created, store }, turn)?;
             // Where it starts has to be there after a crash.
-            let request =
-                stream.with_consumer(&name, turn, |consumer, upstream, turn| consumer.start_sync(upstream, turn));
-            if let Some(request) = request.flatten() {
-                stream.handle_consumer_synced(&name, request.run(), turn);
-            }
+            stream.with_consumer(&name, turn, |consumer, upstream, turn| {
+                if let Some(request) = consumer.start_sync(upstream, turn) {
+                    consumer.handle_synced(request.run(), upstream, turn);
+                }
+            });
             Ok(then(stream, turn))
         });
         // It may have delivered everything already, and nothing may follow.

@@ -16,6 +16,7 @@ use store::{CreationJournal, StoreDirectory};
 use crate::account::JsAccount;
 use crate::scrubber::ScrubCounts;
 
+use crate::stream_owner::Fate;
 use threads::fault;
 
 use crate::api::RequestQueue;
@@ -422,11 +423,11 @@ impl JetStream {
         let _following = self.cluster().filter(|_| !closed.is_empty()).map(|cluster| cluster.close_accounts(&closed));
         let mut owners = Vec::new();
         for account in closed.values() {
-            account.stop_listening();
+            account.close();
             owners.extend(account.streams());
         }
         crate::recover::side_by_side(&self.context, RECOVERY_BATCH, &owners, |owner, batch| {
-            if let Err(fault) = fault::catch(|| owner.stop(batch)) {
+            if let Err(fault) = fault::catch(|| owner.end(Fate::Stop, batch)) {
                 fault.report(format_args!(
                     "the stream '{} > {}' was not stopped",
                     owner.account().name(),
@@ -434,7 +435,6 @@ impl JetStream {
                 ));
                 batch.recover();
             }
-            owner.account().remove(owner.name());
         });
         if let Some(cluster) = self.cluster() {
             cluster.node().find_logs_again(&owners.iter().filter_map(|owner| owner.stream_id()).collect());

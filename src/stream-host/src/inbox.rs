@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use jetstream::{Input, InputKind};
+use jetstream::{ConsumerId, Input, InputKind};
 use jetstream_cluster::WorkDone;
 use raft_group::HostInput;
 use server_core::{InternalDelivery, StreamVerdict};
@@ -21,7 +21,7 @@ pub(super) enum Synced {
     /// The messages.
     Messages,
     /// The state of a consumer.
-    Consumer(String),
+    Consumer(ConsumerId),
 }
 
 /// What a replica takes even while messages have to wait.

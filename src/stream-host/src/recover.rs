@@ -15,7 +15,7 @@ use store::{FileStore, FoundAsset};
 
 use super::account::{JsAccount, OfflineStream};
 use super::assets::{durability_of_consumer, stream_store_config};
-use super::stream_owner::StreamOwner;
+use super::stream_owner::{Fate, StreamOwner};
 use super::{JetStreamContext, RECOVERY_BATCH};
 use threads::fault;
 
@@ -186,7 +186,7 @@ pub(super) fn open_unlisted(
     owner.with_stream(batch, |_, _| ());
     if let Err(error) = recover_consumers(context, account, &owner, batch) {
         // It stays offline, and counts for nothing then.
-        owner.take_stream();
+        let _ = owner.end(Fate::Abandon, batch);
         return Err(error);
     }
     if context.settings().keys.is_some() {

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use server_core::Batch;
 use store::{ScrubPace, ScrubStep};
 
-use super::stream_owner::{Role, StreamOwner};
+use super::stream_owner::StreamOwner;
 use super::sync_pool::Threads;
 use super::{JetStreamContext, JsAccounts};
 use threads::fault;
@@ -228,10 +228,7 @@ fn place_file(context: &JetStreamContext) -> PathBuf {
 
 /// Verifies a block of a stream; `None` if it can't be read, or has ended.
 fn scrub(owner: &StreamOwner, batch: &mut Batch) -> Option<ScrubStep> {
-    let step = match owner.role() {
-        Role::Solo => owner.with_stream(batch, |stream, _| stream.scrub(ScrubPace::STEP_LEN))?,
-        Role::Leader | Role::Follower { .. } | Role::Ended => owner.scrub_replica(ScrubPace::STEP_LEN, batch)?,
-    };
+    let step = owner.scrub(ScrubPace::STEP_LEN, batch)?;
     let (account, name) = (owner.account().name(), owner.name());
     match step {
         Ok(step) => {

@@ -144,16 +144,19 @@ impl Pool {
 fn carry_out(job: Job, batch: &mut Batch, clock: &Clock) {
     match job {
         Job::Sync(owner, of, request) => {
-            let outcome = request.run();
+            let Some(outcome) = owner.use_files(|| request.run()) else { return };
             batch.begin(clock.now());
             owner.handle_synced(of, outcome, batch);
         }
         Job::Work(owner, work) => {
-            let done = work.run();
+            let Some(done) = owner.use_files(|| work.run()) else { return };
             batch.begin(clock.now());
             owner.handle_done(done, batch);
         }
-        Job::Transfer(owner, work) => owner.hand_over_done(work.run()),
+        Job::Transfer(owner, work) => {
+            let Some(done) = owner.use_files(|| work.run()) else { return };
+            owner.hand_over_done(done);
+        }
         Job::Run(owner) => {
             batch.begin(clock.now());
             owner.run_handed_over(batch);

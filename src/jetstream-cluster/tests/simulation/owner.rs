@@ -221,7 +221,7 @@ impl World {
         &mut self,
         slot: usize,
         stream: StreamId,
-        consumer: Option<String>,
+        consumer: Option<jetstream::ConsumerId>,
         request: SyncRequest,
     ) {
         let outcome = request.run();
@@ -229,7 +229,7 @@ impl World {
             let Held::Solo(solo) = &mut owner.held else { return };
             owner.syncs -= 1;
             match consumer {
-                Some(name) => solo.handle_consumer_synced(&name, outcome, turn),
+                Some(id) => solo.handle_consumer_synced(id, outcome, turn),
                 None => solo.handle_synced(outcome, turn),
             }
         });
@@ -265,7 +265,7 @@ impl World {
                     let _ = solo.handle_timer(turn);
                     let delivered = solo.deliver(64, turn);
                     let mut syncs = Vec::from_iter(solo.start_sync(turn).map(|request| (None, request)));
-                    syncs.extend(solo.start_consumer_syncs(turn).into_iter().map(|(name, it)| (Some(name), it)));
+                    syncs.extend(solo.start_consumer_syncs(turn).into_iter().map(|(id, it)| (Some(id), it)));
                     owner.syncs += syncs.len();
                     (delivered, reads, syncs)
                 }

@@ -103,7 +103,7 @@ pub(crate) enum Input {
     Read(StreamId, LogRead),
     Work(StreamId, Work),
     /// The sync of a solo stream, or of its consumer.
-    Sync(StreamId, Option<String>, SyncRequest),
+    Sync(StreamId, Option<jetstream::ConsumerId>, SyncRequest),
     MetaMark(MarkJob),
     Upkeep(StreamId),
     Client(StreamId, Vec<ClientRequest>),

@@ -14,7 +14,7 @@ use crate::consumer::Consumer;
 
 /// A consumer of a stream, for as long as the stream is open; older ones have lower numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct ConsumerId(u64);
+pub struct ConsumerId(u64);
 
 impl ConsumerId {
     pub(super) const MAX: Self = Self(u64::MAX);

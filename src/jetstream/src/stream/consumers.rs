@@ -7,7 +7,7 @@ use jetstream_api::{API_LEVEL, ApiError, ConsumerConfig, RetentionPolicy};
 use store::{Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
 
 use super::Stream;
-use super::consumer_set::{ConsumerCounts, ConsumerSet};
+use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
 use super::header_block::text;
 use crate::consumer::{Consumer, ConsumerParts, Delivered, Lifetime, Upstream};
 use crate::environment::Turn;
@@ -318,20 +318,20 @@ impl Stream {
     }
 
     /// Starts making consumers' changes durable; each request belongs to the consumer named beside it.
-    pub fn start_consumer_syncs(&mut self, turn: &mut Turn<'_>) -> Vec<(String, SyncRequest)> {
+    pub fn start_consumer_syncs(&mut self, turn: &mut Turn<'_>) -> Vec<(ConsumerId, SyncRequest)> {
         self.lend(turn, |set, upstream, turn| {
-            let started = set.wanting_sync().to_vec().into_iter().filter_map(|id| {
-                let consumer = set.give_out(id)?;
-                let request = consumer.start_sync(upstream, turn)?;
-                Some((consumer.name().to_owned(), request))
-            });
-            started.collect()
+            let wanting = set.wanting_sync().to_vec().into_iter();
+            wanting.filter_map(|id| Some((id, set.give_out(id)?.start_sync(upstream, turn)?))).collect()
         })
     }
 
     /// Takes the outcome of a consumer's sync.
-    pub fn handle_consumer_synced(&mut self, name: &str, outcome: SyncOutcome, turn: &mut Turn<'_>) {
-        self.with_consumer(name, turn, |consumer, upstream, turn| consumer.handle_synced(outcome, upstream, turn));
+    ///
+    /// The consumer may have been deleted meanwhile, and its name given to another. That one must not take the outcome: it would
+    /// confirm acknowledgements that are not on disk, or stop because the directory of the first one was gone.
+    pub fn handle_consumer_synced(&mut self, id: ConsumerId, outcome: SyncOutcome, turn: &mut Turn<'_>) {
+        let Some(name) = self.consumers.set.give_out(id).map(|consumer| consumer.name().to_owned()) else { return };
+        self.with_consumer(&name, turn, |consumer, upstream, turn| consumer.handle_synced(outcome, upstream, turn));
     }
 
     /// Answers acknowledgements whose removal from the stream became durable.

@@ -56,7 +56,7 @@ use crate::environment::Turn;
 use crate::input::{Input, InputKind};
 
 pub use backup::ConsumerBackup;
-pub use consumer_set::ConsumerCounts;
+pub use consumer_set::{ConsumerCounts, ConsumerId};
 pub use direct_get::DirectGets;
 pub use hand_over::HandedOver;
 pub(crate) use in_flight::write_decimal;

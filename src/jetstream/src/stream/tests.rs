@@ -341,6 +341,25 @@ fn the_states_of_consumers_are_written_together_and_those_that_go_on_are_written
 }
 
 #[test]
+fn the_sync_of_a_deleted_consumer_confirms_nothing_for_the_next_of_its_name() {
+    let (disk, mut bench) = (SimDisk::new(1), Bench::new(|_| ()));
+    bench.publish("s.a", "", "one");
+    let mut syncs = Vec::new();
+    let mut take_and_start_sync = |bench: &mut Bench| {
+        bench.add_consumer_on(Some(&disk), bench.now.wall, "c", "");
+        assert_eq!(bench.take("c").as_deref(), Some("one"));
+        bench.turn(|stream, turn| syncs = stream.start_consumer_syncs(turn));
+        let (id, request) = syncs.pop().expect("the acknowledgement waits for a sync");
+        (id, request.run())
+    };
+    let (old, outcome) = take_and_start_sync(&mut bench);
+    bench.turn(|stream, turn| assert!(stream.delete_consumer("c", turn).expect("the disk works")));
+    let (new, own_outcome) = take_and_start_sync(&mut bench);
+    assert_eq!(bench.turn(|stream, turn| stream.handle_consumer_synced(old, outcome, turn)), []);
+    assert_eq!(bench.turn(|stream, turn| stream.handle_consumer_synced(new, own_outcome, turn)).len(), 1);
+}
+
+#[test]
 fn a_message_that_is_deleted_is_not_waited_for_although_the_filters_are_others_by_now() {
     let mut bench = Bench::new(|_| ());
     bench.add_consumer("c", "s.a");

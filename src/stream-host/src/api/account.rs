@@ -22,15 +22,11 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Outcome<AccountPurged> {
         return Err(ErrorCode::StreamGeneral.because("account name can not contain path separators"));
     }
     let account = call.api.account(name);
-    let streams = account.as_ref().map(|account| account.streams()).unwrap_or_default();
-    tracing::info!(
-        "Purge request for account {name} (streams: {}, hasAccount: {})",
-        streams.len(),
-        call.api.has_account(name)
-    );
+    let streams = account.as_ref().map_or(0, |account| account.stream_count());
+    tracing::info!("Purge request for account {name} (streams: {streams}, hasAccount: {})", call.api.has_account(name));
     if let Some(account) = account {
-        let _changing = account.lock_changes();
-        for owner in streams {
+        let _changing = account.lock_changes()?;
+        for owner in account.streams() {
             stream::remove(call, &account, owner.name())?;
         }
     }

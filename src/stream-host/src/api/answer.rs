@@ -4,12 +4,11 @@ use std::sync::Arc;
 
 use jetstream_api::response::{Response, ResponseBody, encode_system_refusal};
 use jetstream_api::{ApiError, ErrorCode, json};
-use store::Position;
 
-use crate::stream_owner::StreamOwner;
+use crate::stream_owner::{Receipt, StreamOwner};
 
 /// A change of a stream that has to be durable before anybody is told.
-pub(super) type Pending = (Arc<StreamOwner>, Position);
+pub(super) type Pending = (Arc<StreamOwner>, Receipt);
 
 /// A consumer that sends its messages after the response, see [`jetstream::Consumer::hold`].
 pub(super) type Held = (Arc<StreamOwner>, String);

@@ -82,6 +82,11 @@ impl Api {
         self.context.cluster().map(Arc::as_ref)
     }
 
+    /// The accounts with JetStream.
+    pub(super) fn accounts(&self) -> &RwLock<JsAccounts> {
+        &self.accounts
+    }
+
     /// An account with JetStream.
     pub(super) fn account(&self, name: &str) -> Option<Arc<JsAccount>> {
         self.accounts.read().get(name).cloned()
@@ -137,7 +142,7 @@ impl Api {
         let audit = (answer.noted != Noted::Silently).then(|| self.audit(batch, message)).flatten();
         let sending = Sending { message: Arc::clone(message), account: account.cloned(), answer, audit };
         match pending {
-            Some((owner, position)) => {
+            Some((owner, receipt)) => {
                 let context = self.context();
                 let finish = move |result, outputs: &mut Outputs| {
                     sending.finish(result, outputs);
@@ -145,7 +150,7 @@ impl Api {
                         context.requests.complete(move |_, batch| release(&held, batch));
                     }
                 };
-                owner.when_durable(batch, position, Box::new(finish));
+                owner.when_durable(batch, receipt, Box::new(finish));
             }
             None => {
                 let mut outputs = Outputs::default();
@@ -176,6 +181,14 @@ impl Deferred {
     /// As [`Api::send`]. It waits only if the answer waits for a stream.
     pub(super) fn send(self, batch: &mut Batch, answer: Answer) {
         self.api.send(batch, self.account.as_ref(), &self.message, answer);
+    }
+
+    /// Changes the envelope with which the request is repeated if no leader is available.
+    pub(super) fn noting(mut self, change: impl FnOnce(&mut Envelope)) -> Self {
+        let mut envelope = Envelope::of(&self.api.context, &self.message.as_delivery());
+        change(&mut envelope);
+        self.message = Arc::new(envelope.around(&self.message.as_delivery()));
+        self
     }
 
     /// Passes the request to the server that handles its next stage. Never waits.

@@ -116,10 +116,10 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
     if owner.delete_offline_consumer(name, call.batch)? {
         return Ok(ConsumerDeleted::DONE.into());
     }
-    let (deleted, position) =
-        call.change(&owner, |stream, turn| (stream.delete_consumer(name, turn), stream.assigned()))?;
+    let (deleted, receipt) =
+        call.change(&owner, |stream, turn| (stream.delete_consumer(name, turn), owner.receipt(stream)))?;
     // What only this consumer needed is to stay gone.
-    let waits_for = (owner.config().retention == RetentionPolicy::Interest).then_some((owner, position));
+    let waits_for = (owner.config().retention == RetentionPolicy::Interest).then_some((owner, receipt));
     match deleted {
         Ok(true) => Ok(Done { waits_for, ..ConsumerDeleted::DONE.into() }),
         Ok(false) => Err(not_found()),

@@ -21,7 +21,7 @@ use super::cluster::info::is_replicated;
 use super::consumer::{described_fully, hold, is_limitable, locate};
 use super::stream::find;
 use crate::assets::consumer_meta;
-use crate::stream_owner::StreamOwner;
+use crate::stream_owner::{Changing, StreamOwner};
 
 /// Letters and digits of the name that the server gives to a consumer.
 const NAME_LENGTH: usize = 8;
@@ -44,7 +44,7 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     let headers = check_identity(call, &owner, &request.config)?;
     let limits = (account.context().settings().limits, account_limits);
     let adding = Adding { stream: &stream, limits };
-    let _changing = owner.lock_changes();
+    let changing = owner.lock_changes();
     let mut rng = Rng::seeded(call.batch.rng.next_u64());
     let added = match call.look(&owner, |core| adding.plan(&request, core, &mut rng))?? {
         Planned::New(config) => Added::New(config),
@@ -53,8 +53,9 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     };
     let shown = match added {
         Added::Changed(shown) => *shown,
-        Added::New(config) => make(call, &owner, *config)?,
+        Added::New(config) => make(call, &owner, &changing, *config)?,
     };
+    drop(changing);
     let Shown { mut info, is_held } = shown;
     locate(call, &owner, [&mut info]);
     let holds = is_held.then(|| (Arc::clone(&owner), info.name.clone()));
@@ -115,10 +116,15 @@ enum Added {
 }
 
 /// Makes a consumer that was checked. Mirrors and sources begin where they have acknowledged.
-fn make(call: &mut Call<'_>, owner: &Arc<StreamOwner>, config: ConsumerConfig) -> Result<Shown, ApiError> {
+fn make(
+    call: &mut Call<'_>,
+    owner: &Arc<StreamOwner>,
+    changing: &Changing<'_>,
+    config: ConsumerConfig,
+) -> Result<Shown, ApiError> {
     let (name, is_sourcing) = (config.name.clone(), config.sourcing);
     let has_election = is_replicated(&config, &owner.config());
-    let made = owner.create_consumer(config, call.batch, |core, turn| {
+    let made = owner.create_consumer(changing, config, call.batch, |core, turn| {
         if is_sourcing {
             // A policy that doesn't allow it starts where it says.
             let _ = core.reset_consumer(&name, 0, turn);
@@ -128,16 +134,16 @@ fn make(call: &mut Call<'_>, owner: &Arc<StreamOwner>, config: ConsumerConfig) -
             consumer.announce(Action::Create, upstream, turn);
             consumer.announce_pause(upstream, turn);
         });
-        (info, core.assigned())
+        (info, owner.receipt(core))
     });
-    let (shown, position) = made.map_err(|error| {
+    let (shown, receipt) = made.map_err(|error| {
         if error.is(ErrorCode::ClusterNotAvail) {
             return error;
         }
         tracing::warn!("Consumer create failed for '{} > {name}': {error}", owner.name());
         if error.is(ErrorCode::ConsumerStoreFailed) { ErrorCode::ConsumerCreate.because(NO_STORE) } else { error }
     })?;
-    call.note_change(owner, position);
+    call.note_change(owner, receipt);
     if has_election {
         call.api.announce_election(owner, Some(&name), call.batch);
     }

@@ -45,6 +45,7 @@ fn remove(call: &mut Call<'_>, stream: &str) -> Outcome<MsgDeleted> {
     call.check_not_empty()?;
     let request: MsgDeleteRequest = call.decode()?;
     let owner = find(account, stream)?;
-    let position = call.run(&owner, |stream, turn| stream.delete_message(request, turn))??;
-    Ok(Done { waits_for: Some((owner, position)), ..MsgDeleted::DONE.into() })
+    let receipt =
+        call.run(&owner, |stream, turn| stream.delete_message(request, turn).map(|_| owner.receipt(stream)))??;
+    Ok(Done { waits_for: Some((owner, receipt)), ..MsgDeleted::DONE.into() })
 }

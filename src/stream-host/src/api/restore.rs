@@ -136,8 +136,11 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
         return Answer::unless_deferred::<RestoreStarted>(reserve(call, cluster, name));
     }
     let table = cluster.table();
-    let Some(record) = table.find(call.state().name.as_str(), name).filter(|record| record.phase == Phase::Restoring)
-    else {
+    // The name may have been deleted since, and reserved for a restore on another server.
+    let is_awaited = |record: &&Arc<StreamRecord>| {
+        record.phase == Phase::Restoring && record.assignment.founder.server == cluster.node().id()
+    };
+    let Some(record) = table.find(call.state().name.as_str(), name).filter(is_awaited) else {
         return Answer::unless_deferred::<RestoreStarted>(Err(ErrorCode::ClusterNotAvail.error()));
     };
     let started = start(call, (*record.config).clone(), Some(Arc::clone(record)));
@@ -283,18 +286,20 @@ impl Restoring {
         let failed = |error: RestoreError| self.failed(&error.to_string());
         let created = self.record.as_ref().map_or(self.api.clock().wall(), |record| record.created);
         let prepared = account.prepare_restore(&self.file, (self.config.clone(), created)).map_err(failed)?;
-        // Others can have created streams meanwhile.
-        let changing = account.lock_changes();
-        check()?;
-        let owner = account.place_restored(prepared, batch).map_err(failed)?;
-        let info = if let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record) {
-            let now = batch.now;
-            let info = owner.look(batch, |stream| stream.info(false, now));
-            cluster.accept_restored(record, Arc::clone(&owner));
-            drop((changing, restoring));
+        let info = if let (Some(cluster), Some(record)) = (account.context().cluster(), &self.record) {
+            let place = |batch: &mut Batch| {
+                let (owner, now) = (account.place_restored(prepared, batch).map_err(failed)?, batch.now);
+                Ok((Arc::clone(&owner), owner.look(batch, |stream| stream.info(false, now))))
+            };
+            let (owner, info) = cluster.enter_restored((self.api.accounts(), account), record, batch, place)?;
+            drop(restoring);
             let members = self.await_placement(cluster, record, &owner, batch);
             info.zip(members).map(|(info, members)| StreamInfo { cluster: Some(members), ..info })
         } else {
+            // Others can have created streams meanwhile.
+            let _changing = account.lock_changes()?;
+            check()?;
+            let owner = account.place_restored(prepared, batch).map_err(failed)?;
             account.insert(Arc::clone(&owner));
             owner.subscribe(&self.config.subjects);
             owner.start_sourcing(batch);

@@ -13,14 +13,13 @@ use jetstream_api::{
     check_consumer_limits, headers,
 };
 use jetstream_meta::admission::Admitted;
-use store::Position;
 
 use super::answer::{Answer, Done, Outcome};
 use super::call::Call;
 use super::cluster::info::{alternates, cluster_info};
 use super::cluster::routing::visible;
 use crate::account::JsAccount;
-use crate::stream_owner::{Role, StreamOwner};
+use crate::stream_owner::{Receipt, StreamOwner};
 use protocol::EMULATED_VERSION;
 
 /// The value of the header with which a client asks for an answer in the form of one to a creation.
@@ -74,14 +73,14 @@ impl Call<'_> {
         owner: &Arc<StreamOwner>,
         act: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
     ) -> Result<T, ApiError> {
-        let (acted, position) = self.run(owner, |stream, turn| (act(stream, turn), stream.assigned()))?;
-        self.note_change(owner, position);
+        let (acted, receipt) = self.run(owner, |stream, turn| (act(stream, turn), owner.receipt(stream)))?;
+        self.note_change(owner, receipt);
         Ok(acted)
     }
 
-    /// Lets the response wait for a position, if the stream is replicated.
-    pub(super) fn note_change(&mut self, owner: &Arc<StreamOwner>, position: Position) {
-        self.changed = (owner.role() != Role::Solo).then(|| (Arc::clone(owner), position));
+    /// Lets the response wait for a change, if the stream was replicated when it was made.
+    pub(super) fn note_change(&mut self, owner: &Arc<StreamOwner>, receipt: Receipt) {
+        self.changed = receipt.is_replicated().then(|| (Arc::clone(owner), receipt));
     }
 
     /// Lets `act` look at a stream, which changes nothing.
@@ -109,7 +108,7 @@ impl Call<'_> {
 pub(super) fn create(call: &mut Call<'_>, name: &str) -> Outcome<StreamCreated> {
     let account = call.admit()?;
     let request = StreamConfigRequest::decode(call.body(), call.strictness())?;
-    let _creating = account.lock_changes();
+    let _creating = account.lock_changes()?;
     let Admitted::New(config) = account.admit(name, |admission| admission.create(&request, name))? else {
         return Ok(created(call, &find(account, name)?)?.into());
     };
@@ -140,15 +139,15 @@ pub(super) fn described(call: &mut Call<'_>, owner: &Arc<StreamOwner>) -> Result
 pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> {
     let account = call.admit()?;
     let request = StreamConfigRequest::decode(call.body(), call.strictness())?;
-    let _creating = account.lock_changes();
+    let _creating = account.lock_changes()?;
     let config = account.admit(name, |admission| admission.update(&request, name))?;
     let owner = find(account, name)?;
     let _changing = owner.lock_changes();
     check_consumers(call, &owner, &config)?;
-    let position = account.update_stream(&owner, &config, call.batch)?;
+    let receipt = account.update_stream(&owner, &config, call.batch)?;
     call.api.announce_stream(call.batch, call.state(), name, Action::Modify);
     let body = StreamUpdated { info: Some(described(call, &owner)?) };
-    Ok(Done { waits_for: Some((Arc::clone(&owner), position)), ..body.into() })
+    Ok(Done { waits_for: Some((Arc::clone(&owner), receipt)), ..body.into() })
 }
 
 /// Checks the consumers of a stream against the limits of its next configuration.
@@ -209,7 +208,7 @@ fn list_subjects(stream: &Stream, request: &StreamInfoRequest, info: &mut Stream
 pub(super) fn delete(call: &mut Call<'_>, name: &str) -> Outcome<StreamDeleted> {
     let account = call.admit()?;
     check_empty(call.body())?;
-    let _creating = account.lock_changes();
+    let _creating = account.lock_changes()?;
     remove(call, account, name)?;
     Ok(StreamDeleted::DONE.into())
 }
@@ -227,13 +226,13 @@ pub(super) fn remove(call: &mut Call<'_>, account: &Arc<JsAccount>, name: &str) 
 
 /// `STREAM.PURGE`.
 pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
-    let (owner, purged) = match begin_purge(call, name) {
+    let (owner, purged, receipt) = match begin_purge(call, name) {
         Ok(begun) => begun,
         Err(error) => return Some(Answer::of::<StreamPurged>(Err(error))),
     };
     let body = |purged| Done::from(StreamPurged { success: true, purged });
-    if owner.role() == Role::Solo {
-        return Some(Answer::of(Ok(Done { waits_for: Some((owner, purged.position)), ..body(purged.msgs) })));
+    if !receipt.is_replicated() {
+        return Some(Answer::of(Ok(Done { waits_for: Some((owner, receipt)), ..body(purged.msgs) })));
     }
     // A replica knows the count when it has applied the purge.
     let (deferred, stream) = (call.defer(), Arc::clone(&owner));
@@ -245,19 +244,20 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
             deferred.send(batch, Answer { is_unavailable: false, ..Answer::of(result.map(|()| body(count))) });
         });
     };
-    owner.when_durable(call.batch, purged.position, Box::new(finish));
+    owner.when_durable(call.batch, receipt, Box::new(finish));
     None
 }
 
-fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jetstream::Purged), ApiError> {
+fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jetstream::Purged, Receipt), ApiError> {
     let account = call.admit()?;
     let request: PurgeRequest = call.decode_optional()?;
     if request.seq > 0 && request.keep > 0 {
         return Err(ErrorCode::BadRequest.error());
     }
     let owner = find(account, name)?;
-    let purged = call.run(&owner, |stream, turn| stream.purge(&request, turn))??;
+    let (purged, receipt) = call.run(&owner, |stream, turn| (stream.purge(&request, turn), owner.receipt(stream)))?;
+    let purged = purged?;
     // Blocks that are mostly dead now are written anew at once, since space may be what this is about.
     owner.ask_upkeep(call.batch.now.wall);
-    Ok((owner, purged))
+    Ok((owner, purged, receipt))
 }

@@ -10,8 +10,8 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use clock::{Moment, Rng};
-use jetstream_api::ErrorCode;
-use jetstream_meta::{StreamRecord, StreamReport, Table};
+use jetstream_api::{ApiError, ErrorCode};
+use jetstream_meta::{Phase, StreamRecord, StreamReport, Table};
 use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 use raft_group::{ServerId, StreamId};
 use server_core::Batch;
@@ -21,8 +21,10 @@ use threads::fault::{self, Fault};
 use super::following::Following;
 use super::shared_usage::SharedUsage;
 use super::{AccountLoader, Cluster};
+use crate::account::JsAccount;
 use crate::api::QuorumWatch;
 use crate::host::{FOLLOWER_BATCH, FOLLOWER_HELPER_BATCH};
+use crate::stream_owner::StreamOwner;
 use crate::{JetStreamContext, JsAccounts};
 
 /// How often usage is exchanged with the other servers.
@@ -91,6 +93,7 @@ impl Work {
 pub(super) struct Follower {
     work: Mutex<Work>,
     arrived: Condvar,
+    /// Held by the thread that starts or ends streams, or touches their directories.
     following: Mutex<()>,
     /// Whether every stream of the first table was started or has its reason in `idle`.
     has_started: AtomicBool,
@@ -166,6 +169,39 @@ impl Cluster {
     /// Starts the streams of an account that has just got JetStream.
     pub(crate) fn open_account(&self, account: &str) {
         self.follower.add(|work| _ = work.accounts.insert(account.to_owned()));
+    }
+
+    /// Lets `place` put a restored stream under its name, and enters it. It serves when the meta group has noted that.
+    ///
+    /// The follower may still run a deleted stream of this name, or already the next one if the reservation was deleted. So the
+    /// name is first made to agree with the latest table, and the follower is kept out until the restored stream is entered.
+    ///
+    /// # Errors
+    /// Those of `place`; 10062 if the name is no longer reserved for this restore.
+    pub(crate) fn enter_restored<T>(
+        self: &Arc<Self>,
+        (accounts, account): (&RwLock<JsAccounts>, &Arc<JsAccount>),
+        reserved: &StreamRecord,
+        batch: &mut Batch,
+        place: impl FnOnce(&mut Batch) -> Result<(Arc<StreamOwner>, T), ApiError>,
+    ) -> Result<(Arc<StreamOwner>, T), ApiError> {
+        let _following = self.follower.following.lock();
+        let (table, name) = (self.table(), (Arc::clone(&reserved.account), reserved.name().to_owned()));
+        let is_open = accounts.read().get(account.name()).is_some_and(|open| Arc::ptr_eq(open, account));
+        let record = table.stream(reserved.id).filter(|record| record.phase == Phase::Restoring);
+        let Some(record) = record.filter(|_| is_open && self.owner(reserved.id).is_none()) else {
+            return Err(ErrorCode::StreamRestore.because("the stream was deleted during the restore"));
+        };
+        let context = account.context();
+        Following { cluster: self, context, accounts, table: &table, uncommitted: Mutex::default() }
+            .follow(&name, batch);
+        let (owner, placed) = place(batch)?;
+        account.insert(Arc::clone(&owner));
+        self.enter(&owner, record);
+        self.report(record.id, StreamReport::Restored);
+        // The follower may have taken the news of a deletion before the owner was entered.
+        self.follower.revisit(name);
+        Ok((owner, placed))
     }
 
     /// Forgets the streams of accounts that no longer have JetStream. The caller stops them while it holds the guard.
@@ -341,11 +377,13 @@ impl Driver {
 
     fn follow(&mut self, names: &[Name]) {
         let _following = self.cluster.follower.following.lock();
+        // A restore may have entered a stream that the table of this round does not know yet.
+        let table = self.cluster.table();
         let following = Following {
             cluster: &self.cluster,
             context: &self.context,
             accounts: &self.accounts,
-            table: &self.table,
+            table: &table,
             uncommitted: Mutex::default(),
         };
         if names.len() <= IN_PLACE_MAX {

@@ -19,7 +19,7 @@ use super::Cluster;
 use super::follower::{Idle, Name, is_holder};
 use crate::account::JsAccount;
 use crate::assets::stream_store_config;
-use crate::stream_owner::{Role, StreamOwner};
+use crate::stream_owner::{Fate, Role, StreamOwner};
 use crate::{JetStreamContext, JsAccounts, recover};
 
 /// How long a replica of a nats-server waits for most of the others, before it is reported as an orphan.
@@ -116,6 +116,7 @@ impl Following<'_> {
         let may_recover = || !matches!(self.cluster.node.trouble(), Some(Trouble::LogFailed(_)));
         owner.created() == record.created
             && owner.stream_id().is_none_or(|id| id == record.id)
+            && !owner.is_retired()
             && !(owner.role() == Role::Ended && may_recover())
     }
 
@@ -126,35 +127,18 @@ impl Following<'_> {
         let dropped = self.table.find_dropped(account.name(), name, created);
         let own = self.cluster.node.id();
         let is_deleted = dropped.is_some_and(|it| it.releases(own)) || record.is_some_and(|it| it.releases_unseen(own));
-        let ended = self.end_owner(owner, is_deleted, batch);
+        let ended = owner.end(if is_deleted { Fate::Delete } else { Fate::Stop }, batch);
+        if let Some(stream) = owner.stream_id() {
+            batch.flush();
+            self.cluster.node.find_logs_again(&[stream].into());
+        }
         // Only now: the response to a deletion waits for this, and must follow the end of the stream's interest.
         let mut owners = self.cluster.owners.write();
         match record.map(|record| record.id).or(dropped.map(|dropped| dropped.id)) {
             Some(id) if owners.get(&id).is_some_and(|(known, _)| Arc::ptr_eq(known, owner)) => _ = owners.remove(&id),
             Some(_) | None => owners.retain(|_, (known, _)| !Arc::ptr_eq(known, owner)),
         }
-        ended
-    }
-
-    fn end_owner(&self, owner: &Arc<StreamOwner>, is_deleted: bool, batch: &mut Batch) -> Outcome<()> {
-        let (account, name) = (owner.account(), owner.name());
-        if is_deleted && owner.stream_id().is_none() {
-            let deleted = account.delete_stream(name, batch);
-            account.remove_offline(name);
-            return deleted.map(drop).map_err(|error| error.description.into());
-        }
-        account.remove(name);
-        let has_ended = owner.role() == Role::Ended;
-        if is_deleted {
-            owner.delete_replica(batch)?;
-        } else {
-            owner.stop(batch);
-        }
-        if has_ended || !is_deleted {
-            batch.flush();
-            self.cluster.node.find_logs_again(&owner.stream_id().into_iter().collect());
-        }
-        Ok(())
+        Ok(ended?)
     }
 
     /// Carries out the verdict on files that no owner has.
@@ -248,7 +232,7 @@ impl Following<'_> {
         // A stream that has just become solo may still have the files of its last group, or only its log.
         if !record.is_solo || node.has_logs(record.id) || stored.is_some_and(|stored| stored.has_mark) {
             let owner = StreamOwner::open_replica(spec(record), Arc::clone(account), Arc::clone(context))?;
-            self.cluster.owners.write().insert(record.id, (Arc::clone(&owner), Arc::clone(record)));
+            self.cluster.enter(&owner, record);
             account.insert(Arc::clone(&owner));
             owner.start(batch);
             return Ok(());
@@ -269,7 +253,7 @@ impl Following<'_> {
         }
         let created = account.create_stream_at((*record.config).clone(), record.created, batch);
         let owner = created.map_err(|error| error.description)?;
-        self.cluster.owners.write().insert(record.id, (owner, Arc::clone(record)));
+        self.cluster.enter(&owner, record);
         self.uncommitted.lock().push((record.id, record.config_version));
         Ok(())
     }
@@ -279,12 +263,12 @@ impl Following<'_> {
         if record.phase == Phase::Restoring {
             return Ok(());
         }
-        let before = self.cluster.owners.write().insert(record.id, (Arc::clone(owner), Arc::clone(record)));
+        let before = self.cluster.enter(owner, record);
         if !record.is_solo || owner.role() != Role::Solo {
-            // A replica that becomes solo has its name looked at again.
+            // A replica that becomes solo has its name looked at again. Only this thread makes a replica of a solo stream.
             return Ok(owner.follow(spec(record), batch)?);
         }
-        if before.is_some_and(|(_, before)| before.phase == Phase::Restoring) {
+        if before.is_some_and(|before| before.phase == Phase::Restoring) {
             owner.subscribe(&owner.config().subjects);
             owner.start_sourcing(batch);
         }
@@ -295,10 +279,9 @@ impl Following<'_> {
             return Ok(());
         }
         let _changing = owner.lock_changes();
-        let position =
-            owner.account().update_stream(owner, &record.config, batch).map_err(|error| error.description)?;
+        let receipt = owner.account().update_stream(owner, &record.config, batch).map_err(|error| error.description)?;
         // Only the removals that lower limits cause are still to be synced; the next start repeats them.
-        owner.when_durable(batch, position, Box::new(move |_, _| cluster.report(stream, serving)));
+        owner.when_durable(batch, receipt, Box::new(move |_, _| cluster.report(stream, serving)));
         Ok(())
     }
 }

@@ -338,6 +338,8 @@ impl Driver {
         for server in before.servers().filter(|server| table.server(server.id).is_none()) {
             cluster.node.forget(server.id);
         }
+        // The response to a deletion waits until the live servers have this table, so none of them acknowledges a later message.
+        changed.iter().for_each(|stream| cluster.retire_if_dropped(*stream));
         cluster.follower.handle_table(changed);
     }
 }

@@ -111,13 +111,19 @@ impl Cluster {
         (self.follower.load_account)(account);
     }
 
-    /// Takes the stream that a restore has made, which has no subscriptions yet. It serves when the meta group has noted that.
-    pub(crate) fn accept_restored(&self, record: &Arc<StreamRecord>, owner: Arc<StreamOwner>) {
-        owner.account().insert(Arc::clone(&owner));
-        self.owners.write().insert(record.id, (owner, Arc::clone(record)));
-        self.report(record.id, StreamReport::Restored);
-        // The record may have been dropped meanwhile.
-        self.follower.revisit((Arc::clone(&record.account), record.name().to_owned()));
+    /// Notes the record that an owner follows, and returns the one before.
+    fn enter(&self, owner: &Arc<StreamOwner>, record: &Arc<StreamRecord>) -> Option<Arc<StreamRecord>> {
+        let before = self.owners.write().insert(record.id, (Arc::clone(owner), Arc::clone(record)));
+        // A table without the stream may have come while the owner was starting.
+        self.retire_if_dropped(record.id);
+        before.map(|(_, record)| record)
+    }
+
+    /// Keeps clients from a stream that the latest table no longer has. The follower ends it later.
+    fn retire_if_dropped(&self, stream: StreamId) {
+        if self.table.load().stream(stream).is_none() {
+            self.owner(stream).into_iter().for_each(|owner| owner.retire());
+        }
     }
 
     /// Returns the links and the log.

@@ -21,6 +21,8 @@ pub(crate) fn handle_replica_event(owner: &Arc<StreamOwner>, event: ReplicaEvent
         ReplicaEvent::Placed(placed) => report(StreamReport::Placed(placed)),
         ReplicaEvent::Configured(config_version) => report(StreamReport::Serving { config_version }),
         ReplicaEvent::Solo | ReplicaEvent::Released => cluster.follower.revisit(name()),
+        // The name may belong to another stream by now.
+        ReplicaEvent::Failed if owner.is_retired() => {}
         ReplicaEvent::Failed => {
             cluster
                 .follower

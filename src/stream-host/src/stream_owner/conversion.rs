@@ -9,6 +9,7 @@ use jetstream_cluster::{LocalFault, StreamSpec};
 use server_core::Batch;
 
 use super::ending::SYNC_LOOK;
+use super::replica_rounds::not_leading;
 use super::{Ended, ReplicaEvent, Role, Running, StreamOwner, UPKEEP_DELAY, give_answers, replicated};
 
 /// How long the messages of a stream that was solo wait for it to lead its new group.
@@ -23,6 +24,7 @@ impl StreamOwner {
     /// # Errors
     /// A solo stream cannot be converted. It has ended then, and its files stay.
     pub(crate) fn follow(&self, spec: StreamSpec, batch: &mut Batch) -> Result<(), LocalFault> {
+        let _changing = self.lock_changes();
         loop {
             let followed = self.with_running(batch, |running, owner, batch| {
                 if let Some(hosted) = &mut running.replica {
@@ -48,6 +50,7 @@ impl StreamOwner {
         self.stream_id.store(spec.assignment.stream.0, Ordering::Relaxed);
         self.role.set(Role::Follower { is_current: false });
         give_answers(&stream, answers, outputs);
+        answers.drain(..).for_each(|(_, answer)| answer(Err(not_leading()), outputs));
         waiting.clear();
         // So that no subscription is left for `adopt` to end.
         stream.stop_sourcing();
@@ -56,6 +59,7 @@ impl StreamOwner {
         let applied = settings.home(&spec).adopt(*stream, &mut self.turn(batch, outputs));
         let hosted = applied.and_then(|(applied, _)| replicated::host(&self.context, spec, Some(applied)));
         let mut hosted = hosted.inspect_err(|_| self.role.set(Role::Ended))?;
+        self.next_tenure();
         hosted.awaits_lead_until = Some(hosted.now(batch) + LEAD_WAIT_MAX);
         self.register(&mut hosted, batch);
         (running.stream, running.replica) = (Err(Ended::Gone), Some(hosted));
@@ -64,13 +68,9 @@ impl StreamOwner {
 
     /// Makes everything durable that a solo stream has taken in, while this thread keeps the claim.
     fn finish_syncs(&self, running: &mut Running, batch: &mut Batch) {
-        while running.is_syncing && running.stream.is_ok() {
-            let mut inbox = self.inbox.lock();
-            if inbox.synced.is_empty() {
-                self.synced.wait_for(&mut inbox, SYNC_LOOK);
-            }
-            drop(inbox);
-            self.catch_up(running, batch);
+        // The outcome of a consumer's sync must not reach a later stream of this owner, whose consumers have the same IDs.
+        while running.stream.is_ok() && (running.is_syncing || running.consumer_syncs > 0) {
+            self.await_outcome(running, batch);
         }
         let Running { stream: Ok(stream), outputs, .. } = running else { return };
         let turn = &mut self.turn(batch, outputs);
@@ -78,7 +78,7 @@ impl StreamOwner {
             stream.handle_synced(request.run(), turn);
         }
         for (consumer, request) in stream.start_consumer_syncs(turn) {
-            stream.handle_consumer_synced(&consumer, request.run(), turn);
+            stream.handle_consumer_synced(consumer, request.run(), turn);
         }
     }
 
@@ -98,6 +98,8 @@ impl StreamOwner {
         running.stream = Ok(stream);
         running.events.retain(|event| !matches!(event, ReplicaEvent::Resigned { .. }));
         running.events.push(ReplicaEvent::Solo);
+        self.next_tenure();
+        self.stream_id.store(0, Ordering::Relaxed);
         self.role.set(Role::Solo);
         self.inbox.lock().hold(false);
         self.ask_upkeep(batch.now.wall + UPKEEP_DELAY);

@@ -1,13 +1,15 @@
 //! How a stream ends: it is deleted, the server stops, or a fault takes it.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use jetstream::{InputKind, Outputs, Stream};
-use jetstream_api::{ApiError, ErrorCode, PubAckResponse};
-use jetstream_cluster::Replica;
+use clock::Moment;
+use jetstream::{InputKind, Outputs};
+use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType};
+use jetstream_cluster::LocalFault;
 use server_core::Batch;
 
-use super::{Ended, ROUNDS_MAX, ReplicaEvent, Running, StreamOwner};
+use super::{Ended, ReplicaEvent, Role, Running, StreamOwner};
 use crate::inbox::Inbox;
 use threads::fault;
 
@@ -15,71 +17,131 @@ use threads::fault;
 const SYNC_WAIT_MAX: Duration = Duration::from_secs(60);
 pub(super) const SYNC_LOOK: Duration = Duration::from_millis(10);
 
+/// What becomes of a stream that ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Fate {
+    /// Everything is made durable, and written so that a start need not read it all.
+    Stop,
+    /// Its files stay as they are. For a stream that could not be opened as a whole.
+    Abandon,
+    /// Its consumers are dismissed, and its files and logs are removed.
+    Delete,
+}
+
 impl StreamOwner {
-    /// Takes the stream out, with all that it uses: nobody is answered any more. `None` if it has ended already.
+    /// Turns clients away for good: the subjects no longer lead here, and it does not serve. Never waits.
     ///
-    /// Waits as [`StreamOwner::with_stream`] does.
-    pub(crate) fn take_stream(&self) -> Option<Stream> {
+    /// Ending a stream waits for the disk, so it may come long after the cluster has confirmed the deletion. Until then the stream
+    /// would acknowledge messages, which are lost with it.
+    pub(crate) fn retire(&self) {
+        self.is_retired.store(true, Ordering::Release);
         self.unsubscribe();
-        let mut running = self.running.lock();
-        let mut stream = std::mem::replace(&mut running.stream, Err(Ended::Gone)).ok()?;
-        self.release_buffers(&mut running);
-        running.waiting.clear();
-        drop(running);
+    }
+
+    /// Whether it has ended, or is about to.
+    pub(crate) fn is_retired(&self) -> bool {
+        self.is_retired.load(Ordering::Acquire)
+    }
+
+    /// Ends whatever the owner runs, a solo stream or a replica, and takes it out of its account. On return no thread uses its
+    /// files, so the name is free for another stream. Waits as [`StreamOwner::with_stream`] does.
+    ///
+    /// # Errors
+    /// The files cannot be removed. The stream has ended all the same.
+    pub(crate) fn end(&self, fate: Fate, batch: &mut Batch) -> Result<(), LocalFault> {
+        self.retire();
+        let _changing = self.lock_changes();
+        let until = self.context.clock.mono() + SYNC_WAIT_MAX;
+        let deleted = loop {
+            // `None` after a fault, which has ended the stream too.
+            match self.with_running(batch, |running, owner, batch| owner.try_end(running, (fate, until), batch)) {
+                Some(Ending::Waits) => _ = self.synced.wait_for(&mut self.inbox.lock(), SYNC_LOOK),
+                Some(Ending::DeletedReplica(result)) => break Some(result),
+                Some(Ending::Done) | None => break None,
+            }
+        };
+        self.files.close();
+        self.role.set(Role::Ended);
+        self.release_buffers(&mut self.running.lock());
+        let storage = self.config().storage;
+        self.account.usage().uncount(&self.usage, storage);
+        self.account.remove(self);
+        match deleted {
+            Some(result) => result,
+            None if fate == Fate::Delete && storage == StorageType::File => {
+                Ok(self.context.directory().delete_stream(self.account.name(), &self.name)?)
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn try_end(&self, running: &mut Running, (fate, until): (Fate, Moment), batch: &mut Batch) -> Ending {
+        self.catch_up(running, batch);
+        if fate == Fate::Stop {
+            // A state that is written before the outcome of a sync or a mark is known says nothing of what that covers.
+            while running.is_syncing && running.stream.is_ok() && self.context.clock.mono() < until {
+                self.await_outcome(running, batch);
+            }
+            let is_marking = running.replica.as_ref().is_some_and(|hosted| hosted.replica.is_working());
+            let needs_claim = is_marking || (running.is_upkeep_syncing && running.stream.is_ok());
+            if needs_claim && self.context.clock.mono() < until {
+                return Ending::Waits;
+            }
+        }
+        self.files.close();
+        let Running { replica: Some(hosted), outputs, .. } = running else {
+            self.end_solo(running, fate, batch);
+            return Ending::Done;
+        };
+        hosted.awaits_lead_until = None;
+        // A replica that a fault has stopped cannot remove its logs.
+        if fate == Fate::Delete && hosted.replica.participant().is_some() {
+            self.stream_id.store(0, Ordering::Relaxed);
+        }
+        let turn = &mut self.turn(batch, outputs);
+        let ending = match fate {
+            Fate::Delete => Ending::DeletedReplica(hosted.replica.delete(turn)),
+            Fate::Stop | Fate::Abandon => {
+                hosted.replica.stop(turn);
+                Ending::Done
+            }
+        };
+        self.perform_replica_outputs(running, batch);
+        self.drop_replica(running);
+        ending
+    }
+
+    fn end_solo(&self, running: &mut Running, fate: Fate, batch: &mut Batch) {
+        if fate == Fate::Delete {
+            self.act_on_solo(running, batch, |stream, turn| {
+                stream.leave_origins(turn);
+                // Their files go with those of the stream, in one step.
+                stream.dismiss_consumers(turn);
+            });
+            // Without consumers, nothing is left to deliver.
+            let _ = self.settle(running, batch);
+        }
+        let Ok(mut stream) = std::mem::replace(&mut running.stream, Err(Ended::Gone)) else { return };
+        if fate == Fate::Stop
+            && let Err(error) = stream.stop(&mut self.turn(batch, &mut running.outputs))
+        {
+            let (account, name) = (self.account.name(), &self.name);
+            tracing::error!("JetStream stream '{account} > {name}' stopped with an error: {error}");
+        }
         stream.stop_sourcing();
         stream.abandon_batches(self);
         self.apply_subscription_changes(&mut stream);
         self.listening.clear();
-        self.account.usage().uncount(&self.usage, stream.config().storage);
-        Some(*stream)
     }
 
-    /// Stops the stream: everything is durable on return, and written so that a start need not read it all.
-    pub(crate) fn stop(&self, batch: &mut Batch) {
-        self.unsubscribe();
-        self.wait_for_syncs(batch);
-        self.end_replica(batch, Replica::stop);
-        let stopped = self.with_running(batch, |running, owner, batch| {
-            let Running { stream, outputs, .. } = running;
-            let result = match stream {
-                Ok(stream) => stream.stop(&mut owner.turn(batch, outputs)),
-                Err(_) => return Ok(()),
-            };
-            owner.publish(outputs, batch);
-            owner.listening.clear();
-            *stream = Err(Ended::Gone);
-            result
-        });
-        self.release_buffers(&mut self.running.lock());
-        self.account.usage().uncount(&self.usage, self.config().storage);
-        if let Some(Err(error)) = stopped {
-            tracing::error!(
-                "JetStream stream '{} > {}' stopped with an error: {error}",
-                self.account.name(),
-                self.name
-            );
+    /// Waits a moment for the outcome of a solo stream's sync. This thread keeps the claim, so no further one begins.
+    pub(super) fn await_outcome(&self, running: &mut Running, batch: &mut Batch) {
+        let mut inbox = self.inbox.lock();
+        if inbox.synced.is_empty() {
+            self.synced.wait_for(&mut inbox, SYNC_LOOK);
         }
-    }
-
-    /// Waits until no sync of messages is under way: what it covers is not durable before its outcome is known, and a state that
-    /// is written before that says nothing of it.
-    fn wait_for_syncs(&self, batch: &mut Batch) {
-        let end = self.context.clock.mono() + SYNC_WAIT_MAX;
-        // Nobody takes the outcome for a stream that a fault has ended.
-        let is_awaited = || {
-            let running = self.running.lock();
-            ((running.is_syncing || running.is_upkeep_syncing) && running.stream.is_ok())
-                || running.replica.as_ref().is_some_and(|hosted| hosted.replica.is_working())
-        };
-        while self.context.clock.mono() < end && is_awaited() {
-            let mut inbox = self.inbox.lock();
-            if inbox.synced.is_empty() {
-                // Whoever brings the outcome may also have handled it by now.
-                self.synced.wait_for(&mut inbox, SYNC_LOOK);
-            }
-            drop(inbox);
-            self.run_claimed(ROUNDS_MAX, batch);
-        }
+        drop(inbox);
+        self.catch_up(running, batch);
     }
 
     /// Ends the stream after a fault in it; its files stay as they are.
@@ -119,6 +181,15 @@ impl StreamOwner {
             outputs.send(input.reply, b"", b"", &body);
         }
     }
+}
+
+/// How far one attempt to end a stream has come.
+enum Ending {
+    /// Other work needs the claim to finish.
+    Waits,
+    Done,
+    /// A replica removes its own files.
+    DeletedReplica(Result<(), LocalFault>),
 }
 
 /// What is said of a stream that a fault has ended.

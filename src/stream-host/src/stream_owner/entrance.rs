@@ -16,13 +16,15 @@ use super::{ROUNDS_MAX, StreamOwner};
 use crate::sync_pool::Job;
 
 impl StreamOwner {
-    /// Lets the stream's subjects lead here, and no others.
+    /// Lets the stream's subjects lead here, and no others; none once it has retired.
     pub(crate) fn subscribe(&self, subjects: &[String]) {
-        self.announced.lock().get_or_insert_with(|| {
+        let mut announced = self.announced.lock();
+        if announced.is_none() && !self.is_retired() {
             let wanted = crate::receivers::consumer_subjects(&self.account, &self.name);
             wanted.iter().for_each(|subject| self.account.state().interest.announce(subject, Scope::AllPeers));
-            Box::new(wanted)
-        });
+            *announced = Some(Box::new(wanted));
+        }
+        drop(announced);
         self.set_subjects(subjects);
     }
 
@@ -67,8 +69,9 @@ impl StreamOwner {
     fn set_subjects(&self, subjects: &[String]) {
         let Some(me) = self.me.upgrade() else { return };
         let interest = &self.account.state().interest;
-        let wanted: BTreeSet<&str> = subjects.iter().map(String::as_str).collect();
         let mut installed = self.subscriptions.lock();
+        let subjects = if self.is_retired() { &[] } else { subjects };
+        let wanted: BTreeSet<&str> = subjects.iter().map(String::as_str).collect();
         installed.retain(|subscription| {
             let is_wanted = wanted.contains(subscription.subject());
             if !is_wanted && subscription.close() {

@@ -10,19 +10,23 @@
 //! somebody else looks in for a moment, and goes away again.
 //!
 //! In a cluster, the owner of a replicated stream runs a replica instead, by the same rules: `replica_rounds` and `replicated`.
+//! The role can change whenever the claim is free. So code decides by the role only under the claim, and what spans two claims
+//! carries its `tenure`.
 
 mod alarm;
 mod conversion;
 mod ending;
 mod entrance;
+mod file_gate;
 mod imported;
 mod replica_rounds;
 mod replicated;
 mod role;
+mod tenure;
 mod upkeep;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -47,11 +51,14 @@ use threads::fault;
 use alarm::Alarm;
 
 use entrance::refuse;
+use file_gate::FileGate;
 use replica_rounds::Hosted;
 use role::SharedRole;
 
-pub(crate) use replica_rounds::ReplicaEvent;
+pub(crate) use ending::Fate;
+pub(crate) use replica_rounds::{ReplicaEvent, not_leading};
 pub(crate) use role::Role;
+pub(crate) use tenure::{Changing, Receipt};
 
 /// Room that is kept for what is to be published.
 const KEPT_OUTPUT_BYTES: usize = 1 << 20;
@@ -111,6 +118,8 @@ struct Running {
     /// Whether a sync of the messages is under way, and whether there ever was one.
     is_syncing: bool,
     has_syncs: bool,
+    /// How many syncs of consumers are under way.
+    consumer_syncs: u32,
     /// Whether upkeep syncs what it would have to wait for later; nobody else does.
     is_upkeep_syncing: bool,
     /// Whether a request has changed something that is to be synced although no message waits for it.
@@ -166,8 +175,14 @@ pub(crate) struct StreamOwner {
     has_rest: AtomicBool,
     usage: StreamUsage,
     role: SharedRole,
+    /// Counts leaderships and conversions; only changed under the claim.
+    tenure: AtomicU32,
     is_handing_over: AtomicBool,
+    /// See [`StreamOwner::retire`].
+    is_retired: AtomicBool,
+    /// 0 while it has no group; only changed under the claim.
     stream_id: AtomicU64,
+    files: FileGate,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     /// Locked after `subscriptions`.
     imported: Mutex<Vec<imported::ImportedSubject>>,
@@ -206,6 +221,7 @@ impl StreamOwner {
             waiting: Vec::new(),
             is_syncing: false,
             has_syncs: false,
+            consumer_syncs: 0,
             is_upkeep_syncing: false,
             has_changes: false,
             unwritten_bytes: 0,
@@ -227,8 +243,11 @@ impl StreamOwner {
             has_rest: AtomicBool::new(false),
             usage: StreamUsage::default(),
             role: SharedRole::default(),
+            tenure: AtomicU32::new(0),
             is_handing_over: AtomicBool::new(false),
+            is_retired: AtomicBool::new(false),
             stream_id: AtomicU64::new(0),
+            files: FileGate::default(),
             subscriptions: Mutex::default(),
             imported: Mutex::default(),
             is_withdrawn: AtomicBool::new(false),
@@ -267,10 +286,9 @@ impl StreamOwner {
         self.config.load_full()
     }
 
-    /// Whoever makes a consumer, and whoever changes or deletes the stream, holds this, so that what was checked still holds.
-    /// It is taken after that of the account, see [`JsAccount::lock_changes`].
-    pub(crate) fn lock_changes(&self) -> MutexGuard<'_, ()> {
-        self.changing.lock()
+    /// Runs work on the stream's files outside the claim; `None`, without running it, if the stream has ended.
+    pub(crate) fn use_files<T>(&self, work: impl FnOnce() -> T) -> Option<T> {
+        self.files.pass(work)
     }
 
     /// What it hears of other streams.
@@ -294,15 +312,37 @@ impl StreamOwner {
             if let Running { replica: Some(hosted), outputs, .. } = running {
                 return owner.act_on_leader((hosted, outputs), batch, |leader, turn| act(leader.stream(), turn));
             }
-            let Running { stream: Ok(stream), outputs, has_changes, .. } = running else { return None };
-            *has_changes = true;
-            let acted = act(stream, &mut owner.turn(batch, outputs));
-            if !Arc::ptr_eq(&owner.config.load(), stream.shared_config()) {
-                owner.config.store(Arc::clone(stream.shared_config()));
-            }
-            Some(acted)
+            owner.act_on_solo(running, batch, act)
         });
         acted.flatten()
+    }
+
+    /// As [`StreamOwner::with_stream`], for what only a stream without a group does; `None` for a replica.
+    pub(crate) fn with_solo<T>(
+        &self,
+        batch: &mut Batch,
+        act: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
+    ) -> Option<T> {
+        let acted = self.with_running(batch, |running, owner, batch| {
+            owner.catch_up(running, batch);
+            owner.act_on_solo(running, batch, act)
+        });
+        acted.flatten()
+    }
+
+    fn act_on_solo<T>(
+        &self,
+        running: &mut Running,
+        batch: &mut Batch,
+        act: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
+    ) -> Option<T> {
+        let Running { stream: Ok(stream), outputs, has_changes, .. } = running else { return None };
+        *has_changes = true;
+        let acted = act(stream, &mut self.turn(batch, outputs));
+        if !Arc::ptr_eq(&self.config.load(), stream.shared_config()) {
+            self.config.store(Arc::clone(stream.shared_config()));
+        }
+        Some(acted)
     }
 
     /// Lets `act` look at the stream when nobody else runs it; nothing follows from that, neither syncs nor deliveries. `None` if
@@ -347,14 +387,6 @@ impl StreamOwner {
                 running.waiting.push((position, waiting));
                 running.hurry();
             }
-        });
-    }
-
-    /// Says something once a change that [`StreamOwner::with_stream`] has made is durable, at once if it is.
-    pub(crate) fn when_durable(&self, batch: &mut Batch, position: Position, answer: Answer) {
-        self.with_running(batch, |running, _, _| {
-            running.answers.push((position, answer));
-            running.hurry();
         });
     }
 
@@ -518,8 +550,9 @@ impl StreamOwner {
                     *is_syncing = false;
                     stream.handle_synced(outcome, &mut self.turn(batch, outputs));
                 }
-                Synced::Consumer(name) => {
-                    stream.handle_consumer_synced(&name, outcome, &mut self.turn(batch, outputs));
+                Synced::Consumer(id) => {
+                    running.consumer_syncs -= 1;
+                    stream.handle_consumer_synced(id, outcome, &mut self.turn(batch, outputs));
                 }
             }
         }
@@ -563,6 +596,7 @@ impl StreamOwner {
         let requests = stream.start_consumer_syncs(&mut self.turn(batch, outputs));
         if let Some(me) = self.me.upgrade() {
             for (consumer, request) in requests {
+                running.consumer_syncs += 1;
                 self.context.sync_pool.push(Job::Sync(Arc::clone(&me), Synced::Consumer(consumer), request));
             }
         }

@@ -109,7 +109,7 @@ impl Hosted {
 }
 
 /// What a client receives if the leadership ends before its request is done.
-pub(super) fn not_leading() -> ApiError {
+pub(crate) fn not_leading() -> ApiError {
     ErrorCode::ClusterNotAvail.error()
 }
 
@@ -276,8 +276,12 @@ impl StreamOwner {
                 ReplicaOutput::EraseLog => hosted.registration.iter().for_each(|it| it.erase_compacted()),
                 ReplicaOutput::SlowingFor(server) => report_slowing(hosted, server),
                 ReplicaOutput::UpkeepDue => self.ask_upkeep(batch.now.wall + UPKEEP_DELAY),
-                ReplicaOutput::Leading => events.push(ReplicaEvent::Leading),
+                ReplicaOutput::Leading => {
+                    self.next_tenure();
+                    events.push(ReplicaEvent::Leading);
+                }
                 ReplicaOutput::Resigned { has_quorum } => {
+                    self.next_tenure();
                     hosted.reading = None;
                     events.push(ReplicaEvent::Resigned { has_quorum });
                 }

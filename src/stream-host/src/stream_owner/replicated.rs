@@ -16,7 +16,7 @@ use server_core::Batch;
 
 use super::replica_rounds::{Hosted, not_leading};
 use super::upkeep::{UPKEEP_PAUSE, UPKEEP_SPAN_MAX};
-use super::{Ended, Role, Running, StreamOwner};
+use super::{Changing, Ended, Role, Running, StreamOwner};
 use crate::JetStreamContext;
 use crate::account::JsAccount;
 use crate::cluster::{GroupOwner, LogKind, Node};
@@ -56,12 +56,12 @@ impl StreamOwner {
         hosted.replica.handle_soundness(&hosted.node.soundness());
     }
 
-    /// The stream's ID in the meta log, unless it is solo. Does not wait for the stream.
+    /// The stream's ID in the meta log, unless it is solo or has removed its logs. Does not wait for the stream.
     pub(crate) fn stream_id(&self) -> Option<StreamId> {
-        Some(StreamId(self.stream_id.load(Ordering::Relaxed))).filter(|_| self.role() != Role::Solo)
+        Some(StreamId(self.stream_id.load(Ordering::Relaxed))).filter(|id| *id != StreamId::META)
     }
 
-    /// What it does for clients. Does not wait for the stream.
+    /// What it does for clients. Does not wait for the stream, so the result is for reports and for choosing a server.
     pub(crate) fn role(&self) -> Role {
         self.role.get()
     }
@@ -69,12 +69,13 @@ impl StreamOwner {
     /// Whether it runs the stream, and is not about to hand it to another server.
     pub(crate) fn is_serving(&self) -> bool {
         let role = self.role();
-        role == Role::Solo || (role == Role::Leader && !self.is_handing_over.load(Ordering::Relaxed))
+        let leads = role == Role::Solo || (role == Role::Leader && !self.is_handing_over.load(Ordering::Relaxed));
+        leads && !self.is_retired()
     }
 
     /// Whether it has the stream's messages, or lags by less than a second.
     pub(crate) fn serves_direct_gets(&self) -> bool {
-        matches!(self.role(), Role::Solo | Role::Leader | Role::Follower { is_current: true })
+        matches!(self.role(), Role::Solo | Role::Leader | Role::Follower { is_current: true }) && !self.is_retired()
     }
 
     /// Describes the replica; `None` for a solo stream.
@@ -98,16 +99,17 @@ impl StreamOwner {
         Some(result)
     }
 
-    /// Verifies blocks of a replica, which then repairs what is damaged; `None` while its files are closed.
-    pub(crate) fn scrub_replica(&self, bytes_max: u64, batch: &mut Batch) -> Option<store::Result<store::ScrubStep>> {
-        self.with_replica(batch, |hosted, _| Some(hosted.replica.applied_mut()?.store_mut().scrub(bytes_max)))?
+    /// Verifies blocks. A replica then repairs what is damaged. `None` while its files are closed.
+    pub(crate) fn scrub(&self, bytes_max: u64, batch: &mut Batch) -> Option<store::Result<store::ScrubStep>> {
+        self.with_running(batch, |running, owner, batch| match &mut running.replica {
+            Some(hosted) => Some(hosted.replica.applied_mut()?.store_mut().scrub(bytes_max)),
+            None => owner.act_on_solo(running, batch, |stream, _| stream.scrub(bytes_max)),
+        })?
     }
 
     /// Drops `waiting` when the stream includes all that was acknowledged before this call, or when it no longer serves.
     pub(crate) fn when_current(&self, batch: &mut Batch, waiting: Arc<dyn Send + Sync>) {
-        if self.role() != Role::Solo {
-            self.with_replica(batch, |hosted, _| hosted.next_reads.push(waiting));
-        }
+        self.with_replica(batch, |hosted, _| hosted.next_reads.push(waiting));
     }
 
     /// Begins to hand the leadership to the most up-to-date voter that qualifies, and returns its server.
@@ -126,32 +128,6 @@ impl StreamOwner {
         begun.unwrap_or(Err(Refusal::NoSuccessor))
     }
 
-    /// Ends the replica of a stream that the meta log has dropped, and removes its logs and files.
-    ///
-    /// # Errors
-    /// The files cannot be removed.
-    pub(crate) fn delete_replica(&self, batch: &mut Batch) -> Result<(), LocalFault> {
-        self.end_replica(batch, Replica::delete).unwrap_or(Ok(()))
-    }
-
-    /// Lets `end` stop or delete the replica, performs its last effects, and drops it.
-    pub(super) fn end_replica<T>(
-        &self,
-        batch: &mut Batch,
-        end: impl FnOnce(&mut Replica, &mut Turn<'_>) -> T,
-    ) -> Option<T> {
-        let ended = self.with_running(batch, |running, owner, batch| {
-            let Running { replica: Some(hosted), outputs, .. } = running else { return None };
-            hosted.awaits_lead_until = None;
-            let ended = end(&mut hosted.replica, &mut owner.turn(batch, outputs));
-            owner.perform_replica_outputs(running, batch);
-            owner.drop_replica(running);
-            Some(ended)
-        });
-        self.release_buffers(&mut self.running.lock());
-        ended.flatten()
-    }
-
     /// Drops the replica, if there is one, with all that it uses.
     pub(super) fn drop_replica(&self, running: &mut Running) {
         let Some(mut hosted) = running.replica.take() else { return };
@@ -162,18 +138,20 @@ impl StreamOwner {
         self.inbox.lock().hold(false);
     }
 
-    /// As [`StreamOwner::create_consumer`], on a leader. The consumer is durable with [`Stream::assigned`].
+    /// As [`StreamOwner::create_consumer`], on a leader. The consumer is durable with its [`StreamOwner::receipt`].
     ///
     /// # Errors
-    /// As [`Stream::add_consumer`]; 10008 if the replica does not serve.
+    /// As [`Stream::add_consumer`]; 10008 if the replica does not serve, or has not led since the checks.
     pub(crate) fn create_replicated_consumer<T>(
         &self,
+        changing: &Changing<'_>,
         config: ConsumerConfig,
         batch: &mut Batch,
         then: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T,
     ) -> Result<T, ApiError> {
         let made = self.with_running(batch, |running, owner, batch| {
             owner.feed_replica(running, batch);
+            changing.is_current().then_some(())?;
             let Running { replica: Some(hosted), outputs, .. } = running else { return None };
             owner.act_on_leader((hosted, outputs), batch, |leader, turn| {
                 leader.add_consumer(config, turn.now.wall, turn)?;

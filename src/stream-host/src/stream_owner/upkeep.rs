@@ -43,6 +43,7 @@ impl StreamOwner {
         if let Err(error) = self.context.journal.flush() {
             tracing::warn!("Cannot sync the files of new streams and consumers: {error}");
         }
+        // Each step looks again under the claim, and a conversion asks for upkeep.
         if self.role() != Role::Solo {
             return self.maintain_replica(batch);
         }
@@ -50,7 +51,7 @@ impl StreamOwner {
         let was_slow = self.do_slow_upkeep(batch);
         let clock = &self.context.clock;
         let end = clock.mono() + UPKEEP_SPAN_MAX;
-        let maintained = self.with_stream(batch, |stream, turn| {
+        let maintained = self.with_solo(batch, |stream, turn| {
             for (consumer, error) in stream.maintain_consumers(turn.now.wall) {
                 tracing::error!("JetStream consumer '{} > {} > {consumer}': {error}", self.account.name(), self.name);
             }
@@ -109,8 +110,7 @@ impl StreamOwner {
             *is_upkeep_syncing = writes.is_some();
             writes
         });
-        let Some(writes) = started.flatten() else { return };
-        let written = writes.run();
+        let Some(written) = started.flatten().and_then(|writes| self.use_files(|| writes.run())) else { return };
         self.with_running(batch, |running, _, _| {
             running.is_upkeep_syncing = false;
             if let Ok(stream) = &mut running.stream {
@@ -134,8 +134,7 @@ impl StreamOwner {
             }
             request
         });
-        let Some(request) = started.flatten() else { return false };
-        let outcome = request.run();
+        let Some(outcome) = started.flatten().and_then(|sync| self.use_files(|| sync.run())) else { return false };
         self.with_running(batch, |running, owner, batch| {
             let Running { stream, outputs, is_upkeep_syncing, .. } = running;
             *is_upkeep_syncing = false;

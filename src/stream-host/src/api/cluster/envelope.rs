@@ -45,6 +45,9 @@ pub(in crate::api) struct Envelope {
     pub(in crate::api) held: Duration,
     /// How often it was relayed since it last waited.
     pub(in crate::api) hops: u8,
+    /// The stream that an earlier attempt of a deletion may have deleted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(in crate::api) deleting: Option<u64>,
 }
 
 impl Envelope {

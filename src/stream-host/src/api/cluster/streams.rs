@@ -9,6 +9,7 @@ use jetstream_api::request::{StreamConfigRequest, check_empty};
 use jetstream_api::response::{AccountPurged, ResponseBody, StreamCreated, StreamDeleted, StreamUpdated};
 use jetstream_api::{ApiError, ErrorCode, StreamInfo, changes_consumer_limits};
 use jetstream_meta::{Done, Request, StreamRequest};
+use raft_group::StreamId;
 use server_core::Batch;
 
 use super::envelope::Stage;
@@ -131,12 +132,27 @@ pub(in crate::api) fn delete(call: &mut Call<'_>, cluster: &Cluster, name: &str)
     Answer::unless_deferred::<StreamDeleted>(call.admit().and_then(|account| {
         check_empty(call.body())?;
         let table = cluster.table();
-        let leader = table.find(account.name(), name).and_then(|record| leader_of(cluster, record));
+        // A request is repeated if the meta leader has changed before its outcome was known. If the first attempt has taken effect,
+        // the name may belong to a new stream by now, which must stay.
+        if let Some(stream) = call.envelope.deleting.filter(|stream| table.stream(StreamId(*stream)).is_none()) {
+            call.defer().pass_on(call.batch, Stage::Deleted { stream, leader: None });
+            return Ok(());
+        }
+        let record = table.find(account.name(), name);
+        let (leader, deleting) = (record.and_then(|it| leader_of(cluster, it)), record.map(|it| it.id.0));
+        let deferred = call.defer();
+        let finish = move |response: Result<Done, ApiError>, batch: &mut Batch| match response {
+            Ok(done) => {
+                let stream = done.streams.first().map_or(0, |record| record.id.0);
+                deferred.pass_on(batch, Stage::Deleted { stream, leader: leader.map(|leader| leader.0) });
+            }
+            Err(error) => {
+                let answer = Answer::of::<StreamDeleted>(Err(error));
+                deferred.noting(|envelope| envelope.deleting = deleting).send(batch, answer);
+            }
+        };
         let request = Request::Delete { account: account.name().to_owned(), stream: name.to_owned() };
-        call.submit::<StreamDeleted>(cluster, request, move |deferred, done, batch| {
-            let stream = done.streams.first().map_or(0, |record| record.id.0);
-            deferred.pass_on(batch, Stage::Deleted { stream, leader: leader.map(|leader| leader.0) });
-        });
+        cluster.submit(request, call.batch, Box::new(finish));
         Ok(())
     }))
 }
