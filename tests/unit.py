@@ -3,9 +3,7 @@
     ./tests/run unit
     python tests/unit.py [PROGRAM]...     only these test programs, such as links or store
 
-Tests that run servers depend on the time that the machine gives them, and on the order in which nats-server's goroutines
-happen to run. If at most a few of them fail, each runs again alone, and the summary names it with its first failure.
-TEST_TRIES=1 turns that off. Unit tests, simulations and tests for lost data never run again.
+No test runs twice. Tests that this machine cannot run say so with `support::skip`, and the summary lists them.
 """
 
 import concurrent.futures
@@ -22,13 +20,7 @@ from dataclasses import dataclass, field
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CARGO = os.environ.get("CARGO", "cargo")
-TRIES = int(os.environ.get("TEST_TRIES", "3"))
-# More failures than this are not caused by a busy machine.
-REPEATED_MAX = 5
 PROGRAM_SECONDS_MAX = 900
-# The packages whose test programs run servers, and those of their programs in which every failure is a finding.
-WITH_SERVERS = {"tests", "cmd"}
-NEVER_REPEATED = {"killed", "durable", "store", "fuzz", "tidy"}
 
 
 @dataclass
@@ -41,13 +33,11 @@ class Program:
     is_integration: bool
     passed: int = 0
     failed: list = field(default_factory=list)
+    skipped: list = field(default_factory=list)
     output: str = ""
 
     def __str__(self):
         return f"{self.directory.name}::{self.name}"
-
-    def may_repeat(self):
-        return self.is_integration and self.directory.name in WITH_SERVERS and self.name not in NEVER_REPEATED
 
 
 def artifacts():
@@ -75,13 +65,12 @@ def build():
     return programs, variables
 
 
-def execute(program, variables, arguments):
+def execute(program, variables):
     """Runs a test program as cargo does. Returns whether it succeeded, and its output."""
     environment = os.environ | variables | {"CARGO": CARGO, "CARGO_MANIFEST_DIR": str(program.directory)}
     with tempfile.TemporaryFile() as output:
-        command = [program.executable, *arguments]
         streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
-        process = subprocess.Popen(command, cwd=program.directory, env=environment, **streams)
+        process = subprocess.Popen([program.executable], cwd=program.directory, env=environment, **streams)
         try:
             process.wait(PROGRAM_SECONDS_MAX)
         except subprocess.TimeoutExpired:
@@ -93,26 +82,16 @@ def execute(program, variables, arguments):
 
 def run(program, variables):
     started = time.monotonic()
-    is_success, program.output = execute(program, variables, [])
+    is_success, program.output = execute(program, variables)
     summary = re.findall(r"^test result: \w+\. (\d+) passed; (\d+) failed", program.output, re.MULTILINE)
     passed, failed = map(int, summary[-1]) if summary else (0, 0)
     names = re.findall(r"^    (\S+)$", program.output.rpartition("\nfailures:\n")[2], re.MULTILINE) if failed else []
-    program.passed = passed
+    program.skipped = re.findall(r"^SKIPPED (.+)$", program.output, re.MULTILINE)
+    program.passed = passed - len(program.skipped)
     # A program that crashed or hung has failed as a whole.
     program.failed = [] if is_success else names if failed and len(names) == failed else [None]
     verdict = "ok" if is_success else "FAILED"
-    print(f"{verdict:6} {program!s:40} {passed:4} passed in {time.monotonic() - started:5.1f} s", flush=True)
-
-
-def repeat(program, variables):
-    """Runs the failed tests of a program again, each alone. Returns the names of those that passed."""
-    passed = []
-    for test in filter(None, program.failed):
-        if any(execute(program, variables, ["--exact", test])[0] for _ in range(TRIES - 1)):
-            passed.append(test)
-    program.passed += len(passed)
-    program.failed = [test for test in program.failed if test not in passed]
-    return passed
+    print(f"{verdict:6} {program!s:40} {program.passed:4} passed in {time.monotonic() - started:5.1f} s", flush=True)
 
 
 def main():
@@ -125,15 +104,15 @@ def main():
     with concurrent.futures.ThreadPoolExecutor(2) as runners:
         list(runners.map(lambda program: run(program, variables), programs))
     failed = [program for program in programs if program.failed]
-    is_few = sum(len(program.failed) for program in failed) <= REPEATED_MAX
     for program in failed:
         print(f"\n== {program}\n{program.output[program.output.find(chr(10) + 'failures:') + 1:][-12000:]}", flush=True)
-        for test in repeat(program, variables) if is_few and program.may_repeat() else []:
-            print(f"UNSTEADY: {program}::{test} failed as shown above, and passed when it ran again alone", flush=True)
+    skipped = [f"{program}::{test}" for program in programs for test in program.skipped]
+    for test in skipped:
+        print(f"SKIPPED: {test}")
     failures = [f"{program}::{test or '(the whole program)'}" for program in programs for test in program.failed]
     for failure in failures:
         print(f"FAILED: {failure}")
-    print(f"{sum(program.passed for program in programs)} passed, {len(failures)} failed")
+    print(f"{sum(program.passed for program in programs)} passed, {len(skipped)} skipped, {len(failures)} failed")
     sys.exit(bool(failures))
 
 

@@ -212,8 +212,6 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
     let disks: Option<Vec<_>> =
         folders.iter().map(|folder| MountedImage::new(folder.path(), 64 << 20).unwrap()).collect();
     let Some(disks) = disks else {
-        // The tests of `Condition` cover the limits.
-        println!("mounting is not allowed: no disk can be filled here");
         return;
     };
     let places: Vec<PathBuf> = disks.iter().map(|disk| disk.place().to_owned()).collect();

@@ -63,8 +63,6 @@ fn fill(peer: &mut Peer) -> u64 {
 fn a_full_disk_is_told_at_once_and_is_no_end() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let Some(disk) = MountedImage::new(folder.path(), IMAGE_BYTES).expect("the folder can be written") else {
-        // The tests of the store and of feeds fill a simulated one.
-        println!("mounting is not allowed: the disk of a whole server can't be filled here");
         return;
     };
     let config = format!("jetstream {{ store_dir: \"{}\", max_file: 1G }}", disk.place().join("js").display());

@@ -186,8 +186,9 @@ def run_client(name, scenarios, servers, folder, differences):
             return {side: outcome for side, outcome in got.items() if (outcome == expected) == may_differ[side]}
 
         wrong = wrong_outcomes(servers)
-        if wrong and os.environ.get("TEST_TRIES") != "1" and not wrong_outcomes(wrong):
-            print(f"UNSTEADY: {name}: {scenario} passed when it ran again; at first: {wrong}", flush=True)
+        # Some key-value scenarios depend on the order of nats-server's goroutines. A failure of nats-rs always stands.
+        if list(wrong) == ["nats-server"] and not wrong_outcomes(wrong):
+            print(f"      {name}: {scenario} passed on nats-server when it ran again; at first: {wrong}", flush=True)
             wrong = {}
         failed += bool(wrong)
         report(name, scenario, expected, wrong, time.monotonic() - begin)

@@ -27,13 +27,10 @@ pub(crate) fn launch(size: usize, options: &str) -> ClusterLaunch {
     }
 }
 
-/// Prepares servers whose stores are on images in `folder`. Says so and returns `None` if this user may not mount them.
+/// Prepares servers whose stores are on images in `folder`. `None` if the test is skipped, see [`MountedImage::new`].
 pub(crate) fn launch_on_images(size: usize, folder: &Path, bytes: u64) -> Option<(ClusterLaunch, Vec<MountedImage>)> {
     let mount = |index: usize| MountedImage::new(&folder.join(index.to_string()), bytes).expect("it can be written");
-    let Some(disks) = (0..size).map(mount).collect::<Option<Vec<_>>>() else {
-        println!("mounting is not allowed: no power cuts on mounted images");
-        return None;
-    };
+    let disks = (0..size).map(mount).collect::<Option<Vec<_>>>()?;
     let stores: Vec<_> = disks.iter().map(|disk| format!("\"{}\"", disk.place().join("js").display())).collect();
     let launch = launch(size, "store_dir: $STORE");
     Some((launch.adjust(move |index, launch| launch.environment("STORE", &stores[index])), disks))

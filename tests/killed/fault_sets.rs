@@ -68,7 +68,7 @@ fn five_servers_keep_what_they_acknowledged_under_the_fault_sets_of_jepsen() {
 }
 
 /// Ends the clients, also when a run fails.
-struct Finish<'a>(&'a AtomicBool);
+pub(crate) struct Finish<'a>(pub(crate) &'a AtomicBool);
 
 impl Drop for Finish<'_> {
     fn drop(&mut self) {
@@ -93,8 +93,8 @@ fn run(number: u64, duration: Duration, patience: Duration) -> Result<()> {
     let is_finished = &AtomicBool::new(false);
     let injected = thread::scope(|scope| {
         let start_client = |(index, server): (usize, &support::Server)| {
-            let (address, own, random) = (server.address(), said.of_client(index + 1), random.below(u64::MAX));
-            scope.spawn(move || work(address, own, Random::new(random), is_finished))
+            let (address, own, random) = (server.address(), said.of_client(index + 1), random.fork());
+            scope.spawn(move || work(address, own, random, is_finished))
         };
         let clients: Vec<_> = cluster.servers().iter().enumerate().map(start_client).collect();
         let finish = Finish(is_finished);

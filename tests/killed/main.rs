@@ -2,13 +2,13 @@
 //! was acknowledged to it is not delivered again, and no sequence is given twice.
 //!
 //! A few kills and power cuts in `cargo test`; for more, as root:
-//! `SERVER_KILLS=200 SERVER_POWER_CUTS=200 cargo test --release -p tests --test killed -- --nocapture`. Who may not mount
-//! leaves power cuts to the simulated disk of the store's own tests.
+//! `SERVER_KILLS=200 SERVER_POWER_CUTS=200 cargo test --release -p tests --test killed -- --nocapture`.
 
 mod churn;
 mod cluster;
 mod fault_sets;
 mod faults;
+mod lives;
 mod load;
 mod said;
 
@@ -87,7 +87,6 @@ fn a_killed_server_has_streams_as_a_whole_or_not_at_all() {
 fn a_server_that_loses_its_power_has_what_it_acknowledged() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let Some(mut disk) = MountedImage::new(folder.path(), 256 << 20).expect("the folder can be written") else {
-        println!("mounting is not allowed: no power cuts on a mounted image");
         return;
     };
     let mut server = start(&disk.place().join("js").to_string_lossy());

@@ -8,7 +8,6 @@ A test that fails on nats-server is a fault of the test, and fails the run too.
 import argparse
 import concurrent.futures
 import importlib
-import os
 import pathlib
 import resource
 import sys
@@ -21,8 +20,6 @@ from broker import GO, OURS, command  # noqa: E402
 from scene import CASES, Scene  # noqa: E402
 
 LOG_LINES = 12
-# More failures than this are not caused by a busy machine.
-REPEATED_MAX = 5
 
 
 def run(case, is_verbose):
@@ -43,13 +40,11 @@ def run(case, is_verbose):
     return not report
 
 
-def passes_alone(case):
-    """Runs a failed test again, unless it has found a message that nats-rs lost or repeated."""
-    if os.environ.get("TEST_TRIES") == "1" or (case.side == OURS and case.name.startswith("exactly_once.")):
-        return False
-    is_passed = run(case, False)
+def passes_on_nats_server(case):
+    """Runs a test again that has failed on nats-server, where some depend on the order of goroutines. A failure of nats-rs stands."""
+    is_passed = case.side == GO and run(case, False)
     if is_passed:
-        print(f"UNSTEADY: {case.side}: {case.name} failed as shown above, and passed when it ran again alone")
+        print(f"      {case.name} failed on {GO} as shown above, and passed there when it ran again")
     return is_passed
 
 
@@ -72,7 +67,7 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     with concurrent.futures.ThreadPoolExecutor(asked.jobs) as pool:
         failures = [case for case, passed in zip(cases, pool.map(lambda case: run(case, asked.verbose), cases)) if not passed]
-    failed = sum(len(failures) > REPEATED_MAX or not passes_alone(case) for case in failures)
+    failed = sum(not passes_on_nats_server(case) for case in failures)
     counts = ", ".join(f"{sum(case.side == side for case in cases)} on {side}" for side in (GO, OURS))
     print(f"MQTT tests: {counts}; {failed} failed")
     sys.exit(failed > 0)

@@ -4,8 +4,8 @@
 
 The package is taken from cargo's own copy, in the version of the workspace's lock file. A temporary copy of it under target/official gets
 our launcher (tests/official/launcher) in place of the one that isn't published. Tests that need what this server doesn't have yet stand in
-not_applicable.txt. A test that fails is tried again alone, at most twice: these tests count on times, and on a busy machine some of them
-fail on either server. Every such repetition is told.
+not_applicable.txt. A test that fails on nats-server runs there again alone, at most twice, and the output says so. A failure of nats-rs
+always stands.
 """
 
 import argparse
@@ -26,7 +26,7 @@ WORK = ROOT / "target" / "official"
 CARGO = os.environ.get("CARGO", "cargo")
 # How long the tests of one binary may take on one server.
 BINARY_MAX_SECONDS = 300
-TRIES = 3
+NATS_SERVER_TRIES = 3
 
 # What the tests need of the package's development dependencies; the others serve its benches and examples.
 DEV_DEPENDENCIES = """
@@ -174,17 +174,13 @@ def first_verdicts(chosen, copy, servers, threads):
         return {side: turn.result() for side, turn in begun.items()}
 
 
-def try_again(name, executable, copy, side, server, found, text):
-    """Runs alone what has failed, at most twice, and tells of it; changes the verdicts."""
-    for test in [test for test, verdict in found.items() if verdict not in ("ok", "ignored")]:
-        for attempt in range(2, TRIES + 1):
-            again, text = verdicts(executable, copy, server, [test], 1)
-            if again[test] == "ok":
-                print(f"      {name}::{test}: passed on {side} in try {attempt}")
-                break
-        else:
-            print("\n".join("      | " + line for line in text.splitlines() if line)[-3000:])
-        found[test] = again[test]
+def repeat_on_nats_server(name, executable, copy, server, found):
+    """Runs alone what has failed on nats-server, and changes the verdicts."""
+    for test in found:
+        for attempt in range(2, NATS_SERVER_TRIES + 1):
+            if found[test] not in ("ok", "ignored"):
+                found[test] = verdicts(executable, copy, server, [test], 1)[0][test]
+                print(f"      {name}::{test}: {found[test]} on nats-server in try {attempt}")
 
 
 def our_server(program):
@@ -228,9 +224,11 @@ def main():
     passed = failed = 0
     outcome = first_verdicts(chosen, copy, servers, asked.threads)
     for name, (executable, tests) in chosen.items():
-        for side, server in servers.items():
+        repeat_on_nats_server(name, executable, copy, servers["nats-server"], outcome["nats-server"][name][0])
+        for side in servers:
             found, text, _ = outcome[side][name]
-            try_again(name, executable, copy, side, server, found, text)
+            if not set(found.values()) <= {"ok", "ignored"}:
+                print("\n".join(f"      {side} | {line}" for line in text.partition("\nfailures:")[2].splitlines() if line)[-6000:])
         for test in tests:
             got = {side: outcome[side][name][0][test] for side in servers}
             if set(got.values()) <= {"ok", "ignored"} and len(set(got.values())) == 1:

@@ -95,7 +95,6 @@ fn count(variable: &str, quick: u64) -> u64 {
 fn a_writer_that_loses_its_power_has_stored_what_it_said() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let Some(mut disk) = MountedImage::new(folder.path(), 96 << 20).expect("the folder can be written") else {
-        println!("mounting is not allowed: no power cuts on a mounted image");
         return;
     };
     let (mut said, mut rng) = (Said::default(), Rng::seeded(6));

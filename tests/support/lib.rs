@@ -17,6 +17,7 @@
 //! | `peer.rs` | the other end of one connection, in raw protocol bytes |
 //! | `message.rs` | one message as a client gets it |
 //! | `mount.rs` | a disk whose power can be cut |
+//! | `skip.rs` | tests that this machine cannot run |
 //! | `damage.rs` | random damage to a file |
 //! | `proxy.rs` | a proxy that breaks, delays or holds connections |
 //! | `stream.rs` | a socket, plain or with TLS on it |
@@ -43,6 +44,7 @@ mod proxy;
 mod random;
 mod receive_queue;
 mod server;
+mod skip;
 mod stream;
 mod tls;
 mod wait;
@@ -64,6 +66,7 @@ pub use process::{Process, own_cpu_time, raise_open_files_limit};
 pub use proxy::{Passage, Proxy};
 pub use random::Random;
 pub use server::Server;
+pub use skip::skip;
 pub use stream::Stream;
 pub use tls::{Certificate, TestAuthority, trusting_client, unverifying_client};
 pub use wait::{retry, wait_until};

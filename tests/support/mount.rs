@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::{Error, Result};
+use crate::{Error, Result, skip};
 
 /// An ext4 file system in an image, mounted at a folder; unmounted when dropped.
 ///
@@ -17,7 +17,8 @@ pub struct MountedImage {
 }
 
 impl MountedImage {
-    /// Makes an image of `bytes` bytes in `folder` and mounts it there; `None` if this user can't.
+    /// Makes an image of `bytes` bytes in `folder` and mounts it there. If this user can't, the test is reported as
+    /// [skipped](skip), and must return on `None`.
     ///
     /// # Errors
     /// [`Error::Io`] when the folder can't be written.
@@ -25,11 +26,13 @@ impl MountedImage {
         let (image, place) = (folder.join("disk.img"), folder.join("mounted"));
         fs::create_dir_all(&place).map_err(Error::io("making the place of a mount"))?;
         File::create(&image).and_then(|file| file.set_len(bytes)).map_err(Error::io("making an image"))?;
-        if !is_done("mkfs.ext4", &[OsStr::new("-q"), image.as_os_str()]) {
-            return Ok(None);
-        }
         let mut mounted = Self { image, place, is_mounted: false };
-        mounted.mount();
+        if is_done("mkfs.ext4", &[OsStr::new("-q"), mounted.image.as_os_str()]) {
+            mounted.mount();
+        }
+        if !mounted.is_mounted {
+            skip("it needs mkfs.ext4 and the right to mount an image");
+        }
         Ok(mounted.is_mounted.then_some(mounted))
     }
 

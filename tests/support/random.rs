@@ -20,6 +20,12 @@ impl Random {
         self.state % bound
     }
 
+    /// Returns a generator for another thread. One that began with a drawn number would only repeat this one's next numbers.
+    #[must_use]
+    pub fn fork(&mut self) -> Self {
+        Self::new(self.below(u64::MAX).wrapping_mul(0x9e37_79b9_7f4a_7c15))
+    }
+
     /// Draws an element, which is there unless the slice is empty.
     pub fn pick<'a, T>(&mut self, from: &'a [T]) -> Option<&'a T> {
         let count = u64::try_from(from.len()).ok().filter(|&count| count > 0)?;
