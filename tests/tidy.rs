@@ -24,6 +24,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("clock", 0),
     ("input", 0),
     ("disk", 0),
+    ("level", 0),
     ("websocket", 0),
     ("conf", 1),
     ("store", 1),

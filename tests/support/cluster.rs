@@ -188,6 +188,11 @@ impl Cluster {
         &self.servers[index]
     }
 
+    /// Returns one server, to change how it starts next.
+    pub fn server_mut(&mut self, index: usize) -> &mut Server {
+        &mut self.servers[index]
+    }
+
     /// Returns the indexes of the servers that are neither stopped nor paused.
     pub fn running(&self) -> Vec<usize> {
         (0..self.servers.len()).filter(|index| !self.away.contains(index)).collect()

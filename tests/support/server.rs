@@ -16,6 +16,8 @@ use crate::{Error, HttpResponse, Implementation, Peer, Process, Result, http_get
 
 /// Time between two attempts to reach a server that starts.
 const READY_INTERVAL: Duration = Duration::from_millis(5);
+/// What a server logs when it accepts clients.
+const READY: &str = "Server is ready";
 /// How much of the log an error shows, in bytes.
 const LOG_TAIL_BYTES: usize = 4096;
 
@@ -32,7 +34,7 @@ pub struct Server {
     http_port: u16,
     ready_patience: Duration,
     readiness: Readiness,
-    /// How often the process has been started.
+    /// How often the log says that the server is ready, once the current process is.
     starts: usize,
 }
 
@@ -175,14 +177,25 @@ impl Server {
         self.child.wait().map_err(Error::io("waiting for the killed server")).map(drop)
     }
 
+    /// Lets the next start run another program, such as another release.
+    pub fn set_program(&mut self, program: &Path) {
+        program.clone_into(&mut self.program);
+    }
+
+    /// Sets an environment variable for the next start.
+    pub fn set_environment(&mut self, name: &str, value: &str) {
+        self.environment.push((name.into(), value.into()));
+    }
+
     /// Starts a stopped server again: same folder, configuration, ports and arguments; the log is appended to.
     ///
     /// # Errors
     /// As of [`crate::Launch::start`].
     pub fn restart(&mut self) -> Result<()> {
         let log = log_path(self.folder(), self.implementation);
+        // A start may have failed before it was ready.
+        self.starts = read_log(&log).matches(READY).count() + 1;
         self.child = start_process(&self.program, &self.arguments, &self.environment, &log)?;
-        self.starts += 1;
         self.wait_ready()
     }
 
@@ -209,7 +222,7 @@ impl Server {
     /// Another process may have taken the port first; its answers are not this server's.
     fn is_ready(&self) -> bool {
         if self.readiness == Readiness::Logs {
-            return self.log().matches("Server is ready").count() >= self.starts;
+            return self.log().matches(READY).count() >= self.starts;
         }
         if !self.process().listens_on(self.port) {
             return false;

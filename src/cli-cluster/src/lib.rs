@@ -1,6 +1,6 @@
 //! Commands that show and steer a JetStream cluster: `meta`, `raft`, `server cluster`, `stream cluster`, and their checks.
 //!
-//! They use only requests that nats-server has too, except `meta begin`, `stream cluster rescue` and the hashes of
+//! They use only requests that nats-server has too, except `meta begin`, `meta upgrade`, `stream cluster rescue` and the hashes of
 //! replicas. `client::survey` decides what the servers' reports mean. Every command that changes something prints its plan
 //! first.
 

@@ -3,7 +3,9 @@
 use bytes::Bytes;
 use jetstream_api::api_subjects::{ConsumerVerb, StreamVerb};
 use jetstream_api::plan::{Plan, PlanRequest};
-use jetstream_api::recovery::{MetaBegun, StreamHashRequest, StreamHashed, StreamRescueRequest, StreamRescued};
+use jetstream_api::recovery::{
+    MetaBegun, MetaUpgradeRequest, MetaUpgraded, StreamHashRequest, StreamHashed, StreamRescueRequest, StreamRescued,
+};
 use jetstream_api::request::{MetaRescueRequest, RemovePeerRequest, ServerRemoveRequest, StepDownRequest};
 use jetstream_api::response::{
     ConsumerSteppedDown, MetaRescued, MetaSteppedDown, ResponseBody, ServerEvacuated, ServerRemoved,
@@ -147,6 +149,16 @@ impl JetStream {
     /// The error of a server if none agrees.
     pub async fn begin_meta(&self, servers: usize) -> Result<(), Error> {
         self.ask_all::<MetaBegun>("META.BEGIN", b"{}".to_vec(), servers).await
+    }
+
+    /// Raises the format level of the cluster; only the system account may.
+    ///
+    /// # Errors
+    /// As of [`JetStream::account_info`].
+    pub async fn upgrade_meta(&self, level: level::Level) -> Result<(), Error> {
+        let MetaUpgraded { success: _ } =
+            self.ask("META.UPGRADE", &MetaUpgradeRequest { level: level.0.into() }).await?;
+        Ok(())
     }
 
     /// Sends a request to which each server responds. It succeeds if one agrees: the others may follow that one by then.

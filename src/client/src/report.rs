@@ -50,6 +50,18 @@ pub struct ServerRow {
     pub rtt_ns: u64,
 }
 
+impl ServerRow {
+    /// Returns the version of nats-rs, with its commit if the build has one; empty for nats-server.
+    #[must_use]
+    pub fn build(&self) -> String {
+        let topology = &self.statsz.topology;
+        match topology.git_commit.get(..8).unwrap_or(&topology.git_commit) {
+            "" => topology.implementation_version.clone(),
+            commit => format!("{} ({commit})", topology.implementation_version),
+        }
+    }
+}
+
 /// An account, summed over the servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct AccountRow {

@@ -160,6 +160,8 @@ pub enum SystemVerb {
     MetaRescue,
     /// `META.BEGIN`, which nats-server does not have.
     MetaBegin,
+    /// `META.UPGRADE`, which nats-server does not have.
+    MetaUpgrade,
     /// `SERVER.REMOVE`.
     ServerRemove,
     /// `SERVER.EVACUATE`.
@@ -246,6 +248,7 @@ impl<'a> ApiRequest<'a> {
             "META.LEADER.STEPDOWN" => return Some(Self::System(SystemVerb::MetaLeaderStepDown)),
             "META.RESCUE" => return Some(Self::System(SystemVerb::MetaRescue)),
             "META.BEGIN" => return Some(Self::System(SystemVerb::MetaBegin)),
+            "META.UPGRADE" => return Some(Self::System(SystemVerb::MetaUpgrade)),
             "SERVER.REMOVE" => return Some(Self::System(SystemVerb::ServerRemove)),
             "SERVER.PLAN" => return Some(Self::System(SystemVerb::ServerPlan)),
             "SERVER.EVACUATE" => return Some(Self::System(SystemVerb::ServerEvacuate)),

@@ -72,7 +72,9 @@ pub use state::{
     PeerInfo, PriorityGroupState, SequenceInfo, StoredMessage, StreamAlternate, StreamInfo, StreamSourceInfo,
     StreamState,
 };
-pub use stored_config::{StoredConfig, read_stored_consumer, read_stored_stream};
+pub use stored_config::{
+    StoredConfig, read_consumer_config, read_stored_consumer, read_stored_stream, read_stream_config,
+};
 pub use stream_check::{
     DESCRIPTION_LEN_MAX, DUPLICATE_WINDOW_DEFAULT, METADATA_LEN_MAX, REPLICAS_MAX, StreamContext, check_stream,
     check_stream_create, check_stream_create_request, check_upstream_filters,

@@ -1,4 +1,4 @@
-//! Requests that only nats-rs has: beginning a cluster, rescuing a stream, and comparing its replicas.
+//! Requests that only nats-rs has: beginning and upgrading a cluster, rescuing a stream, and comparing its replicas.
 
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +37,23 @@ pub struct MetaBegun {
     pub success: bool,
 }
 
+/// `META.UPGRADE`: raises the format level of the cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MetaUpgradeRequest {
+    /// The new level.
+    pub level: u32,
+}
+
+/// The response to [`MetaUpgradeRequest`].
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MetaUpgraded {
+    /// Whether the cluster has the level now.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub success: bool,
+}
+
 /// `STREAM.HASH.<stream>`: the replica on one server hashes the first page of a range of messages.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -67,6 +84,10 @@ impl Request for StreamRescueRequest {
     const NAME: &'static str = "JSApiStreamRescueRequest";
 }
 
+impl Request for MetaUpgradeRequest {
+    const NAME: &'static str = "JSApiMetaUpgradeRequest";
+}
+
 impl Request for StreamHashRequest {
     const NAME: &'static str = "JSApiStreamHashRequest";
 }
@@ -86,5 +107,6 @@ macro_rules! bodies {
 bodies! {
     StreamRescued = "stream_rescue_response",
     MetaBegun = "meta_begin_response",
+    MetaUpgraded = "meta_upgrade_response",
     StreamHashed = "stream_hash_response",
 }

@@ -4,7 +4,7 @@ use clock::Timestamp;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use crate::json::{JsonProblem, decode_all_but, decode_fields};
+use crate::json::{JsonProblem, decode_all_but, decode_fields, decode_readable};
 use crate::{ConsumerConfig, StreamConfig, unsupported_level};
 
 /// A configuration as it lies on disk.
@@ -29,30 +29,50 @@ struct Created {
 /// Reads `meta.inf` of a stream.
 ///
 /// # Errors
-/// It isn't what it should be.
+/// It is not a JSON object.
 pub fn read_stored_stream(meta: &[u8]) -> Result<StoredConfig<StreamConfig>, JsonProblem> {
-    let mut stored: StoredConfig<StreamConfig> = read(meta, "FileStreamInfo")?;
-    stored.unsupported = unsupported_level(&stored.config.metadata).or(stored.unsupported);
-    Ok(stored)
+    with_creation(meta, read_stream_config(meta)?)
 }
 
 /// Reads `meta.inf` of a consumer.
 ///
 /// # Errors
-/// It isn't what it should be.
+/// It is not a JSON object.
 pub fn read_stored_consumer(meta: &[u8]) -> Result<StoredConfig<ConsumerConfig>, JsonProblem> {
-    let mut stored: StoredConfig<ConsumerConfig> = read(meta, "FileConsumerInfo")?;
-    stored.unsupported = unsupported_level(&stored.config.metadata).or(stored.unsupported);
-    Ok(stored)
+    with_creation(meta, read_consumer_config(meta)?)
 }
 
-fn read<T: DeserializeOwned + Default>(meta: &[u8], name: &'static str) -> Result<StoredConfig<T>, JsonProblem> {
-    let Created { created } = decode_fields(meta, name)?;
-    let created = Timestamp::parse(&created).unwrap_or_default();
-    let config = decode_fields(meta, name)?;
-    // What can be read only when fields are skipped has fields that this version doesn't know.
-    let unknown = decode_all_but::<T>(meta, name, "Created").err();
-    Ok(StoredConfig { config, created, unsupported: unknown.map(|problem| format!("decoding error: {problem}")) })
+/// Reads a stream's configuration that a server has stored or sent. Returns what this version knows of it, and why this version
+/// cannot run the stream, if it cannot: an unknown setting, an unknown value, or a higher API level.
+///
+/// # Errors
+/// It is not a JSON object.
+pub fn read_stream_config(json: &[u8]) -> Result<(StreamConfig, Option<String>), JsonProblem> {
+    let (config, unknown) = read::<StreamConfig>(json, "FileStreamInfo")?;
+    let unsupported = unsupported_level(&config.metadata).or(unknown);
+    Ok((config, unsupported))
+}
+
+/// As [`read_stream_config`], for a consumer.
+///
+/// # Errors
+/// It is not a JSON object.
+pub fn read_consumer_config(json: &[u8]) -> Result<(ConsumerConfig, Option<String>), JsonProblem> {
+    let (config, unknown) = read::<ConsumerConfig>(json, "FileConsumerInfo")?;
+    let unsupported = unsupported_level(&config.metadata).or(unknown);
+    Ok((config, unsupported))
+}
+
+fn read<T: DeserializeOwned + Default>(json: &[u8], name: &'static str) -> Result<(T, Option<String>), JsonProblem> {
+    match decode_all_but(json, name, "Created") {
+        Ok(config) => Ok((config, None)),
+        Err(problem) => Ok((decode_readable(json, name)?, Some(format!("decoding error: {problem}")))),
+    }
+}
+
+fn with_creation<T>(meta: &[u8], (config, unsupported): (T, Option<String>)) -> Result<StoredConfig<T>, JsonProblem> {
+    let Created { created } = decode_fields(meta, "FileInfo")?;
+    Ok(StoredConfig { config, created: Timestamp::parse(&created).unwrap_or_default(), unsupported })
 }
 
 #[cfg(test)]
@@ -78,7 +98,12 @@ mod tests {
         );
         let level = unsupported(r#","pace":5,"metadata":{"_nats.req.level":"99"}"#).expect("it is newer");
         assert!(level.contains("required API level: 99"), "{level}");
-        assert!(read_stored_stream(br#"{"subjects":5}"#).is_err());
+        for value in [r#","retention":"later""#, r#","subjects":5"#, r#","storage":"tape","pace":5"#] {
+            assert!(unsupported(value).is_some_and(|reason| reason.starts_with("decoding error")), "{value}");
+        }
+        let level = unsupported(r#","retention":"later","metadata":{"_nats.req.level":"99"}"#).expect("it is newer");
+        assert!(level.contains("required API level: 99"), "{level}");
+        assert!([&br#"{"name":"#[..], b"5", b"[]"].iter().all(|text| read_stored_stream(text).is_err()));
     }
 
     #[test]

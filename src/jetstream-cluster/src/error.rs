@@ -1,5 +1,6 @@
 //! Why a replica cannot continue.
 
+use level::Level;
 use store::format::FormatError;
 
 /// A replica cannot continue on this server. It never becomes a response to a client.
@@ -46,6 +47,22 @@ pub enum LocalFault {
         name: String,
         /// What is wrong.
         problem: String,
+    },
+    /// A newer version has configured the stream or a consumer.
+    #[error("{name} needs a newer version: {reason}")]
+    Unsupported {
+        /// The stream or consumer.
+        name: String,
+        /// What this version does not know.
+        reason: String,
+    },
+    /// A feature has recorded a change without checking the level of the cluster. Other replicas could not read it.
+    #[error("an entry needs format level {needed}, and the cluster has level {allowed}")]
+    AboveLevel {
+        /// The level of the entry.
+        needed: Level,
+        /// The level of the cluster.
+        allowed: Level,
     },
     /// An earlier fault may have left a part of a round in the state.
     #[error("the replica has stopped: {reason}")]

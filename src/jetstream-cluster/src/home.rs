@@ -7,15 +7,15 @@ use std::any::Any;
 
 use clock::Timestamp;
 use jetstream::{ConsumerParts, Stream, StreamParts, SubscriptionChange, Turn, consumer_store_config};
-use jetstream_api::{ConsumerConfig, StorageType, StreamConfig};
+use jetstream_api::{ConsumerConfig, StorageType, StreamConfig, read_stored_consumer};
 use store::{
-    ConsumerStore, Durability, FileConsumerStore, FileStore, MemoryStore, Purge, ReplicaStore, StoreConfig,
-    StoreDirectory, StoreLocation, StreamStore,
+    ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, MemoryStore, Purge, ReplicaStore,
+    StoreConfig, StoreDirectory, StoreLocation, StreamStore,
 };
 
 use crate::applied::{Applied, AppliedConsumer, FoundMark, Group, configured};
 use crate::error::LocalFault;
-use crate::meta_file::{consumer_meta, stream_meta};
+use crate::meta_file::{consumer_meta, stream_meta, unsupported_consumer_meta};
 
 /// A mark and its upkeep can leave more blocks that wait for a mark; a release repeats both this many times at most.
 const RELEASE_MARKS_MAX: usize = 8;
@@ -122,6 +122,7 @@ impl ReplicaHome {
     /// # Errors
     /// The store fails.
     pub fn adopt(&self, stream: Stream, turn: &mut Turn<'_>) -> Result<(Applied, Vec<SubscriptionChange>), LocalFault> {
+        let unsupported = self.unsupported_consumers(&stream)?;
         let mut handed = stream.hand_over(turn)?;
         let store: Box<dyn ReplicaStore> = match (handed.store as Box<dyn Any>).downcast::<FileStore>() {
             Ok(files) => files,
@@ -131,7 +132,7 @@ impl ReplicaHome {
         handed.consumers.sort_by(|a, b| (a.1, &a.0.name).cmp(&(b.1, &b.0.name)));
         let consumers = handed.consumers.into_iter();
         applied.take_over(
-            consumers.map(|(config, created, state)| AppliedConsumer::of(&config, created, state)),
+            consumers.map(|(config, created, state)| AppliedConsumer::of(&config, created, state)).chain(unsupported),
             &handed.ids,
         );
         Ok((applied, handed.subscription_changes))
@@ -152,7 +153,15 @@ impl ReplicaHome {
         let (config, ids): (_, Vec<_>) = (applied.config().clone(), applied.message_ids().collect());
         let mut unfiled = Vec::new();
         for (_, consumer) in applied.consumers() {
-            let config = consumer.config()?;
+            let config = match consumer.config() {
+                Err(LocalFault::Unsupported { .. }) if self.storage == StorageType::File => continue,
+                // Only a restart brings a newer version, and that ends a stream in memory with one replica.
+                Err(fault @ LocalFault::Unsupported { .. }) => {
+                    tracing::warn!("Stream '{} > {}' continues without a consumer: {fault}", self.account, self.name());
+                    continue;
+                }
+                config => config?,
+            };
             if !self.has_files(&config) {
                 unfiled.push(ConsumerParts {
                     config,
@@ -261,16 +270,44 @@ impl ReplicaHome {
         self.storage == StorageType::File && !consumer.mem_storage && !consumer.direct
     }
 
+    /// Reads the consumers that a stream with one replica does not run because a newer version has written them. A replica
+    /// removes the files of consumers that it does not have, so it takes these along.
+    fn unsupported_consumers(&self, stream: &Stream) -> Result<Vec<AppliedConsumer>, LocalFault> {
+        let on_disk =
+            self.location().map_or(Ok(Vec::new()), |_| self.directory.consumers(&self.account, self.name()))?;
+        let mut consumers = Vec::new();
+        for found in on_disk.into_iter().filter(|found| stream.consumer(&found.name).is_none()) {
+            let Some((Ok(stored), json)) = found.meta.ok().map(|json| (read_stored_consumer(&json), json)) else {
+                continue;
+            };
+            let location = self.directory.consumer_location(&self.account, self.name(), &found.name);
+            match FileConsumerStore::open(location, consumer_store_config(&stored.config, Durability::Synced)) {
+                Ok((store, _)) if stored.unsupported.is_some() => {
+                    let state = store.has_state().then(|| store.state().clone());
+                    let known = AppliedConsumer::of(&stored.config, stored.created, state);
+                    consumers.push(AppliedConsumer { name: found.name, json, ..known });
+                }
+                Err(error) if error.is_newer() => return Err(error.into()),
+                Ok(_) | Err(_) => {}
+            }
+        }
+        Ok(consumers)
+    }
+
     /// Makes the consumers on disk those of the replica.
     fn write_consumers(&self, applied: &Applied, durability: Durability) -> Result<(), LocalFault> {
         let location = |name: &str| self.directory.consumer_location(&self.account, self.name(), name);
         let mut found = self.directory.consumers(&self.account, self.name())?;
         for (_, consumer) in applied.consumers() {
-            let config = consumer.config()?;
-            if !self.has_files(&config) {
-                continue;
-            }
-            let (meta, rules) = (consumer_meta(&config, consumer.created), consumer_store_config(&config, durability));
+            let (meta, rules) = match consumer.config() {
+                Ok(config) if !self.has_files(&config) => continue,
+                Ok(config) => (consumer_meta(&config, consumer.created), consumer_store_config(&config, durability)),
+                Err(LocalFault::Unsupported { .. }) => (
+                    unsupported_consumer_meta(&consumer.json, &consumer.name, consumer.created),
+                    ConsumerStoreConfig { durability, ..*consumer.store.config() },
+                ),
+                Err(fault) => return Err(fault),
+            };
             let before = found.binary_search_by(|found| found.name.cmp(&consumer.name)).ok().map(|at| found.remove(at));
             // Files from a clean stop were never synced.
             let is_same =

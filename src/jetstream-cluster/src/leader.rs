@@ -1,5 +1,7 @@
 //! [`Leader`]: a replica that runs the stream.
 
+use std::collections::BTreeMap;
+
 use clock::Timestamp;
 use jetstream::{Stream, StreamParts, SubscriptionChange, Turn};
 use jetstream_api::{ApiError, ConsumerConfig, StreamConfig};
@@ -35,6 +37,8 @@ pub struct LeaderParts {
 #[derive(Debug)]
 pub struct Leader {
     stream: Stream,
+    /// The consumers that a newer version has configured, by name: the slot, and what this version does not know.
+    offline: BTreeMap<String, (u64, String)>,
 }
 
 impl Leader {
@@ -49,9 +53,19 @@ impl Leader {
         applied.store_mut().set_allows_gaps(true);
         let log_time = applied.time();
         let store = Box::new(LeaderStore::starting_at(applied, start));
-        let consumers = store.consumers()?;
+        let consumers = store.consumers().collect::<Vec<_>>();
         let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, turn.now.wall)?;
-        for parts in consumers {
+        let mut offline = BTreeMap::new();
+        for (slot, parts) in consumers {
+            let parts = match parts {
+                Err(LocalFault::Unsupported { name, reason }) => {
+                    // Otherwise a stream with interest retention would remove the messages that only this consumer needs.
+                    stream.note_absent_consumer();
+                    offline.insert(name, (slot, reason));
+                    continue;
+                }
+                parts => parts?,
+            };
             let name = parts.config.name.clone();
             // A leader whose clock was ahead may have delivered in this server's future. The consumer starts at that time, and then
             // moves its stored times as if the clock was set back. Only the delay of a `-NAK` leads beyond the time of the log.
@@ -62,7 +76,7 @@ impl Leader {
             turn.now.wall = wall;
             added.map_err(|error| LocalFault::Config { name, problem: error.description })?;
         }
-        let mut leader = Self { stream };
+        let mut leader = Self { stream, offline };
         leader.applied_mut().store_mut().set_allows_gaps(false);
         Ok(leader)
     }
@@ -100,6 +114,21 @@ impl Leader {
             // The replicas have replaced it. Deleting only records a change, which cannot fail.
             let _ = self.stream.delete_consumer(&name, turn);
         })
+    }
+
+    /// Returns the names of the consumers that this version cannot run, each with the reason.
+    pub fn offline_consumers(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.offline.iter().map(|(name, (_, reason))| (name.as_str(), reason.as_str()))
+    }
+
+    /// Deletes one of them. Returns whether there was one of this name.
+    pub fn delete_offline_consumer(&mut self, name: &str, turn: &mut Turn<'_>) -> bool {
+        let Some((slot, _)) = self.offline.remove(name) else { return false };
+        self.store().record(&Change::DropConsumer(slot));
+        if self.offline.is_empty() {
+            self.stream.note_no_absent_consumer(turn);
+        }
+        true
     }
 
     /// Records a configuration of the meta log with its version, as [`Stream::update`].

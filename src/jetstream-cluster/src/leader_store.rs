@@ -112,17 +112,14 @@ impl LeaderStore {
         self.applied
     }
 
-    /// The consumers of the applied state, for a new leader's stream.
-    ///
-    /// # Errors
-    /// A configuration cannot be read.
-    pub fn consumers(&self) -> std::result::Result<Vec<ConsumerParts>, LocalFault> {
-        let parts = |(slot, consumer): (u64, &AppliedConsumer)| {
+    /// The consumers of the applied state, for a new leader's stream: each with its slot, and its parts or why it has none.
+    pub fn consumers(&self) -> impl Iterator<Item = (u64, std::result::Result<ConsumerParts, LocalFault>)> {
+        self.applied.consumers().map(|(slot, consumer)| {
             let store =
-                LeaderConsumerStore::new(slot, consumer.clone(), Arc::clone(&self.recorder), Position::default());
-            Ok(ConsumerParts { config: consumer.config()?, created: consumer.created, store: Box::new(store) })
-        };
-        self.applied.consumers().map(parts).collect()
+                || LeaderConsumerStore::new(slot, consumer.clone(), Arc::clone(&self.recorder), Position::default());
+            let parts = |config| ConsumerParts { config, created: consumer.created, store: Box::new(store()) };
+            (slot, consumer.config().map(parts))
+        })
     }
 
     /// Records a new consumer, in place of any with the same name. Returns its slot, and what the stream makes it of.

@@ -26,7 +26,7 @@ mod replica;
 mod store_sync;
 
 pub use applied::{Applied, AppliedConsumer, Digest, EntryId, FoundMark, Group};
-pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, Entry, LEVEL};
+pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, Entry};
 pub use error::LocalFault;
 pub use home::{Found, ReplicaHome};
 pub use leader::{Leader, LeaderParts};

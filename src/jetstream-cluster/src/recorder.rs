@@ -3,10 +3,13 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use clock::Timestamp;
+use level::Level;
 use parking_lot::{Mutex, MutexGuard};
 use store::{Delivery, Position};
 
-use crate::change::{Change, ConsumerChange, ENTRY_LEN_MAX, HEAD_LEN, RUN_LEN_MAX, head, set_continued};
+use crate::change::{
+    Change, ConsumerChange, ENTRY_LEN_MAX, HEAD_LEN, RUN_LEN_MAX, head, level_of, raise_level, set_continued,
+};
 
 /// Shared by the stores of a leader, which count their positions together.
 ///
@@ -133,7 +136,9 @@ impl Round {
         if self.is_time_used {
             self.put(&Change::Time(now));
         } else {
+            let level = level_of(&self.entry);
             self.entry[..HEAD_LEN].copy_from_slice(&head(now));
+            raise_level(&mut self.entry, level);
         }
     }
 
@@ -144,6 +149,10 @@ impl Round {
     }
 
     fn put(&mut self, change: &Change<'_>) {
+        self.put_at(change.level(), change);
+    }
+
+    fn put_at(&mut self, level: Level, change: &Change<'_>) {
         let start = self.entry.len();
         change.encode(&mut self.entry);
         if self.entry.len() > ENTRY_LEN_MAX && start > HEAD_LEN {
@@ -152,6 +161,7 @@ impl Round {
             set_continued(&mut self.entry);
             self.full.push(std::mem::replace(&mut self.entry, next));
         }
+        raise_level(&mut self.entry, level);
     }
 }
 
@@ -177,6 +187,19 @@ mod tests {
         assert_eq!(shapes, [(2, true), (1, true), (1, true), (2, false)]);
         assert!(entries.into_iter().flat_map(|entry| entry.changes).eq(lens.map(|len| append(&bytes[..len]))));
         assert!(recorder.round().take(Timestamp::EPOCH).is_empty());
+    }
+
+    #[test]
+    fn each_entry_has_the_highest_level_of_its_own_changes() {
+        let (recorder, bytes) = (Recorder::new(Timestamp::EPOCH), vec![1; 400_000]);
+        let mut round = recorder.round();
+        [1, 1, 2, 1, 1].into_iter().for_each(|level| round.put_at(Level(level), &append(&bytes)));
+        let mut entries = round.take(Timestamp::EPOCH);
+        for level in [3, 1] {
+            round.put_at(Level(level), &Change::Check);
+            entries.extend(round.take(Timestamp::from_nanos(9)));
+        }
+        assert_eq!(entries.iter().map(|entry| level_of(entry).0).collect::<Vec<_>>(), [1, 2, 1, 3, 1]);
     }
 
     #[test]

@@ -1,19 +1,18 @@
 //! The entries of the meta log.
 //!
-//! An entry is a level (1 byte), followed by changes up to its end. A server stops at a level or a kind that it does
-//! not know; it never skips one.
+//! An entry is a level (1 byte), followed by changes up to its end. The level is the highest of its changes. A server
+//! stops at a level or a kind that it does not know; it never skips one.
 
+use std::borrow::Borrow;
 use std::sync::Arc;
 
+use level::Level;
 use raft_group::{Assignment, GroupId, ServerId, StreamId};
 use store::format::FormatError;
 use store::format::cursor::Cursor;
 
 use crate::codec::{Decoded, Field, structs, variants};
 use crate::record::{ClusterId, Dropped, Origin, Phase, ServerRecord, StreamRecord};
-
-/// The highest level of entries that this version reads and writes.
-pub(crate) const LEVEL: u8 = 1;
 
 /// One change of the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +46,7 @@ pub(crate) struct Head {
     /// The IDs that the cluster had before it was rescued.
     pub(crate) former: Vec<ClusterId>,
     /// The level that all servers read. No entry is above it.
-    pub(crate) level: u8,
+    pub(crate) level: Level,
 }
 
 /// The parts of a record that change without its configuration.
@@ -74,6 +73,21 @@ impl Place {
 }
 
 impl Change {
+    /// Returns the lowest level that can express the change.
+    pub(crate) fn level(&self) -> Level {
+        match self {
+            // A server that lacks the cluster's level stops here, and does not open a mark that includes this change.
+            Self::Head(head) => head.level.max(Level::FIRST),
+            Self::Counters { .. }
+            | Self::PutServer(_)
+            | Self::DropServer { .. }
+            | Self::PutStream(_)
+            | Self::Place(_)
+            | Self::DropStream(_)
+            | Self::Forget(_) => Level::FIRST,
+        }
+    }
+
     /// Returns the stream whose record changes.
     pub(crate) fn stream(&self) -> Option<StreamId> {
         match self {
@@ -86,21 +100,44 @@ impl Change {
     }
 }
 
-/// Returns an entry without changes, to which [`Field::put`] appends them.
-pub(crate) fn new_entry() -> Vec<u8> {
-    vec![LEVEL]
+/// The bytes of an entry while changes are added to it.
+pub(crate) struct EntryWriter(Vec<u8>);
+
+impl EntryWriter {
+    pub(crate) fn of(changes: impl IntoIterator<Item = impl Borrow<Change>>) -> Self {
+        let mut entry = Self(vec![Level::FIRST.0]);
+        changes.into_iter().for_each(|change| entry.push(change.borrow()));
+        entry
+    }
+
+    pub(crate) fn push(&mut self, change: &Change) {
+        self.0[0] = self.0[0].max(change.level().0);
+        change.put(&mut self.0);
+    }
+
+    /// Adds the changes of another entry.
+    pub(crate) fn append(&mut self, other: &Self) {
+        self.0[0] = self.0[0].max(other.0[0]);
+        self.0.extend_from_slice(&other.0[1..]);
+    }
+
+    pub(crate) fn bytes(&self) -> &[u8] {
+        &self.0
+    }
 }
 
-/// Returns all changes of an entry, or none.
-pub(crate) fn decode_entry(bytes: &[u8]) -> Decoded<Vec<Change>> {
+/// Returns all changes of an entry, or none. `supported` is the highest level of this server.
+pub(crate) fn decode_entry(bytes: &[u8], supported: Level) -> Decoded<Vec<Change>> {
+    let check = |level: Level| {
+        supported.reads(level).then_some(()).ok_or(FormatError::Version { got: level.0, known_max: supported.0 })
+    };
     let mut input = Cursor::new(bytes);
-    let level = input.u8("the level")?;
-    if !(1..=LEVEL).contains(&level) {
-        return Err(FormatError::Version { got: level, known_max: LEVEL });
-    }
+    check(Level::read(&mut input)?)?;
     let mut changes = Vec::new();
     while input.remaining() > 0 {
-        changes.push(Change::read(&mut input)?);
+        let change = Change::read(&mut input)?;
+        check(change.level())?;
+        changes.push(change);
     }
     Ok(changes)
 }

@@ -7,12 +7,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use clock::Timestamp;
-use jetstream_api::{ApiError, Placement, StreamConfig, json};
+use jetstream_api::{ApiError, Placement, StreamConfig, json, read_stream_config};
+use level::Level;
 use raft_group::{Assignment, Boot, Founder, GroupId, LogPoint, Mark, Membership, Placed, ServerId, StreamId};
 use store::format::FormatError;
 use store::format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
 
-use crate::record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord};
+use crate::record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord, Unsupported};
 use crate::request::{Offer, RequestId, StreamReport};
 
 pub(crate) type Decoded<T> = Result<T, FormatError>;
@@ -96,6 +97,7 @@ macro_rules! scalars {
 
 scalars! {
     u8: |value, out| out.push(*value), |input| input.u8("a byte");
+    Level: |value, out| out.push(value.0), |input| input.u8("the level").map(Self);
     u16: |value, out| out.extend(value.to_le_bytes()), |input| input.u16("a number");
     u64: |value, out| put_uvarint(out, *value), |input| input.uvarint("a number");
     i64: |value, out| put_varint(out, *value), |input| input.varint("a number");
@@ -109,7 +111,8 @@ scalars! {
     String: |value, out| put_counted(out, value.as_bytes()), |input| text(input).map(Self::from);
     Arc<str>: |value, out| put_counted(out, value.as_bytes()), |input| text(input).map(Self::from);
     StreamConfig: |value, out| put_counted(out, &json::encode(value)), |input| {
-        json::decode_fields(input.counted("a configuration")?, "StreamConfig").map_err(|_| invalid("invalid JSON"))
+        let (config, unsupported) = config(input)?;
+        unsupported.map_or(Ok(config), |_| Err(invalid("a configuration is from a newer version")))
     };
     Membership: |value, out| nested(out, |out| value.encode(out)), |input| {
         Self::decode(input.counted("a membership")?).map_err(|_| invalid("an invalid membership"))
@@ -121,6 +124,13 @@ scalars! {
 
 fn text<'a>(input: &mut Cursor<'a>) -> Decoded<&'a str> {
     str::from_utf8(input.counted("a text")?).map_err(|_| invalid("a text is not UTF-8"))
+}
+
+/// Reads a configuration, and keeps its JSON if this version does not know all of it.
+fn config(input: &mut Cursor<'_>) -> Decoded<(StreamConfig, Option<Unsupported>)> {
+    let json = input.counted("a configuration")?;
+    let (config, reason) = read_stream_config(json).map_err(|_| invalid("invalid JSON"))?;
+    Ok((config, reason.map(|reason| Unsupported { reason, json: Bytes::copy_from_slice(json) })))
 }
 
 fn nested(out: &mut Vec<u8>, put: impl FnOnce(&mut Vec<u8>)) {
@@ -195,11 +205,49 @@ structs! {
     Placement { cluster, tags, preferred }
     ApiError { code, err_code, description }
     Origin { servers, cluster, replicas, placement, is_move }
-    StreamRecord { id, account, group_name, created, config, config_version, cluster, assignment, is_solo, phase, origin }
     Dropped { id, account, name, created, time, only_on }
     ServerInfo { name, cluster, domain, tags, memory_bytes_max, file_bytes_max }
     ServerRecord { id, info, level, is_voter, is_leaving }
     Offer { account, config, created, servers, last_sequence }
+}
+
+impl Field for StreamRecord {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.id.put(out);
+        self.account.put(out);
+        self.group_name.put(out);
+        self.created.put(out);
+        match &self.unsupported {
+            Some(unsupported) => unsupported.json.put(out),
+            None => self.config.put(out),
+        }
+        self.config_version.put(out);
+        self.cluster.put(out);
+        self.assignment.put(out);
+        self.is_solo.put(out);
+        self.phase.put(out);
+        self.origin.put(out);
+    }
+
+    fn read(input: &mut Cursor<'_>) -> Decoded<Self> {
+        let (id, account) = Field::read(input)?;
+        let (group_name, created) = Field::read(input)?;
+        let (config, unsupported) = config(input)?;
+        Ok(Self {
+            id,
+            account,
+            group_name,
+            created,
+            config: Arc::new(config),
+            unsupported: unsupported.map(Arc::new),
+            config_version: Field::read(input)?,
+            cluster: Field::read(input)?,
+            assignment: Field::read(input)?,
+            is_solo: Field::read(input)?,
+            phase: Field::read(input)?,
+            origin: Field::read(input)?,
+        })
+    }
 }
 
 variants! { Phase:

@@ -33,13 +33,15 @@ mod request;
 mod settings;
 mod stored_stream;
 mod table;
+#[cfg(test)]
+mod tests;
 
 pub use admission::{AccountPolicy, Totals};
 pub use error::Error;
 pub use mark::{MarkJob, MarkWritten, MetaFiles, reencode};
 pub use meta::Meta;
 pub use output::{MetaOutput, MetaStatus, Standing};
-pub use record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord};
+pub use record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord, Unsupported};
 pub use request::{Done, Offer, Request, RequestId, StreamReport, StreamRequest};
 pub use settings::{MetaSettings, MetaTurn, Observations, Routes, ServerFigures, Tuning};
 pub use stored_stream::{StoredStream, Verdict};

@@ -11,13 +11,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use disk::Disk;
+use level::Level;
 use raft_group::Mark;
 use store::DirectoryKeys;
 use store::format::FormatError;
 use store::format::cipher::{AssetKey, Cipher};
 use store::format::cursor::{Cursor, put_counted};
 
-use crate::change::{decode_entry, new_entry};
+use crate::change::{EntryWriter, decode_entry};
 use crate::codec::{Decoded, Field, encode};
 use crate::error::Error;
 use crate::note::Note;
@@ -83,7 +84,7 @@ pub(crate) struct Found {
 
 impl MetaFiles {
     /// Reads the mark. A damaged one counts as missing, and is kept under another name.
-    pub(crate) fn read(&self) -> Result<Option<Found>, Error> {
+    pub(crate) fn read(&self, supported: Level) -> Result<Option<Found>, Error> {
         let path = self.directory.join(MARK);
         let file = match self.disk.read(&path, FILE_BYTES_MAX) {
             Ok(file) => file,
@@ -98,10 +99,10 @@ impl MetaFiles {
         };
         let mut input = Cursor::new(body);
         let ((mark, table), is_outdated) = match input.u8("the format")? {
-            PLAIN => (decode_content(input.rest())?, self.keys.is_some()),
+            PLAIN => (decode_content(input.rest(), supported)?, self.keys.is_some()),
             ENCRYPTED => {
                 let (key, is_outdated) = self.unwrap_key(input.counted("the key")?).ok_or(Error::WrongKey { path })?;
-                (decode_content(&key.unseal(input.rest())?)?, is_outdated)
+                (decode_content(&key.unseal(input.rest())?, supported)?, is_outdated)
             }
             got => return Err(FormatError::Version { got, known_max: ENCRYPTED }.into()),
         };
@@ -153,18 +154,15 @@ impl MetaFiles {
 }
 
 pub(crate) fn encode_content(mark: &Mark, table: &Table) -> Vec<u8> {
-    let mut out = encode(mark);
-    out.extend(new_entry());
     let changes = table.changes_after(Position::Start).map(|(_, change)| change);
-    changes.chain(table.last_changes()).for_each(|change| change.put(&mut out));
-    out
+    [&encode(mark), EntryWriter::of(changes.chain(table.last_changes())).bytes()].concat()
 }
 
-pub(crate) fn decode_content(bytes: &[u8]) -> Decoded<(Mark, Table)> {
+pub(crate) fn decode_content(bytes: &[u8], supported: Level) -> Decoded<(Mark, Table)> {
     let mut input = Cursor::new(bytes);
     let mark = Mark::read(&mut input)?;
     let mut table = Table::default();
-    decode_entry(input.rest())?.into_iter().for_each(|change| table.apply(change));
+    decode_entry(input.rest(), supported)?.into_iter().for_each(|change| table.apply(change));
     Ok((mark, table))
 }
 
@@ -173,14 +171,11 @@ pub(crate) fn decode_content(bytes: &[u8]) -> Decoded<(Mark, Table)> {
 /// It exists for fuzzing: no input may cause a panic, and each result must be its own result.
 #[must_use]
 pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
-    let entry = decode_entry(bytes).map(|changes| {
-        let (mut out, mut table) = (new_entry(), Table::default());
-        for change in changes {
-            change.put(&mut out);
-            table.apply(change);
-        }
-        out
+    let entry = decode_entry(bytes, Level::SUPPORTED).map(|changes| {
+        let (entry, mut table) = (EntryWriter::of(&changes), Table::default());
+        changes.into_iter().for_each(|change| table.apply(change));
+        entry.bytes().to_vec()
     });
-    let content = decode_content(bytes).map(|(mark, table)| encode_content(&mark, &table));
+    let content = decode_content(bytes, Level::SUPPORTED).map(|(mark, table)| encode_content(&mark, &table));
     [Note::decode(bytes).map(|note| encode(&note)).ok(), entry.ok(), content.ok()]
 }

@@ -1,12 +1,13 @@
 //! What the [`Meta`](crate::Meta)s of two servers say to each other besides Raft. Any note may be lost.
 //!
 //! Servers of different versions meet during an upgrade. A receiver ignores unknown kinds, and bytes after the fields that it knows.
-//! So a later version may add kinds, and optional fields at the end of a note, but must not change the existing ones.
+//! So a later level may add kinds, and a later version optional fields at the end of a note, but must not change the existing ones.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use jetstream_api::ApiError;
+use level::Level;
 use raft_group::{Boot, GroupId, LogPoint, Mark, StreamId};
 use store::format::cursor::Cursor;
 
@@ -69,6 +70,25 @@ pub(crate) enum Note {
 }
 
 impl Note {
+    /// Returns the lowest level that has this note. The entry in a piece has a level of its own.
+    pub(crate) fn level(&self) -> Level {
+        match self {
+            Self::Hello { .. }
+            | Self::MayBegin { .. }
+            | Self::Agreed { .. }
+            | Self::Rescue(_)
+            | Self::Refused(_)
+            | Self::Removed(_)
+            | Self::Applied(_)
+            | Self::Reports { .. }
+            | Self::Reported { .. }
+            | Self::Offer { .. }
+            | Self::Entered { .. }
+            | Self::Piece { .. }
+            | Self::Received { .. } => Level::FIRST,
+        }
+    }
+
     pub(crate) fn decode(bytes: &[u8]) -> Decoded<Self> {
         Self::read(&mut Cursor::new(bytes))
     }
@@ -78,7 +98,8 @@ impl Note {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Hello {
     pub(crate) info: ServerInfo,
-    pub(crate) level: u8,
+    /// The highest level that it supports.
+    pub(crate) level: Level,
     pub(crate) boot: Boot,
     /// The cluster that it belongs to or joins.
     pub(crate) cluster: Option<Affiliation>,
@@ -135,7 +156,7 @@ mod tests {
         let (name, cluster, tags) = ("n".to_owned(), "C".to_owned(), vec!["t".to_owned()]);
         let hello = Hello {
             info: ServerInfo { name, cluster, tags, memory_bytes_max: 2, file_bytes_max: 3, ..ServerInfo::default() },
-            level: 1,
+            level: Level(1),
             boot: Boot(4),
             cluster: Some(Affiliation {
                 id: ClusterId(5),

@@ -3,8 +3,10 @@
 use std::fmt;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use clock::Timestamp;
-use jetstream_api::{Placement, StreamConfig, short_hash};
+use jetstream_api::{ApiError, ErrorCode, Placement, StreamConfig, short_hash};
+use level::Level;
 use raft_group::{Assignment, Role, ServerId, StreamId};
 
 /// One JetStream cluster. It is chosen at random at the first start, and again by a rescue of the meta group.
@@ -28,8 +30,10 @@ pub struct StreamRecord {
     pub group_name: Arc<str>,
     /// When it was created. No other stream of this account and name has the same time.
     pub created: Timestamp,
-    /// Its configuration.
+    /// Its configuration, as far as this version knows it.
     pub config: Arc<StreamConfig>,
+    /// Exists if a newer version has configured it. It does not run on this server then, and its configuration cannot be changed.
+    pub unsupported: Option<Arc<Unsupported>>,
     /// Counts its configurations, from 1.
     pub config_version: u64,
     /// The cluster, of a supercluster, in which it should be.
@@ -42,6 +46,15 @@ pub struct StreamRecord {
     pub phase: Phase,
     /// Where it was before the move or the scaling that is under way.
     pub origin: Option<Arc<Origin>>,
+}
+
+/// A configuration that this version cannot run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unsupported {
+    /// Why not, as a sentence.
+    pub reason: String,
+    /// The configuration as it was read. Entries and marks get these bytes, so that no setting is lost.
+    pub(crate) json: Bytes,
 }
 
 /// How far a stream is.
@@ -80,6 +93,14 @@ impl StreamRecord {
     #[must_use]
     pub fn name(&self) -> &str {
         &self.config.name
+    }
+
+    /// Checks that this version can run the stream.
+    ///
+    /// # Errors
+    /// 10194 with the reason.
+    pub fn check_supported(&self) -> Result<(), ApiError> {
+        self.unsupported.as_ref().map_or(Ok(()), |it| Err(ErrorCode::StreamOfflineReason.because(&it.reason)))
     }
 
     /// Returns the server of a solo stream.
@@ -177,8 +198,8 @@ pub struct ServerRecord {
     pub id: ServerId,
     /// Its configuration, as it last reported it.
     pub info: ServerInfo,
-    /// The highest level of entries that it reads.
-    pub level: u8,
+    /// The highest level that it supported when it was last connected.
+    pub level: Level,
     /// Whether it should vote in the meta group.
     pub is_voter: bool,
     /// Whether it was removed, and stays only until its replicas are elsewhere.

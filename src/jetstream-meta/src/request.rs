@@ -6,6 +6,7 @@ use clock::Timestamp;
 use jetstream_api::plan::Plan;
 use jetstream_api::request::{ServerRemoveRequest, StreamConfigRequest, StreamMoveRequest};
 use jetstream_api::{ApiError, Placement, StreamConfig};
+use level::Level;
 use raft_group::{Placed, ServerId};
 
 use crate::admission::AccountPolicy;
@@ -85,6 +86,8 @@ pub enum Request {
     },
     /// `META.RESCUE`: the connected servers replace a meta group that has lost its quorum. Any server accepts it.
     RescueMeta,
+    /// `META.UPGRADE`: raises the level of the cluster to this one.
+    Upgrade(Level),
     /// Begins a cluster without waiting for all routes. Any server accepts it.
     Begin,
     /// Enters a stream that is on this server's disk. Any server accepts it, and waits for a meta leader.

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use clock::Now;
 use jetstream_api::ServerLimits;
+use level::Level;
 use raft_group::{Liveness, ServerId, StreamId, Turn};
 
-use crate::change::LEVEL;
 use crate::record::ServerInfo;
 
 /// The configuration of a server.
@@ -33,13 +33,18 @@ pub struct Tuning {
     pub mark_bytes: u64,
     /// The size of the pieces in which the table is sent to a server.
     pub piece_bytes: usize,
-    /// The highest level of entries that the server claims to read. With a higher one, it stands for a later version.
-    pub level: u8,
+    /// The highest level that the server supports. With a higher one than its build has, it stands for a later build.
+    pub level: Level,
 }
 
 impl Default for Tuning {
     fn default() -> Self {
-        Self { lost_after: Duration::from_secs(300), mark_bytes: 4 << 20, piece_bytes: 512 << 10, level: LEVEL }
+        Self {
+            lost_after: Duration::from_secs(300),
+            mark_bytes: 4 << 20,
+            piece_bytes: 512 << 10,
+            level: Level::SUPPORTED,
+        }
     }
 }
 

@@ -19,6 +19,8 @@ pub struct StoredStream {
     pub name: String,
     /// Its configuration and creation time, or why they cannot be read.
     pub meta: Result<(StreamConfig, Timestamp), String>,
+    /// Why this version cannot run it, if a newer one has written its configuration.
+    pub unsupported: Option<String>,
     /// Whether it has a mark, so that its blocks alone are not its state.
     pub has_mark: bool,
     /// The servers that have a replica, if an operator wants the cluster to take it over.
@@ -40,7 +42,7 @@ pub enum Verdict {
     Offer,
     /// They stay where they are, offline, for this reason.
     Orphan(String),
-    /// They may be the only copy of the stream that this server should run, and cannot be read for this reason.
+    /// They may be the only copy of a stream, or a newer version has written them. They cannot be used, for this reason.
     Offline(String),
 }
 
@@ -51,8 +53,10 @@ impl StoredStream {
     /// The disk fails.
     pub fn read(directory: &StoreDirectory, account: &str, name: &str) -> Result<Option<Self>, store::Error> {
         let Some(found) = directory.stream(account, name)? else { return Ok(None) };
+        let mut unsupported = None;
         let meta = found.meta.map_err(|problem| problem.to_string()).and_then(|json| {
             let stored = read_stored_stream(&json).map_err(|problem| problem.to_string())?;
+            unsupported = stored.unsupported;
             Ok((stored.config, stored.created))
         });
         let adoption = directory.label(account, name, Label::Adopt)?;
@@ -60,6 +64,7 @@ impl StoredStream {
             account: account.to_owned(),
             name: name.to_owned(),
             meta,
+            unsupported,
             has_mark: directory.disk().exists(&directory.mark_path(account, name))?,
             adoption: adoption.map(|text| text.lines().map(str::to_owned).collect()),
             orphaned: directory.label(account, name, Label::Orphan)?,
@@ -93,20 +98,22 @@ impl StoredStream {
             Err(problem) => return Verdict::Orphan(problem.clone()),
         };
         let orphan = |reason: &str| Verdict::Orphan(reason.to_owned());
+        // A replica would rewrite its metadata, and an offer would enter the stream, without the unknown settings.
+        let if_supported = |verdict| self.unsupported.clone().map_or(verdict, Verdict::Offline);
         match record {
             Some(record) if record.created == created && record.releases(server) && has_taken_part => Verdict::Delete,
-            Some(record) if record.created == created && is_needed => Verdict::Follow,
+            Some(record) if record.created == created && is_needed => if_supported(Verdict::Follow),
             Some(record) if record.created == created => orphan("the cluster has placed it on other servers"),
             _ if table.find_dropped(&self.account, &self.name, created).is_some_and(|it| it.releases(server)) => {
                 Verdict::Delete
             }
             Some(_) if is_needed => Verdict::SetAside,
             Some(_) => orphan("the cluster has another stream of this name"),
-            None if self.adoption.is_some() => Verdict::Offer,
+            None if self.adoption.is_some() => if_supported(Verdict::Offer),
             None => match &self.orphaned {
                 Some(reason) => orphan(reason),
                 None if self.is_replica() => orphan("it is a replica of a stream that the cluster does not know"),
-                None => Verdict::Offer,
+                None => if_supported(Verdict::Offer),
             },
         }
     }

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use clock::Timestamp;
 use jetstream_api::json::go_quote;
 use jetstream_api::{ApiError, ErrorCode, Placement, StorageType};
+use level::Level;
 use raft_group::{GroupId, ServerId, StreamId};
 use rpds::{RedBlackTreeMapSync as Map, RedBlackTreeSetSync as Set};
 
@@ -85,9 +86,9 @@ impl Table {
         (self.head.group != GroupId::default()).then_some(self.head.cluster)
     }
 
-    /// Returns the level of entries that all servers read.
+    /// Returns the level of the cluster. No server writes anything above it.
     #[must_use]
-    pub fn level(&self) -> u8 {
+    pub fn level(&self) -> Level {
         self.head.level
     }
 

@@ -241,6 +241,19 @@ pub struct MetaClusterInfo {
     /// The routes that a server waits for before it begins a cluster. Not in nats-server's responses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub waiting_for: Vec<String>,
+    /// The format levels of the cluster and its servers. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub format_levels: Option<FormatLevels>,
+}
+
+/// The format levels in a meta group.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FormatLevels {
+    /// The level of the cluster.
+    pub cluster: u32,
+    /// The highest level that each member supports, by name. That of an offline server is the last one that it has reported.
+    pub servers: std::collections::BTreeMap<String, u32>,
 }
 
 /// A member of a group.

@@ -67,9 +67,9 @@ pub use healthz::{
 pub use index_page::index_page;
 pub use ipqueuesz::{Ipqueuesz, IpqueueszOptions, QueueStatus, ipqueuesz};
 pub use jsz::{
-    AccountDetail, JetStreamApiStats, JetStreamAssets, JetStreamConfig, JetStreamLimits, JetStreamStats, JetStreamVarz,
-    Jsz, JszOptions, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupDetail, StreamAssignment,
-    StreamDetail, jsz_disabled,
+    AccountDetail, FormatLevels, JetStreamApiStats, JetStreamAssets, JetStreamConfig, JetStreamLimits, JetStreamStats,
+    JetStreamVarz, Jsz, JszOptions, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupDetail,
+    StreamAssignment, StreamDetail, jsz_disabled,
 };
 pub use leafz::{LeafActivity, LeafIdentity, LeafInfo, Leafz, LeafzOptions};
 pub use ordered_json::OrderedJson;

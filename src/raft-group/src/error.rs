@@ -1,5 +1,7 @@
 //! What can fail.
 
+use std::path::PathBuf;
+
 use crate::ids::{LogIndex, PeerId};
 
 /// The result of an operation on files.
@@ -16,6 +18,12 @@ pub enum Error {
     Open {
         /// The error of the engine.
         source: Box<dyn std::error::Error + Send + Sync>,
+    },
+    /// A file is intact, and has a form that this build does not know. It stays as it is.
+    #[error("{} was written by a newer build of nats-rs; start this server with that build", path.display())]
+    Newer {
+        /// The file, or the directory of the log.
+        path: PathBuf,
     },
     /// A write or sync has failed, now or earlier. All groups of this log must stop.
     #[error("the Raft log accepts no writes until the server restarts: {cause}")]
@@ -68,6 +76,9 @@ pub enum WireError {
     /// A field reaches beyond the end.
     #[error("the frame ends within a field")]
     Truncated,
+    /// The checksum is right, and this build does not know the kind of an item, message or entry.
+    #[error("the frame has an unknown kind of {0}; upgrade this server")]
+    UnknownKind(&'static str),
     /// A field has an impossible value.
     #[error("the frame has an invalid {0}")]
     Invalid(&'static str),

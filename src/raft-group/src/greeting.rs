@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clock::Timestamp;
+use level::Level;
 
 use crate::codec::{Decoded, Reader, put, put_bytes};
 use crate::error::WireError;
@@ -21,8 +22,8 @@ pub struct Hello {
     pub server: ServerId,
     /// Its run.
     pub boot: Boot,
-    /// The highest level of entries that it can apply.
-    pub level: u8,
+    /// The highest level that it supports.
+    pub level: Level,
     /// Its JetStream cluster; `None` until it has begun or joined one.
     pub cluster_id: Option<u64>,
     /// Its `server_tags`.
@@ -32,7 +33,7 @@ pub struct Hello {
 impl Hello {
     pub(crate) fn encode(&self, out: &mut Vec<u8>) {
         let mut fields = Vec::new();
-        put(&mut fields, &[self.server.0, self.boot.0, self.level.into(), self.cluster_id.is_some().into()]);
+        put(&mut fields, &[self.server.0, self.boot.0, self.level.0.into(), self.cluster_id.is_some().into()]);
         put(&mut fields, self.cluster_id.as_slice());
         put(&mut fields, &[self.tags.len().min(TAGS_MAX) as u64]);
         self.tags.iter().take(TAGS_MAX).for_each(|tag| put_bytes(&mut fields, tag.as_bytes()));
@@ -45,7 +46,7 @@ impl Hello {
         Ok(Self {
             server: ServerId(reader.number()?),
             boot: Boot(reader.number()?),
-            level: reader.number()?.try_into().map_err(|_| WireError::Invalid("level"))?,
+            level: Level(reader.number()?.try_into().map_err(|_| WireError::Invalid("level"))?),
             cluster_id: reader.optional(Reader::number)?,
             tags: reader.list(TAGS_MAX, |reader| {
                 String::from_utf8(reader.bytes()?.to_vec()).map_err(|_| WireError::Invalid("tag"))

@@ -152,7 +152,7 @@ pub struct LogIdentity {
     pub boot: Boot,
 }
 
-/// Everything about a log but its entries. Each write stores all of it.
+/// Everything about a log but its entries. Each write stores all of it. A later level may only add fields at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogState {
     /// Whose log it is.

@@ -1,10 +1,11 @@
 //! What servers send to each other. `wire.rs` has the bytes.
 
 use bytes::Bytes;
+use level::Level;
 
 use crate::greeting::Hello;
 use crate::ids::{Boot, GroupId, LogIndex, LogPoint, PeerId, StreamId, Term};
-use crate::log::{Entry, Mark};
+use crate::log::{Entry, Mark, Payload};
 use crate::membership::Membership;
 
 /// One part of a frame. A connection delivers items in order.
@@ -22,6 +23,22 @@ pub enum Item {
     Hello(Box<Hello>),
     /// Bytes for the owner of a stream's participant, or without a stream for the server.
     Note(Option<StreamId>, Bytes),
+}
+
+impl Item {
+    /// Returns the lowest level that has this item. The bytes of notes and entries have levels of their own.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            Self::Message(_, Message::Raft(message)) => message.body.level(),
+            Self::Message(_, Message::Join { .. } | Message::Absent { .. } | Message::Query { .. })
+            | Self::Pulse(_)
+            | Self::Leaders(_)
+            | Self::Report(..)
+            | Self::Hello(_)
+            | Self::Note(..) => Level::FIRST,
+        }
+    }
 }
 
 /// The heartbeat of a server, on behalf of all its groups.
@@ -191,6 +208,24 @@ pub enum Body {
     Install(Mark),
     /// The follower takes over the leadership.
     TimeoutNow,
+}
+
+impl Body {
+    fn level(&self) -> Level {
+        match self {
+            Self::Append { entries, .. } => entries.iter().fold(Level::FIRST, |level, entry| match entry.payload {
+                Payload::Data(_) | Payload::Membership(_) => level,
+            }),
+            Self::Appended { .. }
+            | Self::Rejected { .. }
+            | Self::Heartbeat { .. }
+            | Self::HeartbeatResponse { .. }
+            | Self::VoteRequest { .. }
+            | Self::Vote { .. }
+            | Self::Install(_)
+            | Self::TimeoutNow => Level::FIRST,
+        }
+    }
 }
 
 /// What a server has of a stream.

@@ -13,11 +13,13 @@ use disk::Disk;
 
 use crate::bugs::Bug;
 use crate::codec::{Decoded, Reader, checked, decode_all, put, with_checksum};
-use crate::error::{Result, WireError};
+use crate::error::{Error, Result, WireError};
 use crate::ids::{Boot, GroupId, PeerId, ServerId, StreamId};
 use crate::log::{LogIdentity, RaftLog};
 use crate::message::Pulse;
 
+const FILE: &str = "doubt";
+const FORMAT: u64 = 1;
 const FILE_BYTES_MAX: u64 = 1 << 30;
 
 /// Why a replica, or every replica of a server, is in doubt.
@@ -112,12 +114,21 @@ struct Record {
 }
 
 impl Soundness {
+    /// Checks that no newer build has written the record in `directory`. The caller does this before it opens the log, which
+    /// would repair what it does not understand.
+    ///
+    /// # Errors
+    /// [`Error::Newer`]; the file cannot be read.
+    pub fn check_format(disk: &dyn Disk, directory: &Path) -> Result<()> {
+        Record::load(disk, &directory.join(FILE)).map(drop)
+    }
+
     /// Reads the record in `directory`, weighs the evidence of this start, and syncs the result.
     ///
     /// The caller does this after it has opened `log` and before any group starts.
     ///
     /// # Errors
-    /// The file cannot be read or written. A damaged file is no error: the server gets a new ID.
+    /// The file cannot be read or written, or is [newer](Error::Newer). A damaged file is no error: the server gets a new ID.
     pub fn start(
         disk: Arc<dyn Disk>,
         directory: &Path,
@@ -125,12 +136,8 @@ impl Soundness {
         start: Start,
         rng: &mut Rng,
     ) -> Result<Self> {
-        let path = directory.join("doubt");
-        let found = match disk.read(&path, FILE_BYTES_MAX) {
-            Ok(bytes) => checked(&bytes).and_then(|bytes| decode_all(bytes, Record::read)).ok(),
-            Err(error) if error.is_not_found() => None,
-            Err(error) => return Err(error.into()),
-        };
+        let path = directory.join(FILE);
+        let found = Record::load(&*disk, &path)?;
         let evidence = match &found {
             None => Some(Evidence::NewServer),
             Some(record) if record.unsynced_on.is_some_and(|machine| machine != start.machine_boot) => {
@@ -259,7 +266,7 @@ impl Soundness {
         let Record { server, boot, first_boot, sound_since, meta_sound_since, unsynced_on, doubted, closed } =
             &self.record;
         let mut out = Vec::new();
-        put(&mut out, &[1, server.0, boot.0, sound_since.0, meta_sound_since.0, first_boot.0]);
+        put(&mut out, &[FORMAT, server.0, boot.0, sound_since.0, meta_sound_since.0, first_boot.0]);
         put(&mut out, &[unsynced_on.is_some().into()]);
         put(&mut out, unsynced_on.as_slice());
         put(&mut out, &[doubted.len() as u64]);
@@ -271,8 +278,19 @@ impl Soundness {
 }
 
 impl Record {
+    /// Returns `None` if the file is missing or damaged.
+    fn load(disk: &dyn Disk, path: &Path) -> Result<Option<Self>> {
+        let bytes = match disk.read(path, FILE_BYTES_MAX) {
+            Err(error) if error.is_not_found() => return Ok(None),
+            read => read?,
+        };
+        // Four zeros are the checksum of no bytes. Any other content with a right checksum is as a server has written it.
+        let Some(content) = checked(&bytes).ok().filter(|content| !content.is_empty()) else { return Ok(None) };
+        decode_all(content, Self::read).map(Some).map_err(|_| Error::Newer { path: path.to_owned() })
+    }
+
     fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
-        if reader.number()? != 1 {
+        if reader.number()? != FORMAT {
             return Err(WireError::Invalid("format"));
         }
         let (server, boot, sound_since) = (ServerId(reader.number()?), Boot(reader.number()?), Boot(reader.number()?));

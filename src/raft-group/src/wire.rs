@@ -235,7 +235,7 @@ fn read_item(reader: &mut Reader<'_>) -> Decoded<Item> {
         7 => Item::Report(StreamId(reader.number()?), read_report(reader)?),
         8 => Item::Hello(Box::new(Hello::read(reader)?)),
         9 => Item::Note(reader.optional(|reader| reader.number().map(StreamId))?, reader.bytes()?),
-        _ => return Err(WireError::Invalid("kind of item")),
+        _ => return Err(WireError::UnknownKind("item")),
     })
 }
 
@@ -284,7 +284,7 @@ fn read_body(reader: &mut Reader<'_>) -> Decoded<Body> {
                 let payload = match reader.number()? {
                     0 => Payload::Data(reader.bytes()?),
                     1 => Payload::Membership(Membership::read(reader)?),
-                    _ => return Err(WireError::Invalid("kind of entry")),
+                    _ => return Err(WireError::UnknownKind("entry")),
                 };
                 Ok(Entry { point, payload })
             })?;
@@ -308,6 +308,6 @@ fn read_body(reader: &mut Reader<'_>) -> Decoded<Body> {
         7 => Body::Vote { is_pre_vote: reader.flag()?, is_granted: reader.flag()?, commit: reader.point()? },
         8 => Body::Install(Mark::read(reader)?),
         9 => Body::TimeoutNow,
-        _ => return Err(WireError::Invalid("kind of message")),
+        _ => return Err(WireError::UnknownKind("message")),
     })
 }

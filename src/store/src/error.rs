@@ -138,6 +138,12 @@ pub enum Refusal {
 }
 
 impl Error {
+    /// Whether a newer version has written a file, which is not damaged.
+    #[must_use]
+    pub fn is_newer(&self) -> bool {
+        matches!(self, Self::Format { source, .. } if source.is_newer())
+    }
+
     /// Whether space ran out, which passes once some is freed.
     #[must_use]
     pub fn is_disk_full(&self) -> bool {

@@ -50,6 +50,7 @@ mod snapshot;
 mod staged;
 mod staging;
 mod state;
+mod store_level;
 mod stream_store;
 mod sync_request;
 mod usage;
@@ -82,6 +83,7 @@ pub use snapshot::{
 };
 pub use staging::{Base, Fetch, Staging, StagingAccess};
 pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState, Utilization};
+pub use store_level::{LevelError, check_level, raise_level, read_level};
 pub use stream_store::StreamStore;
 pub use sync_request::{SyncOutcome, SyncRequest};
 pub use usage::{RemovedMessage, UsageChange};

@@ -206,6 +206,10 @@ impl StreamOwner {
         if self.is_retired() || !self.offline_consumers().contains_key(name) {
             return Ok(false);
         }
+        // The stream has become a replica since the caller looked, and has the consumer in its state.
+        if self.stream_id().is_some() {
+            return Err(not_leading());
+        }
         let directory = &self.account().context().directory;
         let location = directory.consumer_location(self.account().name(), self.name(), name);
         FileConsumerStore::remove(&location).map_err(|error| ErrorCode::StreamGeneral.because(error))?;

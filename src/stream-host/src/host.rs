@@ -82,6 +82,9 @@ pub enum JetStreamError {
         /// Who it is.
         holder: String,
     },
+    /// A newer build has written the stores.
+    #[error("{0}")]
+    Level(#[from] store::LevelError),
     /// The system account can't have streams.
     #[error("JetStream can't be enabled for the system account {account:?}")]
     SystemAccount {
@@ -533,7 +536,9 @@ fn take_hold(settings: &Settings, is_clustered: bool) -> Result<DirLock, JetStre
     if let Some(holder) = store_holders::other_server(&own, &jetstream) {
         return Err(JetStreamError::InUse { dir: dir(), holder: holder.to_string() });
     }
-    store_holders::hold(&own, "nats-rs serve").map_err(hold)
+    let held = store_holders::hold(&own, "nats-rs serve").map_err(hold)?;
+    store::check_level(&(Arc::new(RealDisk) as _), &settings.store_dir, crate::settings::supported_level())?;
+    Ok(held)
 }
 
 /// Whether accounts may have what they are to have.

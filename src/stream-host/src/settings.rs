@@ -6,6 +6,7 @@ use std::time::Duration;
 use jetstream::PublishLimits;
 use jetstream_api::ServerLimits;
 use jetstream_api::json::Strictness;
+use level::Level;
 use options::{JetStreamOptions, Options, StoreCipher};
 use store::format::cipher::{Cipher, ServerKey};
 use store::{DirectoryKeys, Durability};
@@ -51,6 +52,14 @@ pub(crate) struct Settings {
     pub(crate) room: Room,
     /// What may wait.
     pub(crate) queues: Queues,
+}
+
+/// Returns the highest format level of this server.
+///
+/// In a debug build, `NATS_RS_TEST_LEVEL` lets it stand for a later build, so that tests can upgrade a cluster.
+pub(crate) fn supported_level() -> Level {
+    let claimed = cfg!(debug_assertions).then(|| std::env::var("NATS_RS_TEST_LEVEL").ok()?.parse().ok()).flatten();
+    claimed.map_or(Level::SUPPORTED, Level)
 }
 
 /// How stores are verified while the server runs.

@@ -77,7 +77,7 @@ fn assert_holds(cluster: &Cluster, stream: &str, last: u64) {
 }
 
 /// Waits until a server's own replica has this last sequence.
-fn wait_held(cluster: &Cluster, index: usize, stream: &str, last: u64) {
+pub fn wait_held(cluster: &Cluster, index: usize, stream: &str, last: u64) {
     let attempt = || {
         let jsz = cluster.monitor(index, "/jsz?streams=true")?;
         let accounts = jsz["account_details"].as_array().into_iter().flatten();
@@ -89,7 +89,7 @@ fn wait_held(cluster: &Cluster, index: usize, stream: &str, last: u64) {
 }
 
 /// Waits until `/readyz` of a server reports that it is ready.
-fn wait_readyz(cluster: &Cluster, index: usize) {
+pub fn wait_readyz(cluster: &Cluster, index: usize) {
     let attempt = || {
         let probe = cluster.monitor(index, "/readyz")?;
         if probe["status"] == "ok" { Ok(()) } else { Err(probe.to_string().into()) }
@@ -133,7 +133,7 @@ fn stream_dir(cluster: &Cluster, index: usize, stream: &str) -> PathBuf {
 }
 
 /// Waits until a server has deleted the directory of a stream.
-fn wait_deleted(cluster: &Cluster, index: usize, stream: &str) {
+pub fn wait_deleted(cluster: &Cluster, index: usize, stream: &str) {
     let attempt = || if stream_dir(cluster, index, stream).exists() { Err("it exists".into()) } else { Ok(()) };
     retry(&format!("the deletion of {stream} on {}", Cluster::name(index)), attempt).expect("it is deleted");
 }

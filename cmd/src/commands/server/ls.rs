@@ -9,6 +9,7 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
+use client::survey::Levels;
 use client::{ServerRow, ServerSelection, server_rows};
 use monitor::NoOptions;
 use monitor::server_subject::ServerRequest;
@@ -125,12 +126,39 @@ fn view(rows: &[ServerRow]) -> Vec<Block> {
         .number("Uptime")
         .number("RTT")
         .minor();
+    let (levels, has_builds) = (levels(rows), rows.iter().any(|row| !row.build().is_empty()));
+    if has_builds {
+        table = table.text("Build").minor();
+    }
+    if !levels.is_empty() {
+        table = table.number("Level");
+    }
     for row in rows {
-        table.push(cells(row));
+        let level = levels.get(row.server.domain.as_str()).and_then(|levels| levels.servers.get(&row.server.name));
+        let level = (!levels.is_empty()).then(|| level.map(ToString::to_string).unwrap_or_default());
+        table.push(cells(row).into_iter().chain(has_builds.then(|| row.build())).chain(level));
     }
     let mut blocks = vec![Block::Table(table), Block::sentence(totals(rows))];
+    for (domain, levels) in &levels {
+        let of = if domain.is_empty() { String::new() } else { format!(" of the domain {domain}") };
+        let advice = levels.advice().map(|advice| format!("; {advice}")).unwrap_or_default();
+        blocks.push(Block::sentence(format!("the JetStream cluster{of} has format level {}{advice}", levels.cluster)));
+    }
     blocks.extend(clusters(rows).map(Block::Table));
     blocks
+}
+
+/// Returns the format levels of each JetStream domain that reports any.
+fn levels(rows: &[ServerRow]) -> BTreeMap<&str, Levels> {
+    let domains: BTreeSet<&str> = rows.iter().map(|row| row.server.domain.as_str()).collect();
+    let of =
+        |domain: &str| {
+            let rows = rows.iter().filter(|row| row.server.domain == domain);
+            Levels::reported(rows.filter_map(|row| {
+                Some((row.server.name.as_str(), row.statsz.topology.jetstream.as_ref()?.meta.as_ref()?))
+            }))
+        };
+    domains.into_iter().filter_map(|domain| Some((domain, of(domain)?))).collect()
 }
 
 fn cells(row: &ServerRow) -> [String; 15] {

@@ -6,11 +6,13 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
-use client::survey::{MetaGroup, MetaPeer, PeerState};
-use monitor::JszOptions;
+use client::survey::{Levels, MetaGroup, MetaPeer, PeerState};
+use client::{ServerSelection, server_rows};
+use monitor::server_subject::ServerRequest;
+use monitor::{JszOptions, NoOptions};
 use serde::Serialize;
 
-use crate::system_account::{Cluster, leaderless};
+use crate::system_account::{Cluster, leaderless, system_error};
 
 #[derive(Serialize)]
 #[serde(transparent)]
@@ -25,15 +27,32 @@ impl View for MetaView<'_> {
             .row("Servers", format!("{}, {} online", meta.peers.len(), meta.names(false).len()))
             .row_if("Quorum", if meta.quorum_needed == 0 { String::new() } else { meta.quorum_needed.to_string() })
             .row("Pending Requests", quantity::count(meta.pending_requests))
+            .row_if("Format Level", meta.format_level.map(|level| level.to_string()).unwrap_or_default())
+            .row_if("Upgrade", meta.levels.as_ref().and_then(Levels::advice).unwrap_or_default())
             .row_if("Waiting For", meta.waiting_for.join(", "));
         vec![Block::Fields(fields), peer_table(Table::new(), &meta.peers)]
     }
 }
 
 pub(super) async fn info(invocation: &mut Invocation) -> Result<(), CommandError> {
-    let meta = Cluster::survey(invocation, JszOptions::default()).await?.meta()?;
+    let cluster = Cluster::survey(invocation, JszOptions::default()).await?;
+    let mut meta = cluster.meta()?;
+    if cluster.jetstream.is_nats_rs() {
+        add_builds(&mut meta, &cluster).await?;
+    }
     invocation.output.show(&MetaView(&meta))?;
     if meta.leader.is_empty() { Err(leaderless(&meta)) } else { Ok(()) }
+}
+
+/// Asks the members for their builds, which only their statistics have.
+async fn add_builds(meta: &mut MetaGroup, cluster: &Cluster) -> Result<(), CommandError> {
+    let answers = cluster.source.ask(ServerRequest::Statsz, &NoOptions {}, &ServerSelection::All, None).await;
+    let rows = server_rows(answers.map_err(system_error)?);
+    for peer in &mut meta.peers {
+        let row = rows.iter().find(|row| row.server.name == peer.name && row.server.domain == meta.domain);
+        peer.build = row.map(client::ServerRow::build).unwrap_or_default();
+    }
+    Ok(())
 }
 
 pub(super) async fn peers(invocation: &mut Invocation) -> Result<(), CommandError> {
@@ -46,16 +65,22 @@ pub(super) async fn peers(invocation: &mut Invocation) -> Result<(), CommandErro
 pub fn peer_table(table: Table, peers: &[MetaPeer]) -> Block {
     let mut table =
         table.text("Server").text("Peer ID").text("Cluster").minor().text("State").number("Lag").number("Last Seen");
+    let has_builds = peers.iter().any(|peer| !peer.build.is_empty());
+    if has_builds {
+        table = table.text("Build").number("Level");
+    }
     for peer in peers {
+        let build = [peer.build.clone(), peer.format_level.map(|level| level.to_string()).unwrap_or_default()];
         let is_measured = !matches!(peer.state, PeerState::Leader | PeerState::Unknown) && peer.active_ns.is_some();
-        table.push([
+        let cells = [
             peer.name.clone(),
             peer.peer.clone(),
             peer.cluster.clone(),
             peer.state.to_string(),
             if is_measured { quantity::count(peer.lag) } else { String::new() },
             last_seen(peer.active_ns),
-        ]);
+        ];
+        table.push(cells.into_iter().chain(build.into_iter().filter(|_| has_builds)));
     }
     Block::Table(table)
 }

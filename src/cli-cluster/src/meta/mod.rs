@@ -5,6 +5,7 @@ mod info;
 mod membership;
 mod recovery;
 mod step_down;
+mod upgrade;
 
 use clap::Subcommand;
 use cli_base::error::CommandError;
@@ -16,7 +17,7 @@ pub use self::info::{peer_table, verdict};
 /// Meta subcommands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Show the leader, the quorum and the servers; exit status 5 without a leader
+    /// Show the leader, the quorum, the format level and the servers; exit status 5 without a leader
     #[command(visible_alias = "i")]
     Info,
     /// List the servers, with their state and lag
@@ -32,6 +33,11 @@ pub enum Command {
     Rescue(recovery::Args),
     /// Begin a new cluster without the servers that it still waits for
     Begin(recovery::Args),
+    /// Raise the format level of the cluster to the highest that all its servers support
+    ///
+    /// Run it after all servers, offline ones too, have run the new build. It cannot be undone: older builds can no longer join the
+    /// cluster or open its stores.
+    Upgrade(upgrade::Args),
 }
 
 /// Changes of the meta group and its servers.
@@ -57,6 +63,7 @@ pub async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), C
         Command::Assignments(args) => assignments::run(args, invocation).await,
         Command::Change(command) => change(command, invocation).await,
         Command::Rescue(args) => recovery::rescue(args, invocation).await,
+        Command::Upgrade(args) => upgrade::run(args, invocation).await,
         Command::Begin(args) => recovery::begin(args, invocation).await,
     }
 }

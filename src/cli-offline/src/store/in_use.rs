@@ -7,6 +7,7 @@ use std::sync::Arc;
 use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use disk::{DirLock, RealDisk};
+use level::Level;
 use store::CreationJournal;
 use store_holders::Survey;
 use store_inspect::layout::StoreRoot;
@@ -16,10 +17,12 @@ pub(super) fn survey(root: &StoreRoot) -> Survey {
     store_holders::survey(&root.own_dir(), &root.jetstream)
 }
 
-/// Refuses a store that somebody uses, or may use; else holds it until dropped.
+/// Refuses a store that somebody uses or may use, or that a newer build has written; else holds it until dropped.
 pub(super) fn hold(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock, CommandError> {
     refuse_if_used(root, is_server_stopped)?;
     let held = store_holders::hold(&root.own_dir(), "nats-rs store")
+        .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
+    store::check_level(&root.disk, &root.store_dir, Level::SUPPORTED)
         .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
     // Otherwise the next server would create again what this command removes.
     journal(root).recover().map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;

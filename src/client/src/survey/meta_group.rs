@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use level::Upgrade;
 use monitor::{MetaClusterInfo, ServerInfo};
 use serde::Serialize;
 
-use super::{PeerState, Survey, member_name, nanos};
+use super::{Levels, PeerState, Survey, member_name, nanos};
 
 /// The servers of one JetStream domain, and their leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -23,6 +24,15 @@ pub struct MetaGroup {
     /// The routes that the servers wait for before they begin the cluster.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub waiting_for: Vec<String>,
+    /// The format level of the cluster, if a server reports it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub format_level: Option<u8>,
+    /// The higher level that all members support, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub upgrade_to: Option<u8>,
+    /// What these two follow from.
+    #[serde(skip)]
+    pub levels: Option<Levels>,
     /// The members, by name.
     pub peers: Vec<MetaPeer>,
 }
@@ -42,6 +52,12 @@ pub struct MetaPeer {
     pub lag: u64,
     /// Time since the leader last heard from it, if it has.
     pub active_ns: Option<u64>,
+    /// The highest format level that it supports, if a server reports it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub format_level: Option<u8>,
+    /// Its [build](crate::ServerRow::build), if the caller has asked for it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub build: String,
 }
 
 impl Survey {
@@ -89,6 +105,11 @@ impl MetaGroup {
                 (row.state, row.peer) = (PeerState::Leader, meta.peer.clone());
             }
         }
+        let levels = Levels::reported(views.iter().map(|(server, meta)| (server.name.as_str(), *meta)));
+        for peer in peers.values_mut() {
+            peer.format_level = levels.as_ref().and_then(|levels| Some(levels.servers.get(&peer.name)?.0));
+        }
+        let upgrade = levels.as_ref().map(Levels::upgrade);
         let largest = |of: fn(&MetaClusterInfo) -> u64| trusted.iter().map(|(_, meta)| of(meta)).max().unwrap_or(0);
         let waiting_for: BTreeSet<&String> = trusted.iter().flat_map(|(_, meta)| &meta.waiting_for).collect();
         Self {
@@ -98,6 +119,9 @@ impl MetaGroup {
             quorum_needed: largest(|meta| meta.quorum_needed),
             pending_requests: largest(|meta| meta.pending),
             waiting_for: waiting_for.into_iter().cloned().collect(),
+            format_level: levels.as_ref().map(|levels| levels.cluster.0),
+            upgrade_to: if let Some(Upgrade::Possible(level)) = upgrade { Some(level.0) } else { None },
+            levels,
             peers: peers.into_values().collect(),
         }
     }

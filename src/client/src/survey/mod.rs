@@ -3,6 +3,7 @@
 //! Only a leader knows the state of the other members, so its view is used where there is one. A server that does not
 //! respond is offline, whatever the others report. All commands, checks and the dashboard judge by these rules.
 
+mod levels;
 mod meta_group;
 mod placed_stream;
 mod raft_group;
@@ -16,6 +17,7 @@ use monitor::server_subject::ServerRequest;
 use monitor::{Jsz, JszOptions, Raftz, RaftzOptions, ServerInfo};
 use serde::Serialize;
 
+pub use self::levels::Levels;
 pub use self::meta_group::{MetaGroup, MetaPeer};
 pub use self::placed_stream::{PlacedStream, ReplicaContent, StreamReplica};
 pub use self::raft_group::{RaftGroup, RaftMember};

@@ -20,5 +20,5 @@ pub use reader::{decode, decode_fields, decode_whole};
 pub use scan::go_quote;
 pub use writer::encode;
 
-pub(crate) use reader::{decode_all_but, decode_beside};
+pub(crate) use reader::{decode_all_but, decode_beside, decode_readable};
 pub(crate) use scan::only_value;

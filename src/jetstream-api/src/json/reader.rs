@@ -126,6 +126,24 @@ pub fn decode_fields<T: DeserializeOwned + Default>(text: &[u8], name: &'static 
     decode(text, name, Strictness::Lenient)
 }
 
+/// Reads an object as [`decode_fields`] does, and also skips the fields at its root whose values the shape cannot hold.
+///
+/// # Errors
+/// The text is not a JSON object.
+pub(crate) fn decode_readable<T: DeserializeOwned + Default>(
+    text: &[u8],
+    name: &'static str,
+) -> Result<T, JsonProblem> {
+    decode_fields(text, name).or_else(|problem| {
+        let text = String::from_utf8_lossy(text);
+        let (start, end) = only_value(text.as_bytes()).map_err(|_| problem.clone())?;
+        let members = text.get(start..end).and_then(object_members).ok_or(problem)?;
+        let object = |members: &str| decode_fields::<T>(format!("{{{members}}}").as_bytes(), name);
+        let members = members.iter().map(|(key, raw)| format!("{}:{raw}", serde_json::Value::from(key.as_str())));
+        object(&members.filter(|member| object(member).is_ok()).collect::<Vec<_>>().join(","))
+    })
+}
+
 /// A field at the root that the shape doesn't have.
 #[derive(Clone, Copy)]
 enum Beside {

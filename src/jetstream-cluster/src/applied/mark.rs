@@ -4,7 +4,7 @@
 //!
 //! | field | type |
 //! |---|---|
-//! | the level of the entries, plus 128 during a repair | u8 |
+//! | the lowest level that can express the mark, plus 128 during a repair | u8 |
 //! | only during a repair: the last entry for whose limits messages were missing | number |
 //! | the group; its members | number; bytes |
 //! | index and term of the last entry; the time of the last round | numbers; time |
@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream_api::{StreamConfig, json};
+use level::Level;
 use raft_group::{Bug, GroupId, LogPoint, Membership};
 use store::format::FormatError;
 use store::format::consumer::ConsumerState;
@@ -29,7 +30,7 @@ use store::{
 };
 
 use super::{Applied, AppliedConsumer, EntryId, configured, read_config};
-use crate::change::{LEVEL, consumer_config, name, number, put_consumer_config, put_time, time};
+use crate::change::{check_level, consumer_config, name, number, put_consumer_config, put_time, time};
 use crate::error::LocalFault;
 use crate::message_ids::MessageIds;
 
@@ -237,7 +238,7 @@ impl Applied {
     }
 
     fn encode(&self, group: &Group) -> Vec<u8> {
-        let mut bytes = vec![self.inexact_index.map_or(LEVEL, |_| LEVEL | INEXACT)];
+        let mut bytes = vec![Level::FIRST.0 | self.inexact_index.map_or(0, |_| INEXACT)];
         let out = &mut bytes;
         self.inexact_index.into_iter().for_each(|index| put_uvarint(out, index));
         put_uvarint(out, group.number);
@@ -343,9 +344,7 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     let cursor = &mut Cursor::new(bytes);
     let first = cursor.u8("the level")?;
     let level = first & !INEXACT;
-    if !(1..=LEVEL).contains(&level) {
-        return Err(FormatError::Version { got: level, known_max: LEVEL });
-    }
+    check_level(level)?;
     let inexact_index = (first != level).then(|| number(cursor)).transpose()?;
     let group = Group { number: number(cursor)?, members: cursor.counted("the members")?.to_vec() };
     let (entry, last_time) = (EntryId { index: number(cursor)?, term: number(cursor)? }, time(cursor)?);
@@ -373,4 +372,30 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
             ids: MessageIds::decode(cursor)?,
         },
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use store::MemoryStore;
+
+    use super::*;
+
+    #[test]
+    fn the_bytes_that_a_replica_adds_to_a_mark_stay() {
+        let mut config = Vec::new();
+        put_counted(&mut config, &json::encode(&StreamConfig { name: "S".to_owned(), ..StreamConfig::default() }));
+        let consumer = [7, 1, b'C', 4, 2, b'{', b'}', 1, 9, 1, 1, 2, 3, 4, 1, 4, 3, 6, 1, 4, 5];
+        for first in [&[1][..], &[0x81, 8]] {
+            let bytes =
+                [first, &[21, 1, b'm', 9, 5, 6], &config, &[11, 12, 13, 1], &consumer, &[1, 14, 6, 1, b'i']].concat();
+            let applied =
+                Applied::at_mark("S", &bytes, Box::new(MemoryStore::new(StoreConfig::new("S")))).expect("known");
+            let (slot, found) = applied.consumers().next().expect("it has one");
+            assert_eq!((applied.settled(), applied.time().nanos()), (EntryId { index: 9, term: 5 }, 3));
+            assert_eq!((applied.config_version(), applied.digests.hash, applied.marks.erasures), (Some(10), 12, 13));
+            assert_eq!((slot, found.name.as_str(), found.state().delivered.stream_seq), (7, "C", 4));
+            assert_eq!(applied.encode(&Group { number: 21, members: b"m".to_vec() }), bytes);
+        }
+        assert!(decode(&[Level::SUPPORTED.0 + 1]).is_err_and(|error| error.is_newer()));
+    }
 }

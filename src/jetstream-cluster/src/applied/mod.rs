@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream::{DirectGets, Input, Turn, consumer_store_config, store_config};
-use jetstream_api::{ConsumerConfig, StreamConfig, json};
+use jetstream_api::{ConsumerConfig, StreamConfig, json, read_consumer_config, read_stream_config};
 use store::format::consumer::ConsumerState;
 use store::format::message_ids::MessageId;
 use store::{
@@ -118,11 +118,12 @@ impl AppliedConsumer {
     /// Its configuration.
     ///
     /// # Errors
-    /// The JSON cannot be read.
+    /// The JSON cannot be read. With [`LocalFault::Unsupported`] the consumer stays offline, and keeps its JSON and its state.
     pub fn config(&self) -> Result<ConsumerConfig, LocalFault> {
         let name = self.name.clone();
-        match json::decode_fields::<ConsumerConfig>(&self.json, "ConsumerConfig") {
-            Ok(config) => Ok(ConsumerConfig { name, ..config }),
+        match read_consumer_config(&self.json) {
+            Ok((config, None)) => Ok(ConsumerConfig { name, ..config }),
+            Ok((_, Some(reason))) => Err(LocalFault::Unsupported { name, reason }),
             Err(problem) => Err(LocalFault::Config { name, problem: problem.to_string() }),
         }
     }
@@ -451,8 +452,11 @@ impl Applied {
 }
 
 fn read_config(name: &str, json: &[u8]) -> Result<StreamConfig, LocalFault> {
-    let config = json::decode_fields(json, "StreamConfig");
-    config.map_err(|problem| LocalFault::Config { name: name.to_owned(), problem: problem.to_string() })
+    match read_stream_config(json) {
+        Ok((config, None)) => Ok(config),
+        Ok((_, Some(reason))) => Err(LocalFault::Unsupported { name: name.to_owned(), reason }),
+        Err(problem) => Err(LocalFault::Config { name: name.to_owned(), problem: problem.to_string() }),
+    }
 }
 
 /// What the stream's configuration decides for all replicas, with the rest as this server has it.

@@ -1,7 +1,9 @@
 //! The entries of a stream's log, and the changes in them.
 //!
-//! An entry is `level u8, flags u8, time i64` (little endian, nanoseconds), followed by changes. Flag 1 says that the round
-//! continues in the next entry. A change is `kind u8, length, fields`. Numbers are LEB128, times are signed LEB128 in zigzag form,
+//! An entry is `level u8, flags u8, time i64` (little endian, nanoseconds), followed by changes. Its level is the highest of
+//! its changes. Flag 1 says that the round continues in the next entry.
+//!
+//! A change is `kind u8, length, fields`. Numbers are LEB128, times are signed LEB128 in zigzag form,
 //! and bytes follow their length, unless they are the last field. The log has the checksums.
 //!
 //! | kind | change | fields |
@@ -26,13 +28,12 @@
 //! | 39 | `Consumer`: complete state | slot, [`ConsumerState::encode_exact`] |
 
 use clock::Timestamp;
+use level::Level;
 use store::format::FormatError;
 use store::format::consumer::ConsumerState;
 use store::format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
 use store::{AckPolicy, ConsumerStoreConfig, Delivery, Filter, NewMessage, Purge, Removal};
 
-/// The level of the entries that this version writes, and the highest that it reads.
-pub const LEVEL: u8 = 1;
 /// The longest entry, unless it has only one change.
 pub const ENTRY_LEN_MAX: usize = 1 << 20;
 /// The length of an entry without changes.
@@ -160,10 +161,7 @@ impl<'a> Entry<'a> {
     /// The bytes are damaged, or have a level, flag or kind that this version does not know. Nothing is ever skipped.
     pub fn decode(bytes: &'a [u8]) -> Result<Self, FormatError> {
         let mut cursor = Cursor::new(bytes);
-        let level = cursor.u8("the level")?;
-        if !(1..=LEVEL).contains(&level) {
-            return Err(FormatError::Version { got: level, known_max: LEVEL });
-        }
+        check_level(cursor.u8("the level")?)?;
         let flags = cursor.u8("the flags")?;
         if flags & !CONTINUED != 0 {
             return Err(inconsistent("an entry has an unknown flag"));
@@ -188,7 +186,10 @@ impl<'a> Entry<'a> {
         if self.is_continued {
             set_continued(&mut out);
         }
-        self.changes.iter().for_each(|change| change.encode(&mut out));
+        for change in &self.changes {
+            raise_level(&mut out, change.level());
+            change.encode(&mut out);
+        }
         out
     }
 }
@@ -196,9 +197,24 @@ impl<'a> Entry<'a> {
 /// The first bytes of an entry that ends its round.
 pub(crate) fn head(time: Timestamp) -> [u8; HEAD_LEN] {
     let mut head = [0; HEAD_LEN];
-    head[0] = LEVEL;
+    head[0] = Level::FIRST.0;
     head[2..].copy_from_slice(&time.nanos().to_le_bytes());
     head
+}
+
+/// Checks that this build reads an entry or a mark of this level.
+pub(crate) fn check_level(got: u8) -> Result<(), FormatError> {
+    Level::SUPPORTED.reads(Level(got)).then_some(()).ok_or(FormatError::Version { got, known_max: Level::SUPPORTED.0 })
+}
+
+/// Returns the level in an entry's bytes.
+pub(crate) fn level_of(entry: &[u8]) -> Level {
+    Level(entry[0])
+}
+
+/// Notes in an entry's bytes that it has a change of this level.
+pub(crate) fn raise_level(entry: &mut [u8], level: Level) {
+    entry[0] = entry[0].max(level.0);
 }
 
 /// Notes in an entry's bytes that its round continues.
@@ -207,6 +223,41 @@ pub(crate) fn set_continued(entry: &mut [u8]) {
 }
 
 impl<'a> Change<'a> {
+    /// Returns the lowest level that can express the change.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            Self::Append { .. }
+            | Self::Time(_)
+            | Self::Skip { .. }
+            | Self::Remove(..)
+            | Self::Purge(_)
+            | Self::Expire { .. }
+            | Self::MessageId(_)
+            | Self::RevokeIds(_)
+            | Self::ClearSchedules
+            | Self::Schedule(..)
+            | Self::ClearSources
+            | Self::Source { .. }
+            | Self::Config(_)
+            | Self::ConfigVersion(_)
+            | Self::Check
+            | Self::PutConsumer { .. }
+            | Self::DropConsumer(_)
+            | Self::Consumer(
+                _,
+                ConsumerChange::Config(..)
+                | ConsumerChange::Delivered(..)
+                | ConsumerChange::Acked { .. }
+                | ConsumerChange::Starting(_)
+                | ConsumerChange::StartingRaised(_)
+                | ConsumerChange::Reset(_)
+                | ConsumerChange::RedeliveredRemoved(_)
+                | ConsumerChange::Replaced(_),
+            ) => Level::FIRST,
+        }
+    }
+
     /// Appends the change's bytes.
     pub(crate) fn encode(&self, out: &mut Vec<u8>) {
         let start = out.len();

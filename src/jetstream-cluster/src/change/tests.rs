@@ -118,10 +118,13 @@ fn a_cut_entry_never_has_a_part_of_a_change() {
 #[test]
 fn what_a_newer_version_may_write_is_not_skipped() {
     let with = |level: u8, flags: u8, change: &[u8]| [&[level, flags], [0; 8].as_slice(), change].concat();
-    assert!(apply(&with(LEVEL, 0, &[5, 1, 1])));
-    for bytes in
-        [with(LEVEL + 1, 0, &[]), with(LEVEL, 2, &[]), with(LEVEL, 0, &[31, 1, 1]), with(LEVEL, 0, &[5, 2, 1, 1])]
-    {
+    assert!(apply(&with(Level::SUPPORTED.0, 0, &[5, 1, 1])));
+    for bytes in [
+        with(Level::SUPPORTED.0 + 1, 0, &[]),
+        with(Level::SUPPORTED.0, 2, &[]),
+        with(Level::SUPPORTED.0, 0, &[31, 1, 1]),
+        with(Level::SUPPORTED.0, 0, &[5, 2, 1, 1]),
+    ] {
         assert!(!apply(&bytes), "{bytes:?}");
     }
 }

@@ -80,7 +80,7 @@ impl Replica {
                 run => run?,
             };
         }
-        leading.propose(group, turn.now, is_finishing)?;
+        leading.propose(group, self.spec.level, turn.now, is_finishing)?;
         Ok(delivered)
     }
 
@@ -92,7 +92,7 @@ impl Replica {
             if let Some(group) = participant.group_mut().filter(|group| group.is_handing_over())
                 && let Some(leading) = self.contents.leading()
             {
-                leading.propose(group, turn.now, true)?;
+                leading.propose(group, self.spec.level, turn.now, true)?;
             }
             match participant.poll_output(raft_group::Turn { now: turn.now.mono, servers }) {
                 Some(Output::Read(wanted)) if self.is_in_memory() => read = Some(wanted),

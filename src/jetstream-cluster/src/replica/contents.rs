@@ -127,7 +127,7 @@ impl Contents {
 
 /// Whether the blocks do not fit a mark that could be read.
 pub(super) fn is_damage_to_blocks(fault: &LocalFault) -> bool {
-    matches!(fault, LocalFault::Store(store::Error::Format { .. }))
+    matches!(fault, LocalFault::Store(error @ store::Error::Format { .. }) if !error.is_newer())
 }
 
 /// Whether a fault shows that files are damaged. A newer version or a failing disk do not: the files may be good.
@@ -137,5 +137,6 @@ pub(super) fn is_damage(fault: &LocalFault) -> bool {
     if let LocalFault::Store(store::Error::Disk(error)) = fault {
         return error.is_not_found();
     }
-    !matches!(fault, LocalFault::Mark(_))
+    let is_newer = matches!(fault, LocalFault::Store(error) if error.is_newer());
+    !is_newer && !matches!(fault, LocalFault::Mark(_) | LocalFault::Unsupported { .. })
 }

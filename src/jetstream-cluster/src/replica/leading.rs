@@ -10,10 +10,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Now, Timestamp};
 use jetstream::{Delivered, Turn};
+use level::Level;
 use raft_group::{RaftGroup, Refusal};
 use store::Position;
 
 use super::{ReplicaOutput, StreamSpec};
+use crate::change::level_of;
 use crate::{Leader, LocalFault};
 
 /// Messages that one consumer may deliver before others get their turn.
@@ -92,8 +94,14 @@ impl Leading {
         Ok(stream.deliver(DELIVERY_BUDGET, turn))
     }
 
-    /// Proposes the round if it is due; with `must`, whenever it has changes.
-    pub(super) fn propose(&mut self, group: &mut RaftGroup, now: Now, must: bool) -> Result<(), LocalFault> {
+    /// Proposes the round if it is due; with `must`, whenever it has changes. `allowed` is the level of the cluster.
+    pub(super) fn propose(
+        &mut self,
+        group: &mut RaftGroup,
+        allowed: Level,
+        now: Now,
+        must: bool,
+    ) -> Result<(), LocalFault> {
         let bytes = self.leader.recorded_bytes();
         if bytes == 0 {
             self.is_hurried = false;
@@ -109,6 +117,9 @@ impl Leading {
             }
         }
         while let Some(entry) = self.unproposed.front() {
+            if level_of(entry) > allowed {
+                return Err(LocalFault::AboveLevel { needed: level_of(entry), allowed });
+            }
             match group.propose(entry.clone()) {
                 Ok(_) => _ = self.unproposed.pop_front(),
                 Err(Refusal::TooLarge) => return Err(LocalFault::Stopped { reason: Refusal::TooLarge.to_string() }),

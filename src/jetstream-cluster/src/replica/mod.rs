@@ -21,6 +21,7 @@ use std::sync::Arc;
 use clock::{Moment, Now, Rng, Timestamp};
 use jetstream::{Input, InputKind, Turn, store_config};
 use jetstream_api::{ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
+use level::Level;
 use raft_group::{
     Assignment, Body, HostEffect, HostInput, Liveness, Message, Participant, RaftGroup, RaftMessage, ReadId, Recovered,
     Refusal, Retention, ServerChange, ServerId, Soundness, Store, StoredLog,
@@ -69,6 +70,8 @@ pub struct StreamSpec {
     pub config: Arc<StreamConfig>,
     /// Increases with each update of the configuration.
     pub config_version: u64,
+    /// The level of the cluster. The replica writes and sends nothing above it.
+    pub level: Level,
     /// Where it is, and where it should be.
     pub assignment: Arc<Assignment>,
     /// Whether its group, which is down to one member, ends. [`ReplicaOutput::Solo`] follows.
@@ -352,6 +355,11 @@ impl Replica {
     pub fn leader(&mut self, servers: &Liveness, now: Moment) -> Option<&mut Leader> {
         self.group().filter(|_| self.stage == Stage::Running)?.check_serving(raft_group::Turn { now, servers }).ok()?;
         Some(&mut self.contents.leading()?.leader)
+    }
+
+    /// Returns [`Leader::offline_consumers`]; none on a follower.
+    pub fn offline_consumers(&mut self) -> impl Iterator<Item = (&str, &str)> {
+        self.contents.leading().into_iter().flat_map(|leading| leading.leader.offline_consumers())
     }
 
     /// Notes that an API request waits for the changes so far. Otherwise, they may be held back for a moment.

@@ -30,6 +30,7 @@ impl Replica {
             home,
             holders,
             is_related,
+            level: self.spec.level,
             group,
             applied,
             turn,

@@ -24,6 +24,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clock::Moment;
+use level::Level;
 use raft_group::{Lane, Mark, Member, RaftGroup, Role, ServerId};
 use store::{SequenceSet, Staging};
 
@@ -117,6 +118,8 @@ pub(crate) struct Context<'a> {
     pub(crate) holders: &'a [ServerId],
     /// Whether the store is from before the present peer, and has a part of the same history.
     pub(crate) is_related: bool,
+    /// The level of the cluster.
+    pub(crate) level: Level,
     pub(crate) group: &'a mut RaftGroup,
     pub(crate) applied: Option<&'a mut Applied>,
     pub(crate) turn: raft_group::Turn<'a>,
@@ -292,6 +295,13 @@ impl StoreSync {
 
 impl Context<'_> {
     fn send(&mut self, to: ServerId, lane: Lane, note: &SyncNote<'_>) {
+        if note.level() > self.level {
+            return tracing::error!(
+                "JetStream stream '{}' does not send a note of format level {}",
+                self.label(),
+                note.level()
+            );
+        }
         self.outputs.push(SyncOutput::Note(to, lane, note.encode().into()));
     }
 

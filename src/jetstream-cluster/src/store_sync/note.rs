@@ -16,6 +16,7 @@
 //! | 12 | `AskGone` | group, round, first sequence |
 //! | 13 | `Gone` | round, index, first message, next sequence, deleted sequences |
 
+use level::Level;
 use raft_group::{GroupId, PeerId};
 use store::format::FormatError;
 use store::format::cursor::{Cursor, put_counted, put_uvarint};
@@ -142,6 +143,29 @@ pub struct Gone {
 }
 
 impl<'a> SyncNote<'a> {
+    /// Returns the lowest level that has this note.
+    #[must_use]
+    pub fn level(&self) -> Level {
+        match self {
+            Self::Transfer(
+                _,
+                Step::Offer { .. }
+                | Step::Accept
+                | Step::Refuse
+                | Step::Cancel
+                | Step::Fetched
+                | Step::Want { .. }
+                | Step::Data(_)
+                | Step::Credit(_),
+            )
+            | Self::Digest(..)
+            | Self::Ask { .. }
+            | Self::Supply(..)
+            | Self::AskGone { .. }
+            | Self::Gone(..) => Level::FIRST,
+        }
+    }
+
     /// Returns the note's bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {

@@ -7,6 +7,7 @@ mod clients;
 mod cluster;
 mod conversion;
 mod failover;
+mod formats;
 mod healing;
 mod in_flight;
 mod installation;

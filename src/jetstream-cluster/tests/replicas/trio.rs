@@ -103,7 +103,15 @@ impl Trio {
         let voters = servers.iter().map(|server| server.soundness.server()).collect();
         let assignment = Arc::new(Assignment::new(StreamId(1), GroupId(1), founder, voters));
         let (account, config) = ("A".to_owned(), Arc::new(config));
-        let spec = StreamSpec { account, created: START, config, config_version: 0, assignment, is_solo: false };
+        let spec = StreamSpec {
+            account,
+            created: START,
+            config,
+            config_version: 0,
+            level: level::Level::FIRST,
+            assignment,
+            is_solo: false,
+        };
         let mut trio = Self {
             servers,
             counts: Counts::default(),
@@ -133,6 +141,10 @@ impl Trio {
     }
 
     fn open(&mut self, at: usize) {
+        self.try_open(at).expect("the disk works");
+    }
+
+    pub(crate) fn try_open(&mut self, at: usize) -> Result<(), jetstream_cluster::LocalFault> {
         let Server { disk, log, replica, soundness, .. } = &mut self.servers[at];
         let keys =
             (at == 2).then(|| DirectoryKeys { cipher: Cipher::Aes, current: ServerKey::new("k"), previous: None });
@@ -154,7 +166,8 @@ impl Trio {
         let logs = log.states().into_iter().map(|state| log.load(state)).collect();
         let parts =
             ReplicaParts { settings: Arc::new(settings), spec: self.spec.clone(), soundness, logs, contents: None };
-        *replica = Some(Replica::open(parts, &mut self.rng).expect("the disk works"));
+        *replica = Some(Replica::open(parts, &mut self.rng)?);
+        Ok(())
     }
 
     pub(crate) fn cut_power(&mut self, at: usize) {

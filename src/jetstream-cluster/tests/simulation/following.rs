@@ -7,6 +7,7 @@ use std::sync::Arc;
 use jetstream_api::StorageType;
 use jetstream_cluster::{Applied, Group, Replica, ReplicaParts, StreamSpec};
 use jetstream_meta::{StoredStream, StreamRecord, StreamReport, Table, Verdict};
+use level::Level;
 use raft_group::{HostEffect, LogChange, RaftLog, StreamId};
 
 use crate::operator::ACCOUNT;
@@ -16,12 +17,13 @@ use crate::world::{MS, World};
 
 type Outcome = Result<(), Box<dyn Error>>;
 
-fn spec(record: &StreamRecord) -> StreamSpec {
+fn spec(record: &StreamRecord, level: Level) -> StreamSpec {
     StreamSpec {
         account: record.account.to_string(),
         created: record.created,
         config: record.config.clone(),
         config_version: record.config_version,
+        level,
         assignment: record.assignment.clone(),
         is_solo: record.is_solo,
     }
@@ -84,7 +86,7 @@ impl World {
         match (running, wanted) {
             (Some(id), Some(record)) if id == record.id => {
                 self.with_owner(slot, id, |owner, _, _| owner.record = record.clone());
-                self.with_replica(slot, id, |replica, _, _| replica.handle_spec(spec(record)));
+                self.with_replica(slot, id, |replica, _, _| replica.handle_spec(spec(record, table.level())));
                 return Ok(());
             }
             (Some(id), _) => self.end(slot, table, id)?,
@@ -122,7 +124,7 @@ impl World {
         }
         self.remove_logs(slot, record.id);
         let solo = self.with_turn(slot, |process, turn| {
-            let (home, config) = (process.settings.home(&spec(record)), (*record.config).clone());
+            let (home, config) = (process.settings.home(&spec(record, Level::FIRST)), (*record.config).clone());
             if has_files {
                 home.open_solo(config, None, turn)
             } else {
@@ -135,10 +137,11 @@ impl World {
     }
 
     fn open_replica(&mut self, slot: usize, record: &Arc<StreamRecord>, contents: Option<Applied>) -> Outcome {
+        let level = self.process(slot).table.as_ref().map_or(Level::FIRST, |table| table.level());
         let logs = self.servers[slot].logs_of(record.id);
         let replica = self.with_turn(slot, |process, turn| {
             let (settings, soundness) = (process.settings.clone(), &process.soundness);
-            Replica::open(ReplicaParts { settings, spec: spec(record), soundness, logs, contents }, turn.rng)
+            Replica::open(ReplicaParts { settings, spec: spec(record, level), soundness, logs, contents }, turn.rng)
         })?;
         let process = self.process(slot);
         process.owners.insert(record.id, Owner::new(Held::Replica(Box::new(replica)), record.clone()));
@@ -199,7 +202,7 @@ impl World {
 
     fn update_solo(&mut self, slot: usize, record: &StreamRecord) -> Outcome {
         if record.config.storage == StorageType::File {
-            self.process(slot).settings.home(&spec(record)).write_meta(&record.config)?;
+            self.process(slot).settings.home(&spec(record, Level::FIRST)).write_meta(&record.config)?;
         }
         let updated = self.with_owner(slot, record.id, |owner, servers, turn| {
             owner.stream(servers, turn).map(|solo| solo.update((*record.config).clone(), turn))
@@ -216,8 +219,8 @@ impl World {
         let Some(Held::Solo(solo)) = self.process(slot).owners.remove(&record.id).map(|it| it.held) else {
             return Ok(());
         };
-        let (applied, _) =
-            self.with_turn(slot, |process, turn| process.settings.home(&spec(record)).adopt(*solo, turn))?;
+        let (applied, _) = self
+            .with_turn(slot, |process, turn| process.settings.home(&spec(record, Level::FIRST)).adopt(*solo, turn))?;
         self.count("groups begun by solo streams");
         self.open_replica(slot, record, Some(applied))
     }

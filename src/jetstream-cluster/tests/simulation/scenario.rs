@@ -1,16 +1,17 @@
 //! One run: a cluster begins, suffers faults under load, heals under load, and is examined.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use clock::Rng;
 use jetstream_api::RetentionPolicy;
-use jetstream_cluster::{LEVEL, ReplicaRole};
-use jetstream_meta::StreamRecord;
+use jetstream_cluster::ReplicaRole;
+use jetstream_meta::{Request, StreamRecord, Table};
 use raft_group::GroupId;
 
 use crate::clients::ClientRequest;
 use crate::operator::KINDS;
-use crate::server::Input;
+use crate::server::{Input, NEXT_LEVEL};
 use crate::trials::{FIRST_TRIAL_SEED, Trial};
 use crate::world::{MS, Profile, SECOND, World};
 
@@ -238,7 +239,9 @@ impl World {
     fn finish_upgrade(&mut self) {
         (self.load, self.oracle.healthy_since) = (Some(100 * MS), None);
         for slot in self.slots() {
-            if self.servers[slot].level == LEVEL {
+            if self.servers[slot].level < NEXT_LEVEL {
+                // The oracle checks that this is refused.
+                self.submit(&Request::Upgrade(NEXT_LEVEL));
                 self.input(slot, Input::Drain);
                 self.run_for(100 * MS);
                 self.stop_cleanly(slot);
@@ -253,9 +256,19 @@ impl World {
                 });
             }
         }
-        self.expect("the next level", 10 * SECOND, |world| {
-            world.table.as_ref().is_none_or(|table| table.level() == LEVEL).then(String::new)
+        self.expect("the next level on all servers", 10 * SECOND, |world| {
+            let is_known = |table: &Arc<Table>| table.servers().all(|server| server.level == NEXT_LEVEL);
+            (!world.table.as_ref().is_some_and(is_known)).then(String::new)
         });
+        let has_risen = |world: &Self| world.table.as_ref().is_some_and(|table| table.level() == NEXT_LEVEL);
+        // A request is lost if the meta leader changes.
+        for _ in 0..10 {
+            if !has_risen(self) {
+                self.submit(&Request::Upgrade(NEXT_LEVEL));
+                self.run_for(SECOND);
+            }
+        }
+        assert!(has_risen(self), "the level does not rise");
         self.count("finished upgrades");
     }
 

@@ -8,11 +8,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Now, Rng, Timestamp};
 use disk::SimDisk;
-use jetstream_cluster::{LEVEL, ReplicaSettings, SyncSettings, Work};
+use jetstream_cluster::{ReplicaSettings, SyncSettings, Work};
 use jetstream_meta::{
     MarkJob, Meta, MetaFiles, MetaOutput, MetaSettings, MetaTurn, Observations, Request, RequestId, Routes,
     ServerFigures, ServerInfo, Table, Tuning,
 };
+use level::Level;
 use raft_group::{
     Fitness, HostEffect, HostInput, Item, Leaders, Leadership, Liveness, LogChange, LogRead, MemoryLog, Message,
     PULSE_INTERVAL, Participant, Pulse, RaftLog, ServerChange, ServerId, Settings, Soundness, Start, StoredLog,
@@ -45,8 +46,8 @@ pub(crate) struct Server {
     /// Changes when the process starts or ends.
     pub(crate) run: u64,
     pub(crate) machine_boot: u64,
-    /// The highest level of entries that its version reads.
-    pub(crate) level: u8,
+    /// The highest level that its build supports.
+    pub(crate) level: Level,
     pub(crate) files: Files,
     /// An older copy of the files.
     pub(crate) image: Option<Files>,
@@ -142,7 +143,7 @@ impl Server {
             ids: BTreeSet::new(),
             run: 0,
             machine_boot: 0,
-            level: LEVEL,
+            level: Level::SUPPORTED,
             files: Files::empty(),
             image: None,
             is_disk_slow: false,
@@ -209,7 +210,7 @@ impl World {
             return;
         }
         if profile.upgrades && server.run > 0 {
-            server.level = LEVEL + 1;
+            server.level = NEXT_LEVEL;
         }
         let now = server.clock(self.now);
         let start = Start { time: now.wall, syncs_entries: profile.syncs_entries, machine_boot: server.machine_boot };
@@ -667,3 +668,6 @@ impl Process {
         }
     }
 }
+
+/// The level of the build that replaces this one.
+pub(crate) const NEXT_LEVEL: Level = Level(Level::SUPPORTED.0 + 1);

@@ -9,8 +9,7 @@ use raft_group::ServerId;
 use subject::Sublist;
 
 use super::subjects::Subjects;
-use crate::change::{Change, new_entry};
-use crate::codec::encode;
+use crate::change::{Change, EntryWriter};
 use crate::planner::{Context, Planner};
 use crate::table::Table;
 
@@ -27,7 +26,7 @@ pub(super) struct Draft {
     pub(super) rng: Rng,
     subjects: Subjects,
     /// Entries that are not proposed yet.
-    entries: VecDeque<Vec<u8>>,
+    entries: VecDeque<EntryWriter>,
 }
 
 impl Draft {
@@ -59,14 +58,18 @@ impl Draft {
 
     /// Makes a decision the basis of the next one, and queues its changes for the log.
     pub(super) fn adopt(&mut self, table: Table, changes: &[Change]) -> Result<(), ApiError> {
-        let encoded: Vec<_> = changes.iter().map(encode).collect();
-        if encoded.iter().any(|change| change.len() > CHANGE_BYTES_MAX) {
+        if let Some(level) = changes.iter().map(Change::level).find(|level| *level > table.level()) {
+            let remedy = "see 'nats-rs meta upgrade'";
+            return Err(ErrorCode::ClusterNoPeers.because(format_args!("this needs format level {level}; {remedy}")));
+        }
+        let encoded: Vec<_> = changes.iter().map(|change| EntryWriter::of([change])).collect();
+        if encoded.iter().any(|change| change.bytes().len() > CHANGE_BYTES_MAX) {
             return Err(ErrorCode::StreamInvalidConfig.because("stream configuration is too large"));
         }
         for change in encoded {
-            match self.entries.back_mut().filter(|entry| entry.len() + change.len() <= ENTRY_BYTES) {
-                Some(entry) => entry.extend(change),
-                None => self.entries.push_back([new_entry(), change].concat()),
+            match self.entries.back_mut().filter(|entry| entry.bytes().len() + change.bytes().len() <= ENTRY_BYTES) {
+                Some(entry) => entry.append(&change),
+                None => self.entries.push_back(change),
             }
         }
         for id in changes.iter().filter_map(Change::stream).collect::<BTreeSet<_>>() {
@@ -78,6 +81,22 @@ impl Draft {
 
     /// Proposes the queued entries in order, as far as `propose` accepts them.
     pub(super) fn propose(&mut self, mut propose: impl FnMut(Bytes) -> bool) {
-        while self.entries.pop_front_if(|entry| propose(Bytes::copy_from_slice(entry))).is_some() {}
+        while self.entries.pop_front_if(|entry| propose(Bytes::copy_from_slice(entry.bytes()))).is_some() {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use level::Level;
+
+    use super::*;
+    use crate::change::Head;
+
+    #[test]
+    fn a_change_above_the_level_of_the_table_is_not_proposed() {
+        let mut draft = Draft::new(Table::default(), Rng::seeded(0));
+        let change = Change::Head(Head { level: Level(2), ..Head::default() }.into());
+        assert!(draft.adopt(Table::default(), &[change]).is_err_and(|error| error.description.contains("level 2")));
+        draft.propose(|entry| panic!("{entry:?} is proposed"));
     }
 }

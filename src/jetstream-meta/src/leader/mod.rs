@@ -280,6 +280,7 @@ fn plan(planner: &mut Planner<'_>, subjects: &Sublist<u64>, request: &Request) -
         Request::RemoveServer(request) => planner.remove_server(request)?,
         Request::EvacuateServer(request) => planner.evacuate_server(request)?,
         Request::RescueStream { account, stream } => planner.rescue_stream(account, stream)?,
+        Request::Upgrade(level) => planner.upgrade(*level)?,
         // They change no table, and `Meta` handles them.
         Request::StepDown(_) | Request::RescueMeta | Request::Begin | Request::Adopt(_) => {
             return Err(ErrorCode::BadRequest.error());

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::{Moment, Rng};
+use level::Level;
 use raft_group::ServerId;
 
 use crate::change::Head;
@@ -121,7 +122,7 @@ impl Belonging {
         if rescued.is_some() {
             self.note_rescue(turn.now.mono);
         }
-        (self.head, self.has_table) = (Some(Head { cluster: id, group, former, level: 0 }), false);
+        (self.head, self.has_table) = (Some(Head { cluster: id, group, former, level: Level::FIRST }), false);
         true
     }
 

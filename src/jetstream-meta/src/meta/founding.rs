@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use clock::Rng;
+use level::Level;
 use raft_group::GroupId;
 
-use crate::change::{Change, Head, LEVEL};
+use crate::change::{Change, Head};
 use crate::peers::Peers;
 use crate::planner::VOTERS_MAX;
 use crate::record::{Dropped, ServerRecord, StreamRecord};
@@ -23,12 +24,18 @@ pub(super) fn new_group(old: &Table, rng: &mut Rng) -> GroupId {
 }
 
 /// Returns `old`, which is empty at the first start, as the table of a new cluster of the live servers.
+///
+/// A first start takes the highest level that all connected servers support. A rescue keeps the level: a higher one would lock
+/// out the missing servers and end the way back, and a lower one would admit servers that cannot read the streams.
 pub(super) fn first_table(old: &Table, head: Head, peers: &Peers, turn: MetaTurn<'_>) -> Table {
+    let founders_level = || peers.iter().map(|(_, hello)| hello.level).min().unwrap_or(Level::FIRST);
+    let level = if head.former.is_empty() { founders_level() } else { old.level() };
     let mut table = old.clone();
     for server in old.servers() {
         table.apply(Change::PutServer(ServerRecord { is_voter: false, ..server.clone() }));
     }
-    let mut present: Vec<_> = peers.iter().filter(|(id, _)| turn.is_live(*id) && !old.has_removed(*id)).collect();
+    let mut present: Vec<_> =
+        peers.iter().filter(|(id, hello)| turn.is_live(*id) && !old.has_removed(*id) && hello.level >= level).collect();
     present.sort_by_key(|(id, hello)| (*id != turn.own(), hello.info.name.as_str()));
     // The first server of each cluster comes before the second of any.
     let place =
@@ -56,7 +63,6 @@ pub(super) fn first_table(old: &Table, head: Head, peers: &Peers, turn: MetaTurn
     for dropped in old.all_dropped() {
         table.apply(Change::DropStream(Arc::new(Dropped { only_on: Some(Vec::new()), ..(**dropped).clone() })));
     }
-    let level = table.servers().map(|server| server.level).min().unwrap_or(LEVEL).max(old.head.level);
     let (revision, last_number) = (table.revision().saturating_add(RESCUE_GAP), head.group.0);
     table.apply(Change::Head(Arc::new(Head { level, ..head })));
     table.apply(Change::Counters { revision, last_number, servers_version: table.servers_version() });

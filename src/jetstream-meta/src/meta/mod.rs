@@ -100,7 +100,7 @@ impl Meta {
         logs: Vec<StoredLog>,
         rng: &mut Rng,
     ) -> Result<Self, Error> {
-        let replica = Replica::open(files, raft, soundness, logs, rng)?;
+        let replica = Replica::open((files, settings.tuning.level), raft, soundness, logs, rng)?;
         let mut belonging = Belonging::default();
         belonging.head = replica.table.cluster_id().map(|_| (*replica.table.head).clone());
         belonging.has_table = belonging.head.is_some();
@@ -345,7 +345,7 @@ impl Meta {
     }
 
     fn handle_piece(&mut self, from: ServerId, (transfer, number): (u64, u64), entry: &[u8], mark: Option<Mark>) {
-        match self.transfers.handle_piece(transfer, number, entry, mark) {
+        match self.transfers.handle_piece((transfer, number), entry, mark, self.settings.tuning.level) {
             Ok(true) => {
                 if let (Some(group), Some(mark)) = (self.replica.group_mut(), self.transfers.fetched()) {
                     group.handle_mark_fetched(mark.clone());
@@ -370,7 +370,7 @@ impl Meta {
                 None
             }
             Output::Apply(_, entry) => {
-                self.replica.apply(&entry)?;
+                self.replica.apply(&entry, self.settings.tuning.level)?;
                 self.seal_due = self.leader.as_ref().map(|_| turn.now.mono + SEAL_DELAY);
                 None
             }
@@ -572,6 +572,9 @@ impl Meta {
     fn send(&mut self, to: ServerId, note: Note) {
         if to == self.replica.own.server {
             return self.own_notes.push_back(note);
+        }
+        if note.level() > self.replica.table.level() {
+            return tracing::error!("JetStream cluster does not send a note of format level {}", note.level());
         }
         let lane = if matches!(note, Note::Piece { .. }) { Lane::Bulk } else { Lane::Log };
         self.outputs.push_back(MetaOutput::Host(HostEffect::Note(to, lane, encode(&note).into())));

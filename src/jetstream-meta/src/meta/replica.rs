@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use clock::Rng;
+use level::Level;
 use raft_group::{
     Assignment, Boot, Founder, GroupId, LogPoint, Mark, Membership, Participant, Payload, Placed, RaftGroup, Recovered,
     Retention, ServerId, Settings, Soundness, Store, StoredLog, StreamId,
@@ -48,13 +49,13 @@ struct Marks {
 
 impl Replica {
     pub(super) fn open(
-        files: MetaFiles,
+        (files, supported): (MetaFiles, Level),
         settings: &Settings,
         soundness: &Soundness,
         logs: Vec<StoredLog>,
         rng: &mut Rng,
     ) -> Result<Self, Error> {
-        let (durable, table, bytes) = match files.read()? {
+        let (durable, table, bytes) = match files.read(supported)? {
             Some(found) if found.is_outdated => {
                 let bytes = files.write(&found.mark, &found.table)?;
                 (Some(found.mark), found.table, bytes)
@@ -151,12 +152,21 @@ impl Replica {
         }
     }
 
-    pub(super) fn apply(&mut self, entry: &[u8]) -> Result<(), Error> {
-        for change in decode_entry(entry)? {
+    pub(super) fn apply(&mut self, entry: &[u8], supported: Level) -> Result<(), Error> {
+        let level = self.table.level();
+        for change in decode_entry(entry, supported)? {
             self.changed.iter_mut().for_each(|changed| changed.extend(change.stream()));
             self.table.apply(change);
         }
+        self.note_level(level);
         Ok(())
+    }
+
+    /// Counts all streams as changed if the level is no longer `before`, because each one has to learn it.
+    fn note_level(&mut self, before: Level) {
+        if let Some(changed) = self.changed.as_mut().filter(|_| self.table.level() != before) {
+            changed.extend(self.table.streams().map(|record| record.id));
+        }
     }
 
     /// Replaces the table, durably.
@@ -169,6 +179,7 @@ impl Replica {
             let gone = old.streams().filter(|record| self.table.stream(record.id).is_none());
             changed.extend(differing.chain(gone).map(|record| record.id));
         }
+        self.note_level(old.level());
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 
 use jetstream_api::plan::Plan;
 use jetstream_api::{ApiError, ErrorCode, Placement};
+use level::Level;
 use raft_group::{LogPoint, Refusal, Role, ServerId};
 
 use super::{Meta, founding};
@@ -62,7 +63,7 @@ impl Meta {
     /// Begins a meta group. Its table is made when the participant asks for the first mark.
     pub(super) fn begin(&mut self, former: Vec<ClusterId>) {
         let group = founding::new_group(&self.replica.table, &mut self.rng);
-        let head = Head { cluster: ClusterId(self.rng.next_u64()), group, former, level: 0 };
+        let head = Head { cluster: ClusterId(self.rng.next_u64()), group, former, level: Level::FIRST };
         (self.belonging.head, self.belonging.has_table) = (Some(head), false);
         self.replica.begin(group);
         self.replica.follow(&self.belonging);

@@ -8,10 +8,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clock::Moment;
+use level::Level;
 use raft_group::{Mark, Member, PeerId, ServerId};
 
-use crate::change::{decode_entry, new_entry};
-use crate::codec::{Decoded, Field};
+use crate::change::{Change, EntryWriter, decode_entry};
+use crate::codec::Decoded;
 use crate::note::Note;
 use crate::table::{Position, Table};
 
@@ -105,17 +106,17 @@ impl Transfers {
     /// Takes a piece, and returns whether this server has it.
     pub(super) fn handle_piece(
         &mut self,
-        transfer: u64,
-        number: u64,
+        (transfer, number): (u64, u64),
         entry: &[u8],
         mark: Option<Mark>,
+        supported: Level,
     ) -> Decoded<bool> {
         if number == 1 && self.incoming.as_ref().is_none_or(|incoming| incoming.transfer != transfer) {
             self.incoming = Some(Incoming { transfer, pieces: 0, table: Table::default() });
         }
         let Some(incoming) = self.incoming.as_mut().filter(|it| it.transfer == transfer) else { return Ok(false) };
         if number == incoming.pieces + 1 {
-            decode_entry(entry)?.into_iter().for_each(|change| incoming.table.apply(change));
+            decode_entry(entry, supported)?.into_iter().for_each(|change| incoming.table.apply(change));
             incoming.pieces = number;
             if let Some(mark) = mark {
                 self.fetched = Some((mark, std::mem::take(&mut incoming.table)));
@@ -135,18 +136,19 @@ impl Transfers {
 
 impl Outgoing {
     fn next_piece(&mut self, piece_bytes: usize) {
-        let mut entry = new_entry();
+        let mut entry = EntryWriter::of(None::<Change>);
         let start = self.position.take();
         for (position, change) in start.into_iter().flat_map(|start| self.table.changes_after(start)) {
-            change.put(&mut entry);
-            if entry.len() >= piece_bytes {
+            entry.push(&change);
+            if entry.bytes().len() >= piece_bytes {
                 self.position = Some(position);
                 break;
             }
         }
         if self.position.is_none() {
-            self.table.last_changes().for_each(|change| change.put(&mut entry));
+            self.table.last_changes().for_each(|change| entry.push(&change));
         }
-        (self.number, self.entry, self.attempts, self.due) = (self.number + 1, entry.into(), 0, Moment::default());
+        let entry = Bytes::copy_from_slice(entry.bytes());
+        (self.number, self.entry, self.attempts, self.due) = (self.number + 1, entry, 0, Moment::default());
     }
 }

@@ -107,6 +107,7 @@ impl Planner<'_> {
     /// `CANCEL_MOVE`: the servers, the number of replicas and the placement become what they were.
     pub(crate) fn cancel_move(&mut self, account: &str, name: &str) -> Result<Done, ApiError> {
         let old = self.find(account, name)?;
+        old.check_supported()?;
         let origin = old.origin.clone().ok_or_else(|| ErrorCode::StreamReconfigureNotInProgress.error())?;
         let is_member = |server: &ServerId| self.table.server(*server).is_some_and(|it| !it.is_leaving);
         let voters: Vec<_> = origin.servers.iter().copied().filter(is_member).collect();
@@ -167,6 +168,7 @@ impl Planner<'_> {
             // It is another stream, so that the files on a server that does return are kept as orphans.
             self.change(Change::Forget(old.id));
             let record = self.new_record(&old.account, (*old.config).clone(), old.cluster.clone(), founder, voters);
+            let record = StreamRecord { unsupported: old.unsupported.clone(), ..record };
             return Ok(self.put(started(record, true)));
         }
         let placed = assignment.placed.as_ref().map(|placed| &placed.membership);

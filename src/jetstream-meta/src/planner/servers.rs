@@ -1,9 +1,10 @@
-//! Admitting, replacing, evacuating and removing servers, and which of them vote in the meta group.
+//! Admitting, replacing, evacuating and removing servers, which of them vote in the meta group, and the level that they share.
 
 use std::sync::Arc;
 
 use jetstream_api::request::ServerRemoveRequest;
 use jetstream_api::{ApiError, ErrorCode};
+use level::{Level, Upgrade};
 use raft_group::ServerId;
 
 use super::{Planner, label};
@@ -23,7 +24,10 @@ impl Planner<'_> {
     pub(crate) fn admit_server(&mut self, id: ServerId, hello: &Hello) -> Result<(), String> {
         let name = &hello.info.name;
         if hello.level < self.table.head.level {
-            return Err(format!("server {name} is older than the format of the cluster's metadata"));
+            let (its, level) = (hello.level, self.table.level());
+            return Err(format!(
+                "server {name} supports format level {its}, and the cluster has level {level}; use a newer build"
+            ));
         }
         let namesake = self.table.servers().find(|other| other.id != id && other.info.name == *name).cloned();
         if namesake.as_ref().is_some_and(|other| self.is_live(other.id)) {
@@ -54,7 +58,7 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Fills the places of voters, replaces those that are `lost`, and raises the level if all servers allow it.
+    /// Fills the places of voters, and replaces those that are `lost`.
     pub(crate) fn review_servers(&mut self, lost: &[ServerId]) {
         loop {
             let voters: Vec<_> = self.table.servers().filter(|server| server.is_voter).collect();
@@ -69,10 +73,27 @@ impl Planner<'_> {
             }
             self.change(Change::PutServer(ServerRecord { is_voter: true, ..learner }));
         }
-        let level = self.table.servers().map(|server| server.level).min().unwrap_or(0);
-        if level > self.table.head.level {
-            self.change(Change::Head(Arc::new(Head { level, ..(*self.table.head).clone() })));
+    }
+
+    /// `META.UPGRADE`. A server that is offline counts with the level that it had when it was last connected.
+    pub(crate) fn upgrade(&mut self, level: Level) -> Result<Done, ApiError> {
+        // A server that has just returned with an older build is not in the table with its level yet.
+        let supported =
+            |it: &ServerRecord| self.context.peers.hello(it.id).map_or(it.level, |now| now.level.min(it.level));
+        let members: Vec<_> = self.table.servers().map(|it| (it.info.name.as_str(), supported(it))).collect();
+        match Upgrade::to(level, self.table.level(), &members) {
+            Upgrade::Possible(level) => {
+                self.plan
+                    .risks
+                    .push(format!("the format level rises to {level}; builds without it can no longer be used"));
+                self.change(Change::Head(Arc::new(Head { level, ..(*self.table.head).clone() })));
+            }
+            Upgrade::Unneeded(current) if current == level => {}
+            refused @ (Upgrade::Unneeded(_) | Upgrade::Blocked(..)) => {
+                return Err(ErrorCode::ClusterNoPeers.because(refused));
+            }
         }
+        Ok(self.done(Vec::new()))
     }
 
     /// `SERVER.EVACUATE`. A stream for which no other server qualifies stays.

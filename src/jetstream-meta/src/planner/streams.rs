@@ -40,8 +40,8 @@ impl AccountStreams for Listed<'_> {
         })
     }
 
-    fn check_online(&self, _: &str) -> Result<(), ApiError> {
-        Ok(())
+    fn check_online(&self, name: &str) -> Result<(), ApiError> {
+        self.table.find(self.account, name).map_or(Ok(()), |record| record.check_supported())
     }
 
     fn server_room(&self, _: StorageType) -> Option<u64> {
@@ -198,11 +198,12 @@ impl Planner<'_> {
         founder.inspect(|founder| self.begin_again(record, *founder)).is_some()
     }
 
-    /// Checks that a server of the stream is live.
+    /// Checks that a server of the stream is live, and that this version knows all its settings.
     pub(super) fn check_reachable(&self, record: &StreamRecord) -> Result<(), ApiError> {
         if record.phase == Phase::Restoring {
             return Err(ErrorCode::StreamNotFound.error());
         }
+        record.check_supported()?;
         let is_reachable = record.assignment.holders.iter().any(|server| self.is_live(*server));
         if is_reachable { Ok(()) } else { Err(ErrorCode::StreamOffline.error()) }
     }
@@ -252,6 +253,7 @@ impl Planner<'_> {
             group_name: self.group_name(&config),
             created: self.context.turn.now.wall,
             config: Arc::new(config),
+            unsupported: None,
             config_version: 1,
             cluster,
             is_solo: voters.len() == 1,

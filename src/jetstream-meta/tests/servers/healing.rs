@@ -277,7 +277,8 @@ fn the_last_replica_continues_from_its_log_although_a_power_failure_took_its_met
     network.settle();
     let (table, server) = (network.table(), network.record("S").solo_server().expect("it has one replica"));
     let (account, name, meta) = (ACCOUNT.to_owned(), "S".to_owned(), Err("meta.inf is missing".to_owned()));
-    let files = StoredStream { account, name, meta, has_mark: false, adoption: None, orphaned: None };
+    let files =
+        StoredStream { account, name, meta, unsupported: None, has_mark: false, adoption: None, orphaned: None };
     assert_eq!(files.judge(&table, server, true), Verdict::Follow);
     assert!(matches!(files.judge(&table, server, false), Verdict::Offline(_)));
 }

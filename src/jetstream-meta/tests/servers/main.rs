@@ -6,6 +6,7 @@
 
 mod decoders;
 mod healing;
+mod levels;
 mod moves;
 mod network;
 mod server;

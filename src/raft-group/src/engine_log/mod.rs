@@ -6,6 +6,8 @@
 mod hook;
 mod seal;
 mod synced;
+#[cfg(test)]
+mod tests;
 
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -13,6 +15,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use bytes::Bytes;
 use disk::{Disk, OpenMode};
 use parking_lot::Mutex;
 use raft::eraftpb;
@@ -21,7 +24,7 @@ use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, R
 use self::hook::{Hook, Shared, copy_tail};
 pub use self::seal::Seal;
 use self::synced::{FileName, RECORD_BYTES, Span};
-use crate::codec::decode_all;
+use crate::codec::{Reader, decode_all};
 use crate::error::{Error, Result};
 use crate::ids::PeerId;
 use crate::log::{Entry, LogChange, LogRead, LogState, RaftLog};
@@ -78,11 +81,14 @@ impl EngineLog {
     /// [`loss`](RaftLog::loss). `disk` must reach the operating system's files, because the engine lists them itself.
     ///
     /// # Errors
-    /// Another process has the log open, or a file operation fails.
+    /// Another process has the log open, a file operation fails, or the log is [newer](Error::Newer).
     pub fn open(disk: Arc<dyn Disk>, directory: &Path, settings: EngineSettings) -> Result<Self> {
         disk.create_dir_all(&directory.join("log"))?;
         let record = disk.open(&directory.join("synced"), OpenMode::WriteOrCreate)?;
         record.try_lock()?;
+        if synced::is_newer(&*record)? {
+            return Err(Error::Newer { path: directory.join("synced") });
+        }
         let shared = Arc::new(Shared::new(disk, directory, record));
         let mut files = check_files(&shared)?;
         let not_utf8 = || Error::Open { source: format!("{} is not UTF-8", directory.display()).into() };
@@ -112,6 +118,9 @@ impl EngineLog {
             shared.move_to_quarantine(newest)?;
         };
         shared.check()?;
+        if engine.raft_groups().into_iter().filter_map(|region| engine.get(region, STATE_KEY)).any(is_newer_state) {
+            return Err(Error::Newer { path: shared.directory.clone() });
+        }
         settle_spans(&shared)?;
         shared.disk.sync_dir(directory)?;
         Ok(Self { engine, shared, batch: Mutex::default(), settings, seal: None })
@@ -209,6 +218,13 @@ impl EngineLog {
             Err(_) => Err(self.shared.fail(&"the engine panicked")),
         }
     }
+}
+
+/// Whether a state has more fields than this build knows. Without its state, a log would count as lost.
+fn is_newer_state(state: Vec<u8>) -> bool {
+    let state = Bytes::from(state);
+    let mut reader = Reader::new(&state);
+    LogState::read(&mut reader).is_ok() && !reader.is_empty()
 }
 
 fn list_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {

@@ -10,6 +10,8 @@ use bytes::Buf;
 use crate::codec::{checked, with_checksum};
 
 pub(super) const RECORD_BYTES: usize = 52;
+/// No later form is longer.
+const FILE_BYTES_MAX: usize = 4096;
 
 /// The endings of the files of new writes, and of old entries that the engine has moved.
 const SUFFIXES: [&str; 2] = [".raftlog", ".rewrite"];
@@ -46,6 +48,13 @@ pub(super) fn encode(spans: &[Span; 2]) -> Vec<u8> {
     with_checksum(
         spans.iter().flat_map(|span| [span.first, span.end.0, span.end.1]).flat_map(u64::to_le_bytes).collect(),
     )
+}
+
+/// Whether the file has more fields than this build knows, under a right checksum.
+pub(super) fn is_newer(file: &dyn disk::File) -> disk::Result<bool> {
+    let mut bytes = [0; FILE_BYTES_MAX];
+    let len = file.read_up_to(&mut bytes, 0)?;
+    Ok(len > RECORD_BYTES && bytes.get(..len).is_some_and(|bytes| checked(bytes).is_ok()))
 }
 
 pub(super) fn decode(bytes: &[u8; RECORD_BYTES]) -> Option<[Span; 2]> {

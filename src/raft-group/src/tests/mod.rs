@@ -3,6 +3,7 @@
 //! `RAFT_SEEDS=10000` runs more seeds, from `RAFT_FIRST_SEED` on. `RAFT_SEED=7` runs only that one, with its log.
 
 mod faults;
+mod formats;
 mod hostile;
 mod network;
 mod oracle;

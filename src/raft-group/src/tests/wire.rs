@@ -91,7 +91,13 @@ impl Dice {
             10 => Item::Note(self.flag().then_some(stream), Bytes::from_static(b"note")),
             11 => {
                 let (cluster_id, tags) = (self.flag().then_some(!number), vec!["az:1".to_owned(); number as usize % 3]);
-                Item::Hello(Box::new(Hello { server: ServerId(number), boot: Boot(4), level: 1, cluster_id, tags }))
+                Item::Hello(Box::new(Hello {
+                    server: ServerId(number),
+                    boot: Boot(4),
+                    level: level::Level::FIRST,
+                    cluster_id,
+                    tags,
+                }))
             }
             0 => {
                 let remembered = self.flag().then_some((Boot(!number), 5));

@@ -135,7 +135,7 @@ impl Change {
             REDELIVERED_FORGOTTEN => Self::RedeliveredForgotten { stream_seq: number()? },
             REPLACED => Self::Replaced(Box::new(decode_state(cursor)?)),
             STATE_FILE => Self::StateFile(FileStamp::decode(cursor)?),
-            _ => return Err(FormatError::Inconsistent { what: "a change is of an unknown kind" }),
+            _ => return Err(FormatError::UnknownKind { what: "a consumer's change", got: kind }),
         })
     }
 }

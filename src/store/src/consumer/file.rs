@@ -525,7 +525,17 @@ fn recover(
     let read = decode_state_file(state_file.as_deref().unwrap_or_default(), key);
     let log = location.read(&location.log_path())?;
     let has_state_file = state_file.is_some();
-    match log.as_deref().and_then(|bytes| codec.replay(bytes)) {
+    let replayed = log.as_deref().and_then(|bytes| codec.replay(bytes));
+    if let Some(bytes) = log.filter(|bytes| replayed.as_ref().is_none_or(|it| it.tail.len < bytes.len() as u64)) {
+        codec
+            .check_version(&bytes)
+            .map_err(|source| Error::Format { file: own_name(&location.name, ".log"), source })?;
+    }
+    // `o.dat` has no checksum, so another version is damage only if no program has written the file since the log named it.
+    let is_newer = |log: &Replayed| {
+        read.as_ref().is_err_and(FormatError::is_newer) && stamp.is_some_and(|stamp| !log.is_untouched(stamp))
+    };
+    match replayed.filter(|log| !is_newer(log)) {
         Some(mut log) if continues(&log, stamp, meta) => {
             let is_corrected = !log.head.has_wall_times && correct_times(location, &mut log.state)?;
             let is_state_file_old = is_corrected || stamp.is_none_or(|stamp| log.is_ahead_of(stamp));

@@ -120,6 +120,32 @@ impl LogCodec {
         Ok((frame, tail))
     }
 
+    /// Checks that no newer program has written a log: one with intact frames has another version, or an unknown change.
+    ///
+    /// # Errors
+    /// One that [is newer](FormatError::is_newer).
+    pub(super) fn check_version(&self, bytes: &[u8]) -> Result<(), FormatError> {
+        let [name @ .., known_max] = MAGIC;
+        let Some((&got, rest)) = bytes.strip_prefix(&name).and_then(<[u8]>::split_first) else { return Ok(()) };
+        let (mut cursor, mut tail) = (Cursor::new(rest), Tail { len: 0, checksum: Checksum::default() });
+        if self.next_body(&mut cursor, &mut tail).is_err() {
+            return Ok(());
+        }
+        if got > known_max && got.is_ascii_digit() {
+            return Err(FormatError::Version { got: got - b'0', known_max: known_max - b'0' });
+        }
+        while let Ok(body) = self.next_body(&mut cursor, &mut tail) {
+            let mut changes = Cursor::new(&body);
+            while changes.remaining() > 0 {
+                match Change::decode(&mut changes) {
+                    Ok(_) => {}
+                    Err(error) => return if error.is_newer() { Err(error) } else { Ok(()) },
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// What is in a log, as far as it is whole; `None` if not even the head is.
     pub(super) fn replay(&self, bytes: &[u8]) -> Option<Replayed> {
         // A frame that doesn't fit has changed some of the state already.

@@ -91,6 +91,30 @@ fn pending(store: &dyn ConsumerStore) -> Vec<u64> {
 }
 
 #[test]
+fn files_of_a_newer_version_keep_the_consumer_closed() {
+    let (config, codec) = (ConsumerStoreConfig::new(AckPolicy::Explicit), LogCodec::new("S", "C", None));
+    for form in ["version of the log", "kind of change", "version of the state"] {
+        let disk = SimDisk::new(1);
+        let mut store = create(&disk, config);
+        deliver(&mut store, &[(1, 1, 1)]);
+        sync(&mut store).expect("a disk");
+        drop(store);
+        let mut path = location(&disk, None).log_path();
+        let mut bytes = disk.contents(&path).expect("a log");
+        match form {
+            "version of the log" => bytes[7] = b'2',
+            "kind of change" => {
+                bytes.extend(codec.frame(codec.replay(&bytes).expect("whole").tail, &[200]).expect("short").0)
+            }
+            _ => (path, bytes) = (location(&disk, None).dir.join("o.dat"), vec![22, 9, 1, 1]),
+        }
+        disk.replace(&path, &bytes).expect("a disk");
+        assert!(FileConsumerStore::open(location(&disk, None), config).is_err_and(|error| error.is_newer()), "{form}");
+        assert_eq!(disk.contents(&path), Some(bytes));
+    }
+}
+
+#[test]
 fn without_acks_the_floor_follows_the_last_delivery() {
     both(ConsumerStoreConfig::new(AckPolicy::None), |store| {
         deliver(store, &[(1, 3, 1), (2, 7, 1)]);

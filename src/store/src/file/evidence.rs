@@ -1,13 +1,15 @@
 //! What the store notes about itself beside `jetstream`, to notice what is missing: how far it had come, and what the
 //! blocks looked like when the state was written.
 //!
-//! None of it is needed to open a store, and nothing that goes wrong with it is an error: it can only add a warning.
+//! None of it is needed to open a store, and damage to it is no error: it can only add a warning. But a store is not opened
+//! if a newer version has written these files, because they would be overwritten.
 
 use std::path::{Path, PathBuf};
 
 use disk::{Disk, OpenMode};
 
 use super::backing::{MSGS, own_place};
+use crate::error::Error;
 use crate::format::block_stamps::{self, BlockStamp};
 use crate::format::checksum::{Checksum, Hasher};
 use crate::format::high_water::{self, HighWater, SLOT_LEN};
@@ -34,6 +36,15 @@ impl Evidence {
     /// The files of the stream in `dir`.
     pub fn new(dir: &Path, stream: &str) -> Self {
         Self { dir: dir.to_owned(), place: own_place(dir), hasher: Hasher::named(stream), count: 0 }
+    }
+
+    /// Checks that no newer version has written the files.
+    pub(super) fn check_versions(&self, disk: &dyn Disk) -> Result<(), Error> {
+        let Some(place) = &self.place else { return Ok(()) };
+        let read = |name: &str| disk.read(&place.join(name), BLOCK_STAMPS_LEN_MAX).unwrap_or_default();
+        let newer = |name: &'static str| move |source| Error::Format { file: name.to_owned(), source };
+        HighWater::check_version(&read(HIGH_WATER), &self.hasher).map_err(newer(HIGH_WATER))?;
+        block_stamps::check_version(&read(BLOCK_STAMPS), &self.hasher).map_err(newer(BLOCK_STAMPS))
     }
 
     /// How far the store had come, as far as it is told and the store is still the same: one of the blocks, or the

@@ -384,3 +384,20 @@ fn expiry_stops_at_its_budget_and_goes_on() {
     assert_eq!(steps, [7, 7, 7, 7, 2]);
     assert_eq!((store.state().msgs, store.state().last_seq), (0, 30));
 }
+
+#[test]
+fn notes_of_a_newer_version_keep_the_store_closed_and_damaged_ones_do_not() {
+    use crate::format::checksum::Hasher;
+
+    for (name, magic) in [("high-water", b"NRHW"), ("block-stamps", b"NRBS")] {
+        let (disk, path) = (killed(), Path::new(MARK).with_file_name(name));
+        let mut file = [&magic[..], &[9], &[0; 115]].concat();
+        file.extend(Hasher::named("MARKED").checksum(&[&file]));
+        disk.replace(&path, &file).expect("a disk");
+        assert!(FileStore::open(location(&disk), config(), Timestamp::EPOCH).is_err_and(|error| error.is_newer()));
+        assert_eq!(disk.contents(&path).as_ref(), Some(&file));
+        file[50] = 1;
+        disk.replace(&path, &file).expect("a disk");
+        assert_eq!(live(&mut open(&disk)).len(), 24);
+    }
+}

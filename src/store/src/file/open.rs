@@ -27,6 +27,7 @@ const READ_AHEAD_BLOCKS: usize = 4;
 pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(FileStore, MissingBlocks)> {
     let stream_key = stream_key(&location, &config.name)?;
     let has_keys = location.keys.is_some();
+    super::evidence::Evidence::new(&location.dir, &config.name).check_versions(&*location.disk)?;
     let mut backing = FileBacking::new(location, &config.name, stream_key);
     backing.prepare_dirs()?;
     backing.finish_conversions()?;

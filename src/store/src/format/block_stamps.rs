@@ -8,6 +8,7 @@
 //! | 16 | 32 each | blocks: number, inode, length, time of the last change in nanoseconds since 1970 |
 //! | end - 8 | 8 | checksum of all before it under the stream's name |
 
+use super::FormatError;
 use super::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 
 const MAGIC: [u8; 4] = *b"NRBS";
@@ -43,6 +44,17 @@ pub fn encode(state_mark: Checksum, stamps: &[BlockStamp], hasher: &Hasher) -> V
     let checksum = hasher.checksum(&[&bytes]);
     bytes.extend_from_slice(&checksum);
     bytes
+}
+
+/// Checks that no newer program has written a file.
+///
+/// # Errors
+/// [`FormatError::Version`].
+pub fn check_version(bytes: &[u8], hasher: &Hasher) -> Result<(), FormatError> {
+    let Some((summed, checksum)) = bytes.split_last_chunk::<CHECKSUM_LEN>() else { return Ok(()) };
+    let version = summed.strip_prefix(&MAGIC).and_then(<[u8]>::first_chunk).map_or(0, |it| u32::from_le_bytes(*it));
+    FormatError::if_newer(version, VERSION)
+        .or_else(|newer| if *checksum == hasher.checksum(&[summed]) { Err(newer) } else { Ok(()) })
 }
 
 /// What a file says, ascending by number; `None` if it is damaged or belongs to another state.

@@ -25,6 +25,14 @@ pub enum FormatError {
         /// The newest version that can be read.
         known_max: u8,
     },
+    /// The checksum fits, and a record is of a kind that this program does not know.
+    #[error("kind {got} of {what} is unknown; a newer version has written it")]
+    UnknownKind {
+        /// What has the kind.
+        what: &'static str,
+        /// The kind.
+        got: u8,
+    },
     /// The checksum does not fit the bytes.
     #[error("the checksum does not fit the bytes")]
     Checksum,
@@ -46,4 +54,18 @@ pub enum FormatError {
         /// The limit.
         len_max: usize,
     },
+}
+
+impl FormatError {
+    /// Whether a newer program has written the bytes. They are not damaged, and must stay as they are.
+    #[must_use]
+    pub fn is_newer(&self) -> bool {
+        matches!(self, Self::Version { got, known_max } if got > known_max) || matches!(self, Self::UnknownKind { .. })
+    }
+
+    /// The error for a version of 32 bits, if it is newer than `known_max`.
+    pub(super) fn if_newer(got: u32, known_max: u32) -> Result<(), Self> {
+        let [got_byte, known_byte] = [got, known_max].map(|version| u8::try_from(version).unwrap_or(u8::MAX));
+        if got > known_max { Err(Self::Version { got: got_byte, known_max: known_byte }) } else { Ok(()) }
+    }
 }

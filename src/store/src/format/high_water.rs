@@ -19,6 +19,7 @@
 
 use clock::Timestamp;
 
+use super::FormatError;
 use super::checksum::{CHECKSUM_LEN, Hasher};
 use super::record::SEQUENCE_MAX;
 
@@ -99,22 +100,34 @@ impl HighWater {
         slot
     }
 
+    /// Checks that no newer program has written a slot of a file.
+    ///
+    /// # Errors
+    /// [`FormatError::Version`].
+    pub fn check_version(file: &[u8], hasher: &Hasher) -> Result<(), FormatError> {
+        let mut versions = file.chunks(SLOT_LEN).filter_map(|slot| Self::checked(slot, hasher));
+        versions.try_for_each(|(version, _)| FormatError::if_newer(version, VERSION))
+    }
+
     /// The newer of the valid slots of a file.
     #[must_use]
     pub fn decode(file: &[u8], hasher: &Hasher) -> Option<Self> {
         file.chunks(SLOT_LEN).filter_map(|slot| Self::decode_slot(slot, hasher)).max_by_key(|slot| slot.count)
     }
 
-    fn decode_slot(slot: &[u8], hasher: &Hasher) -> Option<Self> {
+    /// The version of an intact slot, and its bytes without the checksum.
+    fn checked<'a>(slot: &'a [u8], hasher: &Hasher) -> Option<(u32, &'a [u8])> {
         let (summed, checksum) = slot.split_at_checked(SUMMED_LEN)?;
-        if checksum != hasher.checksum(&[summed]) || !summed.starts_with(&MAGIC) {
-            return None;
-        }
+        let version = u32::from_le_bytes(*summed.strip_prefix(&MAGIC)?.first_chunk()?);
+        (checksum == hasher.checksum(&[summed])).then_some((version, summed))
+    }
+
+    fn decode_slot(slot: &[u8], hasher: &Hasher) -> Option<Self> {
+        let (version, summed) = Self::checked(slot, hasher)?;
         let (words, _) = summed.get(8..)?.as_chunks::<8>();
         let (head, blocks) = words.split_at_checked(3)?;
         let [count, seq, nanos] = head else { return None };
         let seq = Some(u64::from_le_bytes(*seq)).filter(|seq| *seq <= SEQUENCE_MAX)?;
-        let version = u32::from_le_bytes(*summed.get(4..)?.first_chunk()?);
         let anchors_max = match version {
             VERSION => ANCHORS_MAX,
             VERSION_WITHOUT_FIRST => ANCHORS_MAX + 1,

@@ -222,6 +222,17 @@ mod tests {
     }
 
     #[test]
+    fn the_bytes_of_a_mark_stay() {
+        let hasher = Hasher::named("S");
+        let mut file = vec![77, 1, 0];
+        put_counted(&mut file, &mark().index.encode(&hasher, None).expect("it is short"));
+        file.extend([70, 6, 9, 1, 22, 7, 8, 1, 1, 1, b's', 18, 7, 2, 0, 1, 1, b'O', 4, 1, b'i']);
+        file.extend([2, 1, 2, 1, 3, 5, 1, 1, 1, 6].iter().chain(b"secret"));
+        file.extend(hasher.checksum(&[&file]));
+        assert_eq!(mark().encode(&hasher, None), Ok(file));
+    }
+
+    #[test]
     fn a_mark_comes_back_whole_or_not_at_all() {
         let hasher = Hasher::named("S");
         for key in [None, Some(AssetKey::generate(Cipher::ChaCha))] {

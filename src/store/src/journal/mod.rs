@@ -30,6 +30,8 @@ pub(crate) use creation::{Creation, LateFile};
 use file::JournalFile;
 use pending::{Pending, Stage};
 
+/// The journal, relative to the store directory.
+pub(crate) const FILE: &str = "nats-rs/creations";
 /// Above this length, a commit syncs the files of all creations and begins a new journal. This bounds the memory too.
 const LEN_MAX: usize = 4 << 20;
 /// A longer file is not a journal.
@@ -64,7 +66,7 @@ impl CreationJournal {
         Arc::new(Self {
             disk,
             root: root.to_owned(),
-            file: Mutex::new(JournalFile::new(root.join("nats-rs/creations"), false)),
+            file: Mutex::new(JournalFile::new(root.join(FILE), false)),
             staged: Mutex::default(),
             pending: Mutex::default(),
             pending_count: AtomicUsize::new(0),
@@ -80,6 +82,13 @@ impl CreationJournal {
         let bytes = read(&*self.disk, self.file.lock().path())?.unwrap_or_default();
         let creations = record::decode(&bytes, &self.root).into_values();
         Ok(creations.filter(|creation| !creation.has_valid_meta(&*self.disk)).map(|creation| creation.dir).collect())
+    }
+
+    /// Whether a newer version has left records that this one does not know. The store directory must not be changed then.
+    #[must_use]
+    pub fn is_newer(&self) -> bool {
+        read(&*self.disk, self.file.lock().path())
+            .is_ok_and(|bytes| bytes.is_some_and(|bytes| record::is_newer(&bytes)))
     }
 
     /// Completes the creations that a crash has interrupted, and removes the journal.

@@ -58,6 +58,11 @@ pub(super) fn decode(mut bytes: &[u8], root: &Path) -> BTreeMap<u64, Creation> {
     creations
 }
 
+/// Whether an intact record is of a kind that only a newer version knows.
+pub(super) fn is_newer(mut bytes: &[u8]) -> bool {
+    std::iter::from_fn(|| next_record(&mut bytes)).any(|(kind, ..)| kind > ENDED)
+}
+
 fn next_record<'a>(bytes: &mut &'a [u8]) -> Option<(u8, u64, &'a [u8])> {
     let (len, rest) = bytes.split_first_chunk()?;
     let (checksum, rest) = rest.split_first_chunk()?;

@@ -113,6 +113,10 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
     let account = call.admit()?;
     check_empty(call.body())?;
     let owner = find(account, stream)?;
+    if owner.stream_id().is_some() && owner.offline_consumers().contains_key(name) {
+        let receipt = owner.delete_replicated_offline_consumer(name, call.batch)?;
+        return Ok(Done { waits_for: Some((owner, receipt)), ..ConsumerDeleted::DONE.into() });
+    }
     if owner.delete_offline_consumer(name, call.batch)? {
         return Ok(ConsumerDeleted::DONE.into());
     }

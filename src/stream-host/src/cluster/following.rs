@@ -80,6 +80,9 @@ impl Following<'_> {
                 None => self.end(&owner, batch)?,
             }
         }
+        if let Some(unsupported) = wanted.and_then(|record| record.unsupported.as_ref()) {
+            return Err(unsupported.reason.clone().into());
+        }
         let stored = match StoredStream::read(&self.context.directory, &name.0, &name.1)? {
             Some(stored) => match self.settle_files(name, stored, before, batch)? {
                 Files::Followed(stored) => Some(stored),
@@ -115,6 +118,7 @@ impl Following<'_> {
         // After a local fault, a replica is opened again. Nothing helps if the log has failed.
         let may_recover = || !matches!(self.cluster.node.trouble(), Some(Trouble::LogFailed(_)));
         owner.created() == record.created
+            && record.unsupported.is_none()
             && owner.stream_id().is_none_or(|id| id == record.id)
             && !owner.is_retired()
             && !(owner.role() == Role::Ended && may_recover())
@@ -231,7 +235,7 @@ impl Following<'_> {
         let (context, node) = (self.context, &self.cluster.node);
         // A stream that has just become solo may still have the files of its last group, or only its log.
         if !record.is_solo || node.has_logs(record.id) || stored.is_some_and(|stored| stored.has_mark) {
-            let owner = StreamOwner::open_replica(spec(record), Arc::clone(account), Arc::clone(context))?;
+            let owner = StreamOwner::open_replica(spec(record, self.table), Arc::clone(account), Arc::clone(context))?;
             self.cluster.enter(&owner, record);
             account.insert(Arc::clone(&owner));
             owner.start(batch);
@@ -266,7 +270,7 @@ impl Following<'_> {
         let before = self.cluster.enter(owner, record);
         if !record.is_solo || owner.role() != Role::Solo {
             // A replica that becomes solo has its name looked at again. Only this thread makes a replica of a solo stream.
-            return Ok(owner.follow(spec(record), batch)?);
+            return Ok(owner.follow(spec(record, self.table), batch)?);
         }
         if before.is_some_and(|before| before.phase == Phase::Restoring) {
             owner.subscribe(&owner.config().subjects);
@@ -293,12 +297,13 @@ enum Files {
     Idle(Idle),
 }
 
-fn spec(record: &StreamRecord) -> StreamSpec {
+fn spec(record: &StreamRecord, table: &Table) -> StreamSpec {
     StreamSpec {
         account: record.account.to_string(),
         created: record.created,
         config: Arc::clone(&record.config),
         config_version: record.config_version,
+        level: table.level(),
         assignment: Arc::clone(&record.assignment),
         is_solo: record.is_solo,
     }

@@ -25,10 +25,14 @@ impl Cluster {
         orphans.chain(aside).collect()
     }
 
-    /// Returns why a stream that is assigned to this server does not run, once that is known.
+    /// Returns why a stream that is assigned to this server does not run, once that is known; also why this version
+    /// cannot run a stream of other servers.
     pub(crate) fn local_fault(&self, stream: StreamId) -> Option<String> {
         let table = self.table();
         let record = table.stream(stream)?;
+        if let Some(unsupported) = &record.unsupported {
+            return Some(unsupported.reason.clone());
+        }
         match self.follower.idle.lock().get(&(record.account.clone(), record.name().to_owned()))? {
             Idle::Faulty(reason) => Some(reason.clone()),
             Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),

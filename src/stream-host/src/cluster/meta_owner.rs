@@ -161,7 +161,7 @@ pub(super) fn settings(options: &Options, context: &JetStreamContext) -> MetaSet
         unique_tag: options.jetstream.unique_tag.clone().unwrap_or_default(),
         ha_assets_max: options.jetstream.limits.ha_assets_max.unwrap_or(0),
         limits: settings.limits,
-        tuning: jetstream_meta::Tuning::default(),
+        tuning: jetstream_meta::Tuning { level: crate::settings::supported_level(), ..Default::default() },
     }
 }
 
@@ -334,6 +334,13 @@ impl Driver {
 
     fn publish(&mut self, table: &Arc<Table>, changed: Vec<StreamId>) {
         let cluster = &self.cluster;
+        if table.level() != cluster.table().level() {
+            // First, so that no file of the new level is in a directory that older builds still open.
+            if let Err(error) = store::raise_level(&RealDisk, &self.context.settings().store_dir, table.level()) {
+                return cluster.meta.fail(format!("JetStream cannot record the format level of its cluster: {error}"));
+            }
+            cluster.node.set_level(table.level());
+        }
         let before = cluster.table.swap(Arc::clone(table));
         for server in before.servers().filter(|server| table.server(server.id).is_none()) {
             cluster.node.forget(server.id);

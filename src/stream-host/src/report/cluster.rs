@@ -7,8 +7,8 @@ use jetstream_api::StreamState;
 use jetstream_meta::{MetaStatus, Standing, Table};
 use monitor::metrics::{Exposition, Labels, MetricKind};
 use monitor::{
-    META_GROUP, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupInfo, RaftPeerInfo, Raftz, RaftzOptions,
-    StreamAssignment,
+    FormatLevels, META_GROUP, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupInfo, RaftPeerInfo, Raftz,
+    RaftzOptions, StreamAssignment,
 };
 use raft_group::{GroupStatus, Role, ServerId};
 
@@ -51,6 +51,10 @@ impl JetStream {
                 ..MetaSnapshotStats::default()
             }),
             waiting_for: if let Standing::Waiting(missing) = status.standing { missing } else { Vec::new() },
+            format_levels: table.cluster_id().map(|_| FormatLevels {
+                cluster: table.level().0.into(),
+                servers: table.servers().map(|server| (server.info.name.clone(), server.level.0.into())).collect(),
+            }),
             ..MetaClusterInfo::default()
         })
     }
@@ -97,6 +101,7 @@ impl JetStream {
         let offline = table.servers().filter(|server| server.id != node.id() && !node.is_live(server.id)).count();
         let log = node.log_status();
         let gauges = [
+            ("meta_format_level", "Format level of the cluster", table.level().0.into()),
             ("meta_has_leader", "Whether this server knows a meta leader", u64::from(cluster.meta_leader().is_some())),
             ("meta_servers", "Servers in the meta group", table.servers().count() as u64),
             ("meta_servers_offline", "Servers in the meta group that this server does not reach", offline as u64),

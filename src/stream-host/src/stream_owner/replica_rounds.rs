@@ -278,6 +278,8 @@ impl StreamOwner {
                 ReplicaOutput::UpkeepDue => self.ask_upkeep(batch.now.wall + UPKEEP_DELAY),
                 ReplicaOutput::Leading => {
                     self.next_tenure();
+                    let offline = hosted.replica.offline_consumers();
+                    *self.offline_consumers.lock() = offline.map(|(name, why)| (name.into(), why.into())).collect();
                     events.push(ReplicaEvent::Leading);
                 }
                 ReplicaOutput::Resigned { has_quorum } => {

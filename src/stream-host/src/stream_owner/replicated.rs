@@ -161,6 +161,26 @@ impl StreamOwner {
         made.flatten().unwrap_or_else(|| Err(not_leading()))
     }
 
+    /// Deletes a consumer that a leader cannot run. That is durable with the receipt.
+    ///
+    /// # Errors
+    /// 10008 if the replica does not serve.
+    pub(crate) fn delete_replicated_offline_consumer(
+        &self,
+        name: &str,
+        batch: &mut Batch,
+    ) -> Result<super::Receipt, ApiError> {
+        let deleted = self.with_running(batch, |running, owner, batch| {
+            let Running { replica: Some(hosted), outputs, .. } = running else { return None };
+            owner.act_on_leader((hosted, outputs), batch, |leader, turn| {
+                leader.delete_offline_consumer(name, turn);
+                owner.forget_offline_consumer(name);
+                owner.receipt(leader.stream())
+            })
+        });
+        deleted.flatten().ok_or_else(not_leading)
+    }
+
     /// Does upkeep of a replica for a while.
     pub(super) fn maintain_replica(&self, batch: &mut Batch) {
         let clock = &self.context.clock;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use jetstream_api::advisory::Event;
 use jetstream_api::api_subjects::SystemVerb;
 use jetstream_api::plan::{Plan, PlanRequest};
-use jetstream_api::recovery::{MetaBegun, StreamRescueRequest, StreamRescued};
+use jetstream_api::recovery::{MetaBegun, MetaUpgradeRequest, MetaUpgraded, StreamRescueRequest, StreamRescued};
 use jetstream_api::request::{
     MetaRescueRequest, RemovePeerRequest, ServerRemoveRequest, StepDownRequest, StreamMoveRequest,
 };
@@ -193,6 +193,13 @@ pub(in crate::api) fn system(call: &mut Call<'_>, cluster: &Cluster, verb: Syste
         SystemVerb::ServerEvacuate => submit(call, cluster, server.map(Request::EvacuateServer), ServerEvacuated::DONE),
         SystemVerb::ServerPlan => Answer::unless_deferred::<Plan>(level.and_then(|()| plan_server(call, cluster))),
         SystemVerb::MetaBegin => submit(call, cluster, level.map(|()| Request::Begin), MetaBegun { success: true }),
+        SystemVerb::MetaUpgrade => {
+            let request = level.and_then(|()| call.decode::<MetaUpgradeRequest>()).and_then(|request| {
+                let wanted = u8::try_from(request.level).ok().filter(|level| *level > 0);
+                wanted.map(|wanted| Request::Upgrade(level::Level(wanted))).ok_or_else(|| ErrorCode::BadRequest.error())
+            });
+            submit(call, cluster, request, MetaUpgraded { success: true })
+        }
         SystemVerb::MetaRescue => {
             Answer::unless_deferred::<MetaRescued>(level.and_then(|()| rescue_meta(call, cluster)))
         }

@@ -194,7 +194,10 @@ pub(in crate::api) fn leader_of(cluster: &Cluster, record: &StreamRecord) -> Opt
         // It responds with the reason.
         Some(server) if server == own => cluster.local_fault(record.id).map(|_| own),
         Some(server) => Some(server).filter(|server| cluster.node().is_live(*server)),
-        None => cluster.node().leader_of(record.id).filter(|leader| *leader != own),
+        // Unless a newer server leads the stream, this one responds that it does not support it.
+        None => {
+            cluster.node().leader_of(record.id).filter(|it| *it != own).or(record.unsupported.as_ref().map(|_| own))
+        }
     }
 }
 

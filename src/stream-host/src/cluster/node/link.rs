@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use clock::Moment;
+use level::Level;
 use parking_lot::{Mutex, MutexGuard};
 use protocol::{ClosedReason, Frame};
 use raft_group::{FRAME_KIND, FrameContent, Item, Lane, ServerId, StreamId};
@@ -30,6 +31,8 @@ pub(super) struct Link {
     /// Cleared when the connection is closed or replaced; what still arrives on it is dropped.
     is_open: AtomicBool,
     is_foreign: AtomicBool,
+    /// The level of the cluster.
+    level: Arc<AtomicU8>,
 }
 
 #[derive(Debug, Default)]
@@ -44,8 +47,14 @@ struct OpenFrame {
 }
 
 impl Link {
-    pub(super) fn new(peer: FrameLink) -> Self {
-        Self { peer, frame: Mutex::default(), is_open: AtomicBool::new(true), is_foreign: AtomicBool::new(false) }
+    pub(super) fn new(peer: FrameLink, level: Arc<AtomicU8>) -> Self {
+        Self {
+            peer,
+            frame: Mutex::default(),
+            is_open: AtomicBool::new(true),
+            is_foreign: AtomicBool::new(false),
+            level,
+        }
     }
 
     pub(super) fn lane(&self) -> Lane {
@@ -76,7 +85,7 @@ impl Link {
     /// Adds an item to the frame that leaves when the batch is flushed.
     pub(super) fn send(self: &Arc<Self>, item: &Item, batch: &mut Batch) {
         let mut frame = self.frame.lock();
-        frame.content.push(item);
+        self.push(&mut frame, item);
         if frame.content.is_full() {
             self.write(frame, &mut batch.pool);
         } else if frame.batch.replace(batch.number()) != Some(batch.number()) {
@@ -95,7 +104,7 @@ impl Link {
             self.send(item, batch);
             return None;
         }
-        frame.content.push(item);
+        self.push(&mut frame, item);
         if frame.content.is_full() {
             self.finish(&mut frame, &mut batch.pool);
         }
@@ -116,8 +125,17 @@ impl Link {
     /// Sends an item at once, for callers without a batch.
     pub(super) fn send_now(&self, item: &Item) {
         let mut frame = self.frame.lock();
-        frame.content.push(item);
+        self.push(&mut frame, item);
         self.write(frame, &mut BufferPool::default());
+    }
+
+    /// Adds an item, unless it is above the cluster's level: an older server would close the connection.
+    fn push(&self, frame: &mut OpenFrame, item: &Item) {
+        let level = item.level();
+        if level > Level::FIRST && level > Level(self.level.load(Ordering::Acquire)) {
+            return tracing::error!("JetStream cluster does not send a message of format level {level}");
+        }
+        frame.content.push(item);
     }
 
     fn write(&self, mut frame: MutexGuard<'_, OpenFrame>, pool: &mut BufferPool) {

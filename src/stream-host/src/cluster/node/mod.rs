@@ -22,7 +22,7 @@ mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -118,6 +118,8 @@ pub(crate) struct Node {
     /// A copy of that in `servers`, which groups read without a lock.
     liveness: ArcSwap<Liveness>,
     links: Links,
+    /// The level of the cluster, which the links share.
+    level: Arc<AtomicU8>,
     leaders: RwLock<Leaders>,
     health: Health,
     workers: Workers,
@@ -164,6 +166,7 @@ impl Node {
         }
         let (disk, directory): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), store_dir.join("nats-rs").join("raft"));
         let space = disk_space(store_dir);
+        Soundness::check_format(&*disk, &directory)?;
         let mut log = EngineLog::open(Arc::clone(&disk), &directory, space.engine_settings())?;
         if let Some(key) = LogKey::open(&*disk, &directory, crate::settings::keys(&options.jetstream).as_ref())? {
             log.set_seal(Box::new(key));
@@ -178,7 +181,7 @@ impl Node {
             report_doubt(evidence);
         }
         let (id, boot) = (soundness.server(), soundness.boot());
-        let (level, tags) = (jetstream_cluster::LEVEL, options.server.tags.clone());
+        let (level, tags) = (crate::settings::supported_level(), options.server.tags.clone());
         let liveness = Liveness::new(id, boot, clock.mono());
         Ok(Arc::new_cyclic(|me| Self {
             id,
@@ -202,6 +205,7 @@ impl Node {
             )),
             liveness: ArcSwap::from_pointee(liveness),
             links: Links::default(),
+            level: Arc::new(level::Level::FIRST.0.into()),
             leaders: RwLock::default(),
             health: Health::default(),
             workers: Workers::new(),
@@ -262,6 +266,11 @@ impl Node {
     /// the meta group.
     pub(crate) fn set_cluster_id(&self, id: Option<u64>) {
         self.change_hello(|hello| hello.cluster_id = id);
+    }
+
+    /// Takes the level of the cluster. Items of a higher level are not sent.
+    pub(crate) fn set_level(&self, level: level::Level) {
+        self.level.store(level.0, Ordering::Release);
     }
 
     /// Writes what is queued, records a clean stop, and closes the links. The owners have stopped.

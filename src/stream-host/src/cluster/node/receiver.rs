@@ -27,7 +27,7 @@ struct Receiver {
 
 impl FrameHost for Node {
     fn open(self: Arc<Self>, peer: FrameLink, batch: &mut Batch) -> Box<dyn FrameReceiver> {
-        let link = Arc::new(Link::new(peer));
+        let link = Arc::new(Link::new(peer, Arc::clone(&self.level)));
         let hello = self.servers.lock().hello();
         link.send(&hello, batch);
         Box::new(Receiver { node: self, link, server: None, noted: batch.now.mono })

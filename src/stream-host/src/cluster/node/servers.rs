@@ -29,8 +29,8 @@ pub(crate) struct ServerState {
     /// The name of its cluster.
     pub(crate) cluster: String,
     pub(crate) tags: Vec<String>,
-    /// The highest level of entries that it can apply.
-    pub(crate) level: u8,
+    /// The highest level that it supports.
+    pub(crate) level: level::Level,
     pub(crate) cluster_id: Option<u64>,
     /// It belongs to another JetStream cluster.
     pub(crate) is_foreign: bool,

@@ -1,0 +1,33 @@
+//! [`Level`]: the levels that exist.
+
+use std::fmt;
+
+/// A set of formats, which includes those of all lower levels.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Level(pub u8);
+
+impl Level {
+    /// The formats of the first release with JetStream clusters.
+    pub const FIRST: Self = Self(1);
+
+    /// The highest level that this build reads and writes.
+    pub const SUPPORTED: Self = Self::FIRST;
+
+    /// Whether a build that supports this level reads bytes of the level `found`.
+    #[must_use]
+    pub fn reads(self, found: Self) -> bool {
+        (Self::FIRST..=self).contains(&found)
+    }
+}
+
+impl Default for Level {
+    fn default() -> Self {
+        Self::FIRST
+    }
+}
+
+impl fmt::Display for Level {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(out)
+    }
+}

@@ -1,0 +1,113 @@
+//! The file `nats-rs/level`: the highest format level that the files of a store directory may have.
+//!
+//! It holds the level in decimal digits and a line feed, and is missing at the first level. A server writes it before it uses
+//! any format of a higher level. Not every file has a version, and a build that met such a file in a newer form would take it for
+//! damage and repair it. So servers and commands check this file before they change anything.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use disk::Disk;
+use level::Level;
+
+use crate::journal::CreationJournal;
+
+const FILE: &str = "nats-rs/level";
+const FILE_LEN_MAX: u64 = 4096;
+
+/// Why this build must not change a store directory.
+#[derive(Debug, thiserror::Error)]
+pub enum LevelError {
+    /// A newer build has used it.
+    #[error(
+        "{} says that the store has format level {found}, and this build supports level {supported}; use a newer build",
+        path.display()
+    )]
+    Newer {
+        /// The file.
+        path: PathBuf,
+        /// Its level.
+        found: Level,
+        /// The highest level of this build.
+        supported: Level,
+    },
+    /// A newer build has crashed, and has left creations that only it can complete.
+    #[error("{} was written by a newer build of nats-rs; start the server with that build, and stop it cleanly", path.display())]
+    NewerJournal {
+        /// The journal.
+        path: PathBuf,
+    },
+    /// The file has another content than a level.
+    #[error("{} does not hold a format level; write the level that 'nats-rs meta info' shows into it", path.display())]
+    Invalid {
+        /// The file.
+        path: PathBuf,
+    },
+    /// A file operation failed.
+    #[error(transparent)]
+    Disk(#[from] disk::Error),
+}
+
+/// Checks that a build which supports this level may change a store directory.
+///
+/// # Errors
+/// A newer build has written it, or its level cannot be read.
+pub fn check_level(disk: &Arc<dyn Disk>, store_dir: &Path, supported: Level) -> Result<(), LevelError> {
+    read_level(&**disk, store_dir, supported)?;
+    if CreationJournal::new(Arc::clone(disk), store_dir).is_newer() {
+        return Err(LevelError::NewerJournal { path: store_dir.join(crate::journal::FILE) });
+    }
+    Ok(())
+}
+
+/// Returns the level of a store directory.
+///
+/// # Errors
+/// It is above `supported`, or cannot be read.
+pub fn read_level(disk: &dyn Disk, store_dir: &Path, supported: Level) -> Result<Level, LevelError> {
+    let path = store_dir.join(FILE);
+    let bytes = match disk.read(&path, FILE_LEN_MAX) {
+        Err(error) if error.is_not_found() => return Ok(Level::FIRST),
+        read => read?,
+    };
+    match str::from_utf8(&bytes).ok().and_then(|text| text.lines().next()?.trim().parse().ok()).map(Level) {
+        Some(found) if found > supported => Err(LevelError::Newer { path, found, supported }),
+        Some(found) => Ok(found),
+        None => Err(LevelError::Invalid { path }),
+    }
+}
+
+/// Records durably that the files of a store directory may have this level. It never lowers the level. The caller holds
+/// the directory, so `nats-rs` exists.
+///
+/// # Errors
+/// The file cannot be read or written.
+pub fn raise_level(disk: &dyn Disk, store_dir: &Path, level: Level) -> Result<(), LevelError> {
+    if level > read_level(disk, store_dir, Level(u8::MAX))? {
+        disk.replace(&store_dir.join(FILE), format!("{level}\n").as_bytes())?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use disk::SimDisk;
+
+    use super::*;
+
+    #[test]
+    fn the_first_level_needs_no_file_and_a_higher_one_stops_older_builds() {
+        let (disk, dir, path) = (SimDisk::new(0), Path::new("/s"), Path::new("/s/nats-rs/level"));
+        disk.create_dir_all(&dir.join("nats-rs")).expect("a disk");
+        raise_level(&disk, dir, Level::FIRST).expect("a disk");
+        assert_eq!(disk.contents(path), None);
+        for level in [3, 2] {
+            raise_level(&disk, dir, Level(level)).expect("a disk");
+            assert_eq!(disk.contents(path).as_deref(), Some(&b"3\n"[..]));
+        }
+        assert_eq!(read_level(&disk, dir, Level(3)).ok(), Some(Level(3)));
+        assert!(matches!(read_level(&disk, dir, Level(2)), Err(LevelError::Newer { found: Level(3), .. })));
+        disk.replace(path, b"").expect("a disk");
+        assert!(matches!(read_level(&disk, dir, Level(3)), Err(LevelError::Invalid { .. })));
+    }
+}
