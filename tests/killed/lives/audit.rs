@@ -62,7 +62,8 @@ fn compare_server(cluster: &Cluster, index: usize, store: &std::path::Path, info
         let wanted = members.contains(&index).then(|| state(info));
         require!(own == wanted, "it reports {name} as {own:?}, not as {wanted:?}");
         let has_files = store.join("jetstream/APP/streams").join(name).exists();
-        require!(has_files == wanted.is_some(), "files of {name}: {has_files}; replicas: {}", info["cluster"]);
+        let is_explained = has_files == wanted.is_some() || (has_files && is_orphan(&report, name));
+        require!(is_explained, "files of {name}: {has_files}; replicas: {}", info["cluster"]);
         reserved += wanted.and(info["config"]["max_bytes"].as_u64()).unwrap_or(0);
     }
     let bytes: u64 = reported.iter().filter_map(|stream| stream["state"]["bytes"].as_u64()).sum();
@@ -115,13 +116,25 @@ fn compare_life(client: &mut Client, name: &str, info: &Value, life: &Life) -> V
     Ok(compared)
 }
 
-/// Stops the servers, and verifies their stores offline.
+/// Whether a server reports files under this name as an orphan. It deletes only on evidence, and a power failure leaves none of a
+/// replica that had just begun.
+fn is_orphan(report: &Value, name: &str) -> bool {
+    let is_in_place = |orphan: &&Value| orphan["reason"].as_str().is_some_and(|reason| !reason.contains("set-aside"));
+    list(&report["orphans"]).filter(is_in_place).any(|orphan| orphan["name"] == name)
+}
+
+/// Stops the servers, and verifies their replicas offline.
 pub(super) fn verify_stores(cluster: &mut Cluster, stores: &[PathBuf]) -> support::Result<()> {
-    for (index, store) in stores.iter().enumerate() {
+    let reports = (0..stores.len()).map(|index| cluster.monitor(index, "/jsz")).collect::<support::Result<Vec<_>>>()?;
+    for (index, (store, report)) in stores.iter().zip(reports).enumerate() {
         cluster.stop(index)?;
-        let mut command = Command::new(Implementation::NatsRs.program()?);
-        let output = command.args(["store", "verify"]).arg(store).output().expect("the program starts");
-        assert!(output.status.success(), "{}: {output:?}", Cluster::name(index));
+        let is_replica =
+            |name: &&str| store.join("jetstream/APP/streams").join(name).exists() && !is_orphan(&report, name);
+        for name in NAMES.into_iter().filter(is_replica) {
+            let mut command = Command::new(Implementation::NatsRs.program()?);
+            let output = command.args(["store", "verify"]).arg(store).arg(name).output().expect("the program starts");
+            assert!(output.status.success(), "{}: {output:?}", Cluster::name(index));
+        }
     }
     Ok(())
 }
