@@ -2,10 +2,10 @@
 
 use crate::api_error::ApiError;
 use crate::api_subjects::ConsumerCreateSubject;
-use crate::consumer_check::INACTIVE_THRESHOLD_DEFAULT;
+use crate::consumer_check::{ConsumerContext, INACTIVE_THRESHOLD_DEFAULT, check_consumer};
 use crate::consumer_config::ConsumerConfig;
 use crate::error_code::ErrorCode;
-use crate::names::NAME_LEN_MAX;
+use crate::names::{NAME_LEN_MAX, is_valid_name};
 use crate::nanos::Nanos;
 use crate::request::CreateConsumerRequest;
 
@@ -65,6 +65,28 @@ fn check_filter(config: &ConsumerConfig, filter: Option<&str>) -> Result<(), Api
         return Err(ErrorCode::ConsumerCreateFilterSubjectMismatch.error());
     }
     Ok(())
+}
+
+/// Checks a consumer that a backup has under `name`, as a request to create it would be checked. Any client can write a backup.
+///
+/// # Errors
+/// What the client receives.
+pub fn check_restored_consumer(
+    name: &str,
+    config: &ConsumerConfig,
+    context: ConsumerContext<'_>,
+) -> Result<(), ApiError> {
+    if !is_valid_name(name) {
+        return Err(ErrorCode::ConsumerBadDurableName.error());
+    }
+    if name.len() > NAME_LEN_MAX {
+        return Err(ErrorCode::ConsumerNameTooLong.error_with(&[("max", &NAME_LEN_MAX)]));
+    }
+    if [&config.name, &config.durable_name].into_iter().any(|own| !own.is_empty() && own != name) {
+        return Err(ErrorCode::ConsumerCreateDurableAndNameMismatch.error());
+    }
+    // The stream may be restored with another number of replicas, and its consumers follow it.
+    check_consumer(&ConsumerConfig { num_replicas: config.num_replicas.min(0), ..config.clone() }, context).map(drop)
 }
 
 /// Completes the checked configuration of a consumer that does not exist yet.

@@ -54,7 +54,9 @@ pub use consumer_check::{
     PRIORITY_TIMEOUT_DEFAULT, SOURCING_HEARTBEAT, check_consumer, is_valid_group,
 };
 pub use consumer_config::{AckPolicy, ConsumerConfig, DeliverPolicy, PriorityPolicy, ReplayPolicy};
-pub use consumer_request::{check_consumer_request, complete_changed_consumer, complete_new_consumer};
+pub use consumer_request::{
+    check_consumer_request, check_restored_consumer, complete_changed_consumer, complete_new_consumer,
+};
 pub use consumer_update::{
     check_consumer_reset, check_consumer_unpin, check_consumer_update, check_work_queue, check_work_queue_update,
     is_apart,

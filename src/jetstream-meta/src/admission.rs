@@ -167,6 +167,7 @@ impl Admission<'_> {
             return Err(ErrorCode::StreamNameContainsPathSeparators.error());
         }
         let mut config = self.with_context(&config, false, |context| check_stream(&config, context))?;
+        check_upstream_filters(&config)?;
         self.check_counts(&config)?;
         self.check_reservation(&config, 0)?;
         if self.streams.check_online(name).is_ok() && self.streams.find(name).is_some() {

@@ -94,7 +94,12 @@ impl Outputs {
     }
 
     /// Adds a message as [`Outputs::send_with`] does that goes to those who listen on `to`; if that is empty, on the subject.
+    ///
+    /// A store can contain a subject that no protocol line can carry. Receivers on `to` see it escaped, because a consumer
+    /// that could never deliver the message would stop at it.
     pub fn send_to(&mut self, to: &[u8], subject: &[u8], reply: &[u8], write: impl FnOnce(&mut Vec<u8>) -> usize) {
+        let shown = (!to.is_empty()).then(|| protocol::Word::escaped(subject));
+        let subject: &[u8] = shown.as_ref().map_or(subject, |shown| shown);
         let start = self.bytes.len();
         self.bytes.extend_from_slice(to);
         self.bytes.extend_from_slice(subject);
@@ -162,5 +167,12 @@ mod tests {
         assert_eq!(messages.iter().map(|message| message.is_request).collect::<Vec<_>>(), [false, false, false, true]);
         outputs.clear(0);
         assert!(outputs.is_empty());
+    }
+
+    #[test]
+    fn a_stored_subject_is_delivered_as_one_word() {
+        let mut outputs = Outputs::default();
+        outputs.send_to(b"inbox", b"a b\r\n", b"", |_| 0);
+        assert_eq!(outputs.iter().map(|message| message.subject).collect::<Vec<_>>(), [b"a%20b%0D%0A"]);
     }
 }

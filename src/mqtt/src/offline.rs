@@ -191,7 +191,7 @@ impl Offline {
 
     fn expire(&mut self, seq: u64) {
         let message = self.stored.take_findings().message.filter(|message| message.seq == seq);
-        if let Some(record) = message.and_then(|message| serde_json::from_slice(&message.data).ok()) {
+        if let Some(record) = message.and_then(|message| Record::read(&message.data).ok()) {
             (self.stored.record, self.stored.seq, self.remains.in_flight) = (record, seq, None);
             self.stored.purge_unreleased();
             self.stored.delete();
@@ -201,7 +201,7 @@ impl Offline {
     fn survey(&mut self, batch: &Batch, last: u64) {
         let Some(message) = self.stored.take_findings().message.filter(|message| message.seq <= last) else { return };
         let account = &self.stored.requests.account;
-        if let Ok(record) = serde_json::from_slice(&message.data)
+        if let Ok(record) = Record::read(&message.data)
             && let Some(left) = time_left(&record, account, batch.now.wall)
             && let Some(hash) = message.subject.strip_prefix(&account.record_prefix)
         {

@@ -20,7 +20,7 @@ const NATS_PREFIX: &str = "Nats-";
 /// Appends a header line.
 #[inline]
 pub(crate) fn add(lines: &mut Vec<u8>, name: &str, value: &[u8]) {
-    for part in [name.as_bytes(), b":", value, LINE_END] {
+    for part in [name.as_bytes(), b":", &protocol::one_line(value), LINE_END] {
         lines.extend_from_slice(part);
     }
 }

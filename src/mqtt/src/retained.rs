@@ -203,7 +203,7 @@ impl RetainedScans {
             return Ok(());
         }
         let headers = HeaderBlock::new(&response.headers);
-        let (status, seq) = (response.status(), headers.get(SEQUENCE).and_then(number::<u64>));
+        let (status, seq) = (response.status(), headers.appended(SEQUENCE).and_then(number::<u64>));
         if !matches!(status, Some(END_OF_BATCH | NOT_FOUND)) && seq.is_none() {
             return Err(self.abandon(response.check().err().unwrap_or(Error::Status(status.unwrap_or_default()))));
         }
@@ -247,17 +247,17 @@ struct Legacy {
 /// The message in a response; `None` if it marks a deletion, or its publisher has lost the permission for it.
 fn read(response: Response, requests: &Requests) -> Option<Retained> {
     let Response { headers, mut payload, .. } = response;
-    let (mut subject, mut flags, mut origin, mut user) = (None, None, None, None);
+    let subject = HeaderBlock::new(&headers).appended(SUBJECT)?.strip_prefix(RETAINED.as_bytes())?.to_vec();
+    let (mut flags, mut origin, mut user) = (None, None, None);
     for (name, value) in HeaderBlock::new(&headers).fields() {
         match std::str::from_utf8(name).unwrap_or_default() {
-            SUBJECT => subject = value.strip_prefix(RETAINED.as_bytes()),
             header::RETAINED_FLAGS => flags = std::str::from_utf8(value).ok(),
             header::RETAINED_ORIGIN => origin = Some(value),
             header::RETAINED_SOURCE => user = std::str::from_utf8(value).ok(),
             _ => {}
         }
     }
-    let (subject, server) = (subject?.to_vec(), &requests.account.server);
+    let server = &requests.account.server;
     if let Some(user) = user.filter(|_| origin == Some(server.hash.as_bytes())) {
         // A certificate is published for the topic of its birth message.
         let published = subject.strip_prefix(crate::sparkplug::CERTIFICATES).unwrap_or(&subject);

@@ -7,6 +7,8 @@ use subject::subject::{is_valid_shape, tokens};
 /// Bytes of a subject at most, so that it fits into a stored record and into a line to another server.
 const SUBJECT_BYTES_MAX: usize = 48 * 1024;
 
+const GROUP_BYTES_MAX: usize = 255;
+
 /// Replaces the content of `subject` with the subject of a topic; `false` if it has none.
 ///
 /// White space would change the meaning of a protocol line, and no stream stores a subject with a control character.
@@ -23,6 +25,11 @@ pub fn filter_to_subject(filter: &str) -> Option<String> {
         |level: &str| if level.len() == 1 { !matches!(level, "*" | ">") } else { !level.contains(['+', '#']) };
     let is_valid = filter.split('/').all(is_level) && convert(filter, true, &mut subject) && is_valid_shape(&subject);
     String::from_utf8(subject).ok().filter(|_| is_valid)
+}
+
+/// Whether a shared subscription can have this name, which becomes that of a queue group.
+pub(crate) fn is_group(group: &str) -> bool {
+    group.len() <= GROUP_BYTES_MAX && to_subject(group, &mut Vec::new())
 }
 
 #[inline]

@@ -28,6 +28,7 @@ pub fn validate(options: &Options, origins: &Origins) -> Result<(), Errors> {
     check.users();
     check.gateway();
     check.cluster();
+    check.account_names();
     check.mqtt();
     check.jetstream();
     check.websocket();
@@ -336,6 +337,21 @@ impl Check<'_> {
         if let Some(twice) = cluster.accounts.iter().find(|name| !seen.insert(*name)) {
             let text = format!("found duplicate account name {twice:?} in pinned accounts list {:?}", cluster.accounts);
             self.fail(&["cluster.accounts"], text);
+        }
+    }
+
+    /// Lines on routes and gateways name their account in one word. A route that is pinned to an account does not.
+    fn account_names(&mut self) {
+        let Options { accounts, cluster, gateway, .. } = self.options;
+        for name in accounts.accounts.iter().map(|account| account.name.as_str()) {
+            let is_pooled = cluster.listen.port.is_some() && !cluster.accounts.iter().any(|pinned| pinned == name);
+            if (is_pooled || gateway.listen.port.is_some()) && protocol::Word::required(name).is_none() {
+                let text = format!(
+                    "account name {name:?} is empty or contains white space, so routes and gateways cannot carry its \
+                     messages; rename the account"
+                );
+                self.fail(&[&format!("accounts.{name}"), "accounts"], text);
+            }
         }
     }
 

@@ -1,11 +1,12 @@
 //! The lines a server sends to clients.
 
-use crate::word::{Word, escape};
+use crate::headers::one_line;
+use crate::word::Word;
 
 /// Writes `-ERR 'text'`. Line ends in the text, which may quote a peer, are percent-encoded.
 pub fn write_error(out: &mut Vec<u8>, text: &str) {
     out.extend_from_slice(b"-ERR '");
-    out.extend_from_slice(&escape(text.as_bytes(), |byte| matches!(byte, b'\r' | b'\n')));
+    out.extend_from_slice(&one_line(text.as_bytes()));
     out.extend_from_slice(b"'\r\n");
 }
 

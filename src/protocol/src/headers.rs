@@ -2,6 +2,8 @@
 //!
 //! Source: NATS ADR-4, "NATS Message Headers".
 
+use std::borrow::Cow;
+
 /// The first line of every block.
 const VERSION: &[u8] = b"NATS/1.0";
 const LINE_END: &[u8] = b"\r\n";
@@ -54,6 +56,14 @@ impl<'a> HeaderBlock<'a> {
     #[must_use]
     pub fn get(&self, name: &str) -> Option<&'a [u8]> {
         self.fields().find(|(field, _)| *field == name.as_bytes()).map(|(_, value)| value)
+    }
+
+    /// The value of a field that a server has appended to the headers of a client. The client may have written a field of the
+    /// same name, or an empty line that hides the rest from [`Self::get`].
+    #[must_use]
+    pub fn appended(&self, name: &str) -> Option<&'a [u8]> {
+        let mut lines = self.bytes.rsplit(|byte| *byte == b'\n');
+        lines.find_map(|line| line.strip_prefix(name.as_bytes())?.strip_prefix(b":")).map(<[u8]>::trim_ascii)
     }
 }
 
@@ -108,6 +118,16 @@ pub fn remove_header(block: &[u8], name: &str) -> Vec<u8> {
     out
 }
 
+/// Text as the value of a field: CR and LF are percent-encoded, because what follows them would be another field.
+#[must_use]
+#[inline]
+pub fn one_line(text: &[u8]) -> Cow<'_, [u8]> {
+    match memchr::memchr2(b'\r', b'\n', text) {
+        None => Cow::Borrowed(text),
+        Some(_) => Cow::Owned(crate::word::escape(text, |byte| matches!(byte, b'\r' | b'\n'))),
+    }
+}
+
 /// Copies `block` (empty for none) with the field `name` set to `value`, last, in place of those it had.
 #[must_use]
 pub fn set_header(block: &[u8], name: &str, value: &[u8]) -> Vec<u8> {
@@ -118,7 +138,7 @@ pub fn set_header(block: &[u8], name: &str, value: &[u8]) -> Vec<u8> {
     } else {
         out.truncate(out.len() - LINE_END.len());
     }
-    for part in [name.as_bytes(), b": ", value, LINE_END, LINE_END] {
+    for part in [name.as_bytes(), b": ", &one_line(value), LINE_END, LINE_END] {
         out.extend_from_slice(part);
     }
     out
@@ -146,6 +166,17 @@ mod tests {
         assert_eq!(remove_header(b"NATS/1.0\r\nA: 1\r\n\r\n", "a"), b"");
         assert_eq!(set_header(b"", "X", b"y"), b"NATS/1.0\r\nX: y\r\n\r\n");
         assert_eq!(set_header(BLOCK, "B", b"9"), b"NATS/1.0\r\nA: 1\r\na: 3\r\nB: 9\r\n\r\n");
+    }
+
+    #[test]
+    fn a_value_adds_no_field() {
+        assert_eq!(set_header(b"", "X", b"y\r\nZ: 1\n"), b"NATS/1.0\r\nX: y%0D%0AZ: 1%0A\r\n\r\n");
+    }
+
+    #[test]
+    fn an_appended_field_is_found_after_a_forged_one_and_an_empty_line() {
+        let block = HeaderBlock::new(b"NATS/1.0\r\nA: forged\r\n\r\nA: true\r\nAB: other\r\n\r\n");
+        assert_eq!((block.appended("A"), block.appended("B")), (Some(&b"true"[..]), None));
     }
 
     #[test]

@@ -24,7 +24,7 @@ pub use decoder::frame::{Frame, decode_frame};
 pub use decoder::peer::{PeerDecoded, PeerGrammar, PeerInterest, PeerMessage, PeerOp, decode_peer, queue_names};
 pub use decoder::{ClientOp, Decoded, DecoderLimits, Front, Publish, decode_client};
 pub use error::Error;
-pub use headers::{HeaderBlock, HeaderError, has_header, remove_header, set_header};
+pub use headers::{HeaderBlock, HeaderError, has_header, one_line, remove_header, set_header};
 pub use info::{EMULATED_VERSION, Info};
 pub use info_line::{ClientPart, InfoLine};
 pub use peer_info::{PeerConnect, PeerInfo, PeerPermission};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use clock::Timestamp;
 use jetstream::{ConsumerParts, consumer_store_config};
 use jetstream_api::json;
-use jetstream_api::{ConsumerConfig, StorageType, StreamConfig};
+use jetstream_api::{ConsumerConfig, ConsumerContext, StorageType, StreamConfig, check_restored_consumer};
 use server_core::Batch;
 use store::reader::backup::Backup;
 use store::{ConsumerStore, MemoryConsumerStore, MemoryStore, Prepared, Restore, RestoredConsumer};
@@ -26,7 +26,7 @@ pub(super) enum RestoreError {
     #[error(transparent)]
     Store(#[from] store::Error),
     /// One of its consumers makes no sense.
-    #[error("consumer {name}: {problem}")]
+    #[error("consumer {}: {problem}", name.escape_debug())]
     Consumer {
         /// The consumer.
         name: String,
@@ -61,6 +61,7 @@ impl JsAccount {
         let context = self.context();
         let directory = &context.directory;
         let backup = Backup::read(Arc::clone(directory.disk()), file)?;
+        self.check_consumers_of(&backup, &config)?;
         let now = context.clock.wall();
         let meta = stream_meta(&config, created);
         let store_config = stream_store_config(&config, &context.settings());
@@ -75,6 +76,21 @@ impl JsAccount {
             }
         };
         Ok(PreparedStream { config, created, store })
+    }
+
+    /// Checks the consumers of a backup before anything is written.
+    fn check_consumers_of(&self, backup: &Backup, stream: &StreamConfig) -> Result<(), RestoreError> {
+        let server = self.context().settings().limits;
+        for (name, value) in backup.consumers()? {
+            let refused = |problem: String| RestoreError::Consumer { name: name.clone(), problem };
+            let config = json::decode_fields(value["config"].to_string().as_bytes(), "ConsumerConfig");
+            let config: ConsumerConfig = config.map_err(|problem| refused(problem.to_string()))?;
+            let checked = self.policy().select(stream.num_replicas).and_then(|(account, _)| {
+                check_restored_consumer(&name, &config, ConsumerContext { server, account, stream, is_pedantic: false })
+            });
+            checked.map_err(|error| refused(error.description))?;
+        }
+        Ok(())
     }
 
     /// Opens a prepared stream, which the caller enters in the account; the changes of the account are locked. Durable on

@@ -24,6 +24,9 @@ impl Translation {
         }
         let written = identity_destination(destination);
         let there = SubjectTransform::new_strict(source, &written)?;
+        if there.adds_white_space() {
+            return Err(TranslationError::Transform(subject::TransformError::InvalidSubject));
+        }
         let not_reversible = || TranslationError::NotReversible { destination: destination.to_owned() };
         let back = there.reverse().ok_or_else(not_reversible)?;
         let (pattern, _) = destination_filter(&written);
@@ -87,7 +90,9 @@ mod tests {
              {{partition(3,1)}}"
         );
         assert_eq!(text("a.*", "b.$0"), "invalid mapping destination: not reversible in b.$0");
-        for (source, destination) in [("a.*", "b..$1"), ("a.>", "b"), ("a.*", "$1.>"), ("a.*", ""), ("a.*", ">.$1")] {
+        for (source, destination) in
+            [("a.*", "b..$1"), ("a.>", "b"), ("a.*", "$1.>"), ("a.*", ""), ("a.*", ">.$1"), ("a.*", "b c.$1")]
+        {
             assert_eq!(text(source, destination), "invalid subject", "{destination}");
         }
     }

@@ -95,7 +95,8 @@ pub(super) fn complete_republish(config: &mut StreamConfig, context: StreamConte
         // The Go server lets it pass, and publishes nothing.
         return Ok(());
     }
-    SubjectTransform::new(&republish.src, &republish.dest).map(|_| ()).map_err(|_| {
+    let transform = SubjectTransform::new(&republish.src, &republish.dest).ok();
+    transform.filter(|transform| !transform.adds_white_space()).map(|_| ()).ok_or_else(|| {
         let (src, dest) = (&republish.src, &republish.dest);
         invalid(&format!("stream configuration for republish with transform from '{src}' to '{dest}' not valid"))
     })

@@ -105,11 +105,15 @@ fn check_mirror_upstream<'a>(
     prefixes: &mut Prefixes<'a>,
     context: StreamContext<'a>,
 ) -> Result<Option<bool>, ApiError> {
-    if note_external(mirror, prefixes) {
-        return Ok(None);
-    }
-    if !is_valid_name(&mirror.name) {
+    // The name becomes part of the subject of a request. nats-server leaves the rest to an external origin.
+    let is_external = note_external(mirror, prefixes);
+    let is_valid =
+        if is_external { !mirror.name.contains([' ', '\t', '\r', '\n']) } else { is_valid_name(&mirror.name) };
+    if !is_valid {
         return Err(ErrorCode::MirrorInvalidStreamName.error());
+    }
+    if is_external {
+        return Ok(None);
     }
     let Some(origin) = (context.find)(&mirror.name) else { return Ok(None) };
     prefixes.upstream_subjects.extend(origin.subjects.iter().map(String::as_str));

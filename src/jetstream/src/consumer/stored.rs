@@ -1,6 +1,7 @@
 //! Opening a consumer that was found on disk.
 
 use jetstream_api::{StoredConfig, read_stored_consumer};
+use protocol::Word;
 use store::{ConsumerLocation, Durability, FileConsumerStore, FoundAsset};
 
 use super::{ConsumerParts, consumer_store_config};
@@ -19,6 +20,9 @@ impl ConsumerParts {
         }
         if config.name.is_empty() {
             config.name.clone_from(&found.name);
+        }
+        if [&config.name, &config.durable_name, &config.deliver_subject].iter().any(|text| Word::new(text).is_none()) {
+            return Err("its name or its deliver subject contains white space".to_owned());
         }
         let opened = FileConsumerStore::open(location, consumer_store_config(&config, durability));
         let (store, _) = opened.map_err(|error| error.to_string())?;

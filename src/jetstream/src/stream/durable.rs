@@ -274,7 +274,7 @@ impl<'a> FieldWriter<'a> {
     }
 
     pub(super) fn add_text(&mut self, name: &str, value: &[u8]) {
-        for part in [name.as_bytes(), b": ", value, b"\r\n"] {
+        for part in [name.as_bytes(), b": ", &protocol::one_line(value), b"\r\n"] {
             self.0.extend_from_slice(part);
         }
     }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use jetstream_api::headers;
+use protocol::one_line;
 
 /// The line that every header block begins with.
 const VERSION: &[u8] = b"NATS/1.0";
@@ -191,7 +192,7 @@ pub(super) fn add(block: &mut Vec<u8>, name: &str, value: &[u8]) {
     }
     block.extend_from_slice(name.as_bytes());
     block.extend_from_slice(b": ");
-    block.extend_from_slice(value);
+    block.extend_from_slice(&one_line(value));
     block.extend_from_slice(LINE_END);
     block.extend_from_slice(LINE_END);
 }
@@ -206,7 +207,7 @@ pub(super) fn set(block: &mut Vec<u8>, name: &str, value: &[u8]) {
         {
             let blank = usize::from(old.first() == Some(&b' '));
             let value_start = start + name.len() + 1 + blank;
-            block.splice(value_start..start + end, value.iter().copied());
+            block.splice(value_start..start + end, one_line(value).iter().copied());
             return;
         }
         start += end + LINE_END.len();
@@ -227,6 +228,15 @@ mod tests {
         assert_eq!((fields.batch.commit, fields.schedule.time_zone), (Some(b"".as_slice()), None));
         assert_eq!(Fields::read(b""), Fields::default());
         assert_eq!(Fields::read(b"Nats-Msg-Id: a\r\n\r\n"), Fields::default());
+    }
+
+    #[test]
+    fn a_value_adds_no_field() {
+        let mut block = Vec::new();
+        add(&mut block, "A", b"1\r\nNats-Rollup: all");
+        add(&mut block, "B", b"2");
+        set(&mut block, "B", b"\r\n\r\n");
+        assert_eq!(block, b"NATS/1.0\r\nA: 1%0D%0ANats-Rollup: all\r\nB: %0D%0A%0D%0A\r\n\r\n");
     }
 
     #[test]

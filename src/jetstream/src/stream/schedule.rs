@@ -252,7 +252,8 @@ impl Stream {
         let fields = Fields::read(&message.headers).schedule;
         let (schedule, zone) = read_schedule(&fields).ok().flatten()?;
         let next = schedule.next(due_at, turn.now.wall, &zone).ok()?;
-        if fields.target.is_empty() || parse_ttl(text(fields.ttl)).is_err() {
+        // A schedule from a backup or an origin has not passed `check`.
+        if !is_valid_publish_subject(fields.target) || parse_ttl(text(fields.ttl)).is_err() {
             return None;
         }
         let source = Some(fields.source).filter(|source| !source.is_empty());

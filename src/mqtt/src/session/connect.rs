@@ -161,7 +161,7 @@ impl Attached {
         }
         let (mut record, mut is_present) = (Record::default(), false);
         if let Some(message) = findings.message {
-            let old: Record = serde_json::from_slice(&message.data).map_err(|error| {
+            let old = Record::read(&message.data).map_err(|error| {
                 Refusal::new(Reason::ServerUnavailable, format!("session record {} is not valid: {error}", message.seq))
             })?;
             if old.client_id != self.hello.client_id {

@@ -15,7 +15,6 @@ use crate::topic;
 
 /// A shared subscription is `$share/<group>/<filter>`.
 const SHARE_PREFIX: &str = "$share/";
-const GROUP_BYTES_MAX: usize = 255;
 
 /// A SUBSCRIBE whose requests are running.
 #[derive(Debug, Default)]
@@ -39,9 +38,9 @@ fn key_of(filter: &str, version: Version) -> Result<(String, bool), Reason> {
         }
         None => (None, filter),
     };
-    let is_name = |group: &str| group.len() <= GROUP_BYTES_MAX && topic::to_subject(group, &mut Vec::new());
-    let subject =
-        topic::filter_to_subject(filter).filter(|_| group.is_none_or(is_name)).ok_or(Reason::TopicFilterInvalid)?;
+    let subject = topic::filter_to_subject(filter)
+        .filter(|_| group.is_none_or(topic::is_group))
+        .ok_or(Reason::TopicFilterInvalid)?;
     if subject.starts_with(RESERVED) {
         return Err(Reason::NotAuthorized);
     }
@@ -212,8 +211,7 @@ impl Attached {
     pub(super) fn restore_subscriptions(&mut self, batch: &mut Batch, client: &mut ClientSession) {
         self.listen_for_releases(batch, client);
         for key in self.stored.record.keys().map(str::to_owned).collect::<Vec<_>>() {
-            let is_valid = targets(&key).all(|target| subject::subject::is_valid_subject(target.subject));
-            if is_valid && !key.starts_with(RESERVED) && check(client, &key, targets(&key).count()).is_ok() {
+            if check(client, &key, targets(&key).count()).is_ok() {
                 self.listen(batch, client, &key, false);
             }
         }

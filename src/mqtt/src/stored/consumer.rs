@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos};
+use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerName, DeliverPolicy, Nanos};
 use options::MqttOptions;
 use serde::{Deserialize, Serialize};
+use subject::subject::{is_valid_publish_subject, is_valid_subject};
 
 /// A durable push consumer of new messages, with explicit acknowledgements. Its JSON is the whole configuration.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -36,6 +37,14 @@ impl Consumer {
             inactive_threshold: nanos(settings.consumer_inactive_threshold.unwrap_or_default()),
             mem_storage: settings.consumers_in_memory,
         }
+    }
+
+    /// Whether a server can have written it, for a queue group and with these prefixes of filter and deliver subject.
+    pub(super) fn is_valid(&self, [filter, deliver]: [&str; 2], group: Option<&str>) -> bool {
+        ConsumerName::new(&self.durable_name).is_ok()
+            && self.filter_subject.strip_prefix(filter).is_some_and(is_valid_subject)
+            && self.deliver_subject.strip_prefix(deliver).is_some_and(is_valid_publish_subject)
+            && self.deliver_group == group.unwrap_or_default()
     }
 }
 

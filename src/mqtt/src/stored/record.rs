@@ -8,11 +8,12 @@ use clock::{Rng, Timestamp};
 use jetstream_api::short_hash;
 use options::MqttOptions;
 use serde::{Deserialize, Serialize};
+use subject::subject::is_valid_subject;
 
 use super::consumer::Consumer;
 use crate::codec::{Qos, SubscriptionOptions};
 use crate::names::{
-    ID_LENGTH, MESSAGE_DELIVERIES, MESSAGES, PARENT_SUFFIX, RELEASE_DELIVERIES, RELEASES, RELEASES_CONSUMER,
+    ID_LENGTH, MESSAGE_DELIVERIES, MESSAGES, PARENT_SUFFIX, RELEASE_DELIVERIES, RELEASES, RELEASES_CONSUMER, RESERVED,
     SHARED_CONSUMER,
 };
 use crate::topic;
@@ -77,9 +78,22 @@ pub(crate) fn subscription_key(subject: String, group: Option<&str>) -> String {
     }
 }
 
+/// The subject and the group in a key.
+fn split_key(key: &str) -> (&str, Option<&str>) {
+    key.split_once(GROUP_MARK).map_or((key, None), |(subject, group)| (subject, Some(group)))
+}
+
+/// Whether a SUBSCRIBE can have made this key, for a shared subscription or for another one.
+fn is_valid_key(key: &str, is_shared: bool) -> bool {
+    let (subject, group) = split_key(key);
+    is_valid_subject(subject)
+        && !subject.starts_with(RESERVED)
+        && group.map_or(!is_shared, |group| is_shared && topic::is_group(group))
+}
+
 /// The subjects of the subscription with this key.
 pub(crate) fn targets(key: &str) -> impl Iterator<Item = Target<'_>> {
-    let (subject, group) = key.split_once(GROUP_MARK).map_or((key, None), |(subject, group)| (subject, Some(group)));
+    let (subject, group) = split_key(key);
     let parent = topic::parent(subject).map(|subject| Target {
         id: subscription_key(subject.to_owned(), group) + PARENT_SUFFIX,
         subject,
@@ -89,6 +103,25 @@ pub(crate) fn targets(key: &str) -> impl Iterator<Item = Target<'_>> {
 }
 
 impl Record {
+    /// Reads a stored record, without the subscriptions and consumers that no server would have written.
+    ///
+    /// Users of the account can write to the stream. The server subscribes to the deliver subjects of a record and puts its
+    /// names into requests, and no permission applies to either.
+    pub(crate) fn read(json: &[u8]) -> serde_json::Result<Self> {
+        let mut record: Self = serde_json::from_slice(json)?;
+        record.releases.take_if(|config| !config.is_valid([RELEASES, RELEASE_DELIVERIES], None));
+        for is_shared in [false, true] {
+            let (subscriptions, consumers) = record.tables(is_shared);
+            subscriptions.retain(|key, _| is_valid_key(key, is_shared));
+            consumers.retain(|id, config| {
+                let key = id.strip_suffix(PARENT_SUFFIX).unwrap_or(id);
+                let is_valid = |config: &Consumer| config.is_valid([MESSAGES, MESSAGE_DELIVERIES], split_key(key).1);
+                is_valid_key(key, is_shared) && config.as_deref().is_none_or(is_valid)
+            });
+        }
+        Ok(record)
+    }
+
     /// Takes the session expiry interval of MQTT 5: 0 ends the session with its connection, the largest value never.
     pub(crate) fn set_expiry(&mut self, seconds: u32) {
         self.is_clean = seconds == 0;
@@ -175,10 +208,11 @@ impl Record {
         true
     }
 
-    /// Completes a record of nats-server, which does not store every consumer that it creates.
+    /// Completes a record of nats-server, which does not store every consumer that it creates, or one that
+    /// [`Self::read`] has shortened.
     pub(crate) fn add_missing_consumers(&mut self, settings: &MqttOptions, rng: &mut Rng) {
-        let acknowledged = self.subscriptions.iter().filter(|(_, qos)| **qos > 0).map(|(key, _)| key.clone());
-        for key in acknowledged.collect::<Vec<_>>() {
+        let acknowledged = self.subscriptions.iter().filter(|(_, qos)| **qos > 0);
+        for key in acknowledged.chain(&self.shared_subscriptions).map(|(key, _)| key.clone()).collect::<Vec<_>>() {
             if let Some(options) = self.subscription(&key) {
                 self.subscribe(&key, options, settings, rng);
             }
@@ -223,8 +257,33 @@ mod tests {
         assert_eq!(json["cons"]["a fwc"]["filter_subject"], "$MQTT.msgs.a");
         assert_eq!(json["pubrel"]["durable_name"], "$MQTT_PUBREL_UH4PAlxE");
         assert!(!subscribe(&mut record, "b", Qos::AtLeastOnce));
-        assert_eq!(serde_json::from_value::<Record>(json).unwrap(), record);
+        assert_eq!(Record::read(json.to_string().as_bytes()).unwrap(), record);
         assert!(subscribe(&mut record, "a.>", Qos::AtMostOnce) && subscribe(&mut record, "b", Qos::AtLeastOnce));
         assert_eq!(record.consumers().count(), 2);
+    }
+
+    #[test]
+    fn a_record_is_read_without_what_no_server_writes() {
+        let (mut record, mut rng) = (Record { client_id: "c".to_owned(), ..Record::default() }, Rng::seeded(1));
+        let options = SubscriptionOptions { qos: Qos::ExactlyOnce, ..SubscriptionOptions::default() };
+        for key in ["a.>", "b.> share:g"] {
+            record.subscribe(key, options, &MqttOptions::default(), &mut rng);
+        }
+        let good = serde_json::to_value(&record).unwrap();
+        let read = |json: &serde_json::Value| Record::read(json.to_string().as_bytes()).unwrap();
+        assert_eq!(read(&good), record);
+        for place in ["/pubrel", "/cons/a fwc", "/shared_cons/b.> share:g"] {
+            for field in ["durable_name", "filter_subject", "deliver_subject", "deliver_group"] {
+                let own = good.pointer(place).unwrap()[field].as_str().unwrap_or_default();
+                for text in [format!("{own} x"), format!("{own}\r\n"), "secret.x".to_owned()] {
+                    let mut json = good.clone();
+                    json.pointer_mut(place).unwrap()[field] = text.into();
+                    assert_eq!(read(&json).consumers().count(), 4, "{json}");
+                }
+            }
+        }
+        let subs = serde_json::json!({"a b": 1, "$MQTT.>": 0, "a share:g": 0});
+        let shared = serde_json::json!({"a share:g\r\n": 1, "a share:": 1, "a": 1});
+        assert_eq!(read(&serde_json::json!({"subs": subs, "shared_subs": shared})), Record::default());
     }
 }

@@ -82,6 +82,10 @@ impl AccountServer {
 
     /// Requests the URL with `key` appended. Blocks for up to [`FETCH_TIMEOUT`], and for the name lookup.
     pub(super) fn fetch(&self, key: &str) -> io::Result<String> {
+        // The imports of a JWT can name any text as their account, and this becomes a part of the request.
+        if !key.is_empty() && !jwt::is_valid_public_key(key, jwt::KeyKind::Account) {
+            return Err(io::Error::other("not the public key of an account"));
+        }
         let (url, until) = (&self.url, self.clock.mono() + FETCH_TIMEOUT);
         let port = url.port.unwrap_or(if self.tls.is_some() { 443 } else { 80 });
         let mut connected = Err(io::Error::other("the host has no address"));

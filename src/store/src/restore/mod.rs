@@ -197,6 +197,9 @@ impl Restore<'_> {
         let totals = backup.totals().map_err(of_inspect)?;
         let walked: std::result::Result<(), Failure> = backup.for_each(&Selection::default(), |found| {
             let Record { seq, timestamp, subject, headers, payload, .. } = found.record;
+            if protocol::Word::required(subject).is_none() {
+                return Err(invalid("a message has a subject that is empty or contains white space").into());
+            }
             // What is not there was deleted, or was never stored.
             store.skip(seq.saturating_sub(digest.last_seq + 1), timestamp)?;
             store.append_at(NewMessage { subject, headers, payload }, seq, timestamp)?;

@@ -115,5 +115,5 @@ impl Answer {
 
 /// A header block with one line.
 pub(super) fn header_line(name: &str, value: impl std::fmt::Display) -> Vec<u8> {
-    format!("NATS/1.0\r\n{name}: {value}\r\n\r\n").into_bytes()
+    protocol::set_header(b"", name, value.to_string().as_bytes())
 }

@@ -95,6 +95,13 @@ impl SubjectTransform {
         &self.destination
     }
 
+    /// Whether its results contain white space, so that no message can be published to them. Functions may have it between
+    /// their arguments.
+    #[must_use]
+    pub fn adds_white_space(&self) -> bool {
+        self.parts.iter().any(|part| matches!(part, Part::Literal(token) if has_white_space(token.as_bytes())))
+    }
+
     /// Whether a subject is one to transform.
     #[must_use]
     pub fn is_match(&self, subject: impl AsRef<[u8]>) -> bool {

@@ -236,6 +236,8 @@ pub(super) fn headers(role: Role, offer: Offer, identity: &str) -> Vec<u8> {
     let Offer::Level(level) = offer else { return Vec::new() };
     let mut block = format!("NATS/1.0\r\n{REQUIRED_API_LEVEL}: {level}\r\n");
     if role == Role::Source && level >= LEVEL_IDENTITY {
+        // Another account may have chosen it.
+        let identity = String::from_utf8_lossy(&protocol::one_line(identity.as_bytes())).into_owned();
         block.push_str(&format!("{STREAM_IDENTITY}: {identity}\r\n"));
     }
     block.push_str("\r\n");
