@@ -2,7 +2,7 @@
 
 use support::{Peer, Random};
 
-use crate::{assert_well, log_in, start};
+use crate::{assert_well, log_in, refusal, start};
 
 /// Parts of what a client may choose; some of them would be protocol if they got out.
 const PARTS: [&[u8]; 20] = [
@@ -131,4 +131,20 @@ fn names_and_log_lines_stay_in_one_line() {
     assert!(log.lines().all(|line| line.starts_with('[')), "a line of the log is not the server's own:\n{log}");
     assert!(!log.contains('\u{1b}'), "what a terminal obeys is in the log:\n{log:?}");
     assert_well(&server);
+}
+
+#[test]
+fn an_account_name_that_is_not_a_word_works_on_a_single_server_only() {
+    for name in ["my team", "a\tb"] {
+        let accounts = format!("accounts {{ \"{name}\": {{ users: [{{ user: u, password: p }}] }} }}");
+        let server = start(&accounts);
+        let mut peer = log_in(&server, r#"{"verbose":false,"user":"u","pass":"p"}"#).expect("logged in");
+        peer.send("SUB a 1\r\nPUB a 2\r\nhi\r\n").expect("sent");
+        assert_eq!(messages(&received(&mut peer)), [b"hi"]);
+        for block in ["cluster { name: C, listen: \"127.0.0.1:-1\" }", "gateway { name: C, listen: \"127.0.0.1:-1\" }"]
+        {
+            let refusal = refusal(&format!("{accounts}\n{block}")).expect("it is refused");
+            assert!(refusal.contains("rename the account"), "{refusal}");
+        }
+    }
 }

@@ -96,6 +96,24 @@ fn a_setting_that_is_not_known_is_kept_by_not_running_the_stream() {
 }
 
 #[test]
+fn a_stored_consumer_whose_deliveries_no_line_can_carry_stays_offline_alone() {
+    let mut server = start(Implementation::NatsRs, "store_dir: \"@DIR@/js\"");
+    let mut client = Client::connect(&server);
+    client.api("STREAM.CREATE.S", &json!({ "name": "S" }));
+    let config = json!({ "durable_name": "C", "deliver_subject": "out" });
+    client.api("CONSUMER.CREATE.S.C", &json!({ "stream_name": "S", "config": config }));
+    server.stop().expect("it stops");
+    let folder = server.folder().join("js/jetstream/$G/streams/S/obs/C");
+    change_meta(&folder, "S/C", |meta| meta["deliver_subject"] = json!("out 0\r\n"));
+    server.restart().expect("it starts");
+
+    let mut client = Client::connect(&server);
+    assert_eq!(client.ask("CONSUMER.INFO.S.C", &json!({}))["error"]["err_code"], 10195);
+    client.publish("S", "");
+    client.api("CONSUMER.DELETE.S.C", &json!({}));
+}
+
+#[test]
 fn what_expires_while_no_server_runs_leaves_a_marker() {
     let mut server = start(Implementation::NatsRs, "store_dir: \"@DIR@/js\"");
     let mut client = Client::connect(&server);

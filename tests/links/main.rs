@@ -29,6 +29,7 @@ mod monitoring;
 mod routes;
 mod samples;
 mod system;
+mod text;
 mod tls;
 mod websocket;
 mod wire;

@@ -11,6 +11,7 @@ mod limits;
 mod map;
 mod mapping;
 mod matching;
+pub mod mqtt_subjects;
 mod operator;
 mod peer_rules;
 mod permissions;

@@ -37,6 +37,12 @@ impl PeerRules {
             .all(|part| if queue.is_some() { part.may_deliver(subject, queue) } else { part.may_publish(subject) })
     }
 
+    /// Whether a deny rule matches a subject. Allow lists do not count.
+    #[must_use]
+    pub fn deny(&self, subject: &[u8]) -> bool {
+        self.parts.iter().any(|part| part.is_denied(subject, None))
+    }
+
     /// Whether interest may cross a route: it must lie within the allowed subjects.
     #[must_use]
     pub fn allow_interest(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {

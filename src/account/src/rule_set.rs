@@ -103,6 +103,11 @@ impl RuleSet {
         self.speaking_of(queue).any(|rule| filters_overlap(subject, rule.subject.as_bytes()))
     }
 
+    /// Whether a rule that starts with `prefix`, and not with a wildcard, holds the whole of a subject.
+    pub(crate) fn names(&self, prefix: &str, subject: &[u8]) -> bool {
+        self.rules.iter().any(|rule| rule.subject.starts_with(prefix) && is_subset(subject, rule.subject.as_bytes()))
+    }
+
     fn speaking_of<'a>(&'a self, queue: Option<&'a [u8]>) -> impl Iterator<Item = &'a SubjectRule> {
         self.rules.iter().filter(move |rule| match (&rule.queue, queue) {
             (None, _) => true,

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use server_core::{AccountState, Batch, Receiver, Subscription, SubscriptionRef};
 
 use crate::directory::{Directory, RecordWatch};
-use crate::names::{RESPONSES, SESSIONS};
+use crate::names::{MESSAGES, RESPONSES, SESSIONS};
 use crate::offline::OfflineSession;
 use crate::service::Server;
 
@@ -24,6 +24,8 @@ pub(crate) struct AccountSessions {
     pub(crate) api_prefix: String,
     /// The subject of a session record, without the hash.
     pub(crate) record_prefix: String,
+    /// Whether the streams are in another domain, so behind a leafnode connection.
+    is_remote: bool,
     /// Whether the streams are known to exist.
     pub(crate) has_streams: AtomicBool,
     /// Whether the search for sessions that an earlier start has left has begun.
@@ -52,6 +54,8 @@ impl AccountSessions {
         Self {
             api_prefix: format!("$JS.{}API.", token(chosen.unwrap_or_default())),
             record_prefix: format!("{SESSIONS}{}", token(domain)),
+            is_remote: !options.jetstream.is_enabled
+                || chosen.is_some_and(|chosen| Some(chosen) != options.jetstream.domain.as_deref()),
             server,
             state,
             directory,
@@ -60,6 +64,12 @@ impl AccountSessions {
             offline: Mutex::default(),
             subscriptions,
         }
+    }
+
+    /// Whether the leafnode connection to the streams denies a topic, so that no response to storing it would come.
+    #[inline]
+    pub(crate) fn cannot_store(&self, topic: &[u8]) -> bool {
+        self.is_remote && self.state.interest.is_topic_denied(&[MESSAGES.as_bytes(), topic].concat())
     }
 
     pub(crate) fn sweep(self: &Arc<Self>, batch: &mut Batch) {

@@ -2,27 +2,19 @@
 //!
 //! Observed: nats-server 2.15.1. Its stores continue under nats-rs and the reverse, so these names are fixed.
 
-/// The subjects that only the server uses.
-pub(crate) const RESERVED: &str = "$MQTT.";
+pub(crate) use account::mqtt_subjects::{
+    MESSAGE_DELIVERIES, MESSAGES, MESSAGES_STREAM, OUT, RELEASE_DELIVERIES, RESERVED, RESPONSES, RETAINED, SESSIONS,
+    UNRELEASED,
+};
 
 pub(crate) const SESSIONS_STREAM: &str = "$MQTT_sess";
-pub(crate) const MESSAGES_STREAM: &str = "$MQTT_msgs";
 pub(crate) const RETAINED_STREAM: &str = "$MQTT_rmsgs";
 /// Messages with QoS 2 that their publishers have not released.
 pub(crate) const UNRELEASED_STREAM: &str = "$MQTT_qos2in";
 /// PUBRELs that subscribers have not completed.
 pub(crate) const RELEASES_STREAM: &str = "$MQTT_out";
 
-pub(crate) const SESSIONS: &str = "$MQTT.sess.";
-pub(crate) const MESSAGES: &str = "$MQTT.msgs.";
-pub(crate) const RETAINED: &str = "$MQTT.rmsgs.";
-pub(crate) const UNRELEASED: &str = "$MQTT.qos2.in.";
-pub(crate) const OUT: &str = "$MQTT.out.";
 pub(crate) const RELEASES: &str = "$MQTT.out.pubrel.";
-pub(crate) const MESSAGE_DELIVERIES: &str = "$MQTT.sub.";
-pub(crate) const RELEASE_DELIVERIES: &str = "$MQTT.deliver.pubrel.";
-/// Responses of JetStream: `<server hash>.<kind>.<token>` follows.
-pub(crate) const RESPONSES: &str = "$MQTT.JSA.";
 
 pub(crate) const RELEASES_CONSUMER: &str = "$MQTT_PUBREL_";
 /// The consumer of a shared subscription; nats-server has none.
@@ -39,7 +31,7 @@ pub(crate) mod header {
     pub(crate) const PREFIX: &str = "Nmqtt-";
     /// The QoS; before the release, also the flags of PUBLISH as a hexadecimal digit.
     pub(crate) const PUBLISHED: &str = "Nmqtt-Pub";
-    pub(crate) const SUBJECT: &str = "Nmqtt-Subject";
+    pub(crate) const SUBJECT: &str = account::mqtt_subjects::UNRELEASED_TOPIC;
     /// The subject before a mapping.
     pub(crate) const MAPPED: &str = "Nmqtt-Mapped";
     pub(crate) const RELEASE: &str = "Nmqtt-PubRel";

@@ -168,7 +168,9 @@ impl Offline {
         properties::add_expiry(&mut will.lines, will.expiry_seconds, batch.now.wall);
         let Will { subject, qos, is_retained, lines, payload, .. } = &will;
         let message = Publication { subject, qos: *qos, is_retained: *is_retained, lines, payload };
-        self.publications.store(batch, &self.stored, &message, Receipt::None, None);
+        if !self.stored.requests.account.cannot_store(subject) {
+            self.publications.store(batch, &self.stored, &message, Receipt::None, None);
+        }
         self.stored.requests.announce(batch, subject, |out| message.write_live(out), payload);
     }
 

@@ -118,8 +118,13 @@ impl Subscription {
         let Some(connection) = self.connection() else { return true };
         connection.permissions.load().as_ref().is_none_or(|permissions| {
             let queue = self.queue().map(str::as_bytes);
-            let is_shown_denied = || matches_filter(shown, self.subject()) && permissions.is_denied(shown, queue);
-            permissions.may_deliver(subject, queue) && (shown == subject || !is_shown_denied())
+            let is_shown_denied = || {
+                matches_filter(shown, self.subject())
+                    && (permissions.is_denied(shown, queue) || permissions.is_withheld(shown, queue))
+            };
+            permissions.may_deliver(subject, queue)
+                && !permissions.is_withheld(subject, queue)
+                && (shown == subject || !is_shown_denied())
         })
     }
 

@@ -43,6 +43,34 @@ fn without_rules_everything_is_allowed_but_the_servers_own_queue() {
 }
 
 #[test]
+fn the_rules_of_a_client_apply_to_the_topics_in_the_subjects_of_mqtt() {
+    let subjects =
+        ["msgs.secret.x", "rmsgs.secret.x", "msgs.open.x", "sub.1", "qos2.in.c.1", "JSA.s.MG.1", "sess.h", "other"];
+    let cases: [(&[&str], &[&str], &str); 6] = [
+        (&[], &[], "yyyyyyyy"),
+        (&[">"], &[], "yyyyyyyy"),
+        (&["$MQTT.>"], &[], "yyyyyyyy"),
+        (&[], &["secret.>"], "--y----y"),
+        (&["open.>", "$MQTT.sub.>"], &[], "--------"),
+        (&["open.>", "*.*.*.x"], &[], "--y-----"),
+    ];
+    for (allow, deny, expected) in cases {
+        let (publisher, subscriber) = (publishing(allow, deny), subscribing(allow, deny));
+        for (subject, mark) in subjects.map(|rest| format!("$MQTT.{rest}")).iter().zip(expected.chars()) {
+            let found = [
+                publisher.client_may_publish(subject.as_bytes()),
+                publisher.client_may_ask_for(subject.as_bytes()),
+                subscriber.client_may_subscribe(subject.as_bytes(), None) != SubscribeVerdict::Denied,
+            ];
+            assert_eq!(found, [mark == 'y'; 3], "{subject} with {allow:?} and {deny:?}");
+        }
+    }
+    let verdict = |filter: &str| subscribing(&[], &["secret.>"]).client_may_subscribe(filter.as_bytes(), None);
+    assert_eq!(["$MQTT.>", "*.msgs.>", "*.sub.*"].map(verdict), [SubscribeVerdict::AllowedFiltered; 3]);
+    assert_eq!(["open.>", "$JS.>"].map(verdict), [SubscribeVerdict::Allowed; 2]);
+}
+
+#[test]
 fn publishing_follows_allow_and_deny_with_wildcards() {
     let permissions = publishing(&["a.>", "b.*.c", "d"], &["a.secret.*", "d.e"]);
     for subject in ["a.b", "a.b.c", "b.x.c", "d", "a.secret", "a.secret.x.y"] {

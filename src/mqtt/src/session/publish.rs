@@ -179,6 +179,18 @@ impl Attached {
             }
         };
         let mapped = Publication { subject: &subject, ..*message };
+        let is_stored = message.qos.is_acknowledged() || message.is_retained || sparkplug::is_birth(&subject);
+        if is_stored && self.stored.requests.account.cannot_store(&subject) {
+            client.log(LogLine::Error(format!(
+                "Publish Violation - Subject {:?} is denied on the leafnode connection to JetStream",
+                &*subject
+            )));
+            self.publications.respond(receipt(Reason::NotAuthorized));
+            if message.qos == Qos::AtMostOnce {
+                client.publish_admitted(batch, &Message::new(&subject, live.reply, live.header_length, live.body));
+            }
+            return Ok(());
+        }
         if message.qos == Qos::ExactlyOnce {
             self.publications.store_unreleased(batch, &self.stored, (&mapped, message.subject), id);
         } else {

@@ -162,6 +162,12 @@ impl Interest {
         subject.as_bytes().starts_with(crate::imports::REPLY_PREFIX) || matches.remote.iter().any(is_exact)
     }
 
+    /// Whether one destination wants `subject` itself, outside of queue groups.
+    pub(crate) fn is_exact_interest_of(&self, destination: &Arc<Destination>, subject: &str) -> bool {
+        let identity = destination.identity();
+        self.lists.read().remote.as_ref().is_some_and(|remote| remote.entries.get(subject, None, identity).is_some())
+    }
+
     /// Whether any peer has interest in the account.
     pub(crate) fn has_remote(&self) -> bool {
         self.lists.read().remote.as_ref().is_some_and(|remote| !remote.entries.is_empty())

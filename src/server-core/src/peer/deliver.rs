@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use account::mqtt_subjects;
 use jetstream_api::api_subjects::ACK_PREFIX;
 use monitor::message_trace::not_delivered;
 use protocol::{PeerMessage, Queues, QueuesBuf, Word, WordBuf};
@@ -146,6 +147,12 @@ impl<'a> Delivery<'a> {
 
     /// Sends the message to a destination, under the subject that its account knows it by.
     pub(crate) fn to_destination(&self, batch: &mut Batch, to: &Destination, queues: &Queues) -> bool {
+        if to.peer.kind.is_leafnode()
+            && self.message.subject.starts_with(mqtt_subjects::RESERVED.as_bytes())
+            && self.withhold_mqtt(batch, to, queues)
+        {
+            return false;
+        }
         let Some(import) = &to.import else { return to_peer(batch, self.from, self.message, &to.peer, queues) };
         let subject = import.local_subject(self.message.subject);
         let Some(subject) = Word::required(&*subject) else { return false };

@@ -3,6 +3,7 @@
 mod deliver;
 mod gateway_reply;
 mod ingress;
+mod mqtt_topics;
 mod publisher;
 mod server_queue;
 
@@ -172,7 +173,7 @@ impl Destination {
     pub(crate) fn permits(&self, subject: &[u8], queue: Option<&str>) -> bool {
         let imported = self.import.as_ref().map(|import| import.local_subject(subject));
         let subject = gateway_reply::without_prefix(imported.as_deref().unwrap_or(subject));
-        self.peer.may_receive.load().allow_message(subject, queue.map(str::as_bytes))
+        self.peer.may_receive.load().allow_message(subject, queue.map(str::as_bytes)) && !self.denies_topic_of(subject)
     }
 
     /// Equal for destinations that one line reaches.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use account::mqtt_subjects::topic_of;
 use account::{AccountView, Mapped, PeerRules};
 use jetstream_api::api_subjects::ACK_PREFIX;
 use monitor::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceIngress};
@@ -10,6 +11,7 @@ use protocol::{PeerMessage, Word, queue_names};
 use subject::Shard;
 
 use super::gateway_reply::{self, GATEWAY_REPLIES};
+use super::mqtt_topics::has_denied_topic;
 use super::{Ingress, Peer, PeerKind};
 use crate::account_state::AccountState;
 use crate::batch::{Batch, MessageCount};
@@ -126,6 +128,10 @@ impl PeerPublisher {
             return Ok(());
         }
         let mut message = with_stored_subject(message);
+        // Without an error, because nats-server does not know this rule.
+        if peer.kind.is_leafnode() && has_denied_topic(&message, |topic| denies_topic(context, topic)) {
+            return Ok(());
+        }
         let mut ingress = Ingress { queues: Some(sent.queues), ..Ingress::plain(peer) };
         if !sent.origin.is_empty() {
             ingress.origin = sent.origin;
@@ -243,7 +249,16 @@ fn deliver_cached(
 
 /// Whether the peer may publish to a subject at any time, for any receiver.
 fn may_publish(context: &PeerContext<'_>, subject: &[u8]) -> bool {
-    user_may_publish(context.peer, subject) && context.may_send.allow_message(subject, None)
+    user_may_publish(context.peer, subject)
+        && context.may_send.allow_message(subject, None)
+        && !topic_of(subject).is_some_and(|topic| denies_topic(context, topic))
+}
+
+/// Whether the peer is on a leafnode connection, and may not send MQTT messages with a topic.
+fn denies_topic(context: &PeerContext<'_>, topic: &[u8]) -> bool {
+    let user = &context.peer.connection.permissions;
+    context.peer.kind.is_leafnode()
+        && (context.may_send.deny(topic) || user.load().as_ref().is_some_and(|user| user.denies_publishing(topic)))
 }
 
 fn user_may_publish(peer: &Peer, subject: &[u8]) -> bool {

@@ -155,7 +155,8 @@ impl ClientSession {
             }
         }
         if matches!(publish.reply.first(), Some(b'_' | b'$'))
-            && RESERVED_REPLIES.iter().any(|prefix| publish.reply.starts_with(prefix))
+            && (RESERVED_REPLIES.iter().any(|prefix| publish.reply.starts_with(prefix))
+                || self.identity.permissions.as_ref().is_some_and(|rules| !rules.client_may_ask_for(publish.reply)))
         {
             let reply = String::from_utf8_lossy(publish.reply).into_owned();
             let error = ServerError::ReplyViolation(reply);
@@ -217,7 +218,7 @@ impl ClientSession {
     }
 
     pub(super) fn may_publish_uncached(&self, subject: &[u8]) -> bool {
-        self.identity.permissions.as_ref().is_none_or(|permissions| permissions.may_publish(subject))
+        self.identity.permissions.as_ref().is_none_or(|permissions| permissions.client_may_publish(subject))
     }
 
     /// Uses a temporary right to answer a request, if there is one.

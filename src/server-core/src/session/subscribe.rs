@@ -61,7 +61,7 @@ impl ClientSession {
         self.identity
             .permissions
             .as_ref()
-            .map_or(SubscribeVerdict::Allowed, |permissions| permissions.may_subscribe(subject, queue))
+            .map_or(SubscribeVerdict::Allowed, |permissions| permissions.client_may_subscribe(subject, queue))
     }
 
     fn refuse_subscribe(&mut self, subject: &[u8], queue: Option<&[u8]>, sid: &[u8]) -> ServerError {

@@ -150,3 +150,18 @@ impl Write for TimedSocket<'_> {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_that_is_not_a_key_enters_no_request() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = ServerUrl::parse(&format!("http://{}/jwt", listener.local_addr().unwrap())).unwrap();
+        let server = AccountServer::new(&url, None, &Clock::real()).unwrap();
+        assert!(server.fetch("x HTTP/1.0\r\nHost: other").is_err());
+        listener.set_nonblocking(true).unwrap();
+        assert!(listener.accept().is_err());
+    }
+}

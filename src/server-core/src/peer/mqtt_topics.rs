@@ -1,0 +1,113 @@
+//! MQTT messages on leafnode connections: a rule that denies a topic also denies its copies below `$MQTT.`.
+//!
+//! A client with such a rule gets none of the subjects of sessions. A leafnode needs them if its sessions are stored on the
+//! other side, so each message is judged by the topic that it carries.
+
+use account::mqtt_subjects::{
+    MESSAGE_DELIVERIES, MESSAGES_STREAM, RESERVED, RESPONSES, UNRELEASED, UNRELEASED_TOPIC, topic_of,
+};
+use jetstream_api::api_subjects::AckSubject;
+use jetstream_api::headers::{SEQUENCE, SUBJECT};
+use jetstream_api::short_hash;
+use protocol::{HeaderBlock, Queues, Word, set_header};
+use subject::subject::token_at;
+
+use super::{Destination, PeerKind, to_peer};
+use crate::batch::Batch;
+use crate::deliver::{Delivery, Message, Publisher};
+use crate::imports::deliver_matching;
+use crate::interest::{Interest, Matches};
+
+/// The kinds of responses that contain stored messages.
+const LOADING_RESPONSES: [&[u8]; 2] = [b"ML", b"MG"];
+
+/// Whether a message of MQTT carries a topic that `is_denied`. Deliveries to other subjects, as those to mirrors, never do.
+#[inline]
+pub(super) fn has_denied_topic(message: &Message<'_>, is_denied: impl Fn(&[u8]) -> bool) -> bool {
+    if !message.subject.starts_with(RESERVED.as_bytes()) {
+        return false;
+    }
+    let in_header = if message.subject.starts_with(UNRELEASED.as_bytes()) {
+        headers_of(message).get(UNRELEASED_TOPIC)
+    } else if message.subject.starts_with(RESPONSES.as_bytes()) {
+        headers_of(message).appended(SUBJECT).and_then(topic_of)
+    } else {
+        None
+    };
+    [topic_of(message.subject), topic_of(message.shown), in_header].into_iter().flatten().any(is_denied)
+}
+
+fn headers_of<'a>(message: &Message<'a>) -> HeaderBlock<'a> {
+    HeaderBlock::new(&message.body[..message.header_length.unwrap_or(0)])
+}
+
+impl Destination {
+    /// Whether it is on a leafnode connection whose rules deny the topic in the subject of a stored message.
+    pub(crate) fn denies_topic_of(&self, subject: &[u8]) -> bool {
+        self.peer.kind.is_leafnode() && topic_of(subject).is_some_and(|topic| self.peer.may_receive.load().deny(topic))
+    }
+}
+
+impl Interest {
+    /// Whether the subject of a stored MQTT message is wanted over leafnode connections, and all of these deny its topic.
+    pub fn is_topic_denied(&self, subject: &[u8]) -> bool {
+        let mut matches = Matches::default();
+        self.matches(subject, &mut matches);
+        let mut leafnodes = matches.remote.iter().filter(|found| found.destination.peer.kind.is_leafnode()).peekable();
+        leafnodes.peek().is_some() && leafnodes.all(|found| found.destination.denies_topic_of(subject))
+    }
+}
+
+impl Delivery<'_> {
+    /// Whether a message below `$MQTT.` must not go to a leafnode connection. A session there that waits for it continues.
+    #[cold]
+    pub(super) fn withhold_mqtt(&self, batch: &mut Batch, to: &Destination, queues: &Queues) -> bool {
+        if self.is_loaded_for_this_side() {
+            return true;
+        }
+        if !has_denied_topic(self.message, |topic| to.peer.may_receive.load().deny(topic)) {
+            return false;
+        }
+        if self.message.subject.starts_with(RESPONSES.as_bytes()) {
+            // A retained message. Its sequence alone lets the reader go on after it.
+            let headers = set_header(b"", SEQUENCE, headers_of(self.message).appended(SEQUENCE).unwrap_or_default());
+            let body = [&headers, b"\r\n".as_slice()].concat();
+            let empty = Message { header_length: Some(headers.len()), body: &body, ..*self.message };
+            to_peer(batch, self.from, &empty, &to.peer, queues);
+        } else if queues.is_empty() && self.is_delivery_to(to) {
+            // A session on this server would acknowledge it too. Otherwise, denied messages would fill `max_ack_pending`.
+            let from = Publisher { may_command: true, ..Publisher::server(self.from.account, self.from.view) };
+            deliver_matching(batch, &from, &Message::new(self.message.reply, Word::EMPTY, None, b"\r\n"));
+        }
+        true
+    }
+
+    /// Whether the message is the response to a read of this server, or of one that it has a route or gateway to.
+    fn is_loaded_for_this_side(&self) -> bool {
+        let subject = self.message.subject;
+        let peers = self.matches.remote.iter().map(|found| &found.destination.peer);
+        let names = peers.filter(|peer| !peer.kind.is_leafnode()).map(|peer| &peer.traits.name);
+        subject.starts_with(RESPONSES.as_bytes())
+            && token_at(subject, 3).is_some_and(|kind| LOADING_RESPONSES.contains(&kind))
+            && names
+                .chain([&self.from.view.info.server_name])
+                .any(|name| token_at(subject, 2) == Some(short_hash(name).as_bytes()))
+    }
+
+    /// Whether the message is the delivery of a consumer to a session behind `to`, and not to one that `to` only listens to.
+    fn is_delivery_to(&self, to: &Destination) -> bool {
+        let (Ok(subject), Ok(reply)) = (str::from_utf8(self.message.subject), str::from_utf8(self.message.reply))
+        else {
+            return false;
+        };
+        subject.starts_with(MESSAGE_DELIVERIES)
+            && AckSubject::parse(reply).is_some_and(|ack| ack.stream == MESSAGES_STREAM)
+            && self.from.trace.is_none()
+            && self.from.ingress.is_none_or(|ingress| ingress.peer.kind != PeerKind::Spoke)
+            && !self.matches.plain.iter().any(|own| own.subject() == subject)
+            && self.matches.remote_plain().iter().any(|found| {
+                std::ptr::eq(&*found.destination, to)
+                    && self.from.account.interest.is_exact_interest_of(&found.destination, subject)
+            })
+    }
+}
