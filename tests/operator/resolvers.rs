@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
+use std::os::unix::fs::MetadataExt;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
@@ -11,7 +12,7 @@ use serde_json::json;
 use support::ReservedPort;
 
 use crate::client::{ACCEPTED, Client, REJECTED, outcome};
-use crate::tokens::{Operator, account_keys, now, sign, user};
+use crate::tokens::{Operator, account_keys, merged, now, sign, user};
 use crate::{FULL, OURS, THEIRS, cluster, eventually, on_both, other, start};
 
 #[test]
@@ -48,6 +49,11 @@ fn claims_services_and_the_takeover_of_a_directory() {
         admin.0.send("SUB pack 1\r\nPUB $SYS.REQ.CLAIMS.PACK pack 0\r\n\r\n")?;
         let pack = [(); 3].map(|()| admin.0.read_message().unwrap().payload);
         assert!(pack.contains(&format!("{}|{jwt}", a.public_key()).into_bytes()) && pack[2].is_empty());
+
+        let directory = server.folder().join("jwt");
+        for path in [directory.join(format!("{}.jwt", a.public_key())), directory] {
+            assert_eq!(path.metadata().unwrap().mode() & 0o077, 0, "others may use {}", path.display());
+        }
 
         server.server.stop()?;
         let successor = start(
@@ -208,5 +214,29 @@ fn a_cache_fetches_a_file_again_after_its_ttl() -> support::Result<()> {
     eventually("its other direction", || Ok(full.monitor("/routez?subs=1")?.text().contains("$SYS._INBOX.")))?;
     assert!(Client::of(&cache, &fresh)?.may_publish("x")?);
     assert!(!Client::of(&cache, &stale)?.may_publish("x")?);
+    Ok(())
+}
+
+#[test]
+fn a_cache_does_not_accept_logins_to_a_loaded_account_beyond_its_ttl() -> support::Result<()> {
+    let (operator, [a], port) = (Operator::new(), account_keys(), ReservedPort::new()?);
+    let (revoked, kept) = (user(&a, json!({})), user(&a, json!({})));
+    // Both JWTs are from the same second.
+    let issued = |claims| operator.account(&a, merged(json!({"iat": 5}), &claims));
+    let [seed, joining] = cluster(&port);
+    let mut full = start(OURS, &operator.config(&(seed.clone() + FULL), &[issued(json!({}))]))?;
+    let resolver = "resolver { type: cache, dir: \"@DIR@/jwt\", ttl: \"1s\", timeout: \"500ms\" }";
+    let cache = start(OURS, &operator.config(&(joining + resolver), &[]))?;
+    let mut client = None;
+    eventually("a login", || Ok(client.insert(Client::begin(&cache, Some(&revoked), json!({}))?).line()? == ACCEPTED))?;
+    let mut client = client.unwrap();
+    full.server.stop()?;
+    eventually("the end of the ttl", || Ok(outcome(&cache, &kept)? == REJECTED))?;
+    assert!(client.may_publish("x")?, "connected users stay");
+    let missed = issued(json!({"revocations": {revoked.key.public_key(): now()}}));
+    let _full = start(OURS, &operator.config(&(seed + FULL), &[missed]))?;
+    assert_eq!(client.line()?, "-ERR 'User Authentication Revoked'");
+    eventually("another user", || Ok(outcome(&cache, &kept)? == ACCEPTED))?;
+    assert_eq!(outcome(&cache, &revoked)?, REJECTED);
     Ok(())
 }

@@ -174,6 +174,9 @@ impl Authenticator {
     #[must_use]
     pub fn resume(&self, login: &PendingLogin, now: Timestamp) -> Decision {
         let candidate = &login.candidate;
+        if self.trusted_account(candidate.account.as_str()).is_some_and(|account| account.is_stale) {
+            return Decision::Denied(DenyReason::AccountUnknown);
+        }
         let grant = match self.admit(candidate, now) {
             Ok(grant) => grant,
             Err(reason) => return Decision::Denied(reason),

@@ -21,6 +21,8 @@ pub struct TrustedAccount {
     pub token: String,
     /// Its claims.
     pub claims: Claims<Account>,
+    /// A cache could not renew it in time, so it may lack revocations. Its users stay connected, but cannot log in.
+    pub is_stale: bool,
     pub(crate) config: AccountConfig,
     /// The identity key may not sign users.
     is_strict: bool,
@@ -33,7 +35,14 @@ impl TrustedAccount {
         let activations =
             claims.nats.imports.iter().map(|import| check_import(import, &claims.subject)).collect::<Result<_, _>>()?;
         check_service_overlap(&claims.nats.imports)?;
-        Ok(Self { token: token.to_owned(), config: account_config(&claims)?, claims, is_strict, activations })
+        Ok(Self {
+            token: token.to_owned(),
+            config: account_config(&claims)?,
+            claims,
+            is_stale: false,
+            is_strict,
+            activations,
+        })
     }
 
     /// The public key, which is the account's name in a server.

@@ -1,10 +1,11 @@
 //! The directory of a `full` or `cache` resolver: one file `KEY.jwt` for each account, as nats-server has it.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fs::{self, File};
+use std::fs::{self, DirBuilder, File};
 use std::io::{self, Read, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use account::AccountName;
 use jwt::{KeyKind, TOKEN_BYTES_MAX, is_valid_public_key};
@@ -13,6 +14,10 @@ use sha2::{Digest, Sha256};
 
 /// The accounts of a cache without `limit`.
 const CACHE_DEFAULT_MAX: u64 = 1000;
+
+/// JWTs contain the activation tokens, limits and revocations of all tenants, so only the server's user may read them.
+const DIRECTORY_MODE: u32 = 0o700;
+const FILE_MODE: u32 = 0o600;
 
 pub(super) struct Directory {
     pub(super) options: FolderResolverOptions,
@@ -25,7 +30,7 @@ pub(super) struct Directory {
 impl Directory {
     /// Lists the files, and reads none.
     pub(super) fn open(options: &FolderResolverOptions) -> io::Result<Self> {
-        fs::create_dir_all(&options.dir)?;
+        DirBuilder::new().recursive(true).mode(DIRECTORY_MODE).create(&options.dir)?;
         let mut files = BTreeMap::new();
         for entry in fs::read_dir(&options.dir)? {
             let name = entry?.file_name();
@@ -49,16 +54,19 @@ impl Directory {
         read_file(&self.options.dir, key)
     }
 
-    /// Whether a cached JWT is older than `ttl`.
-    pub(super) fn is_stale(&self, key: &str) -> bool {
-        self.options
-            .ttl
-            .is_some_and(|ttl| self.modified(key).and_then(|time| time.elapsed().ok()).is_none_or(|age| age > ttl))
+    /// How long a cached JWT may still be used; `None` without a `ttl`.
+    pub(super) fn time_left(&self, key: &str) -> Option<Duration> {
+        let ttl = self.options.ttl?;
+        Some(
+            self.modified(key)
+                .and_then(|time| time.elapsed().ok())
+                .map_or(Duration::ZERO, |age| ttl.saturating_sub(age)),
+        )
     }
 
     /// Replaces a file in one step. A cache at its limit removes its oldest file; a full resolver fails.
     ///
-    /// A new file is not synced, because the other servers have it as well.
+    /// A new or cached file is not synced, because the other servers have it as well.
     pub(super) fn write(&mut self, key: &AccountName, token: &str) -> io::Result<()> {
         let is_cache = self.options.is_cache;
         let max = self.options.count_max.filter(|max| *max > 0).or(is_cache.then_some(CACHE_DEFAULT_MAX));
@@ -69,9 +77,9 @@ impl Directory {
         }
         let path = path_of(&self.options.dir, key.as_str())?;
         let temporary = path.with_extension("new");
-        let mut file = File::create(&temporary)?;
+        let mut file = File::options().write(true).create(true).truncate(true).mode(FILE_MODE).open(&temporary)?;
         file.write_all(token.as_bytes())?;
-        if !is_new {
+        if !is_new && !is_cache {
             file.sync_data()?;
         }
         fs::rename(temporary, path)?;

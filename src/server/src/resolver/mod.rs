@@ -7,6 +7,7 @@
 mod account_server;
 mod directory;
 mod fetches;
+mod renewals;
 mod services;
 mod store;
 
@@ -26,6 +27,7 @@ use crate::hub::HubCommand;
 use crate::network::Shared;
 use account_server::{DOWNLOAD_TIME_MAX, FETCH_TIMEOUT};
 use fetches::{Fetches, Waiter};
+use renewals::Renewals;
 use services::{Request, Services};
 use store::{Source, log_failure};
 
@@ -83,6 +85,7 @@ pub(crate) struct Resolver {
     requests: mpsc::Receiver<Request>,
     downloads: (mpsc::Sender<Download>, mpsc::Receiver<Download>),
     fetches: Fetches,
+    renewals: Renewals,
     /// Accounts and logins that may be able to continue.
     ready: Vec<Waiter>,
     published: TrustedAccounts,
@@ -103,6 +106,7 @@ impl Resolver {
             // When it is full, downloads wait.
             downloads: mpsc::channel(BATCH_MAX),
             fetches: Fetches::default(),
+            renewals: Renewals::default(),
             ready: Vec::new(),
         }
     }
@@ -157,7 +161,10 @@ impl Resolver {
     }
 
     fn has_valid(&self, key: &str) -> bool {
-        self.store.loaded.get(key).is_some_and(|account| account.is_valid_at(self.shared.clock.wall()))
+        self.store
+            .loaded
+            .get(key)
+            .is_some_and(|account| !account.is_stale && account.is_valid_at(self.shared.clock.wall()))
     }
 
     fn handle_time(&mut self) {
@@ -170,6 +177,15 @@ impl Resolver {
         if self.retry_at <= now {
             self.retry_at = now + RETRY_INTERVAL;
             self.store.to_fetch.extend(self.store.missing.iter().cloned());
+        }
+        for (key, left) in self.store.renewed.drain(..) {
+            self.renewals.set(key, now + left, now);
+        }
+        while let Some((key, is_stale)) = self.renewals.take_due(now) {
+            if is_stale {
+                self.store.mark_stale(&key);
+            }
+            self.store.to_fetch.push(key);
         }
         self.services.synchronize(&mut self.store);
     }
@@ -204,7 +220,7 @@ impl Resolver {
         let is_awaited = self.fetches.has(key);
         let is_found = (is_awaited || self.store.loaded.contains_key(key))
             && !token.is_empty()
-            && log_failure(key, self.store.merge(key, token, is_awaited)).is_some();
+            && log_failure(key, self.store.merge_fetched(key, token, is_awaited)).is_some();
         if is_awaited && (is_found || self.fetches.note_miss(key)) {
             self.finish(key);
         }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use account::{AccountName, TrustedAccount, TrustedAccounts, TrustedOperators};
 use clock::Clock;
@@ -33,6 +34,8 @@ pub(crate) struct AccountStore {
     deleted: BTreeMap<AccountName, i64>,
     /// The accounts that have changed in `loaded` since the caller took them.
     pub(super) changed: Vec<AccountName>,
+    /// The accounts that a cache has read or received since the caller took them, with what is left of their `ttl`.
+    pub(super) renewed: Vec<(AccountName, Duration)>,
 }
 
 impl AccountStore {
@@ -60,6 +63,7 @@ impl AccountStore {
             to_fetch: Vec::new(),
             deleted: BTreeMap::new(),
             changed: Vec::new(),
+            renewed: Vec::new(),
         };
         store.preload(&BTreeMap::new());
         store.require(required_accounts(options));
@@ -139,6 +143,36 @@ impl AccountStore {
         }
     }
 
+    /// Takes the response of another server to a lookup.
+    ///
+    /// JWTs have their time in seconds. A cache takes one from the same second, or it could keep a missed change forever.
+    pub(super) fn merge_fetched(&mut self, key: &str, token: &str, is_awaited: bool) -> Result<(), ResolverError> {
+        if let Some(own) = self.loaded.get(key).filter(|own| is_awaited && !self.is_full() && own.token != token) {
+            let account = self.verify(key, token)?;
+            if account.claims.issued_at == own.claims.issued_at {
+                return self.save(account, true);
+            }
+        }
+        self.merge(key, token, is_awaited)
+    }
+
+    /// Rejects further logins to an account whose `ttl` has ended.
+    ///
+    /// The accounts of the configuration need no other server, and operators need the system account to repair the cluster.
+    pub(super) fn mark_stale(&mut self, key: &AccountName) {
+        let is_configured = self.options.operator.preload.contains_key(key.as_str())
+            || self.options.accounts.system_account.as_ref() == Some(key);
+        let current = self.loaded.get(key).filter(|account| !account.is_stale && !is_configured);
+        if let Some(mut account) = current.and_then(|account| self.verify(key.as_str(), &account.token).ok()) {
+            tracing::warn!(
+                "Cannot renew account {key} within the ttl of the cache; its users cannot log in until a full resolver sends it"
+            );
+            account.is_stale = true;
+            self.loaded.insert(key.clone(), Arc::new(account));
+            self.changed.push(key.clone());
+        }
+    }
+
     pub(super) fn delete(&mut self, key: &str) -> Result<(), ResolverError> {
         let stored = self.read(key).and_then(|token| self.verify(key, &token).ok());
         let issued_at = stored.as_ref().or(self.loaded.get(key).map(AsRef::as_ref)).map(|own| own.claims.issued_at);
@@ -194,8 +228,12 @@ impl AccountStore {
             .ok_or(ResolverError::OtherAccount)
     }
 
+    fn time_left(&self, key: &str) -> Option<Duration> {
+        if let Source::Directory(directory) = &self.source { directory.time_left(key) } else { None }
+    }
+
     fn stored(&self, key: &str) -> Option<TrustedAccount> {
-        let is_stale = matches!(&self.source, Source::Directory(directory) if directory.is_stale(key));
+        let is_stale = self.time_left(key).is_some_and(|left| left.is_zero());
         log_failure(key, self.verify(key, &self.read(key).filter(|_| !is_stale)?))
     }
 
@@ -235,7 +273,8 @@ impl AccountStore {
     /// Returns the exporters.
     fn insert(&mut self, account: TrustedAccount) -> Vec<AccountName> {
         let exporters = account.exporters().map(AccountName::new).collect();
-        if self.loaded.get(account.key()).is_none_or(|old| old.token != account.token) {
+        self.renewed.extend(self.time_left(account.key().as_str()).map(|left| (account.key().clone(), left)));
+        if self.loaded.get(account.key()).is_none_or(|old| old.token != account.token || old.is_stale) {
             self.missing.remove(account.key());
             self.changed.push(account.key().clone());
             self.loaded.insert(account.key().clone(), Arc::new(account));
