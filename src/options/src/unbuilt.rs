@@ -13,6 +13,8 @@ use crate::origin::Origins;
 pub enum Subsystem {
     /// Keys of JetStream's stores from a TPM.
     Tpm,
+    /// One JetStream for a leafnode and its hub.
+    Extension,
     /// Trusted keys instead of operator JWTs.
     TrustedKeys,
     /// An account resolver without an operator.
@@ -25,14 +27,15 @@ pub enum Subsystem {
 
 impl Subsystem {
     /// What this server does not have yet.
-    pub const UNBUILT: [Self; 5] =
-        [Self::Tpm, Self::TrustedKeys, Self::ResolverAlone, Self::Profiling, Self::BlockProfile];
+    pub const UNBUILT: [Self; 6] =
+        [Self::Tpm, Self::Extension, Self::TrustedKeys, Self::ResolverAlone, Self::Profiling, Self::BlockProfile];
 
     /// The key that switches it on.
     #[must_use]
     pub fn key(self) -> &'static str {
         match self {
             Self::Tpm => "jetstream.tpm",
+            Self::Extension => "jetstream.extension_hint",
             Self::TrustedKeys => "trusted",
             Self::ResolverAlone => "resolver",
             Self::Profiling => "prof_port",
@@ -43,6 +46,9 @@ impl Subsystem {
     /// That it is enabled, as a message says it.
     #[must_use]
     pub fn description(self) -> String {
+        if self == Self::Extension {
+            return format!("{:?} is \"will_extend\", which extends the JetStream of a hub", self.key());
+        }
         let how = if self == Self::ResolverAlone { " without \"operator\"" } else { "" };
         format!("{:?} is enabled{how}", self.key())
     }
@@ -51,6 +57,7 @@ impl Subsystem {
     fn paths(self) -> &'static [&'static str] {
         match self {
             Self::Tpm => &["jetstream.tpm"],
+            Self::Extension => &["jetstream.extension_hint"],
             Self::TrustedKeys => &["trusted"],
             Self::ResolverAlone => &["resolver"],
             Self::Profiling => &["prof_port"],
@@ -63,6 +70,7 @@ impl Subsystem {
     pub fn is_enabled(self, options: &Options) -> bool {
         match self {
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
+            Self::Extension => options.jetstream.extension_hint.as_deref() == Some("will_extend"),
             Self::TrustedKeys => !options.operator.trusted_keys.is_empty(),
             Self::ResolverAlone => {
                 options.operator.operators.is_empty()

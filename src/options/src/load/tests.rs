@@ -607,6 +607,16 @@ fn unbuilt_subsystems_are_named_with_their_lines() {
 }
 
 #[test]
+fn only_the_hint_to_extend_jetstream_is_unbuilt() {
+    let named = |hint: &str| {
+        let loaded = try_load(&format!("jetstream {{ extension_hint: {hint} }}")).expect("the text is valid");
+        crate::unbuilt::unbuilt(&loaded.options, &loaded.origins).iter().map(ToString::to_string).collect::<String>()
+    };
+    assert!(named("WILL_EXTEND").starts_with("test.conf:1:13: \"jetstream.extension_hint\" is \"will_extend\""));
+    assert_eq!(named("no_extend"), "");
+}
+
+#[test]
 fn plain_passwords_and_large_payloads_are_warned_about() {
     const PLAIN: &str = "Plaintext passwords detected, use nkeys or bcrypt";
     assert_eq!(start_warnings(&load("authorization {user: a, password: b}")), [PLAIN]);
