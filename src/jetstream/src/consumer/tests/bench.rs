@@ -332,7 +332,7 @@ impl Bench {
         let store = match &mut self.stream.log {
             Some(log) => {
                 let leader = log.elect();
-                let parts = leader.consumers().expect("valid").pop().expect("a consumer");
+                let parts = leader.consumers().last().expect("a consumer").1.expect("valid");
                 self.stream.store = leader;
                 parts.store
             }
