@@ -156,6 +156,16 @@ impl AccountState {
             || self.reply_routes.is_awaited(subject)
     }
 
+    /// Whether a client here or on another server subscribes to precisely `subject`. No wildcard counts, also not that of an import.
+    pub fn has_exact_subscriber(&self, subject: &[u8]) -> bool {
+        let mut matches = Matches::default();
+        self.interest.matches(subject, &mut matches);
+        let members = matches.queues.iter().flat_map(|group| &group.members);
+        let is_exact = |found: &SubscriptionRef| found.subject().as_bytes() == subject && !found.is_closed();
+        matches.plain.iter().chain(members).any(is_exact)
+            || !matches.remote.is_empty() && self.interest.has_exact_remote(subject, &matches)
+    }
+
     /// How full the fullest queue is in front of those who listen on `subject`, in per cent of what it may hold.
     pub fn pressure(&self, subject: &[u8]) -> u8 {
         let mut matches = Matches::default();

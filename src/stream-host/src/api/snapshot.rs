@@ -26,7 +26,7 @@ use crate::stream_owner::StreamOwner;
 /// How long the receiver may leave a piece without acknowledgement.
 const ACK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long is waited for somebody to listen.
+/// How long a backup waits for a subscription to its deliver subject.
 const INTEREST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How often is looked whether somebody listens.
@@ -230,9 +230,13 @@ impl Backup {
         self.write(pieces)
     }
 
+    /// Waits for a subscription to the deliver subject itself.
+    ///
+    /// The official tool chooses a subject that its wildcard subscription for responses matches, which discards unknown messages.
+    /// It subscribes to that subject only after it has read the response, so anything sent earlier is lost.
     fn await_interest(&self) {
-        let until = Instant::now() + INTEREST_TIMEOUT;
-        while !self.has_interest() && Instant::now() < until {
+        let (subject, until) = (self.request.deliver_subject.as_bytes(), Instant::now() + INTEREST_TIMEOUT);
+        while !self.account.has_exact_subscriber(subject) && Instant::now() < until {
             std::thread::sleep(INTEREST_POLL);
         }
     }
