@@ -104,3 +104,45 @@ fn messages_for_the_domain_are_not_stored_elsewhere_without_a_word() {
     let url = format!("nats://a:a@{}", domains.leaf.address());
     succeeds(&run(&["pub", "s", "x", "--jetstream", "--js-domain", "leaf", "-s", &url]));
 }
+
+#[test]
+fn copies_to_a_linked_context_do_not_reach_their_source() {
+    let (domains, home) = (Domains::start(), tempfile::tempdir().expect("a folder"));
+    let on = |context: &str, words: &[&str]| {
+        let output = run::program(home.path()).args(words).args(["--context", context]).output().expect("it runs");
+        let text = |bytes| String::from_utf8(bytes).expect("text");
+        Run { status: output.status.code().unwrap_or(-1), stdout: text(output.stdout), stderr: text(output.stderr) }
+    };
+    for (name, server) in [("hub", &domains.hub), ("leaf", &domains.leaf)] {
+        let url = format!("nats://a:a@{}", server.address());
+        assert!(
+            run::program(home.path())
+                .args(["context", "add", name, "-s", &url])
+                .output()
+                .expect("it runs")
+                .status
+                .success()
+        );
+        succeeds(&on(name, &["kv", "add", "B"]));
+    }
+    let info = |context, stream| on(context, &["stream", "info", stream, "-o", "json"]).json();
+    let last = |context, stream| info(context, stream)["state"]["last_seq"].clone();
+    succeeds(&on("hub", &["stream", "add", "S", "--subjects", "s.>"]));
+    succeeds(&on("hub", &["pub", "s.a", "x", "--count", "5", "--jetstream"]));
+    succeeds(&on("hub", &["stream", "clone", "S", "S", "--to-context", "leaf"]));
+    succeeds(&on("hub", &["stream", "clone", "S", "T", "--to-context", "hub", "--subjects", "t"]));
+    assert_eq!([last("hub", "S"), last("leaf", "S"), last("hub", "T")], [5, 5, 5]);
+    assert_eq!(info("leaf", "S")["config"], info("hub", "S")["config"]);
+    assert_eq!(on("leaf", &["stream", "get", "S", "5", "-o", "json"]).json()["subject"], "s.a");
+
+    let file = home.path().join("export").to_string_lossy().into_owned();
+    succeeds(&on("hub", &["stream", "export", "S", "--file", &file]));
+    let refused = on("leaf", &["stream", "import", "S", &file, "--yes"]);
+    assert!(refused.status == 8 && refused.stderr.contains("another JetStream"), "{refused:?}");
+    assert_eq!([last("hub", "S"), last("leaf", "S")], [5, 5]);
+
+    succeeds(&on("hub", &["kv", "put", "B", "k", "v"]));
+    succeeds(&on("leaf", &["kv", "put", "B", "extra", "v"]));
+    succeeds(&on("hub", &["kv", "sync", "B", "B", "--to-context", "leaf", "--prune", "--yes"]));
+    assert_eq!([last("hub", "KV_B"), last("leaf", "KV_B")], [1, 3]);
+}

@@ -7,7 +7,7 @@ use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use cli_base::quantity::counted;
 use client::{JetStream, MIRROR_PROMOTION};
-use jetstream_api::{ApiError, StreamConfig, StreamInfo, StreamSource};
+use jetstream_api::{ApiError, StreamConfig, StreamInfo, StreamSource, SubjectTransformConfig};
 
 use super::config_flags::ConfigFlags;
 use super::import::headers_again;
@@ -54,6 +54,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     config.metadata.retain(|key, _| !key.starts_with("_nats."));
     let info = match &args.to_context {
         Some(context) => {
+            // A mirror takes no messages from clients.
+            (config.mirror, config.mirror_direct) = (None, false);
             args.flags.apply(&mut config)?;
             let there = invocation.jetstream_of(Some(context)).await?;
             copy(args, &jetstream, &there, &config, invocation).await?
@@ -184,7 +186,7 @@ fn given_up(args: &Args, seen: u64, refusal: Option<ApiError>, is_new: bool) -> 
     error.hint(format!("the unfinished stream {} {what}", args.destination))
 }
 
-/// Publishes every message to servers of another context.
+/// Copies every message to servers of another context.
 async fn copy(
     args: &Args,
     from: &JetStream,
@@ -192,12 +194,58 @@ async fn copy(
     config: &StreamConfig,
     invocation: &Invocation,
 ) -> Result<StreamInfo, CommandError> {
+    let refused = |text: String| Err(CommandError::message(CommandErrorKind::Refused, text));
+    let prefix = to.connection().client().new_inbox();
+    let loading = loading_config(config, &prefix);
     let unfinished = to.unfinished_stream(&args.destination).await?;
-    let (created, _) = to.create_stream(config).await?;
-    if !unfinished.is_new() && created.state.messages > 0 {
-        let text = format!("the stream {} already exists and has messages", args.destination);
-        return Err(CommandError::message(CommandErrorKind::Refused, text));
+    if unfinished.is_new() {
+        // The server checks these only at the end, when the stream gets them.
+        to.require_for_stream(config).await?;
+        for subject in &config.subjects {
+            if let Some(other) = to.stream_names(subject).await?.first() {
+                return refused(format!("the subject {subject:?} overlaps with those of the stream {other}"));
+            }
+        }
+        to.create_stream(&loading).await?;
+    } else {
+        if to.create_stream(config).await?.0.state.messages > 0 {
+            return refused(format!("the stream {} already exists and has messages", args.destination));
+        }
+        to.update_stream(&loading).await?;
     }
+    let loaded = load(args, from, to, &prefix, invocation).await;
+    // A stream that existed before gets its configuration back after a failure too.
+    let updated = to.update_stream(config).await;
+    loaded?;
+    let info = updated?;
+    unfinished.finish();
+    Ok(info)
+}
+
+/// Returns the configuration under which a stream stores the messages of `PREFIX.SUBJECT` as `SUBJECT`.
+///
+/// The two contexts may be linked by a leafnode, a gateway or an import. A message on its original subject would then also reach
+/// the stream that it was read from, and every subscriber. For the same reason the copy republishes nothing while it is loaded.
+fn loading_config(config: &StreamConfig, prefix: &str) -> StreamConfig {
+    let private = format!("{prefix}.>");
+    // Servers accept a schedule only if the stream stores its target.
+    let kept = config.subjects.iter().filter(|_| config.allow_msg_schedules).cloned();
+    StreamConfig {
+        subjects: kept.chain([private.clone()]).collect(),
+        subject_transform: Some(SubjectTransformConfig { src: private, dest: ">".to_owned() }),
+        republish: None,
+        ..config.clone()
+    }
+}
+
+/// Publishes every message under `prefix`.
+async fn load(
+    args: &Args,
+    from: &JetStream,
+    to: &JetStream,
+    prefix: &str,
+    invocation: &Invocation,
+) -> Result<(), CommandError> {
     let mut reading = Reading::open(from, &args.source, &SelectFlags::default()).await?;
     let progress = invocation.progress(true);
     let bar = progress.bar("clone", reading.last_seq());
@@ -205,13 +253,13 @@ async fn copy(
     while let Some(record) = reading.next().await? {
         let headers = headers_again(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
         bar.set_position(record.seq);
-        if let Some(ack) = window.publish(&record.subject, Some(headers), record.body.into()).await? {
+        let subject = format!("{prefix}.{}", record.subject);
+        if let Some(ack) = window.publish(&subject, Some(headers), record.body.into()).await? {
             ack.ack?;
         }
     }
     window.finish().await?;
-    unfinished.finish();
     reading.close().await;
     progress.clear();
-    Ok(to.stream(&args.destination).await?)
+    Ok(())
 }

@@ -13,7 +13,7 @@ use cli_base::invocation::Invocation;
 use cli_base::quantity::counted;
 use cli_base::record_line::stored_record;
 use cli_base::stored_message::StoredRecord;
-use client::{AckWindow, NumberedAck};
+use client::{AckWindow, JetStream, NumberedAck};
 use data_encoding::BASE64;
 use jetstream_api::headers::{BATCH_PREFIX, EXPECTED_PREFIX, MSG_ID, STREAM_SOURCE};
 use subject::overlap::filters_overlap;
@@ -59,7 +59,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let is_done = (held == 0 && !args.guard.is_dry()) || args.guard.allows(invocation, &question).await?;
     let mut sending =
         Sending { window: jetstream.ack_window(WINDOW).await?, sent: BTreeMap::new(), tally: Tally::default() };
-    let ended = sending.send(args, &info.config.subjects, is_done).await;
+    let ended = sending.send(args, &jetstream, &info.config.subjects, is_done).await;
     // Whatever has ended it, what is on its way is stored or refused, and told.
     let settled = sending.settle().await;
     let tally = sending.tally;
@@ -101,7 +101,13 @@ struct Sending {
 }
 
 impl Sending {
-    async fn send(&mut self, args: &Args, subjects: &[String], is_done: bool) -> Result<(), CommandError> {
+    async fn send(
+        &mut self,
+        args: &Args,
+        jetstream: &JetStream,
+        subjects: &[String],
+        is_done: bool,
+    ) -> Result<(), CommandError> {
         let mut lines = Lines::open(args)?;
         let (mut line_number, mut count) = (0, 0);
         while let Some(line) = lines.next().await? {
@@ -121,6 +127,12 @@ impl Sending {
             if !is_done {
                 self.tally.stored += 1;
                 continue;
+            }
+            if count == 0 && jetstream.has_second_receiver(&subject, body.clone()).await? {
+                let text =
+                    format!("a stream of another JetStream also stores {subject:?}, and would get every message too");
+                return Err(CommandError::message(CommandErrorKind::Refused, text)
+                    .hint("copy it with 'nats-rs stream clone --to-context' or a backup, or choose another subject with --subject"));
             }
             self.sent.insert(count, line_number);
             count += 1;
