@@ -320,7 +320,7 @@ impl ReplicaHome {
                     FileConsumerStore::create(location(&consumer.name), rules, &meta)?
                 }
             };
-            if store.state() != consumer.state() || (consumer.is_set && !store.has_state()) {
+            if store.state() != consumer.state() || (consumer.has_state() && !store.has_state()) {
                 store.force_update(consumer.state().clone())?;
             }
             store.stop()?;

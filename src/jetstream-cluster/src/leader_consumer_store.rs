@@ -60,7 +60,7 @@ impl ConsumerStore for LeaderConsumerStore {
     }
 
     fn has_state(&self) -> bool {
-        self.newer.is_set || self.newer.store.has_state()
+        self.newer.store.has_state()
     }
 
     fn set_starting(&mut self, stream_seq: u64) -> Result<Position> {

@@ -114,7 +114,7 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
     /// The state, with every change that was made.
     fn state(&self) -> &ConsumerState;
 
-    /// Whether anything was ever delivered or set, as against a consumer that starts by its policy.
+    /// Whether anything was ever delivered or set, as against a consumer that starts by its policy. Position 0 is a state too.
     fn has_state(&self) -> bool;
 
     /// Lets the next delivery be the message behind this one.

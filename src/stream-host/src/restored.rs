@@ -71,7 +71,7 @@ impl JsAccount {
             StorageType::Memory => {
                 let mut store = Box::new(MemoryStore::new(restore.config.clone()));
                 let consumers = restore.fill_memory(&mut *store, &backup)?.into_iter();
-                let consumers = consumers.map(|consumer| self.consumer_parts(&config, consumer, now));
+                let consumers = consumers.map(|consumer| self.consumer_parts(&config, consumer));
                 PreparedStore::Memory(store, consumers.collect::<Result<_, _>>()?)
             }
         };
@@ -135,20 +135,15 @@ impl JsAccount {
         Ok(owner)
     }
 
-    fn consumer_parts(
-        &self,
-        stream: &StreamConfig,
-        consumer: RestoredConsumer,
-        created: Timestamp,
-    ) -> Result<ConsumerParts, RestoreError> {
-        let RestoredConsumer { name, config, state } = consumer;
+    fn consumer_parts(&self, stream: &StreamConfig, consumer: RestoredConsumer) -> Result<ConsumerParts, RestoreError> {
+        let RestoredConsumer { name, config, created, state } = consumer;
         let read = json::decode_fields::<ConsumerConfig>(&config, "ConsumerConfig");
         let mut config =
             read.map_err(|problem| RestoreError::Consumer { name: name.clone(), problem: problem.to_string() })?;
         config.name = name;
         let durability = durability_of_consumer(stream, &self.context().settings());
         let mut store = MemoryConsumerStore::new(consumer_store_config(&config, durability));
-        if state != store::format::consumer::ConsumerState::default() {
+        if let Some(state) = state {
             store.force_update(state)?;
         }
         Ok(ConsumerParts { config, created, store: Box::new(store) })

@@ -14,6 +14,7 @@
 //! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, u8 (1 if the state was set), state |
 //! | message IDs | count, then sequence, time, bytes |
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clock::{Moment, Timestamp};
@@ -257,7 +258,7 @@ impl Applied {
             put_time(out, consumer.created);
             put_counted(out, &consumer.json);
             put_consumer_config(out, consumer.store.config());
-            out.push(consumer.is_set.into());
+            out.push(consumer.store.is_set().into());
             consumer.state().encode_exact(out);
         }
         if Bug::IdsNotInMark.is_on() {
@@ -340,6 +341,14 @@ pub(crate) fn describe_mark(stream: &str, bytes: &[u8]) -> Result<(raft_group::M
     Ok((mark, read_config(stream, config)?))
 }
 
+/// Returns the group, the last entry and the consumers in the bytes that a replica has added to a mark.
+pub(crate) fn marked_consumers(
+    bytes: &[u8],
+) -> Result<(GroupId, EntryId, BTreeMap<u64, AppliedConsumer>), FormatError> {
+    let (group, entry, _, rest) = decode(bytes)?;
+    Ok((GroupId(group.number), entry, rest.consumers.into_iter().collect()))
+}
+
 fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     let cursor = &mut Cursor::new(bytes);
     let first = cursor.u8("the level")?;
@@ -355,8 +364,8 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
         let (slot, name) = (number(cursor)?, name(cursor.counted("a consumer's name")?)?.to_owned());
         let (created, json) = (time(cursor)?, cursor.counted("a consumer's configuration")?.to_vec());
         let (config, is_set) = (consumer_config(cursor)?, cursor.u8("a consumer")? != 0);
-        let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?);
-        consumers.push((slot, AppliedConsumer { name, created, json, store, is_set }));
+        let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?, is_set);
+        consumers.push((slot, AppliedConsumer { name, created, json, store }));
     }
     Ok((
         group,

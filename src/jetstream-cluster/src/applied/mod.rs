@@ -24,8 +24,8 @@ use mark::MarkPace;
 
 pub use digest::Digest;
 pub(crate) use digest::hash;
-pub(crate) use mark::describe_mark;
 pub use mark::{FoundMark, Group};
+pub(crate) use mark::{describe_mark, marked_consumers};
 
 /// The place of an entry in a log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -74,8 +74,6 @@ pub struct AppliedConsumer {
     /// Its configuration.
     pub json: Vec<u8>,
     pub(crate) store: MemoryConsumerStore,
-    /// Whether its state was set, so that it does not start by its policy even if the state is empty.
-    pub(crate) is_set: bool,
 }
 
 impl AppliedConsumer {
@@ -83,6 +81,12 @@ impl AppliedConsumer {
     #[must_use]
     pub fn state(&self) -> &ConsumerState {
         self.store.state()
+    }
+
+    /// Whether it continues from that state, instead of starting by its policy.
+    #[must_use]
+    pub fn has_state(&self) -> bool {
+        self.store.has_state()
     }
 
     /// Makes a change; the leader's newer state of the consumer goes through here too. A refusal may still have an effect.
@@ -103,14 +107,8 @@ impl AppliedConsumer {
             ConsumerChange::Starting(seq) => _ = store.set_starting(*seq)?,
             ConsumerChange::StartingRaised(seq) => _ = store.update_starting(*seq)?,
             ConsumerChange::RedeliveredRemoved(seq) => _ = store.remove_redelivered_below(*seq)?,
-            ConsumerChange::Reset(seq) => {
-                store.reset(*seq)?;
-                self.is_set = true;
-            }
-            ConsumerChange::Replaced(state) => {
-                store.force_update(ConsumerState::clone(state))?;
-                self.is_set = true;
-            }
+            ConsumerChange::Reset(seq) => _ = store.reset(*seq)?,
+            ConsumerChange::Replaced(state) => _ = store.force_update(ConsumerState::clone(state))?,
         }
         Ok(())
     }
@@ -131,20 +129,20 @@ impl AppliedConsumer {
     /// A consumer of a stream that had one replica.
     pub(crate) fn of(config: &ConsumerConfig, created: Timestamp, state: Option<ConsumerState>) -> Self {
         let (rules, is_set) = (consumer_store_config(config, Durability::Synced), state.is_some());
-        let store = MemoryConsumerStore::with_state(rules, state.unwrap_or_default());
-        Self { name: config.name.clone(), created, json: json::encode(config), store, is_set }
+        let store = MemoryConsumerStore::with_state(rules, state.unwrap_or_default(), is_set);
+        Self { name: config.name.clone(), created, json: json::encode(config), store }
     }
 
     pub(crate) fn new(name: &str, created: Timestamp) -> Self {
         let store = MemoryConsumerStore::new(ConsumerStoreConfig::new(AckPolicy::None));
-        Self { name: name.to_owned(), created, json: Vec::new(), store, is_set: false }
+        Self { name: name.to_owned(), created, json: Vec::new(), store }
     }
 }
 
 impl Clone for AppliedConsumer {
     fn clone(&self) -> Self {
-        let store = MemoryConsumerStore::with_state(*self.store.config(), self.state().clone());
-        Self { name: self.name.clone(), created: self.created, json: self.json.clone(), store, is_set: self.is_set }
+        let store = MemoryConsumerStore::with_state(*self.store.config(), self.state().clone(), self.store.is_set());
+        Self { name: self.name.clone(), created: self.created, json: self.json.clone(), store }
     }
 }
 

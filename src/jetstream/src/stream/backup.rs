@@ -1,6 +1,6 @@
 //! What a backup takes from a stream: its consumers with their states, and messages, a piece at a time.
 
-use jetstream_api::ConsumerConfig;
+use jetstream_api::{ConsumerConfig, DeliverPolicy};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use store::format::consumer::{ConsumerState, SequencePair};
@@ -21,6 +21,9 @@ pub struct ConsumerBackup {
 struct Shown<'a> {
     config: &'a ConsumerConfig,
     state: ShownState,
+    /// Our addition, which nats-server ignores. Only `last_per_subject` needs it: it skips messages from before this time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    created: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -75,7 +78,10 @@ impl Stream {
         let kept = self.consumers().filter(|consumer| !consumer.config().direct);
         let shown = kept.map(|consumer| {
             let state = ShownState::new(consumer.store_state(), last_seq);
-            let json = jetstream_api::json::encode(&Shown { config: consumer.config(), state });
+            let config = consumer.config();
+            let created =
+                (config.deliver_policy == DeliverPolicy::LastPerSubject).then(|| consumer.created().to_string());
+            let json = jetstream_api::json::encode(&Shown { config, state, created });
             ConsumerBackup { name: consumer.name().to_owned(), json }
         });
         shown.collect()

@@ -643,7 +643,8 @@ impl ConsumerStore for FileConsumerStore {
     }
 
     fn has_state(&self) -> bool {
-        self.has_state_file || self.state.delivered.consumer_seq != 0 || self.state.delivered.stream_seq != 0
+        // Every change makes `o.dat` old, also one that leads to position 0.
+        self.has_state_file || self.is_state_file_old
     }
 
     changes_by_commit!();

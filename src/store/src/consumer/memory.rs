@@ -15,6 +15,7 @@ use crate::sync_request::{SyncOutcome, SyncRequest};
 pub struct MemoryConsumerStore {
     config: ConsumerStoreConfig,
     state: ConsumerState,
+    is_set: bool,
     ledger: Ledger,
 }
 
@@ -22,18 +23,25 @@ impl MemoryConsumerStore {
     /// A consumer without state.
     #[must_use]
     pub fn new(config: ConsumerStoreConfig) -> Self {
-        Self::with_state(config, ConsumerState::default())
+        Self::with_state(config, ConsumerState::default(), false)
     }
 
-    /// A consumer with the state that another store had.
+    /// A consumer with the state that another store had, and its [`MemoryConsumerStore::is_set`].
     #[must_use]
-    pub fn with_state(config: ConsumerStoreConfig, state: ConsumerState) -> Self {
-        Self { config, state, ledger: Ledger::default() }
+    pub fn with_state(config: ConsumerStoreConfig, state: ConsumerState, is_set: bool) -> Self {
+        Self { config, state, is_set, ledger: Ledger::default() }
+    }
+
+    /// Whether the state was set as a whole. The consumer then continues from it even at position 0, instead of starting by its policy.
+    #[must_use]
+    pub const fn is_set(&self) -> bool {
+        self.is_set
     }
 
     fn commit(&mut self, change: &Change) -> Result<Position> {
         self.ledger.check_healthy()?;
         if change.apply(&mut self.state, &self.config)? {
+            self.is_set |= matches!(change, Change::Reset { .. } | Change::Replaced(_));
             let position = self.ledger.assign();
             self.ledger.advance(position);
         }
@@ -57,7 +65,7 @@ impl ConsumerStore for MemoryConsumerStore {
     }
 
     fn has_state(&self) -> bool {
-        self.state.delivered.consumer_seq != 0 || self.state.delivered.stream_seq != 0
+        self.is_set || self.state.delivered.consumer_seq != 0 || self.state.delivered.stream_seq != 0
     }
 
     changes_by_commit!();

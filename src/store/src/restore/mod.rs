@@ -21,7 +21,7 @@ use crate::format::consumer::{ConsumerState, Pending, SequencePair};
 use crate::format::record::Record;
 use crate::message::NewMessage;
 use crate::reader::InspectError;
-use crate::reader::backup::Backup;
+use crate::reader::backup::{Backup, CREATED, HAS_STATE};
 use crate::reader::messages::Selection;
 use crate::snapshot::invalid;
 use crate::stream_store::StreamStore;
@@ -98,16 +98,30 @@ pub struct RestoredConsumer {
     pub name: String,
     /// The JSON of its configuration.
     pub config: Vec<u8>,
-    /// What was delivered and acknowledged.
-    pub state: ConsumerState,
+    /// When it counts as created.
+    pub created: Timestamp,
+    /// What was delivered and acknowledged; `None` if it starts by its deliver policy.
+    pub state: Option<ConsumerState>,
 }
 
 impl RestoredConsumer {
-    fn read(name: String, value: &Value) -> Result<Self> {
+    /// Reads a consumer that is restored at `now`, beside messages that were stored from `first_time` on.
+    fn read(name: String, value: &Value, first_time: Timestamp, now: Timestamp) -> Result<Self> {
         let config = value.get("config").ok_or_else(|| invalid("a consumer has no configuration"))?;
         let state = consumer_state(value.get("state").unwrap_or(&Value::Null))
             .ok_or_else(|| invalid("a consumer's state makes no sense"))?;
-        Ok(Self { name, config: config.to_string().into_bytes(), state })
+        let policy = config.get("deliver_policy").and_then(Value::as_str).unwrap_or("all");
+        // A consumer that was created on an empty stream is at position 0, and all messages wait for it. Most policies would
+        // now choose a later start. Only these two lead to the same one, which is why servers store no state for them.
+        let starts_as_before = matches!(policy, "all" | "by_start_sequence") || value[HAS_STATE] == false;
+        let state = Some(state).filter(|state| *state != ConsumerState::default() || !starts_as_before);
+        // This policy skips all but the last message of each subject among those that are older than the consumer. If the
+        // backup does not say when that was, no message may count as older.
+        let created = match (policy, &state) {
+            ("last_per_subject", Some(_)) => value[CREATED].as_str().and_then(Timestamp::parse).unwrap_or(first_time),
+            _ => now,
+        };
+        Ok(Self { name, config: config.to_string().into_bytes(), created, state })
     }
 }
 
@@ -137,8 +151,18 @@ impl Restore<'_> {
     /// As [`Restore::run`]; the store is of no use then.
     pub fn fill_memory(&self, store: &mut dyn StreamStore, backup: &Backup) -> Result<Vec<RestoredConsumer>> {
         self.write_messages(store, backup)?;
+        self.consumers(backup)
+    }
+
+    fn consumers(&self, backup: &Backup) -> Result<Vec<RestoredConsumer>> {
+        let mut first_time = self.now;
+        let walked: std::result::Result<(), Failure> = backup.for_each(&Selection::default(), |found| {
+            first_time = first_time.min(found.record.timestamp);
+            Ok(ControlFlow::Break(()))
+        });
+        walked.map_err(|failure| failure.0)?;
         let consumers = backup.consumers().map_err(of_inspect)?.into_iter();
-        consumers.map(|(name, value)| RestoredConsumer::read(name, &value)).collect()
+        consumers.map(|(name, value)| RestoredConsumer::read(name, &value, first_time, self.now)).collect()
     }
 
     /// Makes the stream with its consumers. Durable on return.
@@ -239,15 +263,13 @@ impl Restore<'_> {
         let mut names = Vec::new();
         let meta: Value = serde_json::from_slice(self.meta).unwrap_or(Value::Null);
         let replicas = meta.get("num_replicas").and_then(Value::as_u64).unwrap_or(1);
-        for (name, value) in backup.consumers().map_err(of_inspect)? {
+        for RestoredConsumer { name, config, created, state } in self.consumers(backup)? {
             crate::directory::check_name(&name)?;
             let location = staged.consumer_location(self.account, &self.config.name, &name);
-            let config = value.get("config").ok_or_else(|| invalid("a consumer has no configuration"))?;
-            let meta = consumer_meta(config, &name, self.now, replicas)?;
-            let mut store = FileConsumerStore::create(location, consumer_config(config), &meta)?;
-            let state = consumer_state(value.get("state").unwrap_or(&Value::Null))
-                .ok_or_else(|| invalid("a consumer's state makes no sense"))?;
-            if state != ConsumerState::default() {
+            let config = serde_json::from_slice(&config).unwrap_or(Value::Null);
+            let meta = consumer_meta(&config, &name, created, replicas)?;
+            let mut store = FileConsumerStore::create(location, consumer_config(&config), &meta)?;
+            if let Some(state) = state {
                 store.force_update(state)?;
             }
             store.stop()?;
@@ -296,11 +318,11 @@ fn sync(store: &mut dyn StreamStore) -> Result<()> {
 }
 
 /// The JSON of a consumer's `meta.inf`: its configuration, name and time.
-fn consumer_meta(config: &Value, name: &str, now: Timestamp, replicas: u64) -> Result<Vec<u8>> {
+fn consumer_meta(config: &Value, name: &str, created: Timestamp, replicas: u64) -> Result<Vec<u8>> {
     let mut meta = config.clone();
     let fields = meta.as_object_mut().ok_or_else(|| invalid("a consumer's configuration is no object"))?;
     fields.insert("Name".to_owned(), json!(name));
-    fields.insert("Created".to_owned(), json!(now.to_string()));
+    fields.insert("Created".to_owned(), json!(created.to_string()));
     // More than its stream has are refused by servers; none means as many as the stream.
     if fields.get("num_replicas").and_then(Value::as_u64).is_some_and(|wanted| wanted > replicas) {
         fields.insert("num_replicas".to_owned(), json!(0));

@@ -199,3 +199,38 @@ fn a_crash_leaves_the_whole_stream_or_none() {
     }
     assert!(kept > 0 && changes > before + 20, "{kept} {changes}");
 }
+
+#[test]
+fn a_consumer_at_position_zero_keeps_it_through_both_formats() {
+    let consumers =
+        [("new", json!({})), ("all", json!({})), ("last_per_subject", json!({})), ("last", json!({HAS_STATE: false}))];
+    let state = br#"{"messages":1,"first_seq":1,"last_seq":1,"consumer_count":4}"#;
+    let mut writer = crate::BackupWriter::begin(Vec::new(), state, NOW).expect("in memory");
+    for (policy, mut value) in consumers {
+        (value["config"], value["state"]) = (json!({"deliver_policy": policy}), json!({}));
+        writer.put_consumer(policy, value.to_string().as_bytes(), NOW).expect("in memory");
+    }
+    let timestamp = Timestamp::from_nanos(7_000_000_000);
+    let message = crate::StoredMessage { seq: 1, timestamp, subject: b"s".to_vec(), ..Default::default() };
+    writer.put_message(message).expect("in memory");
+    let mut archive = writer.finish().expect("in memory");
+    for format in ["messages", "files"] {
+        let (disk, path) = (SimDisk::new(1), Path::new("/backup.s2"));
+        disk.insert(path, &archive);
+        let directory = directory(&disk, None);
+        let restored = restore(&directory, &open(&disk, path)).expect("it is whole");
+        let found = directory.consumers("A", "BK").expect("readable").into_iter().map(|consumer| {
+            let place = directory.consumer_location("A", "BK", &consumer.name);
+            let (store, _) = FileConsumerStore::open(place, consumer_config(&Value::Null)).expect("it opens");
+            let meta: Value = serde_json::from_slice(&consumer.meta.expect("readable")).expect("JSON");
+            (store.has_state(), meta["Created"] == timestamp.to_string())
+        });
+        // In the order of their names: all, last, last_per_subject, new.
+        assert_eq!(
+            found.collect::<Vec<_>>(),
+            [(false, false), (false, false), (true, true), (true, false)],
+            "{format}"
+        );
+        archive = write_files_backup(&disk, &restored.location.dir, NOW, Vec::new()).expect("in memory");
+    }
+}

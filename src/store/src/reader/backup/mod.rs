@@ -30,6 +30,11 @@ use crate::format::record::{Record, RecordKind};
 use crate::message::StoredMessage;
 use crate::snapshot::{BackupDamage, BackupItem, BackupVersion, read_backup, salvage_backup};
 
+/// Our addition to a consumer, which nats-server ignores: false if its state is only a placeholder.
+pub(crate) const HAS_STATE: &str = "has_state";
+/// Our addition to a consumer with the policy `last_per_subject`: when it was created.
+pub(crate) const CREATED: &str = "created";
+
 /// A member that tells of a failure while the backup was made.
 const ERRORS: &str = "errors.txt";
 const BUFFER_LEN: usize = 256 << 10;
@@ -378,13 +383,14 @@ fn files_of(unpacked: &Unpacked, path: &Path) -> Result<Content> {
 /// The disk fails.
 pub fn consumer_value(reader: &ConsumerReader) -> Result<Value> {
     let mut config = reader.meta().json().cloned().unwrap_or(Value::Null);
+    let mut created = None;
     if let Some(fields) = config.as_object_mut() {
-        fields.remove("Created");
+        created = fields.remove("Created");
         fields.remove("Name");
     }
     let StateFile::Decoded(state) = reader.state()? else {
         let none = json!({ "consumer_seq": 0, "stream_seq": 0 });
-        return Ok(json!({ "config": config, "state": { "delivered": none, "ack_floor": none } }));
+        return Ok(json!({ "config": config, "state": { "delivered": none, "ack_floor": none }, HAS_STATE: false }));
     };
     let pair = |pair: crate::format::consumer::SequencePair| json!({ "consumer_seq": pair.consumer_seq, "stream_seq": pair.stream_seq });
     let mut shown = json!({ "delivered": pair(state.delivered), "ack_floor": pair(state.ack_floor) });
@@ -403,7 +409,12 @@ pub fn consumer_value(reader: &ConsumerReader) -> Result<Value> {
     if !redelivered.is_empty() {
         shown["redelivered"] = Value::Object(redelivered);
     }
-    Ok(json!({ "config": config, "state": shown }))
+    let created = created.filter(|_| config["deliver_policy"] == "last_per_subject");
+    let mut value = json!({ "config": config, "state": shown });
+    if let Some(created) = created {
+        value[CREATED] = created;
+    }
+    Ok(value)
 }
 
 /// Raises the acknowledgement floor of a consumer (see [`consumer_value`]) to what lies before the stream's first message,
