@@ -208,7 +208,30 @@ structs! {
     Dropped { id, account, name, created, time, only_on }
     ServerInfo { name, cluster, domain, tags, memory_bytes_max, file_bytes_max }
     ServerRecord { id, info, level, is_voter, is_leaving }
-    Offer { account, config, created, servers, last_sequence }
+}
+
+/// An offer ends its note, so `is_chosen` is an optional last field. A meta leader that ignores it waits for the offers of the
+/// other replicas, which do not come, and so never chooses a worse store.
+impl Field for Offer {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.account.put(out);
+        self.config.put(out);
+        self.created.put(out);
+        self.servers.put(out);
+        self.last_sequence.put(out);
+        out.extend(self.is_chosen.then_some(1));
+    }
+
+    fn read(input: &mut Cursor<'_>) -> Decoded<Self> {
+        Ok(Self {
+            account: Field::read(input)?,
+            config: Field::read(input)?,
+            created: Field::read(input)?,
+            servers: Field::read(input)?,
+            last_sequence: Field::read(input)?,
+            is_chosen: input.u8("a flag") == Ok(1),
+        })
+    }
 }
 
 impl Field for StreamRecord {

@@ -12,6 +12,7 @@
 //! | `planner/` | decisions, as changes to a copy of the table: streams, placement, moves, servers, leaders |
 //! | [`admission`] | which streams an account may have; a single server calls it too |
 //! | `stored_stream.rs` | what a server does with the files that it finds: follow, delete, offer, or keep as an orphan |
+//! | [`take_over`] | which replicas of a cluster of nats-servers continue |
 //! | `change.rs`, `note.rs`, `mark.rs` | the bytes of entries, of messages between servers, and of the mark |
 //!
 //! **Invariants:** the crate has no clock, thread or socket, and reaches its one file through `disk`. A server is never
@@ -33,6 +34,7 @@ mod request;
 mod settings;
 mod stored_stream;
 mod table;
+pub mod take_over;
 #[cfg(test)]
 mod tests;
 

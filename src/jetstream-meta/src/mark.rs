@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use disk::Disk;
 use level::Level;
-use raft_group::Mark;
+use raft_group::{Mark, Payload, RaftLog, StreamId};
 use store::DirectoryKeys;
 use store::format::FormatError;
 use store::format::cipher::{AssetKey, Cipher};
@@ -107,6 +107,29 @@ impl MetaFiles {
             got => return Err(FormatError::Version { got, known_max: ENCRYPTED }.into()),
         };
         Ok(Some(Found { mark, table, bytes: file.len() as u64, is_outdated }))
+    }
+
+    /// Returns the table after the last entry of the meta log, committed or not; `None` without a mark. It is for the offline
+    /// commands, which call it on a copy, because a damaged mark is renamed.
+    ///
+    /// # Errors
+    /// The mark or an entry cannot be read, or needs another key or version.
+    pub fn last_table(&self, log: &dyn RaftLog) -> Result<Option<Table>, Error> {
+        let Some(Found { mark, mut table, .. }) = self.read(Level::SUPPORTED)? else { return Ok(None) };
+        let logs = log
+            .states()
+            .into_iter()
+            .filter(|it| (it.identity.stream, it.identity.group) == (StreamId::META, mark.group));
+        let continuing = logs.filter(|it| it.start.index <= mark.point.index).max_by_key(|it| it.last);
+        for entry in continuing.map(|state| log.load(state).entries).unwrap_or_default() {
+            if let Payload::Data(data) = &entry.payload
+                && entry.point.index > mark.point.index
+                && !data.is_empty()
+            {
+                decode_entry(data, Level::SUPPORTED)?.into_iter().for_each(|change| table.apply(change));
+            }
+        }
+        Ok(Some(table))
     }
 
     /// Replaces the mark durably, and returns its size.

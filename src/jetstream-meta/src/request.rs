@@ -122,6 +122,8 @@ pub struct Offer {
     pub servers: Vec<String>,
     /// Its last sequence here. The group begins where it is highest.
     pub last_sequence: u64,
+    /// Whether the servers have compared their inventories, and this store is the best. The others then offer nothing.
+    pub is_chosen: bool,
 }
 
 /// The result of a request that succeeded.

@@ -123,6 +123,6 @@ impl StoredStream {
     pub fn offer(&self, last_sequence: u64) -> Option<Offer> {
         let (config, created) = self.meta.clone().ok()?;
         let servers = self.adoption.clone().unwrap_or_default();
-        Some(Offer { account: self.account.clone(), config, created, servers, last_sequence })
+        Some(Offer { account: self.account.clone(), config, created, servers, last_sequence, is_chosen: false })
     }
 }

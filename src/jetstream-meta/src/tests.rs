@@ -145,7 +145,7 @@ fn the_bytes_of_every_note_stay() {
         StreamReport::Failed(error.clone()),
     ];
     let (created, servers) = (Timestamp::from_nanos(2), vec!["n".to_owned()]);
-    let offer = Offer { account: "A".into(), config: config(), created, servers, last_sequence: 9 };
+    let offer = Offer { account: "A".into(), config: config(), created, servers, last_sequence: 9, is_chosen: false };
     let notes = [
         (Note::MayBegin { round: 3 }, vec![2, 3]),
         (Note::Agreed { round: 3 }, vec![3, 3]),

@@ -28,7 +28,7 @@ mod tests;
 pub mod verify;
 
 pub use missing::{missing_consumers, missing_streams};
-pub use replica::refuse_if_clustered;
+pub use replica::{refuse_cluster_for_go, refuse_if_clustered};
 use store::reader::survey;
 pub use store::reader::{InspectError, Result, asset, block, consumer, key_ring, layout, messages, picture, stream};
 #[cfg(test)]

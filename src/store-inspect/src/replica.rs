@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use store::StoreDirectory;
+use store::{Label, StoreDirectory};
 
 use crate::layout::{StoreRoot, StreamEntry};
 use crate::{InspectError, Result};
@@ -29,12 +29,40 @@ pub(crate) fn refuse_if_replica(root: &StoreRoot, entry: &StreamEntry) -> Result
     )))
 }
 
+/// Returns the store as a server sees it, without keys.
+pub(crate) fn directory(root: &StoreRoot) -> StoreDirectory {
+    StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None)
+}
+
+/// Refuses to prepare a store for nats-server that belongs to a cluster of nats-rs, or was converted for one.
+///
+/// # Errors
+/// It does, or the disk fails.
+pub fn refuse_cluster_for_go(root: &StoreRoot) -> Result<()> {
+    let mut is_clustered = directory(root).is_clustered() || !guards(root)?.is_empty();
+    for entry in root.accounts()?.iter().flat_map(|account| &account.streams) {
+        let is_offered = root.disk.exists(&Label::Adopt.path(&root.store_dir, &entry.account, &entry.name))?;
+        is_clustered |= is_offered || is_replica(root, entry)?;
+    }
+    if !is_clustered {
+        return Ok(());
+    }
+    Err(InspectError::refused(
+        "the store belongs to a cluster of nats-rs, and a cluster of nats-servers would delete all its streams: move them with 'backup create' and 'backup restore', or convert the store for a single server with 'store adopt' first",
+    ))
+}
+
+/// Returns the files that keep a clustered nats-server from starting on the store.
+pub(crate) fn guards(root: &StoreRoot) -> Result<Vec<PathBuf>> {
+    directory(root).guards().map_err(InspectError::of_store(root.relative(&root.jetstream)))
+}
+
 /// Refuses to change the key of a whole store whose Raft log and table of streams would keep the old one.
 ///
 /// # Errors
 /// The store is that of a server in a cluster of nats-rs.
 pub fn refuse_if_clustered(root: &StoreRoot) -> Result<()> {
-    if !StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None).is_clustered() {
+    if !directory(root).is_clustered() {
         return Ok(());
     }
     Err(InspectError::refused(

@@ -268,6 +268,13 @@ impl JetStream {
         let hold = take_hold(&settings, Node::is_wanted(options))?;
         let node = Node::is_wanted(options).then(|| Node::open(options, &settings.store_dir, published, clock));
         let node = node.transpose()?;
+        let system_account = options.system_account().map(|name| name.to_string());
+        if node.is_some()
+            && let Err(error) =
+                directory.place_guard(system_account.as_deref().unwrap_or(::account::AccountName::SYSTEM))
+        {
+            tracing::error!("Cannot guard the store against nats-server, which would delete its streams: {error}");
+        }
         let context = Arc::new_cyclic(|context| JetStreamContext {
             cluster: node.map(|node| Cluster::new(node, context.clone(), load_account)),
             published: Arc::clone(published),

@@ -7,9 +7,13 @@ use data_encoding::{BASE64, HEXLOWER};
 use flate2::read::GzDecoder;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
-use support::{Cluster, Implementation};
+use support::{Cluster, Implementation, retry};
 
-use super::{adopt, publish_one, store, store_command, variants, wait_held, wait_readyz};
+use super::leaving::assert_exits;
+use super::{
+    ack_floor, adopt, config, consume, publish, publish_one, store, store_command, undo, variants, wait_held,
+    wait_readyz,
+};
 
 /// Returns three stopped servers with the names and stores of a fixture, and what nats-server reported of its streams.
 fn unpack(fixture: &str, jetstream: &str) -> (Cluster, Value) {
@@ -78,6 +82,86 @@ fn the_streams_and_consumers_of_nats_servers_continue() {
     for (fixture, jetstream, key) in variants(&[encrypted, ("go-store-cluster", "", &[])], 1) {
         takes_over(fixture, jetstream, key);
     }
+}
+
+/// Creates a durable consumer with these further settings.
+fn add_consumer(cluster: &Cluster, stream: &str, name: &str, mut config: Value) {
+    (config["durable_name"], config["ack_policy"]) = (json!(name), json!("explicit"));
+    cluster
+        .api(&format!("CONSUMER.CREATE.{stream}.{name}"), &json!({"stream_name": stream, "config": config}))
+        .unwrap();
+}
+
+/// Returns three stopped nats-servers. The first has missed acknowledgements, deletions and new consumers, but no message.
+fn stopped_one_by_one() -> Cluster {
+    let mut old = Cluster::launch(Implementation::NatsServer, 3).config_of(0, "server_tags: [first]").start().unwrap();
+    old.create_stream(&json!({"name": "JOBS", "retention": "workqueue", "num_replicas": 3})).unwrap();
+    old.create_stream(&json!({"name": "CACHE", "storage": "memory"})).unwrap();
+    old.create_stream(&json!({"name": "GONE", "placement": {"tags": ["first"]}})).unwrap();
+    old.create_stream(&config("LOG", 3)).unwrap();
+    add_consumer(&old, "CACHE", "C", json!({}));
+    add_consumer(&old, "LOG", "new", json!({"deliver_policy": "new"}));
+    add_consumer(&old, "LOG", "memory", json!({"mem_storage": true}));
+    add_consumer(&old, "LOG", "deleted", json!({}));
+    (0..4).for_each(|number| add_consumer(&old, "LOG", &format!("single{number}"), json!({"num_replicas": 1})));
+    for stream in ["JOBS", "LOG"] {
+        publish(&old, stream, 1..=9);
+        consume(&old, stream, 1);
+        (0..3).for_each(|index| wait_held(&old, index, stream, 9));
+    }
+    old.stop(0).unwrap();
+    consume(&old, "JOBS", 5);
+    consume(&old, "LOG", 3);
+    add_consumer(&old, "LOG", "later", json!({}));
+    // The response to a deletion may be lost, or come from the server that has stopped.
+    let delete = |request: &str, body: Value, is_done: &dyn Fn() -> bool| {
+        let attempt = || {
+            let mut client = old.client(1)?;
+            client.set_patience(std::time::Duration::from_secs(1));
+            let response = client.api(request, &body);
+            if is_done() { Ok(()) } else { Err(format!("{response:?}").into()) }
+        };
+        retry(request, attempt).unwrap();
+    };
+    let lacks = |request: &str, name: &str| !old.api(request, &Value::Null).unwrap().to_string().contains(name);
+    delete("STREAM.MSG.DELETE.LOG", json!({"seq": 7}), &|| lacks("STREAM.INFO.LOG", r#""messages":9"#));
+    delete("CONSUMER.DELETE.LOG.deleted", Value::Null, &|| lacks("CONSUMER.NAMES.LOG", "deleted"));
+    delete("STREAM.DELETE.GONE", Value::Null, &|| lacks("STREAM.NAMES", "GONE"));
+    (1..3).for_each(|index| old.stop(index).unwrap());
+    old
+}
+
+#[test]
+fn what_happened_while_nats_servers_stopped_one_by_one_is_kept() {
+    let (old, mut cluster) = (stopped_one_by_one(), Cluster::launch(Implementation::NatsRs, 3).spawn().unwrap());
+    for index in 0..3 {
+        cluster.kill(index).unwrap();
+        let dir = store(&cluster, index);
+        fs::remove_dir_all(&dir).unwrap();
+        fs::rename(store(&old, index), &dir).unwrap();
+        assert!(adopt(&dir, &["--cluster"]).contains("the memory consumers memory of LOG"));
+    }
+    let (dir, nats_server) = (store(&cluster, 0), Implementation::NatsServer.program().unwrap());
+    assert_exits(&nats_server, &cluster, 0);
+    let (status, text) = undo(&dir, &["--yes"]);
+    assert!(status == 0 && dir.join("jetstream/SYS/_js_/_meta_").is_dir(), "{text}");
+    adopt(&dir, &["--cluster"]);
+    (0..3).for_each(|index| cluster.restart(index).unwrap());
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
+
+    let api = |request: &str| cluster.api(request, &Value::Null).unwrap();
+    assert_eq!(api("STREAM.NAMES")["streams"], json!(["CACHE", "JOBS", "LOG"]));
+    assert!(cluster.monitor(0, "/jsz").unwrap()["orphans"].to_string().contains("nats-server has deleted it"));
+    assert_eq!(["JOBS", "LOG"].map(|it| api(&format!("STREAM.INFO.{it}"))["state"]["messages"].clone()), [4, 8]);
+    assert_eq!([ack_floor(&cluster, "JOBS"), ack_floor(&cluster, "LOG")], [5, 3]);
+    let consumers = json!(["C", "later", "memory", "new", "single0", "single1", "single2", "single3"]);
+    assert_eq!(api("CONSUMER.NAMES.LOG")["consumers"], consumers);
+    assert_eq!(api("CONSUMER.INFO.LOG.new")["num_pending"], 8);
+    retry("the consumer of the memory stream", || Ok(cluster.api("CONSUMER.INFO.CACHE.C", &Value::Null)?)).unwrap();
+
+    cluster.stop(0).unwrap();
+    let (status, refusal) = undo(&dir, &["--yes"]);
+    assert!(status == 8 && refusal.contains("has used the store since"), "{refusal}");
 }
 
 #[test]

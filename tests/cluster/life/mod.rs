@@ -3,9 +3,11 @@
 mod accounts;
 mod adoption;
 mod growth;
+mod leaving;
 mod moves;
 mod mqtt;
 mod orphans;
+mod positions;
 mod restarts;
 
 use std::fs;
@@ -159,4 +161,12 @@ fn adopt(dir: &Path, arguments: &[&str]) -> String {
     let (status, text) = store_command(&["adopt"], dir, &[arguments, &["--yes", "--server-stopped"]].concat());
     assert_eq!(status, 0, "{text}");
     text
+}
+
+/// Runs `store repair undo` for `store adopt`. Returns its exit status and what it printed.
+fn undo(dir: &Path, arguments: &[&str]) -> (i32, String) {
+    let changes = fs::read_dir(dir.join("nats-rs/undo")).expect("there are changes");
+    let mut names = changes.map(|entry| entry.expect("it is readable").file_name().to_string_lossy().into_owned());
+    let id = names.find(|name| name.contains("-adopt") && !name.ends_with(".undone")).expect("it was adopted");
+    store_command(&["repair", "undo"], dir, &[&[id.as_str(), "--server-stopped"], arguments].concat())
 }

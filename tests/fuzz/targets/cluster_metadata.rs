@@ -7,4 +7,10 @@ pub fn run(input: &[u8]) {
             assert_eq!(jetstream_meta::reencode(&bytes)[kind].as_ref(), Some(&bytes), "decoder {kind}");
         }
     }
+    if let Some(note) = jetstream_meta::take_over::InventoryNote::decode(input) {
+        assert_eq!(jetstream_meta::take_over::InventoryNote::decode(&note.encode()), Some(note));
+    }
+    if let Ok(inventory) = store::format::inventory::Inventory::decode(input) {
+        assert_eq!(store::format::inventory::Inventory::decode(inventory.encode().as_bytes()), Ok(inventory));
+    }
 }

@@ -1,12 +1,15 @@
 //! `nats-rs store adopt`.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
-use store_inspect::change::{plan_adopt_stream, plan_join_cluster, plan_leave_cluster};
+use store_inspect::change::{ClusterState, plan_adopt_stream, plan_join_cluster, plan_leave_cluster};
+use store_inspect::layout::{Scope, StoreRoot};
 
 use super::changing::{ChangeArgs, propose};
+use super::cluster_state;
 use super::place::{StoreArgs, inspect_error, now};
 
 /// Arguments of the command.
@@ -38,14 +41,21 @@ pub struct Args {
 /// Takes over a stream or a clustered store.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
-    let plan = match (&args.stream_dir, &args.into) {
-        (Some(dir), Some(account)) => {
-            plan_adopt_stream(&place.root, &std::path::absolute(dir)?, account, &place.keys, now())
-        }
-        (Some(_), None) | (None, _) if args.cluster => {
-            plan_join_cluster(&place.root, &place.streams(&[])?, &place.keys, now())
-        }
-        (Some(_), None) | (None, _) => plan_leave_cluster(&place.root, &place.keys, now()),
+    let (root, keys) = (&place.root, &place.keys);
+    let plan = if let (Some(dir), Some(account)) = (&args.stream_dir, &args.into) {
+        let dir = std::path::absolute(dir)?;
+        let source =
+            StoreRoot::find(Arc::clone(&root.disk), &dir).and_then(|(root, scope)| Ok((root.stream(&scope)?, root)));
+        let source =
+            source.map_or(Ok(ClusterState::default()), |(entry, root)| cluster_state::read(&root, &[entry], keys));
+        source.and_then(|source| plan_adopt_stream(root, (&dir, &source), account, keys, now()))
+    } else if args.cluster {
+        let selected = place.streams(&[])?;
+        cluster_state::read(root, &selected, keys)
+            .and_then(|state| plan_join_cluster(root, &selected, &state, keys, now()))
+    } else {
+        let state = root.streams(&Scope::default()).and_then(|all| cluster_state::read(root, &all, keys));
+        state.and_then(|state| plan_leave_cluster(root, &state, keys, now()))
     };
     propose(&plan.map_err(inspect_error)?, &place, &args.change, None, invocation).await
 }

@@ -8,6 +8,7 @@ mod bench;
 mod block;
 mod cat;
 mod changing;
+mod cluster_state;
 mod compact;
 mod consumer;
 mod copy;

@@ -12,7 +12,7 @@ use cli_base::quantity;
 use serde::Serialize;
 use store::format::cipher::ServerKey;
 use store_inspect::InspectError;
-use store_inspect::change::{Extent, Plan, UndoEntry, discard, plan_repair, undo, undo_entries};
+use store_inspect::change::{Extent, Plan, UndoEntry, discard, plan_repair, undo, undo_entries, undo_loss};
 use store_inspect::finding::Severity;
 
 use super::changing::{ChangeArgs, PlanView, StoppedArgs, carry_out, check_solved, propose, unsolved_text, write_plan};
@@ -195,14 +195,19 @@ async fn take_back(args: &UndoArgs, invocation: &mut Invocation) -> Result<(), C
         return Ok(invocation.output.show(&Discarded { id, freed_bytes })?);
     }
     let _held = in_use::hold(&place.root, args.stopped.server_stopped)?;
-    let steps = undo(&place.root, id).map_err(|error| {
+    let failed = |error| {
         let is_unknown = matches!(error, InspectError::NotFound { .. });
         if !is_unknown {
             return inspect_error(error);
         }
         let list = ["store", "repair", "undo", &place.root.store_dir.to_string_lossy()];
         CommandError::new(CommandErrorKind::NotFound, error).hint_command("list the changes that can be undone", list)
-    })?;
+    };
+    if let Some(loss) = undo_loss(&place.root, id).map_err(failed)? {
+        invocation.remark(&format!("warning: undoing this change loses {loss}"));
+        invocation.confirm("Undo it anyway?").await?;
+    }
+    let steps = undo(&place.root, id).map_err(failed)?;
     let text = format!("{} undone\n", quantity::counted(steps, "step"));
     if invocation.output.is_table() {
         return Ok(invocation.output.text(&text)?);
@@ -240,6 +245,7 @@ fn undo_view(entries: &[UndoEntry]) -> Vec<Block> {
 /// Prepares a store for nats-server.
 pub(super) async fn prepare_for_go(args: &PrepareArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
+    store_inspect::refuse_cluster_for_go(&place.root).map_err(inspect_error)?;
     let plan = make_plan(&place, &args.streams, Extent::ForGo, invocation)?;
     propose(&plan, &place, &args.change, None, invocation).await
 }

@@ -1,4 +1,6 @@
 //! [`Offers`]: the replicas of a stream from nats-server, collected until the best one is known.
+//!
+//! Servers that have an inventory choose among themselves (`take_over`). This is for stores that were converted without one.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -26,6 +28,9 @@ struct Gathering {
 impl Offers {
     /// Notes an offer, and returns the server with the best store once that is known.
     pub(super) fn add(&mut self, from: ServerId, offer: &Offer, now: Moment) -> Option<ServerId> {
+        if offer.is_chosen {
+            return Some(from);
+        }
         let key = (offer.account.clone(), offer.config.name.clone(), offer.created);
         let new = || Gathering { first: now, last: now, last_sequences: BTreeMap::new() };
         let gathering = self.0.entry(key.clone()).or_insert_with(new);

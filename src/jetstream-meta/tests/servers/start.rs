@@ -203,7 +203,14 @@ fn the_mark_is_encrypted_and_follows_a_change_of_the_key() {
 fn offer(name: &str, created: i64, servers: &[&str], last_sequence: u64) -> Request {
     let (config, created) = (config(name, servers.len().max(1) as i64), clock::Timestamp::from_nanos(created));
     let servers = servers.iter().map(|name| jetstream_api::short_hash(name)).collect();
-    Request::Adopt(Box::new(Offer { account: ACCOUNT.into(), config, created, servers, last_sequence }))
+    Request::Adopt(Box::new(Offer {
+        account: ACCOUNT.into(),
+        config,
+        created,
+        servers,
+        last_sequence,
+        is_chosen: false,
+    }))
 }
 
 #[test]

@@ -1,35 +1,40 @@
 //! Streams taken over: from a directory into a store, and from a cluster into a server of its own.
 
 use std::path::Path;
-use std::sync::Arc;
 
 use clock::Timestamp;
 use serde_json::{Value, json};
+use store::Label;
 use store::reader::rules::check_name;
-use store::{Label, StoreDirectory};
 use subject::overlap::filters_overlap;
 
+use super::detach::ClusterState;
 use super::journal::STAMP_LEN;
 use super::plan::{Action, AssetRef, Plan};
 use crate::asset::{AssetMeta, AssetNames, Config, Sum};
 use crate::consumer::ConsumerReader;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry};
-use crate::picture::{IndexStatus, Picture};
-use crate::raft::META_GROUP;
+use crate::raft::{META_GROUP, assigned_streams};
+use crate::replica::{directory, guards, mark_path};
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
 
 const UNAPPLIED: &str = "what this server has in the log and not yet in the stream";
-const UNSTOPPED: &str =
-    "what its consumers did since it was last stopped cleanly, and messages that are only in the Raft log";
+const ABSENT: &str = "the streams that are in memory or on other servers";
 
-/// Plans to copy a stream's directory into an account.
+/// Plans to copy a stream's directory into an account. `source` describes the store that the directory is in.
 ///
 /// # Errors
 /// The directory is no readable stream, the account has one of that name or one with the same subject, or the disk
 /// fails.
-pub fn plan_adopt_stream(root: &StoreRoot, from: &Path, account: &str, keys: &KeyRing, now: Timestamp) -> Result<Plan> {
+pub fn plan_adopt_stream(
+    root: &StoreRoot,
+    (from, source): (&Path, &ClusterState),
+    account: &str,
+    keys: &KeyRing,
+    now: Timestamp,
+) -> Result<Plan> {
     let name = from.file_name().unwrap_or_default().to_string_lossy().into_owned();
     check_account(account)?;
     let names = AssetNames::of_stream(account, &name);
@@ -65,6 +70,13 @@ pub fn plan_adopt_stream(root: &StoreRoot, from: &Path, account: &str, keys: &Ke
     let asset = AssetRef::stream(account, &name);
     let does = format!("copies {} into account {account}", from.display());
     plan.push(Action::CopyStream { from: from.display().to_string(), asset: asset.clone() }, does, "");
+    if let Ok((old_root, scope)) = StoreRoot::find(root.disk.clone(), from)
+        && let Ok(entry) = old_root.stream(&scope)
+    {
+        let reader = StreamReader::open(&old_root, &entry, keys)?;
+        let loses = source.plan_completion(&mut plan, (&old_root, &entry, &reader), account)?;
+        plan.actions.first_mut().into_iter().for_each(|copy| copy.loses.clone_from(&loses));
+    }
     if replicas(config) > 1 {
         let does = format!("gives {name} one replica");
         plan.push(Action::WriteMeta { asset, config: with_one_replica(config) }, does, "");
@@ -85,10 +97,10 @@ fn check_account(account: &str) -> Result<()> {
 ///
 /// # Errors
 /// The store has no consensus groups, a stream is locked, or the disk fails.
-pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> Result<Plan> {
+pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRing, now: Timestamp) -> Result<Plan> {
     let mut plan = Plan::new("adopt", root, now);
-    let mut has_marks = false;
-    let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None);
+    let (mut has_marks, mut has_offers) = (false, false);
+    let is_clustered = directory(root).is_clustered();
     for account in root.accounts()? {
         for entry in &account.streams {
             let reader = StreamReader::open(root, entry, keys)?;
@@ -102,11 +114,11 @@ pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> R
                     "",
                 );
             }
-            has_marks |= plan_detach(&mut plan, root, entry, &reader)?;
-            if let Some(config) = reader.meta().json().filter(|config| replicas(config) > 1) {
-                let asset = AssetRef::stream(&entry.account, &entry.name);
-                let does = format!("gives {} one replica", entry.name);
-                plan.push(Action::WriteMeta { asset, config: with_one_replica(config) }, does, "");
+            let offer = Label::Adopt.path(&root.store_dir, &entry.account, &entry.name);
+            if root.disk.exists(&offer)? {
+                has_offers = true;
+                let does = format!("withdraws the offer of {} to a cluster", entry.name);
+                plan.push(Action::RemoveFile { file: root.relative(&offer) }, does, "");
             }
             for name in &entry.consumers {
                 let consumer = ConsumerReader::open(root, entry, name, keys)?;
@@ -116,46 +128,82 @@ pub fn plan_leave_cluster(root: &StoreRoot, keys: &KeyRing, now: Timestamp) -> R
                     plan.push(Action::WriteMeta { asset, config: with_one_replica(config) }, does, "");
                 }
             }
+            has_marks |= plan_detach(&mut plan, cluster, root, entry, &reader)?;
+            if let Some(config) = reader.meta().json().filter(|config| replicas(config) > 1) {
+                let asset = AssetRef::stream(&entry.account, &entry.name);
+                let does = format!("gives {} one replica", entry.name);
+                plan.push(Action::WriteMeta { asset, config: with_one_replica(config) }, does, "");
+            }
             if plan.actions.len() > before {
                 plan.note_stream(root, &entry.account, &entry.name)?;
             }
         }
     }
-    set_groups_aside(&mut plan, root, now, |_| UNAPPLIED)?;
+    let unassigned = absent_from_nats_server(root, keys);
+    set_groups_aside(&mut plan, root, now, |group| if group == META_GROUP { &unassigned } else { UNAPPLIED })?;
     for part in store::CLUSTER_DIRECTORIES {
         let dir = root.store_dir.join(part);
-        if directory.is_clustered() && root.disk.exists(&dir)? {
+        if is_clustered && root.disk.exists(&dir)? {
             let to = root.own_dir().join("set-aside").join(stamp(now)).join(part);
-            plan.push(
-                Action::MoveDir { from: part.to_owned(), to: root.relative(&to) },
-                format!("sets {part} aside"),
-                "",
-            );
+            let loses = match &cluster.absent {
+                _ if part != store::CLUSTER_DIRECTORIES[0] => String::new(),
+                Some(names) if names.is_empty() => String::new(),
+                Some(names) => format!("{ABSENT}: {}", names.join(", ")),
+                None => ABSENT.to_owned(),
+            };
+            let action = Action::MoveDir { from: part.to_owned(), to: root.relative(&to) };
+            plan.push(action, format!("sets {part} aside"), loses);
             plan.note_dir(root, &dir)?;
         }
     }
-    if root.groups()?.is_empty() && !directory.is_clustered() && !has_marks {
+    let guards = guards(root)?;
+    for guard in &guards {
+        plan.push(Action::RemoveFile { file: root.relative(guard) }, "removes the guard against nats-server", "");
+    }
+    if root.groups()?.is_empty() && !is_clustered && !has_marks && guards.is_empty() && !has_offers {
         return Err(InspectError::refused("the store has no Raft groups: a single server can use it as it is"));
     }
     Ok(plan)
 }
 
-/// Adds the step that removes the mark of a replica, if it has one. A server then takes all that its blocks hold.
+/// Names what the meta group of a nats-server assigns, and this store has no files of.
+fn absent_from_nats_server(root: &StoreRoot, keys: &KeyRing) -> String {
+    let Ok(Some(assigned)) = assigned_streams(root, keys) else { return format!("{ABSENT}, and such consumers") };
+    let (mut streams, mut consumers) = (Vec::new(), Vec::new());
+    for ((account, name), stream) in assigned.iter().filter(|(_, stream)| !stream.is_removed) {
+        let dir = root.stream_dir(account, name);
+        let exists = |path: &Path| root.disk.exists(path).unwrap_or(false);
+        if !exists(&dir) {
+            streams.push(format!("{name} of {account}"));
+            continue;
+        }
+        let absent = stream.consumers.keys().filter(|consumer| !exists(&dir.join("obs").join(consumer)));
+        consumers.extend(absent.map(|consumer| format!("{consumer} of {name}")));
+    }
+    let losses = [(ABSENT, streams), ("the consumers that are in memory or on other servers", consumers)];
+    let losses = losses.iter().filter(|(_, names)| !names.is_empty());
+    let losses = losses.map(|(what, names)| format!("{what}: {}", names.join(", ")));
+    [UNAPPLIED.to_owned()].into_iter().chain(losses).collect::<Vec<_>>().join("; ")
+}
+
+/// Adds the steps that make a replica independent of its Raft log, and returns whether the stream is one. A server then takes
+/// all that its blocks hold.
 pub(super) fn plan_detach(
     plan: &mut Plan,
+    cluster: &ClusterState,
     root: &StoreRoot,
     entry: &StreamEntry,
     reader: &StreamReader,
 ) -> Result<bool> {
-    let mark =
-        StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None).mark_path(&entry.account, &entry.name);
-    let has_mark = root.disk.exists(&mark)?;
-    if has_mark {
-        let is_clean = matches!(Picture::load(reader, &mut |_| {})?.status, IndexStatus::Fits);
-        let action = Action::RemoveFile { file: root.relative(&mark) };
-        plan.push(action, format!("detaches {} from its Raft log", entry.name), if is_clean { "" } else { UNSTOPPED });
+    let mark = mark_path(root, entry);
+    // A young replica has a log, and no mark yet.
+    if !cluster.has(entry) && !root.disk.exists(&mark)? {
+        return Ok(false);
     }
-    Ok(has_mark)
+    let loses = cluster.plan_completion(plan, (root, entry, reader), &entry.account)?;
+    let action = Action::RemoveFile { file: root.relative(&mark) };
+    plan.push(action, format!("detaches {} from its Raft log", entry.name), loses);
+    Ok(true)
 }
 
 /// Adds the steps that move the Raft groups of a nats-server out of its reach.

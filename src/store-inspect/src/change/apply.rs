@@ -11,6 +11,7 @@ use store::SequenceSet;
 use store::format::checksum::Hasher;
 use store::format::cipher::{AssetKey, ServerKey};
 use store::format::consumer::{ConsumerState, SequencePair};
+use store::format::cursor::Cursor;
 use store::format::high_water::HighWater;
 use store::format::meta;
 use store::format::record::RecordKind;
@@ -20,7 +21,8 @@ use super::journal::{Journal, invalid};
 use super::metadata::{sealing_key, second_copies};
 use super::plan::{Action, AssetRef, Plan};
 use super::rewrite::{
-    block_path, file_of, is_last, key_path, live_records, rename_blocks, restore_messages, valid_records,
+    append_records, block_path, file_of, is_last, key_path, live_records, rename_blocks, restore_messages,
+    valid_records,
 };
 use super::{index_build, keys};
 use crate::asset::{AssetMeta, AssetNames, Lock};
@@ -135,20 +137,21 @@ impl Changer {
             Action::RestoreMessages { asset, block, copy } => {
                 restore_messages(&self.reader(asset)?.1, (*block, copy), journal)
             }
+            Action::AppendRecords { asset, records } => {
+                append_records(&self.reader(asset)?.1, &asset.account, records, journal)
+            }
             Action::RebuildIndex { asset } => index_build::rebuild(&self.reader(asset)?.1, journal),
             Action::RemoveFile { file } => journal.remove(&self.root.absolute(file)?),
             Action::WriteText { file, text } => {
                 let path = self.root.absolute(file)?;
-                for dir in path.ancestors().skip(1).take_while(|dir| dir.starts_with(&self.root.store_dir)) {
-                    self.root.disk.create_dir_all(dir)?;
-                    self.root.disk.sync_dir(dir)?;
-                }
+                self.create_dirs_above(&path)?;
                 journal.write(&path, text.as_bytes())
             }
             Action::WriteMetaSum { asset } => self.write_sum(asset, journal),
             Action::RestoreMeta { asset } => self.restore_meta(asset, journal),
             Action::NewKey { asset } => self.new_key(asset, journal),
             Action::WriteMeta { asset, config } => self.write_meta(asset, config, journal),
+            Action::PutConsumer { asset, config, state } => self.put_consumer(asset, config, state.as_deref(), journal),
             Action::FoldConsumer { asset } => self.fold_consumer(asset, journal),
             Action::SetConsumer { asset, next_seq } => self.set_consumer(asset, *next_seq, journal),
             Action::SealKey { file, key_account, key_context } => {
@@ -160,8 +163,19 @@ impl Changer {
                 keys::decrypt(&self.root, &entry, &reader, self.now, journal)
             }
             Action::MoveDir { from, to } => journal.move_path(&self.root.absolute(from)?, &self.root.absolute(to)?),
+            Action::Guard { account } => crate::replica::directory(&self.root)
+                .place_guard(account)
+                .map_err(InspectError::of_store(account.clone())),
             Action::CopyStream { from, asset } => self.copy_stream(Path::new(from), asset, journal),
         }
+    }
+
+    fn create_dirs_above(&self, file: &Path) -> Result<()> {
+        for dir in file.ancestors().skip(1).take_while(|dir| dir.starts_with(&self.root.store_dir)) {
+            self.root.disk.create_dir_all(dir)?;
+            self.root.disk.sync_dir(dir)?;
+        }
+        Ok(())
     }
 
     fn reader(&self, asset: &AssetRef) -> Result<(StreamEntry, StreamReader)> {
@@ -263,6 +277,30 @@ impl Changer {
             SequencePair { consumer_seq: old.delivered.consumer_seq, stream_seq: next_seq.saturating_sub(1) };
         let state = ConsumerState { delivered: position, ack_floor: position, ..ConsumerState::default() };
         self.write_consumer(&consumer, &state, journal)
+    }
+
+    fn put_consumer(
+        &self,
+        asset: &AssetRef,
+        config: &Value,
+        state: Option<&[u8]>,
+        journal: &mut Journal,
+    ) -> Result<()> {
+        let (dir, _) = self.asset_dir(asset);
+        self.create_dirs_above(&dir.join("o.dat"))?;
+        let (entry, reader) = self.reader(asset)?;
+        if matches!(reader.meta().lock, Lock::Open(_)) && !self.root.disk.exists(&dir.join("meta.key"))? {
+            self.new_key(asset, journal)?;
+        }
+        self.write_meta(asset, config, journal)?;
+        let consumer =
+            ConsumerReader::open(&self.root, &entry, asset.consumer.as_deref().unwrap_or_default(), &self.keys)?;
+        if let Some(log) = consumer.log_rel()? {
+            journal.remove(&self.root.absolute(&log)?)?;
+        }
+        let Some(state) = state else { return journal.remove(&consumer.path("o.dat")) };
+        let state = ConsumerState::decode_exact(&mut Cursor::new(state));
+        self.write_consumer(&consumer, &state.map_err(InspectError::format(consumer.rel("o.dat")))?, journal)
     }
 
     fn fold_consumer(&self, asset: &AssetRef, journal: &mut Journal) -> Result<()> {

@@ -13,6 +13,7 @@ use clock::Timestamp;
 use disk::{File, OpenMode};
 use serde::{Deserialize, Serialize};
 
+use super::later_use;
 use super::plan::{Fingerprint, Plan};
 use crate::digest::sha256_text;
 use crate::finding::{Finding, FindingKind, FindingPlace, Severity};
@@ -51,7 +52,7 @@ impl Head {
 /// One step. Hashes are SHA-256; `None` stands for a file that is not there.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "step", rename_all = "kebab-case")]
-enum Step {
+pub(super) enum Step {
     Replace { file: String, kept: Option<String>, old: Option<String>, new: Option<String> },
     Move { from: String, to: String },
 }
@@ -257,20 +258,40 @@ pub fn cut_short(root: &StoreRoot) -> Result<Vec<Finding>> {
     Ok(entries.map(finding).collect())
 }
 
+/// Returns what undoing a change would lose because a server has used the store since, if anything.
+///
+/// # Errors
+/// There is no such change, [`undo`] would refuse for that reason, or the disk fails.
+pub fn undo_loss(root: &StoreRoot, id: &str) -> Result<Option<String>> {
+    let dir = find(root, id)?;
+    let written = read_journal(root, &dir)?;
+    if written.is_cut_short() {
+        return Ok(None);
+    }
+    later_use::refuse_if_taken_over(root, &written.steps)?;
+    later_use::loss(root, &written.steps, root.disk.metadata(&dir.join(JOURNAL))?.modified)
+}
+
+/// Returns the directory of a change that was not undone.
+fn find(root: &StoreRoot, id: &str) -> Result<PathBuf> {
+    let dir = undo_dir(root).join(id);
+    if id.is_empty() || id.contains(['/', '\\']) || id.ends_with(UNDONE) || !root.disk.exists(&dir)? {
+        return Err(InspectError::NotFound { what: "change", name: id.to_owned() });
+    }
+    Ok(dir)
+}
+
 /// Puts back everything that a change replaced, last step first; returns how many steps were taken back.
 ///
 /// # Errors
 /// There is no such change, a file was changed after it, or the disk fails. Nothing is touched unless all can be undone.
 pub fn undo(root: &StoreRoot, id: &str) -> Result<u64> {
-    let not_found = || InspectError::NotFound { what: "change", name: id.to_owned() };
-    if id.is_empty() || id.contains(['/', '\\']) || id.ends_with(UNDONE) {
-        return Err(not_found());
+    let dir = find(root, id)?;
+    let written = read_journal(root, &dir)?;
+    if !written.is_cut_short() {
+        later_use::refuse_if_taken_over(root, &written.steps)?;
     }
-    let dir = undo_dir(root).join(id);
-    if !root.disk.exists(&dir)? {
-        return Err(not_found());
-    }
-    let Written { steps, len, .. } = read_journal(root, &dir)?;
+    let Written { steps, len, .. } = written;
     let mut is_moved = false;
     let mut seen = BTreeSet::new();
     for step in steps.iter().rev() {
@@ -283,6 +304,9 @@ pub fn undo(root: &StoreRoot, id: &str) -> Result<u64> {
     }
     if !steps.is_empty() {
         note_undoing(root, &dir, len)?;
+    }
+    if later_use::restores_nats_server(&steps) {
+        crate::replica::directory(root).lift_guard().map_err(InspectError::of_store(root.relative(&root.jetstream)))?;
     }
     for step in steps.iter().rev() {
         take_back(root, &dir, step)?;

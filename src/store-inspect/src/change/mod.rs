@@ -7,7 +7,9 @@
 mod adopt;
 mod apply;
 mod compaction;
+mod detach;
 mod index_build;
+mod inventory;
 mod join;
 mod journal;
 #[cfg(test)]
@@ -15,6 +17,7 @@ mod kept_tests;
 mod keys;
 #[cfg(test)]
 mod last_sequence_tests;
+mod later_use;
 mod metadata;
 #[cfg(test)]
 mod misnamed_tests;
@@ -28,8 +31,9 @@ mod tests;
 pub use adopt::{plan_adopt_stream, plan_leave_cluster};
 pub use apply::{Applied, Changer, apply};
 pub use compaction::{Reclaimable, plan_compaction, reclaimable};
+pub use detach::{ClusterState, ReplicaState};
 pub use join::{orphan_reason, plan_join_cluster};
-pub use journal::{UndoEntry, cut_short, discard, undo, undo_entries};
+pub use journal::{UndoEntry, cut_short, discard, undo, undo_entries, undo_loss};
 pub use keys::{plan_decrypt, plan_rotate};
 pub use metadata::plan_meta;
 pub use orphans::plan_set_aside;

@@ -95,6 +95,13 @@ pub enum Action {
         /// The name of the copy, without its ending.
         copy: String,
     },
+    /// Appends messages and tombstones to the last block, and writes `index.db` with them.
+    AppendRecords {
+        /// The stream.
+        asset: AssetRef,
+        /// The records, with any checksums.
+        records: Vec<u8>,
+    },
     /// Writes `index.db` from the blocks.
     RebuildIndex {
         /// The stream.
@@ -141,6 +148,15 @@ pub enum Action {
         /// The stream sequence that is delivered next.
         next_seq: u64,
     },
+    /// Writes all files of a consumer, which need not exist.
+    PutConsumer {
+        /// The consumer.
+        asset: AssetRef,
+        /// The whole content of `meta.inf`.
+        config: Value,
+        /// Its state, as `ConsumerState::encode_exact` writes it; without one, it starts by its deliver policy.
+        state: Option<Vec<u8>>,
+    },
     /// Writes a consumer's state file with what a log of ours adds to it.
     FoldConsumer {
         /// The consumer.
@@ -167,6 +183,11 @@ pub enum Action {
         /// Where it goes, relative to the store.
         to: String,
     },
+    /// Places the file that keeps a clustered nats-server from starting. It is removed when its Raft groups are put back.
+    Guard {
+        /// The system account.
+        account: String,
+    },
     /// Copies a stream's directory from elsewhere.
     CopyStream {
         /// Where it is, absolute.
@@ -185,16 +206,22 @@ impl Action {
             | Self::RenameBlocks { asset, .. }
             | Self::RemoveBlock { asset, .. }
             | Self::RestoreMessages { asset, .. }
+            | Self::AppendRecords { asset, .. }
             | Self::RebuildIndex { asset }
             | Self::WriteMetaSum { asset }
             | Self::WriteMeta { asset, .. }
             | Self::RestoreMeta { asset }
             | Self::NewKey { asset }
             | Self::SetConsumer { asset, .. }
+            | Self::PutConsumer { asset, .. }
             | Self::FoldConsumer { asset }
             | Self::Decrypt { asset }
             | Self::CopyStream { asset, .. } => Some(asset),
-            Self::RemoveFile { .. } | Self::WriteText { .. } | Self::SealKey { .. } | Self::MoveDir { .. } => None,
+            Self::RemoveFile { .. }
+            | Self::WriteText { .. }
+            | Self::SealKey { .. }
+            | Self::MoveDir { .. }
+            | Self::Guard { .. } => None,
         }
     }
 }

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use store::format::cipher::AssetKey;
 use store::format::compression;
-use store::format::record::RecordKind;
+use store::format::record::{Record, RecordKind};
 
 use super::index_build;
-use super::journal::Journal;
+use super::journal::{Journal, invalid};
 use crate::block::{BlockBytes, Step};
+use crate::key_ring::Opened;
 use crate::picture::Picture;
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
@@ -123,6 +125,46 @@ pub(super) fn restore_messages(
     }
     journal.write(&block_path(reader, number), &file_of(&block, content, is_last))?;
     index_build::rebuild_reviving(reader, kept.readable, journal)
+}
+
+/// Appends records to the valid ones of the last block, and writes the index with them.
+///
+/// They get a new block if there is none, or if the last one cannot be read.
+pub(super) fn append_records(
+    reader: &StreamReader,
+    account: &str,
+    mut records: &[u8],
+    journal: &mut Journal,
+) -> Result<()> {
+    let last = reader.block_numbers()?.last().map(|number| reader.read_block(*number)).transpose()?;
+    let next = last.as_ref().map_or(1, |block| block.number.saturating_add(u64::from(block.file_len > 0)));
+    let block = match last.filter(|block| block.fault.is_none() && block.file_len > 0) {
+        Some(block) => block,
+        None => {
+            let key = new_block_key(reader, account, next, journal)?;
+            BlockBytes { number: next, file_len: 0, plain: Vec::new(), is_compressed: false, key, fault: None }
+        }
+    };
+    let (path, hasher) = (block_path(reader, block.number), reader.hasher(block.number));
+    let mut content = valid_records(reader, &block);
+    while !records.is_empty() {
+        let (record, len) = Record::frame(records).map_err(|_| invalid(&path, "the plan has a malformed record"))?;
+        record.encode(&hasher, &mut content);
+        records = records.get(len..).unwrap_or_default();
+    }
+    journal.write(&path, &file_of(&block, content, true))?;
+    index_build::rebuild(reader, journal)
+}
+
+/// Writes the key of a new block, if the stream is encrypted.
+fn new_block_key(reader: &StreamReader, account: &str, number: u64, journal: &mut Journal) -> Result<Option<Opened>> {
+    let Some((keys, by)) = reader.other_key()?.and_then(|it| Some((reader.keys().as_configured(&it)?, it.by))) else {
+        return Ok(None);
+    };
+    let (key, path) = (AssetKey::generate(keys.cipher), key_path(reader, number));
+    let file = key.to_file(&keys.current, account, &reader.key_context(number));
+    journal.write(&path, &file.map_err(InspectError::format(path.display().to_string()))?)?;
+    Ok(Some(Opened { key, by }))
 }
 
 /// The file of a block with this content: compressed and encrypted as it was; the last block is never compressed.

@@ -230,7 +230,7 @@ fn a_clustered_store_becomes_one_of_a_single_server_and_back() {
     let fixture = Fixture::unpack("go-store-cluster");
     let (root, keys) = (root(&fixture, "/s1"), key_ring(&fixture));
     let (before, read_before) = (files(&root), all_messages(&root, &keys));
-    let plan = plan_leave_cluster(&root, &keys, NOW).expect("plans");
+    let plan = plan_leave_cluster(&root, &super::ClusterState::default(), &keys, NOW).expect("plans");
     let applied = apply(&changer(&root, &keys), &plan).expect("applies");
     assert!(root.groups().expect("reads").is_empty());
     assert_eq!(all_messages(&root, &keys), read_before);

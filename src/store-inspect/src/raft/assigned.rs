@@ -15,8 +15,8 @@ use crate::{InspectError, Result};
 pub struct AssignedStream {
     /// The assignment, with `created`, `group` and the configuration under `stream`.
     pub assignment: Value,
-    /// The names of its consumers, each with the IDs of its servers.
-    pub consumers: BTreeMap<String, Vec<String>>,
+    /// The assignments of its consumers by name, with the configuration under `consumer`.
+    pub consumers: BTreeMap<String, Value>,
     /// Whether the log removes it afterwards. That entry may not have been committed.
     pub is_removed: bool,
 }
@@ -26,6 +26,12 @@ impl AssignedStream {
     #[must_use]
     pub fn peers(&self) -> Vec<String> {
         peers(&self.assignment)
+    }
+
+    /// Whether it has no files.
+    #[must_use]
+    pub fn is_in_memory(&self) -> bool {
+        self.assignment["stream"]["storage"] == "memory"
     }
 }
 
@@ -49,7 +55,11 @@ pub fn assigned_streams(
         for assignment in &list {
             apply(&mut streams, "assign-stream", assignment);
             for consumer in assignment["Consumers"].as_array().into_iter().flatten() {
-                apply(&mut streams, "assign-consumer", consumer);
+                // Snapshots may leave out what the stream's assignment says.
+                let mut consumer = consumer.as_object().cloned().unwrap_or_default();
+                consumer.insert("client".to_owned(), assignment["client"].clone());
+                consumer.insert("stream".to_owned(), assignment["stream"]["name"].clone());
+                apply(&mut streams, "assign-consumer", &consumer.into());
             }
         }
     }
@@ -76,7 +86,7 @@ fn apply(streams: &mut BTreeMap<(String, String), AssignedStream>, operation: &s
         }
         "remove-stream" => streams.get_mut(&name)?.is_removed = true,
         "assign-consumer" | "assign-consumer-compressed" => {
-            streams.get_mut(&name)?.consumers.insert(consumer?.to_owned(), peers(content));
+            streams.get_mut(&name)?.consumers.insert(consumer?.to_owned(), content.clone());
         }
         "remove-consumer" => _ = streams.get_mut(&name)?.consumers.remove(consumer?),
         _ => {}
@@ -84,7 +94,7 @@ fn apply(streams: &mut BTreeMap<(String, String), AssignedStream>, operation: &s
     Some(())
 }
 
-fn peers(assignment: &Value) -> Vec<String> {
+pub(crate) fn peers(assignment: &Value) -> Vec<String> {
     let peers = assignment["group"]["peers"].as_array().into_iter().flatten();
     peers.filter_map(Value::as_str).map(str::to_owned).collect()
 }

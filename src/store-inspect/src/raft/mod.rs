@@ -14,6 +14,7 @@ use serde::Serialize;
 use store::format::FormatError;
 use store::format::checksum::{CHECKSUM_LEN, Hasher};
 use store::format::cursor::Cursor;
+use store::format::inventory::LogEnd;
 
 use super::asset::AssetMeta;
 use super::key_ring::KeyRing;
@@ -23,6 +24,7 @@ use super::picture::Picture;
 use super::stream::StreamReader;
 use super::{InspectError, Result};
 
+pub(crate) use assigned::peers;
 pub use assigned::{AssignedStream, assigned_streams};
 pub use entry::{AppendEntry, Entry, EntryKind};
 pub use operation::operation;
@@ -84,6 +86,11 @@ impl GroupReader {
         if !root.groups()?.iter().any(|(of, name)| of == account && name == group) {
             return Err(InspectError::NotFound { what: "Raft group", name: group.to_owned() });
         }
+        Self::open_listed(root, account, group, keys)
+    }
+
+    /// Opens a group that [`StoreRoot::groups`] has listed.
+    pub(crate) fn open_listed(root: &StoreRoot, account: &str, group: &str, keys: &KeyRing) -> Result<Self> {
         Ok(Self { account: account.to_owned(), log: StreamReader::open_group(root, account, group, keys)? })
     }
 
@@ -189,6 +196,23 @@ impl GroupReader {
         for_each(&self.log, &picture, &selection, |message| {
             visit(message.record.seq, AppendEntry::decode(message.record.payload))
         })
+    }
+
+    /// Returns the last operation of the log, or else the end of the last snapshot.
+    ///
+    /// The entries that each new leader appends about itself do not count: a server that was elected during the stop may have
+    /// applied less than the leader before it.
+    pub(crate) fn end(&self) -> Result<LogEnd> {
+        let mut end =
+            self.snapshots()?.last().map(|file| LogEnd { term: file.term, index: file.index }).unwrap_or_default();
+        self.entries::<InspectError>((end.index.saturating_add(1), u64::MAX), |index, entry| {
+            let has_operation = |entry: &AppendEntry| entry.entries.iter().any(|it| it.kind == EntryKind::Normal);
+            if let Some(entry) = entry.ok().filter(has_operation) {
+                end = end.max(LogEnd { term: entry.term, index });
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(end)
     }
 
     fn small(&self, name: &str) -> Result<Option<Vec<u8>>> {

@@ -12,7 +12,7 @@ pub const CLUSTER_DIRECTORIES: [&str; 2] = ["nats-rs/raft", "nats-rs/meta"];
 
 /// Exists from a server's first start in a cluster until the streams that it brings along are entered.
 const ENTERING: &str = "nats-rs/meta/entering";
-const SET_ASIDE: &str = "nats-rs/set-aside";
+pub(super) const SET_ASIDE: &str = "nats-rs/set-aside";
 
 const LABEL_LEN_MAX: u64 = 1 << 16;
 

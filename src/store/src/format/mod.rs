@@ -12,6 +12,7 @@
 //! | `o.dat` | [`consumer`] |
 //! | the state that replicas exchange | [`stream_state`] |
 //! | `high-water`, `block-stamps`, `message-ids`, `mark`, which are ours alone | [`high_water`], [`block_stamps`], [`message_ids`], [`mark`] |
+//! | `inventory`, which is ours too | [`inventory`] |
 //! | `thw.db`, `sched.db`, `sources.db` | [`ttl`], [`schedule`], [`sources`] |
 
 pub mod block_file;
@@ -25,6 +26,7 @@ mod error;
 pub mod high_water;
 pub mod home;
 pub mod index;
+pub mod inventory;
 pub mod mark;
 pub mod message_ids;
 pub mod meta;

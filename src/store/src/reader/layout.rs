@@ -269,6 +269,10 @@ impl StoreRoot {
         match self.disk.list_dirs(dir) {
             Ok(names) => Ok(names.into_iter().filter(|name| !name.starts_with('.')).collect()),
             Err(error) if error.is_not_found() => Ok(Vec::new()),
+            // The guard against nats-server may be in the place of the groups.
+            Err(error) if dir.ends_with(RAFT_DIR) && error.source.kind() == std::io::ErrorKind::NotADirectory => {
+                Ok(Vec::new())
+            }
             Err(error) => Err(error.into()),
         }
     }

@@ -20,6 +20,7 @@ use threads::fault::{self, Fault};
 
 use super::following::Following;
 use super::shared_usage::SharedUsage;
+use super::take_over::has_inventory;
 use super::{AccountLoader, Cluster};
 use crate::account::JsAccount;
 use crate::api::QuorumWatch;
@@ -64,6 +65,8 @@ pub(super) enum Idle {
     Faulty(String),
     /// The same while its account has no JetStream here.
     WithoutAccount,
+    /// It is a stream of a nats-server, and the servers have not chosen the replica from which it continues.
+    Undecided,
     /// The files were offered to the cluster, which has not responded since this time.
     Offered(Moment),
     /// The cluster was not available for the offer, which is repeated.
@@ -143,12 +146,17 @@ impl Follower {
     /// Whether the streams of the first table were started, and no offer waits for its response.
     pub(super) fn has_settled(&self) -> bool {
         self.has_started()
-            && !self.idle.lock().values().any(|idle| matches!(idle, Idle::Offered(_) | Idle::OfferFailed))
+            && !self
+                .idle
+                .lock()
+                .values()
+                .any(|idle| matches!(idle, Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed))
     }
 
     /// Finds out whether this server will offer the streams on its disk. `is_new`: it has no cluster yet.
-    pub(super) fn note_start(&self, directory: &StoreDirectory, is_new: bool) {
-        let begins = is_new && !names_on_disk(directory).is_empty();
+    pub(super) fn note_start(&self, context: &JetStreamContext, is_new: bool) {
+        let directory = &context.directory;
+        let begins = is_new && (has_inventory(context) || !names_on_disk(directory).is_empty());
         self.brings_streams.store(begins || directory.is_entering(), Ordering::Release);
         if begins && let Err(error) = directory.set_entering(true) {
             tracing::warn!("JetStream cannot record that it enters its streams into the cluster: {error}");
@@ -300,6 +308,7 @@ impl Driver {
         let table = cluster.table();
         let mut names = self.names_of(&work, &table);
         self.table = table;
+        names.extend(self.review_take_over());
         if !follower.has_started() {
             names.extend(names_on_disk(&self.context.directory));
             let all = self.table.streams().filter(|record| is_holder(record, cluster.node.id()));
@@ -309,7 +318,10 @@ impl Driver {
             self.retry_at = now + RETRY_INTERVAL;
             let idle = follower.idle.lock().clone();
             let waiting = idle.into_iter().filter(|(_, idle)| {
-                matches!(idle, Idle::Faulty(_) | Idle::WithoutAccount | Idle::Offered(_) | Idle::OfferFailed)
+                matches!(
+                    idle,
+                    Idle::Faulty(_) | Idle::WithoutAccount | Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed
+                )
             });
             names.extend(waiting.map(|(name, _)| name));
             self.remove_stale_logs();
@@ -325,7 +337,7 @@ impl Driver {
             self.follow(names);
         }
         follower.has_started.store(true, Ordering::Release);
-        if cluster.is_entering_streams() && follower.has_settled() {
+        if cluster.is_entering_streams() && follower.has_settled() && !cluster.take_over.has_consumers_to_create() {
             // If the file stays, the next start has nothing to enter and removes it.
             let _ = self.context.directory.set_entering(false);
             follower.brings_streams.store(false, Ordering::Release);
@@ -334,6 +346,18 @@ impl Driver {
             // The next commit, or the first mark, tries again.
             let _ = self.commit();
         }
+    }
+
+    /// Returns the names that the take-over of nats-servers has to decide about.
+    fn review_take_over(&mut self) -> Vec<Name> {
+        let (cluster, _following) = (&self.cluster, self.cluster.follower.following.lock());
+        self.batch.begin(self.context.clock.now());
+        let mut names = cluster.take_over.review(cluster, &mut self.batch);
+        self.batch.flush();
+        if !cluster.follower.has_started() && cluster.is_entering_streams() {
+            names.extend(cluster.take_over.memory_stream_names(cluster, &self.context));
+        }
+        names
     }
 
     /// Returns the names that may need something done on this server.

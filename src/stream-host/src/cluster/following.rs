@@ -8,7 +8,7 @@ use std::time::Duration;
 use clock::Timestamp;
 use jetstream_api::{ErrorCode, StorageType};
 use jetstream_cluster::StreamSpec;
-use jetstream_meta::{Phase, Request, StoredStream, StreamRecord, StreamReport, Table, Verdict};
+use jetstream_meta::{Offer, Phase, Request, StoredStream, StreamRecord, StreamReport, Table, Verdict};
 use parking_lot::{Mutex, RwLock};
 use raft_group::{Founder, StreamId, Trouble};
 use server_core::Batch;
@@ -17,16 +17,17 @@ use threads::fault;
 
 use super::Cluster;
 use super::follower::{Idle, Name, is_holder};
+use super::take_over::Step;
 use crate::account::JsAccount;
 use crate::assets::stream_store_config;
 use crate::stream_owner::{Fate, Role, StreamOwner};
 use crate::{JetStreamContext, JsAccounts, recover};
 
 /// How long a replica of a nats-server waits for most of the others, before it is reported as an orphan.
-const MAJORITY_WAIT: Duration = Duration::from_secs(15);
+pub(super) const MAJORITY_WAIT: Duration = Duration::from_secs(15);
 
 /// Why a stream does not run, as a sentence.
-type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
+pub(super) type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
 
 /// One round of the follower.
 pub(super) struct Following<'a> {
@@ -59,7 +60,8 @@ impl Following<'_> {
             Some(Idle::Orphan(reason)) => tracing::warn!(
                 "Stream '{account} > {stream}' is an orphan, because {reason}; its files stay, see 'nats-rs store adopt --help'"
             ),
-            Some(Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::WithoutAccount) | None => {}
+            Some(Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::WithoutAccount)
+            | None => {}
         }
         let mut known = self.cluster.follower.idle.lock();
         match idle {
@@ -89,6 +91,9 @@ impl Following<'_> {
                 Files::Gone => None,
                 Files::Idle(idle) => return Ok(Some(idle)),
             },
+            None if record.is_none() && self.cluster.is_entering_streams() => {
+                return self.offer_memory_stream(name, before, batch);
+            }
             None => None,
         };
         if let Some(record) = record.filter(|record| record.releases(own))
@@ -188,7 +193,18 @@ impl Following<'_> {
                 directory.set_label(account, stream, Label::Adopt, None)?;
                 format!("the cluster has refused it: {reason}")
             }
-            (Verdict::Offer, _) => return self.offer(name, &stored, batch).map(Files::Idle),
+            (Verdict::Offer, _) => match self.next_step(name, &stored, batch)? {
+                Step::Wait => return Ok(Files::Idle(Idle::Undecided)),
+                Step::Offer(offer) => return Ok(Files::Idle(self.offer(name, offer, batch))),
+                Step::Report(reason) => reason,
+                Step::Abandon => {
+                    let reason = "nats-server has deleted it";
+                    // A stream with one replica and no label would be offered again.
+                    directory.set_label(account, stream, Label::Orphan, Some(reason))?;
+                    directory.set_label(account, stream, Label::Adopt, None)?;
+                    reason.to_owned()
+                }
+            },
             (Verdict::Orphan(reason), _) => reason,
             (Verdict::Offline(problem), _) => return Err(problem.into()),
         };
@@ -196,14 +212,42 @@ impl Following<'_> {
         Ok(Files::Idle(Idle::Orphan(reason)))
     }
 
-    /// Asks the cluster to take over a stream that it does not know.
-    fn offer(&self, name: &Name, stored: &StoredStream, batch: &mut Batch) -> Outcome<Idle> {
+    /// Decides how the files of a stream that the cluster does not know get into it.
+    fn next_step(&self, name: &Name, stored: &StoredStream, batch: &Batch) -> Outcome<Step> {
+        // An operator who adopts one replica gives it a label without servers.
+        if stored.adoption.as_ref().is_some_and(|servers| !servers.is_empty())
+            && let Some(step) =
+                self.cluster.take_over.decide((self.cluster, self.context), name, Some(stored), batch.now.mono)?
+        {
+            return Ok(step);
+        }
         let mut offer = stored.offer(0).ok_or("its metadata cannot be read")?;
         if offer.servers.len() > 1 {
             let location = self.context.directory.stream_location(&name.0, &name.1);
             let config = stream_store_config(&offer.config, &self.context.settings());
             offer.last_sequence = FileStore::open(location, config, Timestamp::EPOCH)?.state().last_seq;
         }
+        Ok(Step::Offer(Box::new(offer)))
+    }
+
+    /// Creates a memory stream of a nats-server again, if this server is the one to do so.
+    fn offer_memory_stream(&self, name: &Name, before: Option<&Idle>, batch: &mut Batch) -> Outcome<Option<Idle>> {
+        if let Some(Idle::Offered(_)) = before {
+            return Ok(before.cloned());
+        } else if let Some(Idle::Refused(reason)) = before {
+            tracing::warn!("Memory stream '{} > {}' is not created again: {reason}", name.0, name.1);
+            self.cluster.take_over.forget_memory_stream(name);
+            return Ok(None);
+        }
+        Ok(match self.cluster.take_over.decide((self.cluster, self.context), name, None, batch.now.mono)? {
+            Some(Step::Offer(offer)) => Some(self.offer(name, offer, batch)),
+            Some(Step::Wait) => Some(Idle::Undecided),
+            Some(Step::Report(_) | Step::Abandon) | None => None,
+        })
+    }
+
+    /// Asks the cluster to take over a stream that it does not know.
+    fn offer(&self, name: &Name, offer: Box<Offer>, batch: &mut Batch) -> Idle {
         tracing::info!("Entering stream '{} > {}' into the cluster", name.0, name.1);
         let offered = Idle::Offered(batch.now.mono);
         self.cluster.follower.idle.lock().insert(name.clone(), offered.clone());
@@ -220,8 +264,8 @@ impl Following<'_> {
             }
             cluster.follower.revisit(name);
         };
-        self.cluster.submit(Request::Adopt(Box::new(offer)), batch, Box::new(done));
-        Ok(offered)
+        self.cluster.submit(Request::Adopt(offer), batch, Box::new(done));
+        offered
     }
 
     /// Opens or creates the store of a record, and starts its owner.

@@ -36,7 +36,7 @@ impl Cluster {
         match self.follower.idle.lock().get(&(record.account.clone(), record.name().to_owned()))? {
             Idle::Faulty(reason) => Some(reason.clone()),
             Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),
-            Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::Orphan(_) => None,
+            Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::Orphan(_) => None,
         }
     }
 

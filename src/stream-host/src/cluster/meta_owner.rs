@@ -236,7 +236,7 @@ impl Driver {
         tracing::info!("Creating JetStream metadata controller");
         tracing::info!("JetStream cluster {}", if is_new { "bootstrapping" } else { "recovering state" });
         let meta = Meta::open(settings, files, &raft, &node.soundness(), logs, &mut self.batch.rng)?;
-        self.cluster.follower.note_start(&self.context.directory, meta.cluster_id().is_none());
+        self.cluster.follower.note_start(&self.context, meta.cluster_id().is_none());
         Ok(meta)
     }
 

@@ -10,6 +10,7 @@ mod meta_owner;
 mod node;
 mod replica_events;
 mod shared_usage;
+mod take_over;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -56,6 +57,7 @@ pub(crate) struct Cluster {
     table: ArcSwap<Table>,
     meta: Arc<MetaOwner>,
     follower: Follower,
+    take_over: take_over::TakeOver,
     /// The streams that run here. The lock is a leaf.
     owners: RwLock<BTreeMap<StreamId, Followed>>,
     context: Weak<JetStreamContext>,
@@ -72,6 +74,7 @@ impl Cluster {
             table: ArcSwap::default(),
             meta: Arc::default(),
             follower: Follower::new(load_account),
+            take_over: Default::default(),
             owners: RwLock::default(),
             context,
             is_draining: AtomicBool::new(false),

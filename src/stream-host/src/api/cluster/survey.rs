@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use jetstream_api::{StreamInfo, json};
+use jetstream_meta::take_over::InventoryNote;
 use parking_lot::Mutex;
 use raft_group::{ServerId, StreamId};
 use serde::{Deserialize, Serialize};
@@ -163,6 +164,9 @@ impl Api {
 
     fn take_note(&self, from: ServerId, note: &[u8], batch: &mut Batch) {
         let context = self.context();
+        if let (Some(cluster), Some(note)) = (context.cluster(), InventoryNote::decode(note)) {
+            return cluster.handle_inventory_note(&context, from, note, batch);
+        }
         let (Some(cluster), Ok(note)) = (context.cluster(), json::decode_fields::<Note>(note, "Note")) else { return };
         let Note { survey, question, findings, needed_account } = note;
         if let Some(question) = question {

@@ -1,0 +1,131 @@
+//! [`Fetches`]: the inventories of other servers, on their way in parts.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::Moment;
+use raft_group::ServerId;
+use store::format::cursor::Cursor;
+
+use crate::codec::{Field, encode, variants};
+
+/// The longest part of an inventory.
+pub const PART_BYTES_MAX: usize = 1 << 20;
+
+/// A longer inventory counts as missing.
+const INVENTORY_BYTES_MAX: u64 = 4 << 30;
+
+/// A request without a response is repeated after this time.
+const REPEAT_PAUSE: Duration = Duration::from_secs(1);
+
+/// Choices no longer wait for a connected server that is silent for this long. Earlier versions never respond.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+
+/// What two servers send each other. Any note may be lost. Earlier versions ignore these, because they are not JSON.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum InventoryNote {
+    /// Requests the part of the receiver's inventory that begins at this offset.
+    Want(u64),
+    /// The response.
+    Part {
+        /// Where it begins.
+        offset: u64,
+        /// The length of the whole inventory; 0 if the sender has none.
+        total: u64,
+        /// The part.
+        bytes: Bytes,
+    },
+}
+
+variants! { InventoryNote:
+    1 => Want(offset),
+    2 => Part { offset, total, bytes },
+}
+
+impl InventoryNote {
+    /// Returns its bytes.
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        encode(self)
+    }
+
+    /// Reverses [`Self::encode`]; `None` for any other note.
+    #[must_use]
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
+        Self::read(&mut Cursor::new(bytes)).ok()
+    }
+}
+
+/// One fetch for each server that was connected.
+#[derive(Debug, Default)]
+pub struct Fetches(BTreeMap<ServerId, Fetch>);
+
+#[derive(Debug)]
+enum Fetch {
+    Running { bytes: Vec<u8>, due: Moment, progress_at: Moment },
+    Complete(Vec<u8>),
+    Taken,
+}
+
+impl Fetches {
+    /// Returns the requests that are due for the connected servers.
+    pub fn take_due(&mut self, connected: &[ServerId], now: Moment) -> Vec<(ServerId, InventoryNote)> {
+        let mut notes = Vec::new();
+        for server in connected {
+            let fetch =
+                self.0.entry(*server).or_insert(Fetch::Running { bytes: Vec::new(), due: now, progress_at: now });
+            if let Fetch::Running { bytes, due, .. } = fetch
+                && *due <= now
+            {
+                *due = now + REPEAT_PAUSE;
+                notes.push((*server, InventoryNote::Want(bytes.len() as u64)));
+            }
+        }
+        notes
+    }
+
+    /// Takes the fields of an [`InventoryNote::Part`], and returns the request for the next part.
+    pub fn handle_part(
+        &mut self,
+        from: ServerId,
+        (offset, total): (u64, u64),
+        part: &[u8],
+        now: Moment,
+    ) -> Option<InventoryNote> {
+        let fetch = self.0.get_mut(&from)?;
+        let Fetch::Running { bytes, due, progress_at } = fetch else { return None };
+        if offset != bytes.len() as u64 {
+            return None;
+        }
+        bytes.extend_from_slice(part);
+        if part.is_empty() || bytes.len() as u64 >= total || total > INVENTORY_BYTES_MAX {
+            *fetch = Fetch::Complete(std::mem::take(bytes));
+            return None;
+        }
+        (*due, *progress_at) = (now + REPEAT_PAUSE, now);
+        Some(InventoryNote::Want(bytes.len() as u64))
+    }
+
+    /// Returns the inventories that have arrived since the last call. That of a server without one is empty.
+    pub fn take_complete(&mut self) -> Vec<(ServerId, Vec<u8>)> {
+        let mut complete = Vec::new();
+        for (server, fetch) in &mut self.0 {
+            if let Fetch::Complete(bytes) = fetch {
+                complete.push((*server, std::mem::take(bytes)));
+                *fetch = Fetch::Taken;
+            }
+        }
+        complete
+    }
+
+    /// Whether the inventory of a connected server is still to be expected.
+    #[must_use]
+    pub fn is_waiting(&self, connected: &[ServerId], now: Moment) -> bool {
+        connected.iter().any(|server| match self.0.get(server) {
+            Some(Fetch::Running { progress_at, .. }) => now < *progress_at + SILENCE_MAX,
+            Some(Fetch::Complete(_)) | None => true,
+            Some(Fetch::Taken) => false,
+        })
+    }
+}
