@@ -5,10 +5,12 @@ use serde_json::{Value, json};
 use crate::client::{Client, delivered, is_no_responders, json_of, sync, sync_all, text};
 use crate::config::{ACCOUNTS, Kind, hub, remote, spoke};
 use crate::delivery::NOTHING;
-use crate::network::{MIXES, Network, Node, count, eventually, in_mixes, run, wide_mixes};
+use crate::network::{MIXES, Network, Node, OURS, count, eventually, in_mixes, run, wide_mixes};
+use crate::replicated::{api, await_health, lead, pair, subjects};
+use crate::scripted::{Script, converse};
 
 /// JetStream for the account ONE.
-fn jetstream(domain: &str) -> String {
+pub fn jetstream(domain: &str) -> String {
     let domain = if domain.is_empty() { String::new() } else { format!("domain: {domain}") };
     let accounts = ACCOUNTS.replace("ONE {", "ONE { jetstream: enabled,");
     format!("{accounts}\njetstream {{ store_dir: \"@DIR@\", sync_interval: \"2m\"\n{domain} }}")
@@ -236,5 +238,77 @@ fn mirrors_and_sources_that_exist_first_start_when_the_leafnode_connects() {
             await_followers(&on_l, "L", 3, "H.3");
             assert!(start.elapsed().as_secs() < count(usize::MAX, 30) as u64, "the mirror has waited for a timeout");
         }
+    });
+}
+
+#[test]
+fn a_leafnode_with_the_domain_and_system_account_of_its_hub_stays_disconnected() {
+    run(&["ours", "go,ours"], &["H", "P"], |network, other_way| {
+        let _proxy = network.proxy("P.leaf", "H.leaf");
+        let h = network.start("H", &[&jetstream("same"), &hub("")]);
+        let remotes = [remote("one", other_way, "account: ONE"), remote("sys", "H", "account: SYS")];
+        let l = network.start("L", &[&jetstream("same"), &spoke(&remotes[..1])]);
+        h.await_leafnodes(1);
+        await_health(&l, true);
+        l.reload(&[&jetstream("same"), &spoke(&remotes)]);
+        await_health(&l, false);
+        assert!(l.get("/healthz").to_string().contains("give the two sides different domains"));
+        l.await_log("give the two sides different domains");
+        h.await_leafnodes(0);
+        l.reload(&[&jetstream("same"), &spoke(&remotes[..1])]);
+        await_health(&l, true);
+    });
+}
+
+/// JetStream for the account ONE, whose user `leaf` may publish to these subjects.
+fn with_leaf_user(domain: &str, allowed: &str) -> String {
+    let leaf = format!("{{ user: leaf, password: pw, permissions: {{ publish: [{allowed}] }} }}, {{ user: one,");
+    jetstream(domain).replace("{ user: one,", &leaf)
+}
+
+#[test]
+fn a_leafnode_cannot_choose_the_stored_subject_beyond_its_permissions() {
+    run(OURS, &[()], |network, ()| {
+        let nodes = pair(network, "C", ["A", "B"], &[&with_leaf_user("", "\"dev.1.>\", inbox"), &hub("")]);
+        let clients = nodes.each_ref().map(|node| node.client("one"));
+        let mut script = Script::new(network, Kind::Leaf);
+        script.connect["user"] = "leaf".into();
+        let mut peer = script.join(network);
+        let ack = "$JS.ACK.X.C.1.2.3.4.5";
+        // The receivers are on the server of the leafnode, and then on the other one.
+        for (node, client) in nodes.iter().zip(&clients) {
+            api(client, "STREAM.CREATE.S", &json!({ "name": "S", "subjects": ["dev.>"], "num_replicas": 2 }));
+            lead(client, &node.name);
+            let sids = ["dev.>", "inbox"].map(|subject| client.subscribe(subject));
+            sync_all(&clients);
+            let lines = [("dev.1.t", "dev.2.t"), ("dev.1.t", "dev.1.own"), ("inbox", "dev.2.t")];
+            let lines = lines.map(|(subject, stored)| format!("LMSG {subject} {ack}@{stored} 1\r\nx\r\n"));
+            assert!(converse(&mut peer, &lines.concat()).1);
+            let got = [0, 0, 1].map(|sid| client.next(&sids[sid]));
+            assert_eq!(got.each_ref().map(|it| &*it.subject), ["dev.1.t", "dev.1.own", "dev.2.t"]);
+            assert!(got.iter().all(|message| message.reply == ack), "{got:?}");
+            sids.iter().for_each(|sid| client.unsubscribe(sid));
+            // A new leader may still wait for the PONG of the route.
+            eventually("both messages are stored", true, || {
+                converse(&mut peer, &lines.concat());
+                subjects(client, "S")["dev.1.own"].is_number()
+            });
+            assert_eq!(subjects(client, "S")["dev.2.t"], Value::Null);
+            api(client, "STREAM.DELETE.S", &Value::Null);
+        }
+    });
+}
+
+#[test]
+fn mirrors_and_sources_keep_subjects_that_the_leafnode_may_not_publish_to() {
+    run(&["ours", "ours,go"], &[()], |network, ()| {
+        let allowed = r#""sync.*", "_INBOX.>", "$JS.M.>", "$JS.S.>", "$JSC.R.>", "$JS.EVENT.>""#;
+        let h = network.start("H", &[&with_leaf_user("H", allowed), &hub("")]);
+        let l = network.start("L", &[&jetstream("L"), &spoke(&[remote("leaf", "H", "account: ONE")])]);
+        let clients = [h.client("one"), l.client("one")];
+        sync_all(&clients);
+        fill(&clients[0], &clients[1], "L");
+        follow(&clients[0], "H", "L");
+        await_followers(&clients[0], "H", 3, "L.3");
     });
 }

@@ -239,6 +239,43 @@ fn a_ring_is_detected_and_no_message_arrives_twice() {
 }
 
 #[test]
+fn two_servers_with_remotes_to_each_other_are_a_loop() {
+    run(MIXES, &["", "hub: true"], |network, role| {
+        let a = network.start("A", &[&hub(&remotes(&[remote("", "B", role)]))]);
+        let b = network.start("B", &[&hub(&remotes(&[remote("", "A", "")]))]);
+        eventually("a loop is logged", true, || a.logged("loop detected") + b.logged("loop detected") > 0);
+        let ends = || a.connections(Kind::Leaf).len() + b.connections(Kind::Leaf).len();
+        eventually("a connection is closed", true, || ends() <= 2);
+    });
+}
+
+#[test]
+fn remotes_in_both_directions_are_no_loop_if_they_end_in_different_accounts() {
+    run(OURS, &[()], |network, ()| {
+        let a = network.start("A", &[ACCOUNTS, &hub(&remotes(&[remote("one", "B", "account: ONE")]))]);
+        let b = network.start("B", &[ACCOUNTS, &hub(&remotes(&[remote("two", "A", "account: ONE")]))]);
+        for user in ["one", "two"] {
+            exchange(&[a.client(user), b.client("one")]);
+        }
+        assert_eq!(a.logged("loop detected") + b.logged("loop detected"), 0);
+    });
+}
+
+#[test]
+fn a_leafnode_that_calls_itself_a_hub_cannot_name_another_account_as_the_sender() {
+    run(OURS, &["hub: false", "hub: true"], |network, role| {
+        let h = network.start("H", &[ACCOUNTS, &hub("")]);
+        let l = network.start("L", &[&spoke(&[remote("one", "H", role)])]);
+        let (service, sender) = (h.client("one"), l.client(""));
+        let sid = service.subscribe("service");
+        sync(&sender, &service);
+        sender.publish_with("service", &[r#"Nats-Request-Info: {"acc":"TWO"}"#], "");
+        let info: Value = serde_json::from_str(service.next(&sid).header("Nats-Request-Info")).unwrap();
+        assert_eq!(info["acc"], "ONE");
+    });
+}
+
+#[test]
 fn isolated_leafnodes_do_not_receive_the_interest_of_other_leafnodes() {
     let cases = [("isolate_leafnode_interest: true", ""), ("", "request_isolation: true")];
     run(MIXES, &cases, |network, (on_hub, on_remote)| {

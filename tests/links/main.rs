@@ -26,6 +26,7 @@ mod imports;
 mod leafnodes;
 mod mesh;
 mod monitoring;
+mod replicated;
 mod routes;
 mod samples;
 mod system;

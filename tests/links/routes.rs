@@ -9,8 +9,9 @@ use crate::client::{Client, delivered, exchange, exchange_as, publication, share
 use crate::config::{ACCOUNTS, Kind, cluster};
 use crate::delivery::NOTHING;
 use crate::network::{
-    MIXES, Network, Node, OLD_MIXES, ROUTES_PER_PEER, column, count, eventually, in_mixes, items, patience, run,
+    MIXES, Network, Node, OLD_MIXES, OURS, ROUTES_PER_PEER, column, count, eventually, in_mixes, items, patience, run,
 };
+use crate::scripted::{Script, converse};
 
 /// Waits until all servers have all routes, and have kept the same ones while messages passed between them.
 ///
@@ -253,12 +254,35 @@ fn a_reload_changes_pool_pinned_accounts_and_compression() {
         let (on_a, on_b) = (a.client("one"), b.client("one"));
         on_a.subscribe("to.a");
         on_b.subscribe("to.b");
+        // nats-server keeps interest that arrives on the pool after it has pinned the account, and then sends each message twice.
+        sync(&on_a, &on_b);
+        sync(&on_b, &on_a);
         a.reload(&[ACCOUNTS, &cluster("C", &[], after)]);
         b.reload(&[ACCOUNTS, &cluster("C", &["A"], after)]);
         eventually("routes", vec![mode; routes], || column(&a.get("/routez")["routes"], "compression"));
         await_mesh("one", &[&a, &b], routes);
         assert_eq!(delivered(&on_a, &on_b, &["to.b"]), ["to.b"]);
         assert_eq!(delivered(&on_b, &on_a, &["to.a"]), ["to.a"]);
+    });
+}
+
+#[test]
+fn interest_that_is_under_way_on_the_pool_when_its_account_is_pinned_is_ignored() {
+    run(OURS, &[()], |network, ()| {
+        let a = network.start("A", &[ACCOUNTS, &cluster("C", &[], "")]);
+        let mut script = Script::new(network, Kind::Route);
+        script.info["route_pool_size"] = 3.into();
+        let mut pool = script.join(network);
+        a.reload(&[ACCOUNTS, &cluster("C", &[], "accounts: [ONE]")]);
+        converse(&mut pool, "RS+ ONE t.early\r\nRS+ TWO t.other\r\n");
+        assert_eq!(a.remote_interest("t."), ["t.other"]);
+        script.info["route_account"] = "ONE".into();
+        let _pinned = script.join(network);
+        // The peer may stop pinning the account before this server does.
+        eventually("interest", ["t.late", "t.other"], || {
+            converse(&mut pool, "PONG\r\nRS+ ONE t.late\r\n");
+            a.remote_interest("t.")
+        });
     });
 }
 

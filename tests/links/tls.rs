@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::client::{exchange, exchange_as};
 use crate::config::{ACCOUNTS, KINDS, Kind, cluster, hub, remote, spoke};
-use crate::network::{MIXES, ROUTES_PER_PEER, eventually, in_mixes, run, wide_mixes};
+use crate::network::{MIXES, OURS, ROUTES_PER_PEER, eventually, in_mixes, run, wide_mixes};
 use crate::routes::await_mesh;
 
 /// The certificate, key and trusted authority of one server.
@@ -36,7 +36,7 @@ impl Identity {
     }
 
     /// The setting that accepts only this certificate.
-    fn pin(&self) -> String {
+    pub fn pin(&self) -> String {
         let key = KeyPair::from_pem(&self.certificate.key_pem).unwrap().subject_public_key_info();
         format!("pinned_certs: [\"{}\"]", data_encoding::HEXLOWER.encode(&Sha256::digest(key)))
     }
@@ -120,6 +120,20 @@ fn a_reload_closes_connections_whose_certificate_is_no_longer_pinned() {
         a.await_peer(kind);
         a.reload(&[ACCOUNTS, &kind.accepting(&first.block(&first.pin()))]);
         eventually("connections", 0, || a.connections(kind).len());
+    });
+}
+
+#[test]
+fn a_reload_closes_a_leafnode_connection_to_a_hub_that_is_no_longer_pinned() {
+    let authority = authority("trusted");
+    let (first, second) = (Identity::of(&authority), Identity::of(&authority));
+    run(OURS, &[()], |network, ()| {
+        let h = network.start("H", &[&hub(&first.block(""))]);
+        let pinning = |hub: &Identity| spoke(&[remote("", "H", &second.block(&hub.pin()))]);
+        let l = network.start("L", &[&pinning(&first)]);
+        h.await_leafnodes(1);
+        l.reload(&[&pinning(&second)]);
+        h.await_leafnodes(0);
     });
 }
 

@@ -40,9 +40,12 @@ pub(crate) struct Frames {
     /// Set after the handshake.
     receiver: Option<Box<dyn FrameReceiver>>,
     name: String,
+    server_id: String,
     period_end: Option<Moment>,
     silent_periods: u32,
     foreign_periods: u32,
+    /// Whether the server was without routes after a reload when the last period ended.
+    was_dismissed: bool,
 }
 
 impl Frames {
@@ -109,7 +112,7 @@ impl Frames {
             name: info.server_name.clone(),
             cluster: if wire.kind == PortKind::Gateway { &info.gateway } else { &info.cluster }.clone(),
         };
-        self.name.clone_from(&info.server_name);
+        (self.name, self.server_id) = (info.server_name.clone(), info.server_id.clone());
         self.receiver = Some(host.open(link, batch));
         Ok(())
     }
@@ -164,6 +167,11 @@ impl Frames {
         }
         if self.silent_periods > 1 {
             wire.send(batch, b"PING\r\n");
+        }
+        // If only the URL of a route has changed, the routes return within a period, and no election is needed.
+        let is_dismissed = wire.peering.read(|topology| topology.is_dismissed(&self.server_id));
+        if std::mem::replace(&mut self.was_dismissed, is_dismissed) && is_dismissed {
+            return Err(Failure::quiet(ClosedReason::RouteRemoved).retry_after(ERROR_DELAY));
         }
         // A cluster of one server takes a moment to join another cluster.
         let was_foreign = self.foreign_periods > 1;

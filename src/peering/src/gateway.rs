@@ -5,9 +5,11 @@ use std::sync::Arc;
 use account::{AccountName, PeerRules};
 use data_encoding::BASE64;
 use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
-use server_core::{Batch, Peer, PeerKind, PeerTraits, name_hash};
+use server_core::{Batch, InterestKey, Peer, PeerKind, PeerTraits, ServerView, name_hash};
 
 use crate::exchange::Exchange;
+use crate::permission::{JETSTREAM_SUBJECTS, denying};
+use crate::settings::PeerSettings;
 use crate::wire::{Failure, Handled, Wire};
 
 /// Values of `gateway_cmd`.
@@ -15,11 +17,16 @@ pub(crate) const COMMAND_GOSSIP: u8 = 1;
 pub(crate) const COMMAND_INTEREST_START: u8 = 2;
 pub(crate) const COMMAND_INTEREST_END: u8 = 3;
 
+/// Every nats-server with JetStream in a supercluster subscribes to the votes of its meta group, in its system account.
+const META_VOTES: &str = "$NRG.V._meta_";
+
 #[derive(Debug, Default)]
 pub(crate) struct Gateway {
     /// The other cluster: the one that was dialled, or the one that CONNECT has named.
     name: String,
     info: Arc<PeerInfo>,
+    /// The accounts whose existing interest has begun and not ended.
+    open_accounts: u64,
 }
 
 impl Gateway {
@@ -55,10 +62,18 @@ impl Gateway {
         if wire.exchange.is_none() {
             return self.establish(wire, batch, info);
         }
-        // All accounts are in interest-only mode from the start, so the commands about them change nothing.
+        // All accounts are in interest-only mode from the start, so the commands about them only show the progress.
         match info.gateway_cmd {
             _ if wire.dial.is_none() => {}
-            0 if info.gateway == self.name => wire.peering.change(|topology| topology.handle_outbound_gateway(&info)),
+            0 if info.gateway == self.name => wire.peering.change(|topology| {
+                topology.note_gateway(wire.connection.id, &info);
+                topology.handle_outbound_gateway(&info);
+            }),
+            COMMAND_INTEREST_START => self.open_accounts = self.open_accounts.saturating_add(1),
+            COMMAND_INTEREST_END => {
+                self.open_accounts = self.open_accounts.saturating_sub(1);
+                self.note_progress(wire);
+            }
             COMMAND_GOSSIP => wire.peering.change(|topology| topology.handle_gateway_gossip(&info)),
             _ => {}
         }
@@ -89,9 +104,10 @@ impl Gateway {
         let mut exchange = Exchange::new(Arc::clone(&peer), None, PeerRules::default());
         exchange.announcing.mark_accounts_as(&own.gateway);
         wire.exchange = Some(exchange);
+        wire.peering.change(|topology| topology.note_gateway(wire.connection.id, &info));
         self.info = Arc::new(info);
+        self.refresh(wire, batch);
         if wire.dial.is_none() {
-            Self::refresh(wire, batch);
             self.confirm(wire, batch);
             return Ok(());
         }
@@ -115,11 +131,30 @@ impl Gateway {
             &self.info,
             format!("{direction} {:?} ({}) registered", self.name, self.info.server_id),
         );
+        self.note_progress(wire);
     }
 
-    /// Announces all accounts on an inbound connection.
-    pub(crate) fn refresh(wire: &mut Wire, batch: &mut Batch) {
-        if let (Some(exchange), None) = (&mut wire.exchange, &wire.dial) {
+    /// A nats-server begins all its accounts before its first PONG, and ends them in any order.
+    fn note_progress(&self, wire: &Wire) {
+        if wire.dial.is_some() && wire.is_confirmed && self.open_accounts == 0 {
+            wire.peering.change(|topology| topology.note_complete_interest(wire.connection.id));
+        }
+    }
+
+    /// Keeps different JetStreams apart in both directions, and announces all accounts on an inbound connection.
+    pub(crate) fn refresh(&self, wire: &mut Wire, batch: &mut Batch) {
+        let Some(exchange) = &mut wire.exchange else { return };
+        let is_other_domain = wire.peering.read(|topology| topology.is_other_domain(&self.name));
+        let denied = is_other_domain.then(|| denying(&JETSTREAM_SUBJECTS));
+        let rules = PeerRules::default().and(denied.as_ref()).expect("the subjects are valid");
+        if rules != exchange.may_send {
+            exchange.peer.set_other_domain(is_other_domain);
+            exchange.peer.may_receive.store(Arc::new(rules.clone()));
+            exchange.interest.invalidate_matches();
+            exchange.announcing.set_rules(batch, rules.clone());
+            exchange.may_send = rules;
+        }
+        if wire.dial.is_none() {
             exchange.announcing.follow(batch, &wire.view, |_| true);
         }
     }
@@ -129,6 +164,23 @@ impl Gateway {
             gateways.remove(&exchange.peer);
         }
     }
+}
+
+/// Whether interest of another cluster shows that it runs the JetStream of nats-server.
+///
+/// A tenant must not be able to cause this. The other cluster's system account may have a name that is unknown here, except in
+/// operator mode, where unknown accounts are those of tenants.
+pub(crate) fn shows_nats_jetstream(
+    settings: &PeerSettings,
+    view: &ServerView,
+    account: &str,
+    key: InterestKey<'_>,
+) -> bool {
+    key.subject == META_VOTES
+        && view
+            .accounts
+            .get(account)
+            .map_or(!settings.options.operator.is_enabled(), |entry| view.is_system_account(&entry.state))
 }
 
 /// Logs in on a gateway port.

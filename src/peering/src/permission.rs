@@ -3,6 +3,9 @@
 use account::{SubjectPermission, SubjectRule};
 use protocol::PeerPermission;
 
+/// The subjects that do not cross a connection with another JetStream behind it. Each side uses them for its own.
+pub(crate) const JETSTREAM_SUBJECTS: [&str; 3] = ["$JS.API.>", "$KV.>", "$OBJ.>"];
+
 pub(crate) fn to_wire(permission: &SubjectPermission) -> PeerPermission {
     let text = |rule: &SubjectRule| {
         rule.queue.as_ref().map_or_else(|| rule.subject.clone(), |queue| format!("{} {queue}", rule.subject))

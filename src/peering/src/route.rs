@@ -1,13 +1,13 @@
 //! The handshake of a route, and the INFOs that follow it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use account::{AccountName, PeerRules};
 use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
-use server_core::{AccountCounters, Batch, LogLine, OriginSupport, Peer, PeerKind, PeerTraits, name_hash};
+use server_core::{AccountCounters, Batch, LogLine, OriginSupport, Peer, PeerKind, PeerTraits, Ping, name_hash};
 
 use crate::exchange::Exchange;
 use crate::permission;
@@ -24,6 +24,9 @@ pub(crate) struct Route {
     info: Arc<PeerInfo>,
     /// The accounts that have routes of their own to this peer.
     pinned: BTreeSet<String>,
+    /// Those that were pinned while this route of the pool was open, see [`Route::has_moved`]. The PING is sent when the
+    /// account has its own route.
+    moved: BTreeMap<String, Option<Ping>>,
     /// The permissions that the peer was last sent.
     sent_rules: (PeerRules, PeerRules),
     /// The size of this server's pool when the connection was opened.
@@ -97,6 +100,7 @@ impl Route {
         let peer = Peer::new(Arc::clone(&wire.connection), PeerKind::Route, traits, wire.settings.exports.clone());
         wire.connection.update_details(|details| details.account.clone_from(&account));
         wire.exchange = Some(Exchange::new(peer, account, PeerRules::default()));
+        self.pinned = wire.peering.read(|topology| topology.pinned_accounts(&info.server_id));
         (self.slot, self.info) = (Some(slot), Arc::new(info));
         self.refresh(wire, batch)?;
         // The peer may still reject a solicited route. Its PONG shows that it has not.
@@ -114,6 +118,18 @@ impl Route {
             &self.info,
             format!("Route connection created - Remote: {}", self.info.server_name),
         );
+        if matches!(self.slot, Some(Slot::Pinned(_))) {
+            wire.peering.change(|topology| topology.refresh_pool(&self.info.server_id));
+        }
+    }
+
+    /// Whether interest in an account was sent on this route before the peer knew that the account has left it.
+    ///
+    /// The peer announces that interest again on the account's own route, and only withdraws it there. Kept here as well, it
+    /// would deliver each message twice. Once that route exists, both servers have moved the account, and a PING finds the end
+    /// of what was under way. Later interest counts: the peer has stopped pinning the account.
+    pub(crate) fn has_moved(&self, account: &str) -> bool {
+        self.moved.get(account).is_some_and(|ping| ping.as_ref().is_none_or(|ping| !ping.is_answered()))
     }
 
     fn handle_later_info(&mut self, wire: &mut Wire, batch: &mut Batch, mut info: PeerInfo) -> Handled {
@@ -157,7 +173,13 @@ impl Route {
                 let has_moved = |account: &str| pinned.contains(account) && !self.pinned.contains(account);
                 exchange.interest.remove_if(batch, directory, has_moved, |_| true);
                 exchange.announcing.forget_view();
+                self.moved.retain(|account, _| pinned.contains(account));
+                self.moved.extend(pinned.difference(&self.pinned).map(|account| (account.clone(), None)));
                 self.pinned = pinned;
+            }
+            for (account, ping) in self.moved.iter_mut().filter(|(_, ping)| ping.is_none()) {
+                let has_route = wire.peering.read(|topology| topology.has_pinned_route(&self.info.server_id, account));
+                *ping = has_route.then(|| exchange.peer.ping());
             }
         }
         let is_carried = |account: &str| match slot {

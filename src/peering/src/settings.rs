@@ -141,7 +141,8 @@ pub(crate) struct PortSettings {
 /// The settings of all connections to other servers; a reload replaces them as a whole.
 #[derive(Debug)]
 pub struct PeerSettings {
-    pub(crate) options: Arc<Options>,
+    /// The options that they were compiled from.
+    pub options: Arc<Options>,
     pub(crate) addresses: OwnAddresses,
     ports: [PortSettings; 3],
     /// The accounts with routes of their own.

@@ -11,7 +11,7 @@ use server_core::{AccountDirectory, BufferPool, Connection, ConnectionCommand, C
 
 use crate::s2::Compressor;
 use crate::settings::PeerSettings;
-use crate::topology::{ClusterFacts, Dial, Effect, Topology};
+use crate::topology::{ClusterFacts, Dial, Effect, Purpose, Topology};
 
 /// How long the same problem is not logged again.
 const QUIET_PERIOD: Duration = Duration::from_hours(1);
@@ -44,8 +44,16 @@ pub struct Peering {
 
 struct State {
     topology: Topology,
-    /// All connections; those that have completed their handshake have a record.
-    connections: BTreeMap<ConnectionId, (Arc<Connection>, Option<PeerRecord>)>,
+    /// All connections, also those for frames and those in their handshake.
+    connections: BTreeMap<ConnectionId, Entry>,
+}
+
+struct Entry {
+    connection: Arc<Connection>,
+    /// Set if this server has opened it.
+    purpose: Option<Purpose>,
+    /// Set while reports list it.
+    record: Option<PeerRecord>,
 }
 
 impl Peering {
@@ -115,13 +123,24 @@ impl Peering {
 
     /// All connections, also those in their handshake.
     pub fn connections(&self) -> Vec<Arc<Connection>> {
-        self.state.lock().connections.values().map(|(connection, _)| Arc::clone(connection)).collect()
+        self.state.lock().connections.values().map(|entry| Arc::clone(&entry.connection)).collect()
+    }
+
+    /// The same, each with what this server has opened it for, if it has.
+    pub fn connections_with_purposes(&self) -> Vec<(Arc<Connection>, Option<Purpose>)> {
+        let state = self.state.lock();
+        state.connections.values().map(|entry| (Arc::clone(&entry.connection), entry.purpose.clone())).collect()
+    }
+
+    /// Why this server stays disconnected from a hub, with the remedy.
+    pub fn domain_conflict(&self) -> Option<String> {
+        self.read(Topology::domain_conflict)
     }
 
     /// The connections that have completed their handshake, by number.
     pub fn records(&self) -> Vec<PeerRecord> {
         let state = self.state.lock();
-        let mut records: Vec<_> = state.connections.values().filter_map(|(_, record)| record.clone()).collect();
+        let mut records: Vec<_> = state.connections.values().filter_map(|entry| entry.record.clone()).collect();
         for record in records.iter_mut().filter(|record| record.peer.kind == server_core::PeerKind::Route) {
             // It does not matter which of two servers that solicit each other was faster.
             record.is_configured = state.topology.is_configured_server(&record.info.server_id);
@@ -152,8 +171,13 @@ impl Peering {
         self.problems.lock().remove(key_of(problem));
     }
 
-    pub(crate) fn set_connection(&self, connection: &Arc<Connection>, record: Option<PeerRecord>) {
-        self.state.lock().connections.insert(connection.id, (Arc::clone(connection), record));
+    pub(crate) fn add_connection(&self, connection: &Arc<Connection>, purpose: Option<Purpose>) {
+        let entry = Entry { connection: Arc::clone(connection), purpose, record: None };
+        self.state.lock().connections.insert(connection.id, entry);
+    }
+
+    pub(crate) fn set_record(&self, id: ConnectionId, record: Option<PeerRecord>) {
+        self.state.lock().connections.entry(id).and_modify(|entry| entry.record = record);
     }
 
     /// Takes a closed connection out of the table.
@@ -171,7 +195,7 @@ impl Peering {
         let result = change(&mut state.topology);
         let mut pool = BufferPool::default();
         for (id, effect) in state.topology.effects.drain(..) {
-            let Some((connection, _)) = state.connections.get(&id) else { continue };
+            let Some(Entry { connection, .. }) = state.connections.get(&id) else { continue };
             match effect {
                 Effect::Send(line) => {
                     connection.outbound.append_protocol(&line, 0, &mut pool);

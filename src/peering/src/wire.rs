@@ -8,7 +8,7 @@ use std::time::Duration;
 use clock::Moment;
 use options::Compression;
 use protocol::{ClosedReason, PeerGrammar, PeerInfo, ServerError};
-use server_core::{Batch, Connection, LogLine, PeerTraits, ServerView, SessionOutput, wire_trace};
+use server_core::{Batch, Connection, LogLine, PeerTraits, Ping, ServerView, SessionOutput, wire_trace};
 
 use crate::compression::Level;
 use crate::exchange::Exchange;
@@ -126,6 +126,8 @@ pub(crate) struct Timers {
     /// When the last PING was sent; at first, when the connection was opened.
     pub(crate) ping_sent: Moment,
     pub(crate) pings_out: u64,
+    /// The last one of them. Streams send PINGs too, whose PONGs do not measure the round trip.
+    pub(crate) last_ping: Option<Ping>,
 }
 
 /// A connection to another server, as its handshake uses it.
@@ -185,10 +187,10 @@ impl Wire {
         self.send(batch, &line);
     }
 
-    pub(crate) fn send_ping(&mut self, batch: &mut Batch) {
+    pub(crate) fn send_ping(&mut self, batch: &Batch) {
         self.timers.pings_out += 1;
         self.timers.ping_sent = batch.now.mono;
-        self.send(batch, b"PING\r\n");
+        self.timers.last_ping = self.exchange.as_ref().map(|exchange| exchange.peer.ping());
     }
 
     pub(crate) fn log(&mut self, line: LogLine) {
@@ -295,6 +297,7 @@ impl Wire {
     pub(crate) fn traits(&self, info: &PeerInfo) -> PeerTraits {
         PeerTraits {
             name: if info.server_name.is_empty() { &info.server_id } else { &info.server_name }.clone(),
+            is_solicited: self.dial.is_some(),
             has_account: self.grammar.has_account,
             has_headers: info.headers && self.view.settings.headers,
             has_traces: info.proto >= PROTOCOL,
@@ -328,6 +331,6 @@ impl Wire {
             is_configured: self.dial.as_ref().is_some_and(|dial| dial.is_configured),
             compressor: self.compression.compressor.clone(),
         });
-        self.peering.set_connection(&self.connection, record);
+        self.peering.set_record(self.connection.id, record);
     }
 }

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use protocol::{MessageHead, MessageHeads, Word};
+use subject::overlap::matches_filter;
 
 use crate::account_state::AccountState;
 use crate::batch::{Batch, Stall};
@@ -119,6 +120,9 @@ pub struct Message<'a> {
     pub subject: &'a Word,
     /// The subject that receivers see. It differs where a stream delivers what it has stored.
     pub shown: &'a Word,
+    /// Whether `shown` comes from a leafnode that may not publish to it. Only receivers that have asked a stream for its
+    /// messages see it then.
+    pub is_claimed: bool,
     /// The reply subject; empty for none.
     pub reply: &'a Word,
     /// Bytes of the header block; `None` without one.
@@ -132,7 +136,7 @@ impl<'a> Message<'a> {
     #[must_use]
     #[inline]
     pub const fn new(subject: &'a Word, reply: &'a Word, header_length: Option<usize>, body: &'a [u8]) -> Self {
-        Self { subject, shown: subject, reply, header_length, body }
+        Self { subject, shown: subject, is_claimed: false, reply, header_length, body }
     }
 
     /// The same for subjects that no decoder has split off a line. `None` if the subject is empty, or one of them is not a
@@ -248,10 +252,23 @@ impl Delivery<'_> {
 
     #[inline]
     fn to_connection(&self, batch: &mut Batch, subscription: &SubscriptionRef, connection: &Arc<Connection>) -> bool {
+        if self.message.is_claimed && matches_filter(self.message.shown, subscription.subject()) {
+            return self.without_claim(batch, subscription, connection);
+        }
         match self.from.trace {
             None => self.to_untraced_connection(batch, subscription, connection),
             Some(trace) => self.to_traced_connection(batch, subscription, connection, trace),
         }
+    }
+
+    /// Delivers under the published subject, to a subscription that could not tell the message from one that was published
+    /// to the claimed subject.
+    #[cold]
+    fn without_claim(&self, batch: &mut Batch, subscription: &SubscriptionRef, connection: &Arc<Connection>) -> bool {
+        let message = Message { shown: self.message.subject, is_claimed: false, ..*self.message };
+        let mut heads = MessageHeads::default();
+        let head = heads.prepare(message.shown, message.reply, message.header_length, message.size());
+        Delivery { message: &message, heads: &heads, head, ..*self }.to_connection(batch, subscription, connection)
     }
 
     #[inline]
@@ -384,9 +401,10 @@ impl Delivery<'_> {
             return false;
         }
         let (headers, payload) = self.message.body.split_at(self.message.header_length.unwrap_or(0));
+        let is_hidden = self.message.is_claimed && !receiver.reads_stream();
         let delivery = InternalDelivery {
             subject: self.message.subject,
-            shown: self.message.shown,
+            shown: if is_hidden { self.message.subject } else { self.message.shown },
             reply: self.message.reply,
             headers,
             payload: &payload[..payload.len() - 2],

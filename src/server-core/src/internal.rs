@@ -137,6 +137,16 @@ pub trait InternalReceiver: Send + Sync {
         false
     }
 
+    /// Whether it has asked another stream for its messages, see [`crate::Message::is_claimed`].
+    fn reads_stream(&self) -> bool {
+        false
+    }
+
+    /// Whether `subject` is an acknowledgement or a flow control response for a stream of this JetStream, on any server.
+    fn has_stream_of(&self, _subject: &[u8]) -> bool {
+        false
+    }
+
     /// Whether other servers learn of its subscriptions.
     fn is_announced(&self) -> bool {
         true

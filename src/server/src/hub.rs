@@ -265,7 +265,7 @@ impl Hub {
         }
         let registry = Registry::new(usize::try_from(options.limits.closed_clients_max).unwrap_or(usize::MAX));
         let tls = PublishedTls::default();
-        tls.publish(PreparedTls::read(&options, &clock)?, &registry);
+        tls.publish(PreparedTls::read(&options, &clock)?);
         let monitor = MonitorHttp::open(&options, tls.monitor())?;
         let client_ports = ClientPorts::take(&options)?;
         let mut accounts = Accounts::default();

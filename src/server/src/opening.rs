@@ -260,7 +260,7 @@ impl Driver {
         self.link.begin_tls(stream).map_err(|error| self.handshake_failed(&error.to_string()))?;
         let early = self.shake_hands(ahead, start + tls.timeout).await?;
         self.check_peer(tls, start + tls.timeout).await?;
-        self.note_peer(tls, greeting)?;
+        self.note_peer(greeting)?;
         // What others have put into the queue meanwhile had to wait.
         self.connection.outbound.resume(&mut self.context.batch.borrow_mut().pool);
         Ok(early)
@@ -324,12 +324,9 @@ impl Driver {
     }
 
     /// Notes what the handshake found out: for monitoring, for pinning, and for users that certificates name.
-    fn note_peer(&mut self, tls: &PeerChecks, greeting: Greeting) -> Result<(), ClosedReason> {
+    fn note_peer(&mut self, greeting: Greeting) -> Result<(), ClosedReason> {
         let found = self.link.agreement(|stream| describe_peer(stream.peer_certificates()));
         let Some((agreement, peer)) = found else { return Err(self.handshake_failed("nothing was agreed on")) };
-        if !tls.is_pinned(&peer.certificates) {
-            return Err(self.handshake_failed("certificate not pinned"));
-        }
         self.log(&LogLine::Debug("TLS handshake complete".to_owned()));
         let (version, suite) = (agreement.version, &agreement.cipher_suite);
         self.log(&LogLine::Debug(format!("TLS version {version}, cipher suite {suite}")));
@@ -344,6 +341,14 @@ impl Driver {
         if let Some(identity) = peer.identity {
             self.session.set_certificate(identity);
         }
-        Ok(())
+        self.check_pin()
+    }
+
+    /// Checks the certificate against the current options; a reload may have changed them since the handshake began.
+    pub(crate) fn check_pin(&self) -> Result<(), ClosedReason> {
+        let settings = self.context.shared.peering.settings();
+        let purpose = self.session.peer().and_then(PeerSession::dial).map(|dial| &dial.purpose);
+        let is_pinned = crate::tls::is_pinned(&settings.options, &self.connection, purpose);
+        if is_pinned { Ok(()) } else { Err(self.handshake_failed("certificate not pinned")) }
     }
 }

@@ -50,9 +50,9 @@ impl Hub {
         self.shared.published.publish(view);
         self.operator.reloads.send_replace(Arc::clone(&self.options));
         self.jetstream.reload(&self.jetstream_options(), &self.shared.published, &self.shared.clock);
-        self.shared.tls.publish(tls, &self.shared.registry);
-        self.shared.tls.close_unpinned(&self.shared.peering);
+        self.shared.tls.publish(tls);
         self.shared.peering.configure(peers);
+        crate::tls::close_unpinned(&self.shared, &self.options);
         self.shared.mqtt.configure(Arc::clone(&self.options));
         self.tell_connections(&plan);
         self.move_process_files(&plan);

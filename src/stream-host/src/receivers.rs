@@ -169,6 +169,15 @@ impl InternalReceiver for JsReceiver {
         self.door == Door::Api
     }
 
+    fn has_stream_of(&self, subject: &[u8]) -> bool {
+        let stream = stream_of_ack(subject, &self.route).or_else(|| stream_of_flow_control(subject, &self.route));
+        stream.and_then(|stream| std::str::from_utf8(stream).ok()).is_some_and(|stream| {
+            let cluster = self.account.context().cluster();
+            self.account.stream(stream).is_some()
+                || cluster.is_some_and(|cluster| cluster.table().find(self.account.name(), stream).is_some())
+        })
+    }
+
     /// Requests are told of as if they went into the system account, which is where nats-server answers them.
     fn trace(&self, message: &InternalDelivery<'_>, now: Timestamp) -> Traced {
         let is_request = self.door == Door::Api

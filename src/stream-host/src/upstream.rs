@@ -36,6 +36,10 @@ impl InternalReceiver for UpstreamReceiver {
             owner.take(InputKind::Heard(self.listener), batch, &message);
         }
     }
+
+    fn reads_stream(&self) -> bool {
+        true
+    }
 }
 
 impl Listening {

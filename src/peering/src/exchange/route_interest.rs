@@ -68,6 +68,11 @@ impl RouteInterest {
         self.accounts.get(account).into_iter().flat_map(|known| known.destinations.keys().cloned()).collect()
     }
 
+    /// Makes publishers match again, after the permissions of the connection have changed.
+    pub(crate) fn invalidate_matches(&self) {
+        self.accounts.values().for_each(|known| known.state.interest.invalidate_matches());
+    }
+
     /// Removes some keys of some accounts.
     pub(crate) fn remove_if(
         &mut self,

@@ -1,5 +1,6 @@
 //! The handshake of a leafnode connection, and the checks of the interest on it.
 
+mod extension;
 mod rules;
 
 use std::sync::Arc;
@@ -130,6 +131,7 @@ impl Leafnode {
                 self.info.version
             )));
         }
+        extension::check(wire, remote, &self.info)?;
         let offer = PeerInfo {
             compression: compression::offer(&remote.compression).to_owned(),
             client_id: wire.connection.id.0,
@@ -308,6 +310,7 @@ impl Leafnode {
     /// Applies the rules of both servers, and the limits and imports of the account.
     pub(crate) fn refresh(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
         let Some(account) = wire.exchange.as_ref().and_then(|exchange| exchange.account.clone()) else { return Ok(()) };
+        self.remote.iter().try_for_each(|remote| extension::check(wire, remote, &self.info))?;
         self.limits = wire.view.accounts.get(&account.name).ok_or_else(|| missing_account(&account.name))?.limits;
         self.limits = self.limits.for_user(wire.connection.details().jwt_user.as_deref());
         let (rules, announced) = self.rules(wire, &account).map_err(Failure::violation)?;

@@ -4,10 +4,8 @@ use account::{PeerRules, PermissionError, SubjectPermission};
 use options::Options;
 use server_core::{AccountState, ServerView};
 
-use crate::permission::denying;
+use crate::permission::{JETSTREAM_SUBJECTS, denying};
 
-/// Each side has its own JetStream under these subjects; clients reach the other one through its domain.
-const JETSTREAM_SUBJECTS: [&str; 3] = ["$JS.API.>", "$KV.>", "$OBJ.>"];
 /// The subjects by which nats-servers replicate, in the system account.
 const REPLICATION_SUBJECTS: [&str; 2] = ["$JSC.>", "$NRG.>"];
 

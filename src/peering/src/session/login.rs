@@ -1,4 +1,6 @@
-//! Who the server on an accepted connection is. All three ports decide it here.
+//! Who the server on an accepted connection is, and whether a login still holds. All three ports decide it here.
+
+use std::time::Duration;
 
 use account::{ConnectEvidence, Decision, DenyReason, Evidence, Grant, PeerIdentity, Renewal};
 use clock::{Moment, Now, Timestamp};
@@ -93,4 +95,19 @@ impl Login {
             PortKind::Leafnode => false,
         }
     }
+}
+
+/// Checks that the configuration still has the password with which this server has logged in on a route port.
+///
+/// A server that accepts a withdrawn password has not been given the new one. It keeps the connections that were opened to it,
+/// so this side must close them. The logins of gateways cannot be reloaded, and that of a leafnode is part of its remote.
+pub(super) fn check_own(wire: &Wire) -> Handled {
+    let used = wire.dial.as_ref().map(|dial| (&dial.url.user, &dial.url.password));
+    let Some(used) = used.filter(|(user, _)| wire.kind == PortKind::Route && user.is_some()) else { return Ok(()) };
+    let cluster = &wire.settings.options.cluster;
+    let mut known = cluster.routes.iter().map(|url| (&url.user, &url.password));
+    if used == (&cluster.auth.user, &cluster.auth.password) || known.any(|login| login == used) {
+        return Ok(());
+    }
+    Err(Failure::quiet(ClosedReason::AuthenticationFailure).retry_after(Duration::ZERO))
 }

@@ -101,7 +101,7 @@ impl PeerSession {
             (PortKind::Leafnode, _) => Role::Leafnode(Box::default()),
         };
         // From here on, a reload reaches the connection.
-        peering.set_connection(&connection, None);
+        peering.add_connection(&connection, dial.as_ref().map(|dial| dial.purpose.clone()));
         if dial
             .as_ref()
             .is_some_and(|dial| !peering.change(|topology| topology.dial_connected(dial.target, connection.id)))
@@ -325,9 +325,11 @@ impl PeerSession {
         }
     }
 
-    fn handle_pong(&mut self, batch: &Batch) -> Handled {
+    fn handle_pong(&mut self, batch: &mut Batch) -> Handled {
         let wire = &mut self.wire;
-        if std::mem::take(&mut wire.timers.pings_out) == 0 {
+        wire.exchange.iter().for_each(|exchange| exchange.peer.handle_pong());
+        wire.timers.pings_out = 0;
+        if wire.timers.last_ping.take_if(|ping| ping.is_answered()).is_none() {
             return Ok(());
         }
         wire.measure_rtt(batch.now.mono);
@@ -391,10 +393,11 @@ impl PeerSession {
         let old = std::mem::replace(&mut wire.settings, wire.peering.settings());
         wire.connection.traced.store(wire.view.settings.wire_trace.is_on, Ordering::Relaxed);
         self.login.renew_jwt(wire, batch.now)?;
+        login::check_own(wire)?;
         wire.exchange.iter_mut().for_each(|exchange| exchange.publishers.clear());
         match &mut self.role {
             Role::Route(route) => route.refresh(wire, batch)?,
-            Role::Gateway(_) => Gateway::refresh(wire, batch),
+            Role::Gateway(gateway) => gateway.refresh(wire, batch),
             Role::Leafnode(leafnode) => leafnode.refresh(wire, batch)?,
             Role::Frames(_) => {}
         }
@@ -500,7 +503,7 @@ impl PeerSession {
     pub fn handle_closed(&mut self, batch: &mut Batch, reason: ClosedReason) -> LogLine {
         let wire = &mut self.wire;
         wire.is_paused = true;
-        wire.peering.set_connection(&wire.connection, None);
+        wire.peering.set_record(wire.connection.id, None);
         // First, so that JetStream knows of the end before it learns that the next attempt has failed.
         if let Role::Frames(frames) = &mut self.role {
             frames.handle_closed();

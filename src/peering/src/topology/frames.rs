@@ -3,7 +3,7 @@
 //! Both servers solicit them, because only one may be able to reach the other, and because a server whose attempt fails
 //! knows at once that the other one is gone. If both succeed, the connection that the lower ID has solicited stays.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clock::Moment;
@@ -37,6 +37,8 @@ pub(super) struct FrameLinks {
     serial: u64,
     /// Servers that have lost their connection and not accepted a new one.
     refused: Vec<String>,
+    /// Servers whose routes a reload has removed, and that have had none since.
+    dismissed: BTreeSet<String>,
 }
 
 #[derive(Debug)]
@@ -59,6 +61,14 @@ impl FrameLinks {
         self.get(server_id, false).is_some_and(|link| link.is_confirmed)
     }
 
+    pub(super) fn dismiss(&mut self, server_id: String) {
+        self.dismissed.insert(server_id);
+    }
+
+    pub(super) fn readmit(&mut self, server_id: &str) {
+        self.dismissed.remove(server_id);
+    }
+
     /// Notes a failed attempt.
     pub(super) fn note_failure(&mut self, goal: &FramesGoal) {
         let id = &goal.server_id;
@@ -78,6 +88,11 @@ impl Topology {
     /// Whether a server belongs to another JetStream cluster, so that it gets no routes.
     pub(crate) fn is_foreign(&self, server_id: &str) -> bool {
         self.frames.get(server_id, false).is_some_and(|link| link.is_foreign)
+    }
+
+    /// Whether a reload has removed the routes to a server, so that it gets no frames either.
+    pub(crate) fn is_dismissed(&self, server_id: &str) -> bool {
+        self.frames.dismissed.contains(server_id)
     }
 
     /// Adds a target for each server that may have JetStream, and removes those of servers that have left.
@@ -180,7 +195,7 @@ impl Topology {
         }
     }
 
-    /// Registers a connection, and returns its serial number; `None` if another one takes precedence.
+    /// Registers a connection, and returns its serial number; `None` if another one takes precedence, or none is wanted.
     pub(crate) fn add_frames(
         &mut self,
         connection: ConnectionId,
@@ -190,7 +205,7 @@ impl Topology {
     ) -> Option<u64> {
         let is_preferred = is_solicited == (self.settings.server_id() < info.server_id.as_str());
         let prevails = |link: &FrameLink| !is_preferred && link.is_preferred || is_solicited && link.is_confirmed;
-        if self.frames.get(&info.server_id, is_bulk).is_some_and(prevails) {
+        if self.frames.get(&info.server_id, is_bulk).is_some_and(prevails) || self.is_dismissed(&info.server_id) {
             return None;
         }
         // A reload may have given it JetStream.

@@ -41,6 +41,15 @@ pub(crate) enum Replaced {
     Rival,
 }
 
+/// A hub that has this server's JetStream domain and shares its system account.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct DomainConflict {
+    /// The name of its cluster, or else of the server.
+    pub(crate) hub: String,
+    /// The cause and the remedy.
+    pub(crate) text: String,
+}
+
 impl Topology {
     pub(super) fn configure_leafnodes(&mut self) {
         let options = Arc::clone(&self.settings.options);
@@ -55,7 +64,13 @@ impl Topology {
                 .values_mut()
                 .find(|target| matches!(&target.goal, Goal::Leafnode(known) if remote.is_same_remote(known)))
             {
-                Some(target) => target.goal = goal,
+                Some(target) => {
+                    target.goal = goal;
+                    // The reload may have ended the conflict.
+                    if target.conflict.is_some() {
+                        target.due = Moment::default();
+                    }
+                }
                 None => {
                     let turn = if remote.no_randomize { 0 } else { self.rng.next_u64() };
                     self.add_target(Target::new(goal, remote.urls.clone(), turn));
@@ -67,6 +82,23 @@ impl Topology {
     pub(super) fn leafnode_dial(&self, id: TargetId, target: &Target, remote: &Arc<RemoteLeafOptions>) -> Option<Dial> {
         let dial = target.dial(id, Purpose::Leafnode(Arc::clone(remote)), remote.tls.as_ref(), &remote.urls)?;
         Some(Dial { timeout: remote.timeouts.1.unwrap_or(self.settings.options.leafnodes.dial_timeout), ..dial })
+    }
+
+    /// Notes what a remote has found. After a new conflict, the connections of the other remotes check their hubs.
+    pub(crate) fn set_domain_conflict(&mut self, id: TargetId, conflict: Option<DomainConflict>) {
+        let Some(target) = self.targets.get_mut(&id).filter(|target| target.conflict != conflict) else { return };
+        target.conflict = conflict;
+        let remotes = self.targets.values().filter(|target| matches!(target.goal, Goal::Leafnode(_)));
+        self.effects.extend(remotes.filter_map(|target| Some((target.connection?, Effect::Refresh))));
+    }
+
+    pub(crate) fn domain_conflict(&self) -> Option<String> {
+        self.targets.values().find_map(|target| Some(target.conflict.as_ref()?.text.clone()))
+    }
+
+    pub(crate) fn domain_conflict_with(&self, hub: &str) -> Option<String> {
+        let mut conflicts = self.targets.values().filter_map(|target| target.conflict.as_ref());
+        conflicts.find(|conflict| conflict.hub == hub).map(|conflict| conflict.text.clone())
     }
 
     /// Takes the leafnode ports of a hub's cluster.

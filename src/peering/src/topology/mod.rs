@@ -3,6 +3,7 @@
 //! A [`Target`] is a server, cluster or hub that this server solicits. Nothing schedules single connections:
 //! [`Topology::poll_dials`] compares what exists with what should, so no order of events can leave one out.
 
+mod domains;
 mod frames;
 mod gateways;
 mod leafnodes;
@@ -21,7 +22,7 @@ use crate::settings::{PeerSettings, PortKind, configured_cluster_name};
 
 use frames::{FRAMES_RETRY_DELAY, FrameLinks};
 use leafnodes::AcceptedLeafnode;
-pub(crate) use leafnodes::{LeafnodeKey, Replaced};
+pub(crate) use leafnodes::{DomainConflict, LeafnodeKey, Replaced};
 use routes::Server;
 pub(crate) use routes::{NameVerdict, RouteRefusal, Slot};
 pub use target::{Dial, Purpose};
@@ -76,6 +77,7 @@ pub(crate) struct Topology {
     inbound_gateways: BTreeSet<ConnectionId>,
     accepted_leafnodes: BTreeMap<ConnectionId, AcceptedLeafnode>,
     frames: FrameLinks,
+    domains: domains::Domains,
     rng: Rng,
 }
 
@@ -97,6 +99,7 @@ impl Topology {
             inbound_gateways: BTreeSet::new(),
             accepted_leafnodes: BTreeMap::new(),
             frames: FrameLinks::default(),
+            domains: domains::Domains::default(),
             rng,
         };
         topology.configure(settings);
@@ -112,6 +115,10 @@ impl Topology {
         self.configure_routes(&old);
         self.configure_gateways();
         self.configure_leafnodes();
+        if old.info(PortKind::Gateway).jetstream != self.settings.info(PortKind::Gateway).jetstream {
+            self.send(self.inbound_gateways.clone(), &self.info(PortKind::Gateway));
+        }
+        self.compare_domains();
     }
 
     /// The INFO of a port.
@@ -222,6 +229,7 @@ impl Topology {
     pub(crate) fn closed(&mut self, connection: ConnectionId, delay: Option<Duration>, now: Moment) {
         self.inbound_gateways.remove(&connection);
         self.accepted_leafnodes.remove(&connection);
+        self.gateway_closed(connection);
         self.route_closed(connection, now);
         self.frames_closed(connection, delay, now);
         if let Some((id, _)) = self.targets.iter().find(|(_, target)| target.connection == Some(connection)) {

@@ -68,6 +68,7 @@ impl Topology {
                 && !self.is_configured_server(&route.server_id)
             {
                 self.close_routes(ClosedReason::RouteRemoved, |id, _| id == route.server_id);
+                self.frames.dismiss(route.server_id);
             }
         }
         for url in urls {
@@ -153,8 +154,21 @@ impl Topology {
     pub(crate) fn pin_account(&mut self, server_id: &str, account: String) {
         if let Some(server) = self.servers.get_mut(server_id).filter(|_| !self.settings.pinned.contains(&account)) {
             server.pinned.insert(account);
-            self.effects.extend(server.routes.values().map(|route| (*route, Effect::Refresh)));
+            self.refresh_pool(server_id);
         }
+    }
+
+    /// Makes the routes of the pool with a server check which accounts they carry.
+    pub(crate) fn refresh_pool(&mut self, server_id: &str) {
+        let routes = self.servers.get(server_id).into_iter().flat_map(|server| &server.routes);
+        let pool = routes.filter(|(slot, _)| matches!(slot, Slot::Pool(_)));
+        self.effects.extend(pool.map(|(_, route)| (*route, Effect::Refresh)));
+    }
+
+    /// Whether both servers have accepted the route of an account.
+    pub(crate) fn has_pinned_route(&self, server_id: &str, account: &str) -> bool {
+        let route = self.servers.get(server_id).and_then(|server| server.routes.get(&Slot::Pinned(account.to_owned())));
+        route.is_some_and(|route| self.targets.values().all(|target| target.connection != Some(*route)))
     }
 
     /// Compares cluster names. A generated name yields to a configured one, and to a generated one that sorts after it.
@@ -226,6 +240,7 @@ impl Topology {
             self.effects.push((taken, Effect::Close(ClosedReason::DuplicateRoute)));
         }
         server.routes.insert(slot.clone(), connection);
+        self.frames.readmit(&info.server_id);
         let is_first = matches!(slot, Slot::Pool(0) | Slot::Only);
         if dial.is_some() {
             let route_pool_idx = if let Slot::Pool(index) = slot { index } else { 0 };
@@ -237,6 +252,7 @@ impl Topology {
         if is_new {
             self.has_had_routes = true;
             self.send_own_urls();
+            self.compare_domains();
         }
         if is_first {
             self.send_gateways_to_route(connection);

@@ -10,6 +10,7 @@ use options::{PeerAuthOptions, RemoteLeafOptions, ServerUrl, TlsOptions};
 use server_core::ConnectionId;
 
 use super::frames::FramesGoal;
+use super::leafnodes::DomainConflict;
 use crate::settings::PortKind;
 
 /// How long the TCP connection of a route or gateway may take.
@@ -125,6 +126,8 @@ pub(super) struct Target {
     pub(super) logged: BTreeSet<String>,
     /// The gateway connections that its cluster has opened to this server.
     pub(super) inbound: BTreeSet<ConnectionId>,
+    /// What the last attempt of a leafnode remote has found.
+    pub(super) conflict: Option<DomainConflict>,
 }
 
 impl Target {
@@ -141,6 +144,7 @@ impl Target {
             was_connected: false,
             logged: BTreeSet::new(),
             inbound: BTreeSet::new(),
+            conflict: None,
         }
     }
 

@@ -90,8 +90,10 @@ impl Audience {
             Source::ForLeafnodes => return to.is_leafnode().then_some(""),
             Source::Peer(from) => from,
         };
-        let is_own = Arc::ptr_eq(&from.peer, &self.peer) || from.is_in(traits.cluster.as_bytes());
-        if is_own || traits.is_isolated && from.origin.is_some() {
+        if from.is_in(traits.cluster.as_bytes()) {
+            return (self.is_second_way(&from.peer) && subject.starts_with(LOOP_DETECTION_PREFIX)).then_some("");
+        }
+        if Arc::ptr_eq(&from.peer, &self.peer) || traits.is_isolated && from.origin.is_some() {
             return None;
         }
         match (from.peer.kind, to) {
@@ -103,6 +105,22 @@ impl Audience {
             (Spoke, _) | (_, Spoke) | (Route, Gateway) => Some(""),
             (Route | Gateway | Hub, Hub) => subject.starts_with(LOOP_DETECTION_PREFIX).then_some(""),
             (Route | Gateway | Hub, Route) | (Gateway | Hub, Gateway) => None,
+        }
+    }
+
+    /// Whether the peer's cluster, whose interest has come through `from`, is also connected in the opposite direction.
+    ///
+    /// Messages then take both ways and arrive twice. The cluster only finds that loop if its own subject for loop detection
+    /// returns. Connections in the same direction are no loop: they belong to the servers of one cluster, or one is about to
+    /// replace the other.
+    fn is_second_way(&self, from: &Peer) -> bool {
+        let to = &self.peer;
+        match from.kind {
+            PeerKind::Spoke | PeerKind::Hub => {
+                from.kind != to.kind || from.traits.is_solicited != to.traits.is_solicited
+            }
+            // They only pass on the interest of spokes.
+            PeerKind::Route | PeerKind::Gateway => to.kind == PeerKind::Hub,
         }
     }
 

@@ -135,6 +135,13 @@ impl Interest {
         drop(unused);
     }
 
+    /// The peers that receive the interest of this account, as far as they are wanted.
+    pub(crate) fn audiences(&self, is_wanted: impl Fn(&Peer) -> bool) -> Vec<Arc<Peer>> {
+        let announcer = self.announcer.lock();
+        let audiences = announcer.announced.iter().flat_map(|announced| &announced.audiences);
+        audiences.map(|audience| &audience.peer).filter(|peer| is_wanted(peer)).cloned().collect()
+    }
+
     /// The route that carries this account to the server with a hash.
     pub(crate) fn route_to(&self, server: &[u8]) -> Option<Arc<Peer>> {
         let announcer = self.announcer.lock();

@@ -4,13 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use account::mqtt_subjects;
-use jetstream_api::api_subjects::ACK_PREFIX;
 use monitor::message_trace::not_delivered;
-use protocol::{PeerMessage, Queues, QueuesBuf, Word, WordBuf};
+use protocol::{PeerMessage, Queues, QueuesBuf, Word};
 use smallvec::SmallVec;
 use subject::subject::token_at;
 
-use super::{Destination, Ingress, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply};
+use super::{Destination, Ingress, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply, stored_subject};
 use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher, grant_reply};
 use crate::interest::RemoteMatch;
@@ -190,6 +189,7 @@ impl Publisher<'_> {
         !to.peer.is_closed()
             && (to.import.is_none() || self.import_chain.is_none())
             && (self.may_command || !is_command(subject))
+            && !to.peer.keeps_apart(self.view, self.account, subject)
             && self.ingress.is_none_or(|ingress| ingress.reaches(to, subject))
     }
 }
@@ -226,14 +226,9 @@ pub(crate) fn to_peer(
     if let Some(ingress) = from.ingress.filter(|ingress| !ingress.prefixed_reply.is_empty()) {
         message.reply = ingress.prefixed_reply;
     }
-    // The subject that a stream has stored travels at the end of the acknowledgement subject.
-    let reply = if message.shown != message.subject && message.reply.starts_with(ACK_PREFIX.as_bytes()) {
-        Some(WordBuf::concat([message.reply, const { Word::constant(b"@") }, message.shown]))
-    } else if peer.kind == PeerKind::Gateway {
-        gateway_reply::prefixed(from, message.reply, batch.now.mono)
-    } else {
-        None
-    };
+    let reply = stored_subject::join(&message).or_else(|| {
+        (peer.kind == PeerKind::Gateway).then(|| gateway_reply::prefixed(from, message.reply, batch.now.mono))?
+    });
     let Some(sent) = wire_message(from, &message, peer) else { return false };
     let sent = PeerMessage { reply: reply.as_deref().unwrap_or(message.reply), queues, ..sent };
     let mut line = std::mem::take(&mut batch.peer_line);

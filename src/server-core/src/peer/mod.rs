@@ -1,11 +1,14 @@
 //! Other servers as receivers and senders of messages. The crate `peering` has their handshakes.
 
 mod deliver;
+mod domain;
+mod fence;
 mod gateway_reply;
 mod ingress;
 mod mqtt_topics;
 mod publisher;
 mod server_queue;
+mod stored_subject;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -17,6 +20,7 @@ use protocol::{Word, WordBuf};
 use crate::connection::Connection;
 
 pub(crate) use deliver::{append_to_peer, to_peer, wire_message};
+pub use fence::{Fence, Ping};
 pub(crate) use gateway_reply::{GATEWAY_REPLIES, GATEWAY_REPLY_INTEREST, GatewayReplies, Redirect, without_prefix};
 pub use gateway_reply::{Gateways, NameHash, name_hash};
 pub use ingress::Ingress;
@@ -87,6 +91,8 @@ pub struct PeerTraits {
     pub hash: NameHash,
     /// The cluster of a leafnode or hub; empty for none.
     pub cluster: String,
+    /// This server has opened the connection. Unlike its role, the peer cannot choose this.
+    pub is_solicited: bool,
     /// Lines to it name their account.
     pub has_account: bool,
     /// It supports headers.
@@ -116,6 +122,8 @@ pub struct Peer {
     pub may_receive: ArcSwap<PeerRules>,
     /// [`PeerTraits::cluster`] for lines. The handshake rejects a name that is not a word.
     origin: WordBuf,
+    pings: fence::Pings,
+    is_other_domain: AtomicBool,
     is_closed: AtomicBool,
 }
 
@@ -125,7 +133,8 @@ impl Peer {
     pub fn new(connection: Arc<Connection>, kind: PeerKind, traits: PeerTraits, may_receive: PeerRules) -> Arc<Self> {
         let may_receive = ArcSwap::from_pointee(may_receive);
         let origin = Word::escaped(traits.cluster.as_bytes()).into_owned();
-        Arc::new(Self { connection, kind, traits, may_receive, origin, is_closed: AtomicBool::new(false) })
+        let (pings, is_other_domain, is_closed) = Default::default();
+        Arc::new(Self { connection, kind, traits, may_receive, origin, pings, is_other_domain, is_closed })
     }
 
     /// Stops deliveries to it at once; removing its interest takes longer.
@@ -144,6 +153,12 @@ impl Peer {
     #[inline]
     pub(crate) fn takes_line(&self, length: usize) -> bool {
         length <= self.traits.line_bytes_max
+    }
+
+    /// Whether it may say in `Nats-Request-Info` who has sent a request. A leafnode that connects here may call itself a hub,
+    /// so only a hub that this server has chosen is believed.
+    pub(crate) fn vouches_for_clients(&self) -> bool {
+        !self.kind.is_leafnode() || self.kind == PeerKind::Hub && self.traits.is_solicited
     }
 
     pub(crate) fn is_closed(&self) -> bool {

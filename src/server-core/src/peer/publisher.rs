@@ -5,14 +5,13 @@ use std::sync::atomic::Ordering;
 
 use account::mqtt_subjects::topic_of;
 use account::{AccountView, Mapped, PeerRules};
-use jetstream_api::api_subjects::ACK_PREFIX;
 use monitor::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceIngress};
 use protocol::{PeerMessage, Word, queue_names};
 use subject::Shard;
 
 use super::gateway_reply::{self, GATEWAY_REPLIES};
 use super::mqtt_topics::has_denied_topic;
-use super::{Ingress, Peer, PeerKind};
+use super::{Ingress, Peer, PeerKind, stored_subject};
 use crate::account_state::AccountState;
 use crate::batch::{Batch, MessageCount};
 use crate::deliver::{Message, Publisher, deliver};
@@ -21,9 +20,6 @@ use crate::match_cache::{Known, MatchCache};
 use crate::run::{Receivers, Run, deliver_run};
 use crate::trace::{Trace, TraceHeaders, connection_kind, is_destination, may_ask};
 use crate::view::{Published, ServerView};
-
-/// The tokens of an acknowledgement subject before its last one; only these may contain an `@` of their own.
-const ACK_TOKENS_MIN: usize = 8;
 
 /// What the messages of one read have in common.
 #[derive(Clone, Copy, Debug)]
@@ -124,10 +120,14 @@ impl PeerPublisher {
         message: Message<'_>,
     ) -> Result<(), PublishDenied> {
         let peer = context.peer;
-        if peer.kind.is_leafnode() && !admit(batch, context, sent)? {
+        if peer.kind != PeerKind::Route && !admit(batch, context, &self.account, sent)? {
             return Ok(());
         }
-        let mut message = with_stored_subject(message);
+        let mut unmarked = None;
+        let mut message = stored_subject::split(message, &mut unmarked);
+        if peer.kind.is_leafnode() && message.shown != message.subject {
+            message.is_claimed |= !may_publish(context, message.shown);
+        }
         // Without an error, because nats-server does not know this rule.
         if peer.kind.is_leafnode() && has_denied_topic(&message, |topic| denies_topic(context, topic)) {
             return Ok(());
@@ -162,7 +162,7 @@ impl PeerPublisher {
             }
         }
         let from = Publisher { trace: trace.as_ref(), ..publisher(context, &self.account, &ingress) };
-        let rewritten = (peer.kind == PeerKind::Spoke).then(|| with_true_info(&from, &message)).flatten();
+        let rewritten = (!peer.vouches_for_clients()).then(|| with_true_info(&from, &message)).flatten();
         if let Some((body, header_length)) = &rewritten {
             message = Message { body, header_length: Some(*header_length), ..message };
         }
@@ -240,7 +240,7 @@ fn deliver_cached(
         send_answer(batch, from, message);
     } else if context.view.settings.has_match_cache && cache.comes_again(subject) {
         let receivers = Receivers::new(Arc::new(std::mem::take(&mut matches)));
-        let allowed = may_publish(context, subject);
+        let allowed = may_publish(context, subject) && !context.peer.guards(subject);
         cache.insert(subject, Known { shard, generation, allowed, is_mapped: is_mapped(), receivers });
     }
     matches.clear();
@@ -265,10 +265,22 @@ fn user_may_publish(peer: &Peer, subject: &[u8]) -> bool {
     peer.connection.permissions.load().as_ref().is_none_or(|permissions| permissions.may_publish(subject))
 }
 
-/// Whether a message on a leafnode connection is delivered. Only a breach of its user's permissions is an error: the
+/// Whether a message of a leafnode or gateway is delivered. Only a breach of its user's permissions is an error: the
 /// other rules, such as those for JetStream, are not known to the peer.
-fn admit(batch: &Batch, context: &PeerContext<'_>, sent: &PeerMessage<'_>) -> Result<bool, PublishDenied> {
+fn admit(
+    batch: &Batch,
+    context: &PeerContext<'_>,
+    account: &AccountState,
+    sent: &PeerMessage<'_>,
+) -> Result<bool, PublishDenied> {
     let subject = gateway_reply::without_prefix(sent.subject);
+    // The next server would remove a second prefix, after the rules have seen the subject with it.
+    if gateway_reply::has_prefix(subject) || context.peer.keeps_apart(context.view, account, subject) {
+        return Ok(false);
+    }
+    if context.peer.kind == PeerKind::Gateway {
+        return Ok(context.may_send.allow_message(subject, None));
+    }
     // Only the receiver of the request knows such a subject.
     if subject.starts_with(REPLY_PREFIX) {
         return Ok(true);
@@ -281,19 +293,6 @@ fn admit(batch: &Batch, context: &PeerContext<'_>, sent: &PeerMessage<'_>) -> Re
     }
     let mut queues = std::iter::once(None).chain(queue_names(sent.queues).map(Some));
     Ok(queues.any(|queue| context.may_send.allow_message(subject, queue)))
-}
-
-/// Separates the subject that a stream has stored from the acknowledgement subject.
-fn with_stored_subject(message: Message<'_>) -> Message<'_> {
-    let reply = message.reply;
-    if !gateway_reply::without_prefix(reply).starts_with(ACK_PREFIX.as_bytes()) {
-        return message;
-    }
-    let last_token = memchr::memchr_iter(b'.', reply).nth(ACK_TOKENS_MIN - 1);
-    match last_token.and_then(|from| Some(from + memchr::memchr(b'@', &reply[from..])?)) {
-        Some(at) if at + 1 < reply.len() => Message { reply: &reply[..at], shown: &reply[at + 1..], ..message },
-        Some(_) | None => message,
-    }
 }
 
 #[inline]

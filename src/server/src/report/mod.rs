@@ -22,8 +22,9 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 use clock::Timestamp;
 use monitor::{
-    AccountDetail, Error, Expvarz, HealthScope, Healthz, HealthzOptions, HealthzSource, Ipqueuesz, IpqueueszOptions,
-    JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Probe, ProbeSource, QueueStatus, Raftz, RaftzOptions,
+    AccountDetail, Error, Expvarz, HealthFinding, HealthFindingKind, HealthScope, Healthz, HealthzOptions,
+    HealthzSource, Ipqueuesz, IpqueueszOptions, JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Probe, ProbeSource,
+    QueueStatus, Raftz, RaftzOptions,
 };
 use options::Options;
 use parking_lot::Mutex;
@@ -142,7 +143,13 @@ impl Reports {
             None if self.jetstream.was_removed() => (JetStreamHealth::NotRunning, Vec::new()),
             None => (JetStreamHealth::NotConfigured, Vec::new()),
             Some(jetstream) => match options.scope() {
-                HealthScope::Assets | HealthScope::Meta => jetstream.health(options),
+                HealthScope::Assets | HealthScope::Meta => match self.shared.peering.domain_conflict() {
+                    None => jetstream.health(options),
+                    Some(conflict) => {
+                        let finding = HealthFinding::new(HealthFindingKind::JetStream, conflict);
+                        (JetStreamHealth::Checked(vec![finding]), Vec::new())
+                    }
+                },
                 HealthScope::Server | HealthScope::JetStreamEnabled => {
                     (JetStreamHealth::Checked(Vec::new()), Vec::new())
                 }

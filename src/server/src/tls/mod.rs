@@ -6,6 +6,7 @@ mod certificates;
 mod direct;
 mod ocsp;
 mod peer;
+mod pins;
 mod provider;
 mod published;
 mod rate;
@@ -13,7 +14,6 @@ mod soliciting;
 mod stream;
 mod verifier;
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,6 +28,7 @@ use server_core::PeerCertificate;
 use self::certificates::Certificates;
 pub(crate) use ocsp::http_body;
 use ocsp::{PeerCheck, Staple, StapleContext, StapleError};
+pub(crate) use pins::{close_unpinned, is_pinned};
 use provider::Offer;
 use rate::HandshakeRate;
 pub(crate) use soliciting::SolicitingTls;
@@ -108,7 +109,6 @@ pub enum TlsError {
 pub(crate) struct PeerChecks {
     /// How long it may take.
     pub(crate) timeout: Duration,
-    pinned: BTreeSet<String>,
     /// The check of certificates with their authorities, if it is configured.
     pub(crate) ocsp: Option<Arc<PeerCheck>>,
 }
@@ -120,8 +120,7 @@ impl PeerChecks {
         offer: &Offer,
         clock: &Clock,
     ) -> Result<Self, TlsError> {
-        let mut checks =
-            Self { timeout: block.timeout_or_default(), pinned: block.verification.pinned_certs.clone(), ocsp: None };
+        let mut checks = Self { timeout: block.timeout_or_default(), ocsp: None };
         if let Some(peer) = block.verification.ocsp.as_ref().filter(|peer| peer.verify) {
             let roots = verifier::read_roots(block.verification.ca_file.as_deref())?;
             checks.ocsp = Some(Arc::new(ocsp::peer_check(
@@ -133,11 +132,6 @@ impl PeerChecks {
             )));
         }
         Ok(checks)
-    }
-
-    /// Whether the first of these certificates is pinned, or none are pinned.
-    pub(crate) fn is_pinned(&self, certificates: &[PeerCertificate]) -> bool {
-        self.pinned.is_empty() || certificates.first().is_some_and(|own| self.pinned.contains(&own.spki_sha256))
     }
 }
 

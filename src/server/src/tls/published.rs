@@ -5,17 +5,14 @@ use std::sync::Arc;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use clock::Clock;
 use options::{ClientTlsOptions, HandshakeFirst, Options, TlsOptions};
-use peering::{Peering, PortKind};
-use protocol::ClosedReason;
+use peering::PortKind;
 use rustls::ServerConfig;
-use server_core::ConnectionCommand;
 use tokio::sync::mpsc;
 
 use super::ocsp::Renewed;
 use super::{ListenerTls, SolicitingTls, TlsError};
 use crate::client_port::ClientPort;
 use crate::hub::HubCommand;
-use crate::registry::Registry;
 
 /// What new connections get.
 #[derive(Debug, Default)]
@@ -135,21 +132,6 @@ impl PublishedTls {
             .map_or_else(|| SolicitingTls::build(&block.cloned().unwrap_or_default(), None, clock).map(Arc::new), Ok)
     }
 
-    /// Closes the connections to servers whose certificates are no longer pinned for their port.
-    pub(crate) fn close_unpinned(&self, peering: &Peering) {
-        let peers = self.peers.load();
-        for record in peering.records().iter().filter(|record| !record.is_solicited || !record.peer.kind.is_leafnode())
-        {
-            let connection = &record.peer.connection;
-            let tls = if connection.is_websocket() {
-                self.of_clients(ClientPort::Websocket)
-            } else {
-                peers.listeners[record.peer.kind.index()].clone()
-            };
-            tls.inspect(|tls| close_if_unpinned(tls, connection));
-        }
-    }
-
     fn listeners(&self) -> Vec<Arc<ListenerTls>> {
         self.peers.load().listeners.iter().chain(self.clients.load().iter()).flatten().cloned().collect()
     }
@@ -159,14 +141,9 @@ impl PublishedTls {
         &self.monitor
     }
 
-    /// Puts settings in force: new handshakes get them, connections whose certificate is no longer pinned are closed.
-    pub(crate) fn publish(&self, prepared: PreparedTls, registry: &Registry) {
+    /// Puts settings in force: new handshakes get them.
+    pub(crate) fn publish(&self, prepared: PreparedTls) {
         prepared.clients.iter().flatten().for_each(|tls| tls.warn());
-        for connection in registry.open() {
-            prepared.clients[ClientPort::of(&connection) as usize]
-                .as_ref()
-                .inspect(|tls| close_if_unpinned(tls, &connection));
-        }
         if prepared.peers.soliciting.iter().any(|tls| tls.block.verification.is_insecure) {
             tracing::warn!(
                 "TLS certificate chain and hostname of solicited servers will not be verified. DO NOT USE IN PRODUCTION!"
@@ -217,12 +194,5 @@ impl PublishedTls {
         if refused > 0 {
             tracing::warn!("Rejected {refused} connections due to TLS rate limiting");
         }
-    }
-}
-
-fn close_if_unpinned(tls: &ListenerTls, connection: &server_core::Connection) {
-    let details = connection.details();
-    if !details.tls_version.is_empty() && !tls.checks.is_pinned(&details.tls_peer_certificates) {
-        connection.send(ConnectionCommand::Close(ClosedReason::TlsHandshakeError));
     }
 }

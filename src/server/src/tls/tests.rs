@@ -307,7 +307,7 @@ fn clients_are_told_apart_by_their_certificates() {
     let server = workshop.issue("server", &["localhost"]);
     let verification =
         PeerVerification { ca_file: Some(workshop.path("ca.pem")), verify: true, ..PeerVerification::default() };
-    let mut listener = workshop.listener(vec![server], verification.clone());
+    let listener = workshop.listener(vec![server], verification.clone());
     let own = workshop.issue("client", &["client@example.com", "client.example"]);
     let mut wire = Wire::new(workshop.client("localhost", Some(&own)), &listener, 1000);
     assert_eq!(wire.carry(), Ok(Progress::Open));
@@ -315,9 +315,6 @@ fn clients_are_told_apart_by_their_certificates() {
     assert_eq!(peer.certificates.len(), 1);
     assert_eq!(peer.certificates[0].subject, "CN=client,O=Acme");
     assert_eq!(peer.identity.expect("a certificate").subject(), "CN=client,O=Acme");
-    assert!(listener.checks.is_pinned(&peer.certificates), "none are pinned");
-    listener.checks.pinned = [peer.certificates[0].spki_sha256.clone()].into();
-    assert!(listener.checks.is_pinned(&peer.certificates) && !listener.checks.is_pinned(&[]));
 
     let elsewhere = Workshop::new();
     let stranger = elsewhere.issue("stranger", &["stranger.example"]);

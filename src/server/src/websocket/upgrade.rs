@@ -28,6 +28,8 @@ impl Driver {
         };
         let upgrade = self.read_request(&port, &mut input).await?;
         self.replace_session(&upgrade);
+        // Until now, no reload could find the connection.
+        self.check_pin()?;
         if self.session.has_to_log_in() {
             self.note_newcomer(0);
         }

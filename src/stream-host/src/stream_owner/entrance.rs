@@ -9,7 +9,7 @@ use jetstream::{InputKind, Outputs, TraceResult};
 use jetstream_api::{ErrorCode, PubAckResponse};
 use monitor::message_trace::{TraceEvent, TraceJetStream};
 use server_core::{
-    Batch, InternalDelivery, InternalReceiver, Owner, Receiver, Scope, StreamVerdict, Subscription, Traced,
+    Batch, Fence, InternalDelivery, InternalReceiver, Owner, Receiver, Scope, StreamVerdict, Subscription, Traced,
 };
 
 use super::{ROUNDS_MAX, StreamOwner};
@@ -20,12 +20,34 @@ impl StreamOwner {
     pub(crate) fn subscribe(&self, subjects: &[String]) {
         let mut announced = self.announced.lock();
         if announced.is_none() && !self.is_retired() {
+            self.raise_fence(subjects);
             let wanted = crate::receivers::consumer_subjects(&self.account, &self.name);
             wanted.iter().for_each(|subject| self.account.state().interest.announce(subject, Scope::AllPeers));
             *announced = Some(Box::new(wanted));
         }
         drop(announced);
         self.set_subjects(subjects);
+    }
+
+    /// Keeps out the copies of messages that other servers have routed before this one served the stream, see [`Fence`].
+    fn raise_fence(&self, subjects: &[String]) {
+        if self.context.cluster().is_none() {
+            return;
+        }
+        let (own, view) = (self.account.state(), self.context.published.view());
+        let imported =
+            view.accounts.get(&own.name).into_iter().flat_map(|entry| {
+                subjects.iter().flat_map(|subject| entry.view.shadow_subscriptions(subject.as_bytes()))
+            });
+        let exporters = imported.filter_map(|shadow| Some(&view.accounts.get(&shadow.import.account)?.state));
+        self.fence.store(Fence::raise(exporters.chain([own])).map(Arc::new));
+    }
+
+    /// Whether a published message was meant for an earlier leader, which may have stored it.
+    #[inline]
+    fn is_stale(&self, message: &InternalDelivery<'_>) -> bool {
+        let peer = message.from.filter(|from| from.kind.peer_index().is_some());
+        peer.is_some_and(|peer| self.fence.load().as_ref().is_some_and(|fence| fence.stops(peer)))
     }
 
     /// Whether its subjects lead here.
@@ -95,6 +117,9 @@ impl StreamOwner {
 
     /// Takes a message in, or refuses it if too much waits; whoever filled the inbox runs the stream at the end of its turn.
     pub(crate) fn take(&self, kind: InputKind, batch: &mut Batch, message: &InternalDelivery<'_>) {
+        if kind == InputKind::Publish && self.is_stale(message) {
+            return;
+        }
         let queues = self.context.queues;
         let mut inbox = self.inbox.lock();
         let was_empty = inbox.is_empty();

@@ -191,6 +191,8 @@ pub(crate) struct StreamOwner {
     listening: Listening,
     /// What it has announced to other servers for its consumers.
     announced: Mutex<Option<Box<[String; 4]>>>,
+    /// Raised when it began to serve in a cluster.
+    fence: arc_swap::ArcSwapOption<server_core::Fence>,
     offline_consumers: Mutex<BTreeMap<String, String>>,
     changing: Mutex<()>,
     deadline: Alarm,
@@ -253,6 +255,7 @@ impl StreamOwner {
             is_withdrawn: AtomicBool::new(false),
             listening: Listening::default(),
             announced: Mutex::default(),
+            fence: Default::default(),
             offline_consumers: Mutex::default(),
             changing: Mutex::default(),
             deadline: Alarm::new(),

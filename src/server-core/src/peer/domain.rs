@@ -1,0 +1,47 @@
+//! Acknowledgements at a gateway to a cluster with another JetStream.
+//!
+//! Their short form names only a stream and a consumer, and both clusters may have these. An acknowledgement for one of them
+//! would then also remove a message from the other. They cannot all be denied as requests are, because the streams of
+//! leafnodes are consumed across gateways.
+
+use std::sync::atomic::Ordering;
+
+use jetstream_api::api_subjects::{ACK_PREFIX, FLOW_CONTROL_PREFIX};
+
+use super::Peer;
+use crate::account_state::AccountState;
+use crate::interest::{Matches, RemoteMatch};
+use crate::subscription::{Receiver, SubscriptionRef};
+use crate::view::ServerView;
+
+impl Peer {
+    /// Sets whether the peer is a gateway to a cluster with another JetStream.
+    pub fn set_other_domain(&self, is_other_domain: bool) {
+        self.is_other_domain.store(is_other_domain, Ordering::Relaxed);
+    }
+
+    /// Whether it depends on the streams that exist if a subject may cross the connection.
+    #[inline]
+    pub(super) fn guards(&self, subject: &[u8]) -> bool {
+        self.is_other_domain.load(Ordering::Relaxed)
+            && [ACK_PREFIX, FLOW_CONTROL_PREFIX].iter().any(|prefix| subject.starts_with(prefix.as_bytes()))
+    }
+
+    /// Whether a message addresses a stream of this server's JetStream, and so must not cross in either direction.
+    #[inline]
+    pub(super) fn keeps_apart(&self, view: &ServerView, account: &AccountState, subject: &[u8]) -> bool {
+        self.guards(subject) && is_for_own_stream(view, account, subject)
+    }
+}
+
+#[cold]
+fn is_for_own_stream(view: &ServerView, account: &AccountState, subject: &[u8]) -> bool {
+    let mut matches = Matches::default();
+    account.interest.matches(subject, &mut matches);
+    if !view.info.jetstream {
+        // This server knows the streams of its cluster only by their interest.
+        return matches.remote.iter().any(RemoteMatch::is_client_of_route);
+    }
+    let has_stream = |subscription: &SubscriptionRef| matches!(&subscription.receiver, Receiver::Internal(receiver) if receiver.has_stream_of(subject));
+    matches.plain.iter().any(has_stream)
+}

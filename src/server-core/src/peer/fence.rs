@@ -1,0 +1,93 @@
+//! [`Fence`]: separates what other servers routed before a moment from what they route after it.
+//!
+//! A server sends a copy of a message to each server with interest. If a connection stalls, its copies wait, while the
+//! stream's leader on another server stores the same messages. The receiving server may lead the stream by the time that they
+//! arrive, and would store them again.
+//!
+//! So a new leader sends a PING before it announces its subjects. Whatever precedes the PONG on that connection was routed
+//! before the other server knew of this leadership, and is not meant for it. Everything that the announcement attracts follows
+//! the PONG, so nothing waits for the fence. All versions of both servers respond to a PING in order with their messages.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use parking_lot::Mutex;
+
+use super::{Peer, PeerKind};
+use crate::account_state::AccountState;
+use crate::connection::{Connection, ConnectionId};
+use crate::outbound::BufferPool;
+use crate::wire_trace;
+
+/// Counts the PINGs to a peer and its PONGs, so that each PONG is matched with its PING.
+#[derive(Debug, Default)]
+pub(super) struct Pings {
+    /// Locked while a PING is queued, so that the numbers have the order of the lines.
+    sent: Mutex<u64>,
+    answered: Arc<AtomicU64>,
+}
+
+/// A PING to another server. It does not keep the connection alive.
+#[derive(Debug)]
+pub struct Ping {
+    number: u64,
+    answered: Arc<AtomicU64>,
+}
+
+impl Ping {
+    /// Whether the session has handled its PONG, and so everything that the other server had sent before.
+    #[must_use]
+    pub fn is_answered(&self) -> bool {
+        self.answered.load(Ordering::Relaxed) >= self.number
+    }
+}
+
+impl Peer {
+    /// Writes a PING. Every PING to a peer must be sent this way.
+    pub fn ping(&self) -> Ping {
+        let (connection, mut pool) = (&self.connection, BufferPool::default());
+        if connection.traced.load(Ordering::Relaxed) {
+            connection.log_trace(&wire_trace::operation("->>", "PING", b""));
+        }
+        let mut sent = self.pings.sent.lock();
+        connection.outbound.append_protocol(b"PING\r\n", 0, &mut pool);
+        *sent += 1;
+        let ping = Ping { number: *sent, answered: Arc::clone(&self.pings.answered) };
+        drop(sent);
+        connection.outbound.flush(&mut pool);
+        ping
+    }
+
+    /// Counts a PONG, unless no PING waits for one.
+    pub fn handle_pong(&self) {
+        let sent = *self.pings.sent.lock();
+        if self.pings.answered.load(Ordering::Relaxed) < sent {
+            self.pings.answered.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+}
+
+/// A PING on each connection that can carry a copy of a message for several servers of this cluster.
+#[derive(Debug)]
+pub struct Fence(Box<[(ConnectionId, Ping)]>);
+
+impl Fence {
+    /// Sends the PINGs to the routes and hubs that receive the interest of `accounts`; `None` if there are none.
+    ///
+    /// A spoke or a gateway sends one copy for the whole cluster, so dropping it would lose the message. A connection that
+    /// joins later has no earlier interest of this server, and needs no PING.
+    pub fn raise<'a>(accounts: impl Iterator<Item = &'a Arc<AccountState>>) -> Option<Self> {
+        let sends_copies = |peer: &Peer| matches!(peer.kind, PeerKind::Route | PeerKind::Hub);
+        let mut peers: Vec<_> = accounts.flat_map(|account| account.interest.audiences(sends_copies)).collect();
+        peers.sort_unstable_by_key(|peer| peer.connection.id);
+        peers.dedup_by_key(|peer| peer.connection.id);
+        (!peers.is_empty()).then(|| Self(peers.iter().map(|peer| (peer.connection.id, peer.ping())).collect()))
+    }
+
+    /// Whether the message that `from` delivers now was routed before the other server knew of the fence.
+    #[must_use]
+    #[inline]
+    pub fn stops(&self, from: &Connection) -> bool {
+        self.0.iter().any(|(connection, ping)| *connection == from.id && !ping.is_answered())
+    }
+}

@@ -1,0 +1,56 @@
+//! `pinned_certs`: which of them apply to a connection, at its handshake and after every reload.
+//!
+//! A reload publishes its options and then looks at all connections. A connection notes its certificate and then looks at the
+//! options. So one of the two sees the other, also if the handshake began before the reload.
+
+use std::borrow::Cow;
+
+use options::{Options, TlsOptions};
+use peering::{PortKind, Purpose};
+use protocol::ClosedReason;
+use server_core::{Connection, ConnectionCommand};
+
+use crate::client_port::ClientPort;
+use crate::network::Shared;
+
+/// Whether the options accept the certificate of a connection. `purpose` is set if this server has opened it.
+pub(crate) fn is_pinned(options: &Options, connection: &Connection, purpose: Option<&Purpose>) -> bool {
+    let block = block_of(options, connection, purpose);
+    let pins = block.as_ref().map(|block| &block.verification.pinned_certs).filter(|pins| !pins.is_empty());
+    pins.is_none_or(|pins| {
+        let details = connection.details();
+        details.tls_version.is_empty()
+            || details.tls_peer_certificates.first().is_some_and(|own| pins.contains(&own.spki_sha256))
+    })
+}
+
+/// Closes all connections whose certificates are no longer pinned: those of clients, and every kind between servers.
+pub(crate) fn close_unpinned(shared: &Shared, options: &Options) {
+    let clients = shared.registry.open_in_any_order().into_iter().map(|connection| (connection, None));
+    for (connection, purpose) in clients.chain(shared.peering.connections_with_purposes()) {
+        if !is_pinned(options, &connection, purpose.as_ref()) {
+            connection.send(ConnectionCommand::Close(ClosedReason::TlsHandshakeError));
+        }
+    }
+}
+
+fn block_of<'a>(
+    options: &'a Options,
+    connection: &Connection,
+    purpose: Option<&Purpose>,
+) -> Option<Cow<'a, TlsOptions>> {
+    let block = match purpose {
+        Some(Purpose::Route { .. } | Purpose::Frames { gateway: None, .. }) => PortKind::Route.tls(options),
+        Some(Purpose::Gateway(name) | Purpose::Frames { gateway: Some(name), .. }) => {
+            return options.gateway.tls_for(name).map(Cow::Owned);
+        }
+        Some(Purpose::Leafnode(remote)) => {
+            options.leafnodes.remotes.iter().find(|current| current.is_same_remote(remote))?.tls.as_ref()
+        }
+        None => match connection.kind.peer_index().filter(|_| !connection.is_websocket()) {
+            Some(port) => PortKind::ALL[port].tls(options),
+            None => ClientPort::of(connection).tls(options),
+        },
+    };
+    block.map(Cow::Borrowed)
+}

@@ -1,0 +1,162 @@
+//! Links of JetStream clusters: what a reload ends, copies for an earlier leader, and other domains behind a gateway.
+
+use serde_json::{Value, json};
+
+use crate::client::{Client, delivered, json_of, sync, sync_all, text};
+use crate::config::{ACCOUNTS, Kind, cluster, gateway, hub};
+use crate::delivery::NOTHING;
+use crate::domains::jetstream;
+use crate::network::{Network, Node, OURS, ROUTES_PER_PEER, eventually, run};
+use crate::scripted::{Script, converse, line_with};
+use crate::tls::{Identity, authority};
+
+/// Starts a JetStream cluster of two servers, and waits for its meta leader.
+pub fn pair<'a>(network: &'a Network, name: &str, servers: [&str; 2], blocks: &[&str]) -> [Node<'a>; 2] {
+    let block = cluster(name, &servers, "");
+    let nodes = servers.map(|server| network.start(server, &[blocks, &[&block]].concat()));
+    nodes.iter().for_each(|node| await_health(node, true));
+    nodes
+}
+
+#[track_caller]
+pub fn await_health(node: &Node, is_healthy: bool) {
+    eventually(&format!("{} is healthy", node.name), is_healthy, || node.get("/healthz")["status"] == "ok");
+}
+
+/// Sends a request until it succeeds, because a busy machine causes elections.
+#[track_caller]
+pub fn api(client: &Client, operation: &str, request: &Value) -> Value {
+    let payload = if request.is_null() { String::new() } else { request.to_string() };
+    let mut response = Value::Null;
+    eventually(operation, Value::Null, || {
+        let message = client.request(&format!("$JS.API.{operation}"), &payload);
+        response = serde_json::from_slice(&message.payload).unwrap_or_else(|_| json!({ "error": message.headers }));
+        response["error"].clone()
+    });
+    response
+}
+
+/// The number of messages on each subject of a stream.
+#[track_caller]
+pub fn subjects(client: &Client, stream: &str) -> Value {
+    api(client, &format!("STREAM.INFO.{stream}"), &json!({ "subjects_filter": ">" }))["state"]["subjects"].clone()
+}
+
+#[test]
+fn replication_ends_with_the_trust_that_a_reload_withdraws() {
+    let authority = authority("trusted");
+    let (first, second) = (Identity::of(&authority), Identity::of(&authority));
+    run(OURS, &["pin", "password", "route"], |network, withdrawn| {
+        let block = |to: &str, password: &str, more: &str| {
+            let login = format!("authorization {{ user: r, password: {password}, timeout: 60 }}\n{more}");
+            let url = format!("r:{password}@{to}");
+            cluster("C", &[url.as_str()][..usize::from(!to.is_empty())], &login)
+        };
+        let of_a = |pinned: &Identity| format!("advertise: \"<P.route>\"\n{}", first.block(&pinned.pin()));
+        let proxy = network.proxy("P.route", "A.route");
+        let a = network.start("A", &[&jetstream(""), &block("B", "old", &of_a(&second))]);
+        let b = network.start("B", &[&jetstream(""), &block("P", "old", &second.block(""))]);
+        await_health(&a, true);
+        // From here on, A opens all connections, so B is never asked for a password.
+        proxy.block();
+        sync_all(&[a.client("one"), b.client("one")]);
+        api(&a.client("one"), "STREAM.CREATE.S", &json!({ "name": "S", "num_replicas": 2 }));
+        [&a, &b].into_iter().for_each(|node| await_health(node, true));
+        let after = match withdrawn {
+            "pin" => block("B", "old", &of_a(&first)),
+            "password" => block("B", "new", &of_a(&second)),
+            _ => block("", "old", &of_a(&second)),
+        };
+        a.reload(&[&jetstream(""), &after]);
+        [&a, &b].into_iter().for_each(|node| await_health(node, false));
+        a.reload(&[&jetstream(""), &block("B", "old", &of_a(&second))]);
+        await_health(&b, true);
+    });
+}
+
+/// Moves the leadership of the stream S, which has two replicas.
+pub fn lead(client: &Client, server: &str) {
+    eventually("the leader", server, || {
+        let leader = api(client, "STREAM.INFO.S", &Value::Null)["cluster"]["leader"].clone();
+        if leader != server {
+            client.request("$JS.API.STREAM.LEADER.STEPDOWN.S", "");
+        }
+        leader
+    });
+}
+
+#[test]
+fn a_new_leader_does_not_store_what_was_routed_before_it_led() {
+    run(OURS, &[(Kind::Route, "one"), (Kind::Leaf, "one"), (Kind::Leaf, "two")], |network, (kind, user)| {
+        let accounts = jetstream("")
+            .replace("ONE {", "ONE { exports: [{ stream: \"s.*\" }],")
+            .replace("TWO {", "TWO { jetstream: enabled, imports: [{ stream: { account: ONE, subject: \"s.*\" } }],");
+        let [a, _b] = pair(network, "C", ["A", "B"], &[&accounts, &hub("")]);
+        let (client, subscriber) = (a.client(user), a.client("one"));
+        api(&client, "STREAM.CREATE.S", &json!({ "name": "S", "subjects": ["s.*"], "num_replicas": 2 }));
+        let mut script = Script::new(network, kind);
+        script.connect["is_hub"] = true.into();
+        let mut peer = script.join(network);
+        let sid = subscriber.subscribe("s.stale");
+        line_with(&mut peer, "s.stale");
+        lead(&client, "B");
+        lead(&client, "A");
+        // The peer has read nothing since, as if the network had held its bytes.
+        converse(&mut peer, &script.expand("%MSG s.stale 1;x;"));
+        assert_eq!(text(&subscriber.next(&sid)), "x");
+        eventually("a new message is stored", true, || {
+            converse(&mut peer, &script.expand(&("PONG;".repeat(16) + "%MSG s.new 1;x;")));
+            subjects(&client, "S")["s.new"].is_number()
+        });
+        assert_eq!(subjects(&client, "S")["s.stale"], Value::Null);
+    });
+}
+
+#[test]
+fn a_gateway_keeps_the_jetstreams_of_two_domains_apart() {
+    run(&["ours", "go,go,ours,ours"], &[()], |network, ()| {
+        let old = pair(network, "GA", ["A1", "A2"], &[&jetstream("old"), &gateway("GA", &[], "")]);
+        let new = pair(network, "GB", ["B1", "B2"], &[&jetstream("new"), &gateway("GB", &[("GA", "A1")], "")]);
+        old.iter().chain(&new).for_each(|node| node.await_routes(ROUTES_PER_PEER));
+        let clients = [old[0].client("one"), new[0].client("one")];
+        sync_all(&clients);
+        let acks = [0, 1].map(|side| {
+            let (client, subject) = (&clients[side], format!("side.{side}"));
+            api(client, "STREAM.CREATE.S", &json!({ "name": "S", "subjects": [subject, "$KV.B.>"] }));
+            let config = json!({ "durable_name": "C", "ack_policy": "explicit" });
+            api(client, "CONSUMER.CREATE.S.C", &json!({ "stream_name": "S", "config": config }));
+            assert_eq!(json_of(&client.request(&subject, ""))["seq"], 1);
+            client.request("$JS.API.CONSUMER.MSG.NEXT.S.C", "1").reply
+        });
+        // A subscriber to everything attracts these subjects, whatever JetStream announces.
+        let listeners = [old[0].client("one"), new[0].client("one")];
+        listeners.iter().for_each(|listener| drop(listener.subscribe(">")));
+        for (from, to) in [(0, 1), (1, 0)] {
+            sync(&clients[to], &listeners[to]);
+            listeners[to].take();
+            let sent = ["$KV.B.key", "$JS.API.STREAM.DELETE.OTHER", &acks[from]];
+            let mut crossed = delivered(&clients[from], &listeners[to], &sent);
+            crossed.retain(|subject| sent.contains(&subject.as_str()));
+            assert_eq!(crossed, NOTHING);
+        }
+        api(&clients[0], "STREAM.DELETE.S", &Value::Null);
+        api(&clients[0], "STREAM.CREATE.OTHER", &json!({ "name": "OTHER" }));
+        sync_all(&clients);
+        assert_eq!(api(&clients[1], "STREAM.NAMES", &Value::Null)["streams"], json!(["S"]));
+        assert_eq!(subjects(&clients[1], "S"), json!({ "side.1": 1, "$KV.B.key": 1 }));
+    });
+}
+
+#[test]
+fn a_cluster_without_jetstream_uses_a_domain_behind_a_gateway() {
+    run(&["ours", "ours,ours,go"], &[()], |network, ()| {
+        let _nodes = pair(network, "GA", ["A1", "A2"], &[&jetstream("new"), &gateway("GA", &[], "")]);
+        let far = network.start("B", &[ACCOUNTS, &gateway("GB", &[("GA", "A1")], "")]);
+        let client = far.client("one");
+        // A response can be lost while the gateways connect.
+        eventually("a response", true, || {
+            client.begin_request("$JS.API.INFO", "");
+            client.take().iter().any(|response| text(response).contains("\"domain\":\"new\""))
+        });
+    });
+}
