@@ -7,6 +7,8 @@
 mod backups;
 mod clustered;
 mod failing_files;
+mod limits;
+mod mirrors;
 mod monitoring;
 mod normal;
 mod order;

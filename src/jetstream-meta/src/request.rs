@@ -107,6 +107,8 @@ pub struct StreamRequest {
     pub body: StreamConfigRequest,
     /// The cluster that the client is connected to, which placement tries first.
     pub client_cluster: String,
+    /// The bytes of the stream's messages, for which a new replica needs room; 0 if they are unknown.
+    pub stored_bytes: u64,
 }
 
 /// A stream that a server brings along.

@@ -39,11 +39,12 @@ pub trait Environment {
     /// consumer pauses when it is much.
     fn pressure(&self, subject: &[u8]) -> u8;
 
-    /// Whether server and account have room for another record of about `bytes` bytes. Unlimited unless said otherwise.
+    /// Counts a stream that holds `held` with `more` on top, if server and account have room for that; otherwise with `held`.
+    /// That replaces what the stream was counted with before. Unlimited unless said otherwise.
     ///
     /// # Errors
     /// 10023 if the server is full, 10002 or what the account's tier says if the account is.
-    fn check_room(&self, _storage: StorageType, _bytes: u64) -> Result<(), ApiError> {
+    fn admit(&self, _storage: StorageType, _held: Footprint, _more: Footprint) -> Result<(), ApiError> {
         Ok(())
     }
 
@@ -59,6 +60,35 @@ pub trait Environment {
 
     /// Counts a batch that is over.
     fn close_batch(&self, _kind: BatchKind) {}
+}
+
+/// The bytes with which a stream counts against the limits of its account and its server.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Footprint {
+    /// Messages: those that are stored, durable or not, and those of open atomic batches.
+    pub message_bytes: u64,
+    /// The part of them that waits in open atomic batches, and so in memory.
+    pub batch_bytes: u64,
+    /// The message IDs of the duplicate window. They are in memory, and may outlive their messages.
+    pub id_bytes: u64,
+}
+
+impl Footprint {
+    /// Stored messages alone.
+    #[must_use]
+    pub const fn of_messages(message_bytes: u64) -> Self {
+        Self { message_bytes, batch_bytes: 0, id_bytes: 0 }
+    }
+
+    /// The sum of both.
+    #[must_use]
+    pub const fn plus(self, other: Self) -> Self {
+        Self {
+            message_bytes: self.message_bytes.saturating_add(other.message_bytes),
+            batch_bytes: self.batch_bytes.saturating_add(other.batch_bytes),
+            id_bytes: self.id_bytes.saturating_add(other.id_bytes),
+        }
+    }
 }
 
 /// The two ways of publishing many messages.

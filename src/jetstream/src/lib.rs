@@ -18,10 +18,10 @@ mod stream;
 pub use consumer::{
     Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, consumer_store_config,
 };
-pub use environment::{BatchKind, Environment, InterestWatch, PublishLimits, Turn};
+pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, Turn};
 pub use input::{Input, InputKind};
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
-    ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, HandedOver, Listener, Purged, StateWrites, Stream,
-    StreamParts, SubscriptionChange, TraceResult, WrittenStates, store_config, store_state,
+    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, HandedOver, Listener, Purged, StateWrites,
+    Stream, StreamParts, SubscriptionChange, TraceResult, WrittenStates, store_config, store_state,
 };

@@ -10,6 +10,7 @@ use server_core::{AccountState, Batch, Receiver, Subscription, SubscriptionRef};
 use crate::directory::{Directory, RecordWatch};
 use crate::names::{MESSAGES, RESPONSES, SESSIONS};
 use crate::offline::OfflineSession;
+use crate::offline_memory::OfflineMemory;
 use crate::service::Server;
 
 /// Expired sessions whose removal starts in one sweep, so that JetStream's request queue stays short.
@@ -32,6 +33,7 @@ pub(crate) struct AccountSessions {
     pub(crate) is_surveyed: AtomicBool,
     /// By mailbox.
     pub(crate) offline: Mutex<HashMap<u64, Arc<OfflineSession>>>,
+    pub(crate) memory: OfflineMemory,
     subscriptions: [SubscriptionRef; 2],
 }
 
@@ -62,6 +64,7 @@ impl AccountSessions {
             has_streams: AtomicBool::new(false),
             is_surveyed: AtomicBool::new(false),
             offline: Mutex::default(),
+            memory: OfflineMemory::default(),
             subscriptions,
         }
     }

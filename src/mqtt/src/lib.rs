@@ -15,6 +15,7 @@ mod election;
 mod mailbox;
 mod names;
 mod offline;
+mod offline_memory;
 mod outgoing;
 mod properties;
 mod publication;

@@ -13,6 +13,7 @@ use crate::account_sessions::AccountSessions;
 use crate::codec::{Qos, Version};
 use crate::directory::Remains;
 use crate::mailbox::{Mail, Reader};
+use crate::offline_memory::Reservation;
 use crate::properties;
 use crate::publication::Publication;
 use crate::requests::{Purpose, Requests};
@@ -30,6 +31,18 @@ pub(crate) struct Will {
     pub(crate) expiry_seconds: Option<u32>,
     pub(crate) delay: Duration,
     pub(crate) payload: Vec<u8>,
+    /// Only a will that can outlive its connection has one.
+    pub(crate) reservation: Option<Box<Reservation>>,
+}
+
+/// About what a session without a connection takes beside its will and its client ID.
+const SESSION_BYTES: usize = 1024;
+
+impl Will {
+    /// About how much memory stays while it waits.
+    pub(crate) fn len_bytes(&self, client_id: &str) -> usize {
+        SESSION_BYTES + client_id.len() + self.subject.capacity() + self.lines.capacity() + self.payload.capacity()
+    }
 }
 
 /// What happens to the stored session when its requests have ended.
@@ -121,7 +134,11 @@ impl Offline {
         self.publications.write_receipts(&mut Vec::new(), |_| {});
         if self.stored.is_idle() && self.publications.is_empty() {
             match std::mem::replace(&mut self.duty, Duty::None) {
-                Duty::None => {}
+                // While the will waits, only the memory that it has reserved may stay.
+                Duty::None => {
+                    self.stored.record = Record::default();
+                    self.publications.unreleased.clear();
+                }
                 Duty::Close { is_changed } => self.close(batch, is_changed),
                 Duty::Expire(seq) => self.expire(seq),
                 Duty::Survey(last) => self.survey(batch, last),

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use server_core::{AccountState, Batch, Published};
 
 use crate::account_sessions::AccountSessions;
+use crate::offline_memory::OfflineMemory;
 
 /// Lines that may wait for the log; more are dropped.
 const PROBLEMS_MAX: usize = 16;
@@ -30,6 +31,7 @@ pub(crate) struct Server {
     pub(crate) hash: String,
     /// `js_api_timeout`, which no reload changes.
     pub(crate) timeout: Duration,
+    pub(crate) memory: OfflineMemory,
     options: ArcSwap<Options>,
     problems: Mutex<Vec<String>>,
     cluster_size: Box<dyn Fn() -> usize + Send + Sync>,
@@ -55,6 +57,7 @@ impl Mqtt {
             published,
             hash,
             timeout,
+            memory: OfflineMemory::default(),
             options: ArcSwap::new(options),
             problems: Mutex::default(),
             cluster_size: Box::new(cluster_size),

@@ -17,7 +17,7 @@ use super::JetStreamContext;
 use super::stored_subjects::StoredSubjects;
 use super::stream_owner::StreamOwner;
 use super::upstream::Mirrors;
-use super::usage::AccountUsage;
+use super::usage::{AccountUsage, Limits};
 
 /// A stream that is there and can't be run: its files stay as they are.
 #[derive(Debug, Clone)]
@@ -122,8 +122,15 @@ impl JsAccount {
         self.limits.load_full()
     }
 
+    /// The limits of the account and the server for streams with this number of replicas.
+    pub(super) fn limits_of(&self, replicas: i64) -> Limits {
+        let tier = self.tier_limits(replicas);
+        let account = tier.unwrap_or_else(|| **self.limits.load());
+        Limits { account, is_tier: tier.is_some(), server: self.context.settings().room }
+    }
+
     /// The limits of streams with this number of replicas, if the account has tiers. A missing tier allows nothing.
-    pub(super) fn tier_limits(&self, replicas: i64) -> Option<AccountLimits> {
+    fn tier_limits(&self, replicas: i64) -> Option<AccountLimits> {
         let tiers = self.has_tiers.load(Ordering::Relaxed).then(|| self.tiers.lock())?;
         let found = tiers
             .iter()

@@ -64,8 +64,7 @@ impl AccountStreams for LocalStreams<'_> {
     }
 
     fn server_room(&self, storage: StorageType) -> Option<u64> {
-        let room = self.account.context().settings().room;
-        let max = if storage == StorageType::Memory { room.memory_bytes } else { room.store_bytes };
+        let max = self.account.context().settings().room.of(storage);
         Some(max.saturating_sub(self.account.usage().server().reserved(storage)))
     }
 }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use jetstream::{BatchKind, Environment, InterestWatch, PublishLimits};
-use jetstream_api::{ApiError, ErrorCode, StorageType};
+use jetstream::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits};
+use jetstream_api::{ApiError, StorageType};
 
 use super::account::JsAccount;
 use super::stream_owner::StreamOwner;
@@ -37,13 +37,8 @@ impl Environment for StreamOwner {
         self.account().state().pressure(subject)
     }
 
-    fn check_room(&self, storage: StorageType, bytes: u64) -> Result<(), ApiError> {
-        // The rest of the disk is for the Raft log, which all replicas of this server need.
-        let cluster = self.account().context().cluster();
-        if storage == StorageType::File && cluster.is_some_and(|cluster| cluster.node().lacks_space()) {
-            return Err(ErrorCode::StorageResourcesExceeded.error());
-        }
-        self.account().check_room(storage, bytes, self.usage().replicas())
+    fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
+        self.account().admit_bytes(self.usage(), storage, (held, more))
     }
 
     fn publish_limits(&self) -> PublishLimits {
@@ -59,26 +54,6 @@ impl Environment for StreamOwner {
 
     fn close_batch(&self, kind: BatchKind) {
         let _ = count(self.account(), kind).fetch_update(Ordering::AcqRel, Ordering::Relaxed, |now| now.checked_sub(1));
-    }
-}
-
-impl JsAccount {
-    /// Whether server and account have room for `bytes` more in a stream with this number of replicas.
-    ///
-    /// # Errors
-    /// 10023 if the server is full, 10002 if the account is.
-    pub(crate) fn check_room(&self, storage: StorageType, bytes: u64, replicas: i64) -> Result<(), ApiError> {
-        let (room, tier) = (self.context().settings().room, self.tier_limits(replicas));
-        let limits = tier.unwrap_or_else(|| *self.limits());
-        let checked = self.usage().check_room((storage, bytes, replicas), room, &limits, tier.is_some());
-        if let Err(error) = &checked
-            && self.may_tell_full()
-        {
-            let whose = if error.is(ErrorCode::InsufficientResources) { "server" } else { "account" };
-            let kind = if storage == StorageType::Memory { "memory" } else { "storage" };
-            tracing::warn!("JetStream {kind} limits of the {whose} are reached: '{}' can't store more", self.name());
-        }
-        checked
     }
 }
 

@@ -14,6 +14,7 @@ mod environment;
 mod host;
 mod inbox;
 mod lost;
+mod quota;
 mod receivers;
 mod recover;
 mod report;

@@ -173,7 +173,7 @@ pub(super) fn open_unlisted(
         }
         Err(error) => tracing::warn!("  Metadata of stream '{} > {name}' was not restored: {error}", account.name()),
     }
-    let (storage, first_seq) = (config.storage, config.first_seq);
+    let first_seq = config.first_seq;
     let mut stream = context.open_stream(account.name(), (config, created), Box::new(store))?;
     if stream.last_seq() == 0 {
         // A crash may have come before a new stream was told where it begins.
@@ -181,8 +181,7 @@ pub(super) fn open_unlisted(
     }
     let state = stream.state(false);
     let owner = StreamOwner::new(stream, Arc::clone(account), Arc::clone(context));
-    account.usage().count(owner.usage(), storage, state.bytes.cast_signed());
-    // Also tells what is lost.
+    // Counts its bytes, and tells what is lost.
     owner.with_stream(batch, |_, _| ());
     if let Err(error) = recover_consumers(context, account, &owner, batch) {
         // It stays offline, and counts for nothing then.

@@ -1,27 +1,39 @@
 //! A backup becomes a stream of an account.
 
+use std::io::ErrorKind;
+use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
 use clock::Timestamp;
-use jetstream::{ConsumerParts, consumer_store_config};
+use jetstream::{ConsumerCounts, ConsumerParts, consumer_store_config};
 use jetstream_api::json;
-use jetstream_api::{ConsumerConfig, ConsumerContext, StorageType, StreamConfig, check_restored_consumer};
+use jetstream_api::{ApiError, ConsumerConfig, ConsumerContext, StorageType, StreamConfig, check_restored_consumer};
 use server_core::Batch;
+use store::reader::InspectError;
 use store::reader::backup::Backup;
+use store::reader::messages::Selection;
 use store::{ConsumerStore, MemoryConsumerStore, MemoryStore, Prepared, Restore, RestoredConsumer};
 
 use super::account::JsAccount;
 use super::assets::{durability_of_consumer, stream_meta, stream_store_config};
+use super::quota::{RestoreRoom, no_room};
 use super::recover;
 use super::stream_owner::StreamOwner;
+
+/// A backup may decompress to twice the room for its messages, and this many bytes more. It also holds consumers and, in the older
+/// form, deleted messages.
+const PLAIN_SLACK: u64 = 32 << 20;
 
 /// Why a backup doesn't become a stream.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RestoreError {
     /// It can't be read.
     #[error(transparent)]
-    Backup(#[from] store::reader::InspectError),
+    Backup(#[from] InspectError),
+    /// It is too large, or has too many consumers.
+    #[error("{0}")]
+    Limit(ApiError),
     /// It can't be made a stream of.
     #[error(transparent)]
     Store(#[from] store::Error),
@@ -48,29 +60,67 @@ enum PreparedStore {
 }
 
 impl JsAccount {
-    /// Makes a stream of a backup in a file, with its consumers. This takes as long as the backup is large, so the changes of
+    /// Opens a backup, and takes the room for its messages before any of them is stored. Returns it with their bytes.
+    ///
+    /// # Errors
+    /// It exceeds a limit of the account or the server; it is damaged, or the disk fails.
+    pub(super) fn admit_backup(
+        &self,
+        file: &Path,
+        config: &StreamConfig,
+        room: &RestoreRoom<'_>,
+    ) -> Result<(Backup, u64), RestoreError> {
+        let failed = |error: InspectError| {
+            let is_too_large =
+                matches!(&error, InspectError::Backup { source, .. } if source.kind() == ErrorKind::QuotaExceeded);
+            if is_too_large { RestoreError::Limit(no_room(config.storage)) } else { RestoreError::Backup(error) }
+        };
+        let plain_max = room.most().saturating_mul(2).saturating_add(PLAIN_SLACK);
+        let backup =
+            Backup::read_within(Arc::clone(self.context().directory.disk()), file, plain_max).map_err(failed)?;
+        let mut bytes = 0;
+        let measured = backup.for_each(&Selection::default(), |found| {
+            bytes += found.record.encoded_len() as u64;
+            Ok(ControlFlow::Continue(()))
+        });
+        match measured {
+            // The restore has its own words for a backup that is cut.
+            Err(InspectError::Backup { source, .. }) if source.kind() == ErrorKind::UnexpectedEof => {}
+            measured => measured.map_err(failed)?,
+        }
+        room.resize(bytes).map_err(RestoreError::Limit)?;
+        let mut consumers = ConsumerCounts::default();
+        for consumer in backup.consumers().map_err(failed)?.values() {
+            // One that cannot be read counts as an ordinary one.
+            let config = json::decode_fields(consumer["config"].to_string().as_bytes(), "ConsumerConfig");
+            consumers.combine(ConsumerCounts::of(&config.unwrap_or_default()), u64::saturating_add);
+        }
+        self.admit_consumers(config, ConsumerCounts::default(), consumers).map_err(RestoreError::Limit)?;
+        Ok((backup, bytes))
+    }
+
+    /// Makes a stream of a backup that was admitted, with its consumers. This takes as long as the backup is large, so the changes of
     /// the account are not locked; its restores are.
     ///
     /// # Errors
     /// The backup is damaged or cut, or the disk fails.
     pub(super) fn prepare_restore(
         &self,
-        file: &Path,
+        backup: &Backup,
         (config, created): (StreamConfig, Timestamp),
     ) -> Result<PreparedStream, RestoreError> {
         let context = self.context();
         let directory = &context.directory;
-        let backup = Backup::read(Arc::clone(directory.disk()), file)?;
-        self.check_consumers_of(&backup, &config)?;
+        self.check_consumers_of(backup, &config)?;
         let now = context.clock.wall();
         let meta = stream_meta(&config, created);
         let store_config = stream_store_config(&config, &context.settings());
         let restore = Restore { directory, account: self.name(), meta: &meta, config: store_config, now };
         let store = match config.storage {
-            StorageType::File => PreparedStore::File(Box::new(restore.prepare(&backup)?)),
+            StorageType::File => PreparedStore::File(Box::new(restore.prepare(backup)?)),
             StorageType::Memory => {
                 let mut store = Box::new(MemoryStore::new(restore.config.clone()));
-                let consumers = restore.fill_memory(&mut *store, &backup)?.into_iter();
+                let consumers = restore.fill_memory(&mut *store, backup)?.into_iter();
                 let consumers = consumers.map(|consumer| self.consumer_parts(&config, consumer));
                 PreparedStore::Memory(store, consumers.collect::<Result<_, _>>()?)
             }
@@ -124,9 +174,9 @@ impl JsAccount {
     ) -> Result<Arc<StreamOwner>, RestoreError> {
         let context = self.context();
         let stream = context.open_stream(self.name(), (config, created), Box::new(store))?;
-        let bytes = stream.state(false).bytes;
+        let footprint = stream.footprint();
         let owner = StreamOwner::new(stream, Arc::clone(self), Arc::clone(context));
-        self.usage().count(owner.usage(), StorageType::Memory, bytes.cast_signed());
+        self.usage().count(owner.usage(), StorageType::Memory, footprint);
         for parts in consumers {
             let name = parts.config.name.clone();
             let added = owner.with_stream(batch, |stream, turn| stream.add_consumer(parts, turn));

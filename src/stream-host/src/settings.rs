@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use jetstream::PublishLimits;
-use jetstream_api::ServerLimits;
 use jetstream_api::json::Strictness;
+use jetstream_api::{ServerLimits, StorageType};
 use level::Level;
 use options::{JetStreamOptions, Options, StoreCipher};
 use store::format::cipher::{Cipher, ServerKey};
@@ -78,6 +78,16 @@ pub(crate) struct Room {
     pub(crate) memory_bytes: u64,
     /// On disk.
     pub(crate) store_bytes: u64,
+}
+
+impl Room {
+    /// The bytes of one kind of storage.
+    pub(crate) const fn of(self, storage: StorageType) -> u64 {
+        match storage {
+            StorageType::File => self.store_bytes,
+            StorageType::Memory => self.memory_bytes,
+        }
+    }
 }
 
 /// What may wait.

@@ -9,6 +9,7 @@ from scene import ours, ours_with
 from waiting import same, wait_until
 
 MALFORMED, PROTOCOL_ERROR, NOT_AUTHORIZED = 0x81, 0x82, 0x87
+QUOTA_EXCEEDED = 0x97
 HOUR = 3600
 
 PROPERTIES = {
@@ -585,3 +586,23 @@ def a_delayed_will_waits_for_the_client_or_the_end_of_its_session(scene):
     connect(broker, will=Will("will", END, properties={"will_delay": 3}), session_expiry=HOUR).vanish()
     assert watcher.payloads() == [] or not is_in_time
     assert time.monotonic() - begin >= 2.9
+
+
+@ours
+def delayed_wills_count_for_the_memory_of_their_account(scene):
+    accounts = ", ".join(f"{it} {{ jetstream {{ max_mem: 1MB }}, users: [{{ user: {it}, password: p }}] }}" for it in "ab")
+    broker = scene.start(f"accounts {{ {accounts} }}")
+    large = Will("w", b"x", properties={"will_delay": HOUR, "user": [("k", "v" * 60000)] * 16})
+
+    def leave(name, user="a", will=large):
+        device = broker.open(5)
+        code = device.connect(name, user=user, password="p", will=will, clean=False, session_expiry=HOUR).code
+        device.until_closed() if code else device.vanish()
+        return code
+
+    # 32 MiB hold 34 of them.
+    codes = [leave(f"c{number}") for number in range(36)]
+    same((set(codes[:30]), codes[-1]), ({0}, QUOTA_EXCEEDED))
+    same([leave("c0"), leave("other", "b"), leave("plain", will=None)], [0, 0, 0])
+    # A client that returns without a will makes room.
+    same([leave("c1", will=None), leave("new")], [0, 0])

@@ -462,12 +462,14 @@ impl Replica {
         }
     }
 
-    /// Returns the bytes of all messages, on a leader also of those in flight.
-    pub fn held_bytes(&mut self) -> u64 {
+    /// Returns what the replica counts against limits; on a leader, also what is in flight or in memory.
+    pub fn footprint(&mut self) -> jetstream::Footprint {
         match &mut self.contents {
-            Contents::Leading(leading) => leading.leader.stream().held_bytes(),
-            Contents::Following(applied) => applied.store().held_bytes(),
-            Contents::Empty | Contents::Marked(_) | Contents::Unmarked | Contents::Ended => 0,
+            Contents::Leading(leading) => leading.leader.stream().footprint(),
+            Contents::Following(applied) => jetstream::Footprint::of_messages(applied.store().held_bytes()),
+            Contents::Empty | Contents::Marked(_) | Contents::Unmarked | Contents::Ended => {
+                jetstream::Footprint::default()
+            }
         }
     }
 

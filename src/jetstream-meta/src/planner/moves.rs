@@ -15,22 +15,33 @@ use crate::request::Done;
 
 impl Planner<'_> {
     /// Moves `record` to where its new placement says. Servers that qualify keep their replicas.
-    pub(super) fn follow_placement(&mut self, old: &StreamRecord, record: &mut StreamRecord) -> Result<(), ApiError> {
+    pub(super) fn follow_placement(
+        &mut self,
+        old: &StreamRecord,
+        record: &mut StreamRecord,
+        stored_bytes: u64,
+    ) -> Result<(), ApiError> {
         check_settled(old)?;
-        let wanted = Wanted { current: &old.assignment.voters, ..Wanted::new(&record.config) };
+        let wanted = Wanted { current: &old.assignment.voters, stored_bytes, ..Wanted::new(&record.config) };
         let (cluster, voters) = self.select_anywhere(wanted, &old.cluster)?;
         record.cluster = cluster;
         self.reassign(old, record, voters, Some(true))
     }
 
     /// Gives `record` its new number of replicas. The leader and live servers keep theirs first.
-    pub(super) fn scale(&mut self, old: &StreamRecord, record: &mut StreamRecord) -> Result<(), ApiError> {
+    pub(super) fn scale(
+        &mut self,
+        old: &StreamRecord,
+        record: &mut StreamRecord,
+        stored_bytes: u64,
+    ) -> Result<(), ApiError> {
         if old.origin.as_ref().is_some_and(|origin| origin.is_move) {
             return Err(ErrorCode::StreamMoveInProgress.error());
         }
         let mut voters = old.assignment.voters.clone();
         if record.replicas() > voters.len() {
-            let wanted = Wanted { kept: &voters, current: &old.assignment.holders, ..Wanted::new(&record.config) };
+            let wanted =
+                Wanted { kept: &voters, current: &old.assignment.holders, stored_bytes, ..Wanted::new(&record.config) };
             voters = self.select(wanted, &old.cluster)?;
         } else {
             let leader = self.leader_of(old);

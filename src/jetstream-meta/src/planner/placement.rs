@@ -22,6 +22,8 @@ const EXCLUDING_TAG: &str = "!jetstream";
 pub(super) struct Wanted<'a> {
     pub(super) config: &'a StreamConfig,
     pub(super) count: usize,
+    /// What a new replica will hold at once, as far as it is known.
+    pub(super) stored_bytes: u64,
     /// Tags besides those of the configuration.
     pub(super) tags: &'a [String],
     /// Servers that stay, whether they qualify or not.
@@ -33,7 +35,7 @@ pub(super) struct Wanted<'a> {
 
 impl<'a> Wanted<'a> {
     pub(super) fn new(config: &'a StreamConfig) -> Self {
-        Self { config, count: replicas_of(config), tags: &[], kept: &[], current: &[], excluded: &[] }
+        Self { config, count: replicas_of(config), stored_bytes: 0, tags: &[], kept: &[], current: &[], excluded: &[] }
     }
 
     fn all_tags(&self) -> impl Iterator<Item = &'a String> {
@@ -199,7 +201,7 @@ impl Planner<'_> {
         let (room, groups_max) = (self.room(server, wanted.config.storage), self.context.settings.ha_assets_max);
         let reason = if wanted.current.contains(&server.id) {
             return Some(room);
-        } else if wanted.config.bytes_max().is_some_and(|bytes| bytes > room) {
+        } else if wanted.config.bytes_max().unwrap_or(wanted.stored_bytes) > room {
             Reason::NoRoom
         } else if groups_max > 0 && self.table.load(server.id).groups >= groups_max {
             Reason::TooManyGroups

@@ -85,9 +85,9 @@ impl Planner<'_> {
         let (config, config_version) = (Arc::new(config), old.config_version.saturating_add(1));
         let mut record = StreamRecord { config, config_version, ..(*old).clone() };
         if is_move {
-            self.follow_placement(&old, &mut record)?;
+            self.follow_placement(&old, &mut record, request.stored_bytes)?;
         } else if is_scaling {
-            self.scale(&old, &mut record)?;
+            self.scale(&old, &mut record, request.stored_bytes)?;
         }
         self.check_growth(&old, &record)?;
         let record = self.put(record);
@@ -227,7 +227,8 @@ impl Planner<'_> {
     }
 
     fn place_new(&mut self, request: &StreamRequest, config: StreamConfig) -> Result<StreamRecord, ApiError> {
-        let (cluster, voters) = self.select_anywhere(Wanted::new(&config), &request.client_cluster)?;
+        let wanted = Wanted { stored_bytes: request.stored_bytes, ..Wanted::new(&config) };
+        let (cluster, voters) = self.select_anywhere(wanted, &request.client_cluster)?;
         let founder = self.choose_founder(&voters).expect("placement has found a majority online");
         let mut record = self.new_record(&request.account, config, cluster, founder, voters);
         // Servers recognise the files of a deleted stream by this time.

@@ -101,7 +101,7 @@ impl Consumer {
     }
 
     fn is_full(&self) -> bool {
-        usize::try_from(self.config.max_waiting).is_ok_and(|max| self.waiting.len() >= max)
+        self.waiting.is_full() || usize::try_from(self.config.max_waiting).is_ok_and(|max| self.waiting.len() >= max)
     }
 
     fn check_limits(&self, request: &NextRequest) -> Result<(), String> {
@@ -282,5 +282,6 @@ fn expiry(expires: Nanos, now: Moment) -> Option<Moment> {
 fn group_of(request: NextRequest) -> Box<GroupRequest> {
     let NextRequest { group, min_pending, min_ack_pending, id, priority, .. } = request;
     let [min_pending, min_ack_pending] = [min_pending, min_ack_pending].map(|min| u64::try_from(min).unwrap_or(0));
-    Box::new(GroupRequest { group, min_pending, min_ack_pending, id, priority })
+    let text_bytes = group.len() + id.len();
+    Box::new(GroupRequest { group, min_pending, min_ack_pending, id, priority, text_bytes })
 }

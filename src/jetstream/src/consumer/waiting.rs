@@ -15,6 +15,8 @@ pub(super) struct GroupRequest {
     pub(super) id: String,
     /// 0 to 9, the lowest is served first.
     pub(super) priority: i64,
+    /// The length of `group` and `id` as the client sent them. Pinning changes `id` while the request waits.
+    pub(super) text_bytes: usize,
 }
 
 /// A pull request.
@@ -36,7 +38,15 @@ pub(super) struct Request {
     pub(super) group: Option<Box<GroupRequest>>,
 }
 
+/// The memory that the requests of one consumer may take, whatever its `max_waiting` is: about 100,000 usual ones.
+const BYTES_MAX: usize = 16 << 20;
+
 impl Request {
+    fn len_bytes(&self) -> usize {
+        let group = self.group.as_ref().map_or(0, |it| size_of::<GroupRequest>() + it.text_bytes);
+        size_of::<Self>() + self.reply.len() + group
+    }
+
     fn priority(&self) -> i64 {
         self.group.as_ref().map_or(i64::MAX, |group| group.priority)
     }
@@ -53,6 +63,7 @@ pub(super) struct Waiting {
     queue: VecDeque<Request>,
     /// Requests with `no_wait`.
     no_wait: usize,
+    bytes: usize,
     /// When the first may expire or want a heartbeat; not later than that.
     check_at: Option<Moment>,
     /// The last time when requests without a listener were looked for because there was no room.
@@ -66,6 +77,11 @@ impl Waiting {
 
     pub(super) fn len(&self) -> usize {
         self.queue.len()
+    }
+
+    /// Whether the requests take all the memory that they may.
+    pub(super) fn is_full(&self) -> bool {
+        self.bytes >= BYTES_MAX
     }
 
     /// How many messages are wanted by all.
@@ -86,6 +102,7 @@ impl Waiting {
     /// Adds a request: behind all, or behind those of its priority.
     pub(super) fn add(&mut self, request: Request, policy: PriorityPolicy) {
         self.no_wait += usize::from(request.no_wait);
+        self.bytes += request.len_bytes();
         for at in [request.expires, request.heartbeat_at].into_iter().flatten() {
             self.check_by(at);
         }
@@ -121,6 +138,7 @@ impl Waiting {
     pub(super) fn remove_front(&mut self) -> Option<Request> {
         let request = self.queue.pop_front()?;
         self.no_wait -= usize::from(request.no_wait);
+        self.bytes -= request.len_bytes();
         Some(request)
     }
 
@@ -155,6 +173,7 @@ impl Waiting {
     pub(super) fn retain(&mut self, mut keep: impl FnMut(&mut Request) -> bool) {
         self.queue.retain_mut(|request| keep(request));
         self.no_wait = self.queue.iter().filter(|request| request.no_wait).count();
+        self.bytes = self.queue.iter().map(Request::len_bytes).sum();
         let times = self.queue.iter().flat_map(|request| [request.expires, request.heartbeat_at]);
         self.check_at = times.flatten().min();
     }
@@ -162,7 +181,7 @@ impl Waiting {
     /// Takes all requests out.
     pub(super) fn drain(&mut self, mut tell: impl FnMut(&Request)) {
         self.queue.drain(..).for_each(|request| tell(&request));
-        (self.no_wait, self.check_at) = (0, None);
+        (self.no_wait, self.bytes, self.check_at) = (0, 0, None);
     }
 }
 

@@ -16,10 +16,10 @@ use store::Removal;
 
 use super::Stream;
 use super::fast_batch::FastBatches;
-use super::header_block::{self, Fields, text};
+use super::header_block::{self, text};
 use super::ingest::{Message, Refused};
 use super::staging::Stage;
-use crate::environment::{BatchKind, Environment, Turn};
+use crate::environment::{BatchKind, Environment, Footprint, Turn};
 
 /// A message of a batch that is not complete.
 #[derive(Debug)]
@@ -33,7 +33,8 @@ struct Staged {
 #[derive(Debug)]
 struct AtomicBatch {
     messages: Vec<Staged>,
-    bytes: usize,
+    /// What they will take in the store.
+    bytes: u64,
     /// The batch sequence of the last message.
     last: u64,
     /// When it is given up if nothing comes.
@@ -42,20 +43,31 @@ struct AtomicBatch {
 
 /// The batches of a stream that are not complete, by id.
 #[derive(Debug, Default)]
-pub(super) struct AtomicBatches(BTreeMap<Vec<u8>, AtomicBatch>);
+pub(super) struct AtomicBatches {
+    open: BTreeMap<Vec<u8>, AtomicBatch>,
+    /// Of all of them.
+    bytes: u64,
+}
 
 impl AtomicBatches {
     pub(super) fn next_deadline(&self) -> Option<Moment> {
-        self.0.values().map(|batch| batch.deadline).min()
+        self.open.values().map(|batch| batch.deadline).min()
     }
 
     pub(super) fn len(&self) -> usize {
-        self.0.len()
+        self.open.len()
+    }
+
+    pub(super) fn len_bytes(&self) -> u64 {
+        self.bytes
     }
 }
 
 /// At most this many bytes wait in one batch; a larger one is given up as too large.
-const BATCH_BYTES_MAX: usize = 256 << 20;
+pub const BATCH_BYTES_MAX: u64 = 256 << 20;
+
+/// The room of a message whose batch was admitted. Its last message may still get the header that commits it.
+const ADMITTED: Footprint = Footprint { message_bytes: u64::MAX, batch_bytes: 0, id_bytes: u64::MAX };
 
 impl Stream {
     /// Forgets the batches of both kinds that are not complete, because the stream ends.
@@ -81,7 +93,7 @@ impl Stream {
         if self.config.sealed {
             return Err(ErrorCode::StreamSealed.error());
         }
-        self.check_room(&message, turn)?;
+        self.admit_staged(&id, &message, turn)?;
         self.check_size(&message)?;
         if !self.config.allow_atomic {
             return Err(ErrorCode::AtomicPublishDisabled.error());
@@ -117,10 +129,17 @@ impl Stream {
         Ok(())
     }
 
+    /// Takes the room for a message that is to wait. A batch that does not fit ends at once, so that its room is free for others.
+    fn admit_staged(&mut self, id: &[u8], message: &Message<'_>, turn: &mut Turn<'_>) -> Result<(), ApiError> {
+        let bytes = message.stored_bytes();
+        let admitted = self.admit(Footprint { message_bytes: bytes, batch_bytes: bytes, id_bytes: 0 }, turn);
+        admitted.inspect_err(|_| self.abandon(id, BatchAbandonReason::Large, turn))
+    }
+
     /// Finds the batch, or begins it with its first message.
     fn open_atomic(&mut self, id: &[u8], sequence: u64, size: u64, turn: &Turn<'_>) -> Result<(), ApiError> {
         let limits = turn.environment.publish_limits();
-        if self.publishing.atomic.0.contains_key(id) {
+        if self.publishing.atomic.open.contains_key(id) {
             return Ok(());
         }
         if sequence != 1 {
@@ -132,7 +151,10 @@ impl Stream {
             return Err(ErrorCode::AtomicPublishTooManyInflight.error());
         }
         let deadline = turn.now.mono + limits.batch_timeout;
-        self.publishing.atomic.0.insert(id.to_vec(), AtomicBatch { messages: Vec::new(), bytes: 0, last: 0, deadline });
+        self.publishing
+            .atomic
+            .open
+            .insert(id.to_vec(), AtomicBatch { messages: Vec::new(), bytes: 0, last: 0, deadline });
         Ok(())
     }
 
@@ -163,7 +185,7 @@ impl Stream {
         turn: &mut Turn<'_>,
     ) -> Result<(), ApiError> {
         let limits = turn.environment.publish_limits();
-        let Some(batch) = self.publishing.atomic.0.get_mut(id) else { return Err(incomplete()) };
+        let Some(batch) = self.publishing.atomic.open.get_mut(id) else { return Err(incomplete()) };
         batch.deadline = turn.now.mono + limits.batch_timeout;
         batch.last += 1;
         if batch.last != sequence || (sequence == 1 && is_end) {
@@ -178,8 +200,9 @@ impl Stream {
     }
 
     fn stage(&mut self, id: &[u8], message: &Message<'_>, turn: &mut Turn<'_>) -> Result<(), ApiError> {
-        let Some(batch) = self.publishing.atomic.0.get_mut(id) else { return Err(incomplete()) };
-        batch.bytes += message.subject.len() + message.len();
+        let Some(batch) = self.publishing.atomic.open.get_mut(id) else { return Err(incomplete()) };
+        batch.bytes += message.stored_bytes();
+        self.publishing.atomic.bytes += message.stored_bytes();
         if batch.bytes > BATCH_BYTES_MAX {
             self.abandon(id, BatchAbandonReason::Large, turn);
             return Err(too_large(turn.environment.publish_limits().batch_size_max));
@@ -203,13 +226,7 @@ impl Stream {
         let mut checked = Vec::with_capacity(staged.len());
         let mut stage = Stage::default();
         for staged in &staged {
-            let mut message = Message {
-                subject: Cow::Borrowed(&staged.subject),
-                reply: b"",
-                headers: Cow::Borrowed(&staged.headers),
-                payload: Cow::Borrowed(&staged.payload),
-                fields: Fields::read(&staged.headers),
-            };
+            let mut message = Message::new(Cow::Borrowed(&staged.subject), &staged.headers, &staged.payload);
             self.transform_subject(&mut message, turn);
             if !message.fields.expected.last_msg_id.is_empty() {
                 let header: &dyn std::fmt::Display = &headers::EXPECTED_LAST_MSG_ID;
@@ -223,7 +240,13 @@ impl Stream {
                 }
             }
         }
-        self.counters.extend(stage.into_counters());
+        // The whole batch is admitted before any part of it is stored.
+        let mut cost = Footprint::default();
+        for (message, _) in &mut checked {
+            cost = cost.plus(self.cost_of(message));
+            message.covered = ADMITTED;
+        }
+        self.admit(cost, turn)?;
         let first = self.last.seq + 1;
         let count = checked.len();
         for (place, (mut message, mut extra)) in checked.into_iter().enumerate() {
@@ -239,6 +262,7 @@ impl Stream {
                 return Err(error);
             }
         }
+        self.counters.extend(stage.into_counters());
         Ok(())
     }
 
@@ -254,7 +278,8 @@ impl Stream {
     }
 
     fn close_atomic(&mut self, id: &[u8], turn: &Turn<'_>) -> Option<AtomicBatch> {
-        let batch = self.publishing.atomic.0.remove(id)?;
+        let batch = self.publishing.atomic.open.remove(id)?;
+        self.publishing.atomic.bytes -= batch.bytes;
         turn.environment.close_batch(BatchKind::Atomic);
         Some(batch)
     }
@@ -277,7 +302,7 @@ impl Stream {
     /// Gives up batches that nothing came for.
     pub(super) fn expire_atomic(&mut self, turn: &mut Turn<'_>) {
         let is_due = |(_, batch): &(&Vec<u8>, &AtomicBatch)| batch.deadline <= turn.now.mono;
-        let due: Vec<Vec<u8>> = self.publishing.atomic.0.iter().filter(is_due).map(|(id, _)| id.clone()).collect();
+        let due: Vec<Vec<u8>> = self.publishing.atomic.open.iter().filter(is_due).map(|(id, _)| id.clone()).collect();
         for id in due {
             self.abandon(&id, BatchAbandonReason::Timeout, turn);
         }

@@ -84,13 +84,14 @@ pub struct ConsumerCounts {
 
 impl ConsumerCounts {
     /// What one consumer counts; an update can't change that.
-    fn of(consumer: &Consumer) -> Self {
-        let config = consumer.config();
+    #[must_use]
+    pub fn of(config: &jetstream_api::ConsumerConfig) -> Self {
         let (listed, limited) = (!config.direct, !config.direct && !config.sourcing);
         Self { all: 1, listed: u64::from(listed), limited: u64::from(limited) }
     }
 
-    fn combine(&mut self, other: Self, add: impl Fn(u64, u64) -> u64) {
+    /// Changes each count by that of `other`.
+    pub fn combine(&mut self, other: Self, add: impl Fn(u64, u64) -> u64) {
         self.all = add(self.all, other.all);
         self.listed = add(self.listed, other.listed);
         self.limited = add(self.limited, other.limited);
@@ -108,7 +109,7 @@ impl ConsumerSet {
             self.strays.push(id);
         }
         self.names.insert(consumer.name().to_owned(), id);
-        self.counts.combine(ConsumerCounts::of(&consumer), u64::saturating_add);
+        self.counts.combine(ConsumerCounts::of(consumer.config()), u64::saturating_add);
         let slot = Slot {
             consumer,
             is_ready: false,
@@ -130,7 +131,7 @@ impl ConsumerSet {
         self.filters.remove(id, slot.consumer.config().filters());
         self.deadlines.replace(id, &mut slot.due_at, None);
         self.upkeep.replace(id, &mut slot.upkeep_at, None);
-        self.counts.combine(ConsumerCounts::of(&slot.consumer), u64::saturating_sub);
+        self.counts.combine(ConsumerCounts::of(slot.consumer.config()), u64::saturating_sub);
         Some(slot.consumer)
     }
 

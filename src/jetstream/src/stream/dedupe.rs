@@ -44,6 +44,9 @@ pub(super) struct Dedupe {
     left_before: u64,
 }
 
+/// What an id takes beside its bytes: its entry, and its number in the table.
+const ENTRY_BYTES: u64 = (size_of::<Entry>() + size_of::<u64>()) as u64;
+
 /// Bytes of forgotten ids below this many are kept rather than moved over.
 const SLACK_MIN: u64 = 4096;
 
@@ -81,6 +84,17 @@ impl Dedupe {
 
     pub(super) fn len(&self) -> usize {
         self.entries.len()
+    }
+
+    /// About how much memory the ids take.
+    pub(super) fn len_bytes(&self) -> u64 {
+        let end = self.dropped + self.bytes.len() as u64;
+        self.entries.front().map_or(0, |first| end - first.start + self.entries.len() as u64 * ENTRY_BYTES)
+    }
+
+    /// What an id adds to [`Dedupe::len_bytes`].
+    pub(super) fn bytes_for(id: &[u8]) -> u64 {
+        id.len() as u64 + ENTRY_BYTES
     }
 
     /// The sequence of the message that was stored with an id.

@@ -64,7 +64,8 @@ impl Stream {
         // What is measured in monotonic time waits for the same span of the wall clock's.
         let wall = |due_at: Moment| now.wall + due_at.since(now.mono);
         let batch = batches.into_iter().flatten().min().map(|due_at| (wall(due_at), "batch timeout"));
-        let schedule = self.publishing.schedules.next_deadline().map(|due_at| (due_at, "schedule"));
+        let schedule =
+            self.publishing.schedules.next_deadline(self.durable_seq, now.wall).map(|due_at| (due_at, "schedule"));
         // Ids are forgotten by the second, so that they don't wake anybody one by one.
         let ids = self.dedupe.next_deadline().map(|due_at| (due_at + IDS_STEP, "message ids"));
         // What markers replace is gone when they are durable.
@@ -180,6 +181,9 @@ impl Stream {
             if purged.msgs > 0 {
                 self.removed = purged.position;
             }
+        }
+        if extra.rollup == Some(Rollup::All) {
+            self.publishing.schedules.remove_below(seq);
         }
         Ok(())
     }

@@ -173,9 +173,9 @@ fn send_flow(reply: &[u8], flow: &BatchFlow, outputs: &mut Outputs) {
 
 impl Stream {
     /// Takes a message of a fast batch.
-    pub(super) fn publish_fast(&mut self, reply: &FastReply<'_>, message: Message<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn publish_fast(&mut self, reply: &FastReply<'_>, mut message: Message<'_>, turn: &mut Turn<'_>) {
         let to = message.reply;
-        let taken = self.check_fast(reply, &message, turn).and_then(|fast| {
+        let taken = self.check_fast(reply, &mut message, turn).and_then(|fast| {
             self.open_fast(&fast, turn)?;
             let taken = self.take_fast(&fast, message, turn);
             self.set_aside(fast.id, turn);
@@ -200,13 +200,13 @@ impl Stream {
     fn check_fast<'a>(
         &self,
         reply: &FastReply<'a>,
-        message: &Message<'_>,
+        message: &mut Message<'_>,
         turn: &Turn<'_>,
     ) -> Result<FastMessage<'a>, ApiError> {
         if self.config.sealed {
             return Err(ErrorCode::StreamSealed.error());
         }
-        self.check_room(message, turn)?;
+        self.admit_message(message, turn)?;
         self.check_size(message)?;
         if !self.config.allow_batched {
             return Err(ErrorCode::BatchPublishDisabled.error());
@@ -331,10 +331,10 @@ impl Stream {
                 return Ok(());
             }
         };
-        self.counters.extend(stage.into_counters());
         let number = self.publishing.fast.open.get(fast.id).map_or(0, |batch| batch.number);
         extra.fast_batch = Some(FastPlace { id: fast.id.to_vec(), number, sequence: fast.sequence });
         self.store_checked(message, Some(extra), turn)?;
+        self.counters.extend(stage.into_counters());
         if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
             batch.pending += 1;
         }

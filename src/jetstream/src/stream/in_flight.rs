@@ -26,6 +26,8 @@ pub(super) enum Outcome {
 pub(super) struct Extra {
     /// What is added to the acknowledgement, such as `,"val":"5"`.
     pub(super) ack_tail: Vec<u8>,
+    /// The value of its counter, until the message is stored.
+    pub(super) counter: Option<Box<super::Running>>,
     /// What the message replaces.
     pub(super) rollup: Option<Rollup>,
     /// The schedule that is over with this message; empty for none.

@@ -10,12 +10,13 @@ use jetstream_api::headers::{self, MessageTtl, Rollup, parse_expected_sequence, 
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy};
 use store::{Filter, NewMessage, Refusal};
 
+use super::admission::stored_bytes;
 use super::counter::Decimal;
 use super::fast_batch::FastReply;
 use super::header_block::{self, Fields, text};
 use super::in_flight::{Extra, Outcome};
 use super::{Stream, schedule};
-use crate::environment::Turn;
+use crate::environment::{Footprint, Turn};
 use crate::input::Input;
 
 /// The longest header block that a record holds.
@@ -30,9 +31,23 @@ pub(super) struct Message<'a> {
     pub(super) payload: Cow<'a, [u8]>,
     /// What the headers said when it came.
     pub(super) fields: Fields<'a>,
+    /// The room that it need not ask for: it was admitted before, or what the message replaces frees it.
+    pub(super) covered: Footprint,
 }
 
 impl<'a> Message<'a> {
+    /// A message for which no publisher waits.
+    pub(super) fn new(subject: Cow<'a, [u8]>, headers: &'a [u8], payload: &'a [u8]) -> Self {
+        Self {
+            subject,
+            reply: b"",
+            headers: Cow::Borrowed(headers),
+            payload: Cow::Borrowed(payload),
+            fields: Fields::read(headers),
+            covered: Footprint::default(),
+        }
+    }
+
     /// A message as it was published, with the headers that are stored of it.
     pub(super) fn published(input: &Input<'a>, block: &'a [u8]) -> Self {
         Self {
@@ -41,6 +56,7 @@ impl<'a> Message<'a> {
             headers: Cow::Borrowed(block),
             payload: Cow::Borrowed(input.payload),
             fields: Fields::read(block),
+            covered: Footprint::default(),
         }
     }
 
@@ -52,6 +68,11 @@ impl<'a> Message<'a> {
     /// Bytes of headers and payload.
     pub(super) fn len(&self) -> usize {
         self.headers.len() + self.payload.len()
+    }
+
+    /// Bytes in a store.
+    pub(super) fn stored_bytes(&self) -> u64 {
+        stored_bytes(&self.subject, &self.headers, &self.payload)
     }
 }
 
@@ -112,17 +133,16 @@ impl Stream {
         Ok(())
     }
 
-    /// Stores a message of the server's own: a scheduled one, or a delete marker. Such messages pass without most checks.
-    pub(super) fn publish_internal(&mut self, subject: &[u8], headers: &[u8], payload: &[u8], turn: &mut Turn<'_>) {
-        let message = Message {
-            subject: Cow::Borrowed(subject),
-            reply: b"",
-            headers: Cow::Borrowed(headers),
-            payload: Cow::Borrowed(payload),
-            fields: Fields::read(headers),
-        };
-        // Nobody waits for an answer; what is refused is tried again by whatever made the message.
-        let _ = self.store_checked(message, None, turn);
+    /// Stores a message of the server's own: a scheduled one, or a delete marker. Such messages pass without most checks, and
+    /// need room only for what they take beyond the `replaced_bytes` that go with them.
+    pub(super) fn publish_internal(
+        &mut self,
+        (subject, headers, payload): (&[u8], &[u8], &[u8]),
+        replaced_bytes: u64,
+        turn: &mut Turn<'_>,
+    ) -> Result<u64, ApiError> {
+        let message = Message::new(Cow::Borrowed(subject), headers, payload);
+        self.store_checked(Message { covered: Footprint::of_messages(replaced_bytes), ..message }, None, turn)
     }
 
     /// Answers a message that is not stored.
@@ -189,7 +209,6 @@ impl Stream {
             extra = Some(self.apply_increment(message, &increment, turn)?);
         }
         self.check_sizes(message)?;
-        self.check_room(message, turn)?;
         Ok(extra)
     }
 
@@ -210,11 +229,10 @@ impl Stream {
             let increment = parse_counted(&message.fields)?;
             extra = Some(self.apply_increment(message, &increment, turn)?);
         }
-        self.check_room(message, turn)?;
         Ok(extra)
     }
 
-    /// Makes an increment the new value of its counter.
+    /// Turns an increment into the next value of its counter.
     fn apply_increment(
         &mut self,
         message: &mut Message<'_>,
@@ -224,8 +242,7 @@ impl Stream {
         let counter = self.count(message, increment, None)?;
         check_length(message, turn.environment.publish_limits().payload_max)?;
         let ack_tail = format!(",\"val\":\"{}\"", counter.value).into_bytes();
-        self.counters.insert(message.subject.to_vec(), super::Running { seq: self.last.seq + 1, ..counter });
-        Ok(Box::new(Extra { ack_tail, ..Extra::default() }))
+        Ok(Box::new(Extra { ack_tail, counter: Some(Box::new(counter)), ..Extra::default() }))
     }
 
     pub(super) fn check_expected_stream(&self, fields: &Fields<'_>) -> Result<(), ApiError> {
@@ -328,15 +345,6 @@ impl Stream {
         if is_too_long { Err(ErrorCode::StreamHeaderExceedsMaximum.error()) } else { Ok(()) }
     }
 
-    /// Whether server and account have room for a message.
-    pub(super) fn check_room(&self, message: &Message<'_>, turn: &Turn<'_>) -> Result<(), ApiError> {
-        if !self.wants(&message.subject) {
-            return Ok(());
-        }
-        let bytes = (message.subject.len() + message.len()) as u64 + RECORD_OVERHEAD;
-        turn.environment.check_room(self.config.storage, bytes)
-    }
-
     /// Whether messages on a subject are stored at all: with interest retention only if a consumer wants them.
     pub(super) fn wants(&self, subject: &[u8]) -> bool {
         self.config.retention != RetentionPolicy::Interest || self.consumers.need(self.last.seq + 1, subject)
@@ -352,7 +360,8 @@ impl Stream {
         self.store_as(message, extra, Place::Next, turn)
     }
 
-    /// As [`Stream::store_checked`], under a sequence that may be given.
+    /// As [`Stream::store_checked`], under a sequence that may be given. Every message is stored here, and only if account and
+    /// server have room for it.
     pub(super) fn store_as(
         &mut self,
         mut message: Message<'_>,
@@ -360,12 +369,14 @@ impl Stream {
         place: Place,
         turn: &mut Turn<'_>,
     ) -> Result<u64, ApiError> {
+        self.admit_message(&mut message, turn)?;
         self.note_follow_ups(&message.fields, &mut extra);
         let reply = if self.config.no_ack { b"".as_slice() } else { message.reply };
         if !self.wants(&message.subject) {
             let position = self.store.skip(1, turn.now.wall).map_err(|error| store_error(&error))?;
             self.last.advance(self.last.seq + 1, message.fields.msg_id);
             self.remember_id(message.fields.msg_id, turn);
+            self.note_counter(&message.subject, &mut extra);
             self.replace_in_round(&message.subject, &mut extra)?;
             self.in_flight.push((self.last.seq, position), (&message.subject, reply), Outcome::Skipped, extra);
             return Ok(self.last.seq);
@@ -383,6 +394,7 @@ impl Stream {
         let appended = appended.map_err(|error| store_error(&error))?;
         self.last.advance(appended.seq, message.fields.msg_id);
         self.remember_id(message.fields.msg_id, turn);
+        self.note_counter(&message.subject, &mut extra);
         self.note_schedule(appended.seq, appended.timestamp, &message, turn.now.wall);
         self.replace_in_round(&message.subject, &mut extra)?;
         let texts = (message.subject.as_ref(), reply);
@@ -397,6 +409,14 @@ impl Stream {
         self.replace(self.last.seq, subject, extra).map_err(|error| store_error(&error))?;
         (extra.rollup, extra.ended_schedule) = (None, Vec::new());
         Ok(())
+    }
+
+    /// Lets the next increment continue from the last message. One that was rejected must not count.
+    #[inline]
+    fn note_counter(&mut self, subject: &[u8], extra: &mut Option<Box<Extra>>) {
+        if let Some(counter) = extra.as_deref_mut().and_then(|extra| extra.counter.take()) {
+            self.counters.insert(subject.to_vec(), super::Running { seq: self.last.seq, ..*counter });
+        }
     }
 
     fn remember_id(&mut self, id: &[u8], turn: &Turn<'_>) {
@@ -450,9 +470,6 @@ pub(super) fn stored_headers(block: &[u8]) -> Cow<'_, [u8]> {
     }
     block
 }
-
-/// About what a record takes beside its texts.
-const RECORD_OVERHEAD: u64 = 30;
 
 /// Clients may not say that their message comes from another stream.
 pub(super) fn check_source(fields: &Fields<'_>) -> Result<(), ApiError> {

@@ -30,11 +30,13 @@ impl Stream {
 
     /// Has the store report messages that leave the stream, if consumers or message ids need that.
     pub(super) fn follow_removals(&mut self) {
-        self.store.set_reports_removed(self.consumers.len() > 0 || self.keeps_ids());
+        let has_schedules = self.config.allow_msg_schedules;
+        self.store.set_reports_removed(self.consumers.len() > 0 || self.keeps_ids() || has_schedules);
     }
 
     /// Takes note of a message that has left the stream.
     pub(super) fn note_left(&mut self, seq: u64) {
+        self.publishing.schedules.remove_seq(seq);
         if self.keeps_ids() {
             self.left_ids.new.extend(self.dedupe.leave(seq));
         }

@@ -12,6 +12,7 @@ use jetstream_api::headers::{self, MarkerReason, Rollup};
 use store::{Filter, header_value};
 
 use super::Stream;
+use super::admission::stored_bytes;
 use super::header_block;
 use crate::environment::Turn;
 
@@ -30,6 +31,7 @@ pub(super) struct Markers {
 #[derive(Debug, Default)]
 struct Expiring {
     msgs: u64,
+    bytes: u64,
     /// Whether the last of it is a marker, which gets none of its own.
     ends_with_marker: bool,
 }
@@ -72,7 +74,7 @@ impl Stream {
             let is_left =
                 self.store.subject_totals(&Filter::new(&subject)).iter().any(|(_, msgs)| *msgs > expiring.msgs);
             if !expiring.ends_with_marker && !is_left && self.in_flight.count_on(&subject) == 0 {
-                self.put_marker(&subject, turn);
+                self.put_marker(&subject, expiring.bytes, turn);
             }
         }
         let has_put = self.last.seq > before;
@@ -92,18 +94,20 @@ impl Stream {
             }
             let expiring = subjects.entry(self.loaded.subject.clone()).or_default();
             expiring.msgs += 1;
+            expiring.bytes += stored_bytes(&self.loaded.subject, &self.loaded.headers, &self.loaded.payload);
             expiring.ends_with_marker = is_marker(&self.loaded.headers);
         }
         Ok(subjects)
     }
 
-    fn put_marker(&mut self, subject: &[u8], turn: &mut Turn<'_>) {
+    fn put_marker(&mut self, subject: &[u8], replaced_bytes: u64, turn: &mut Turn<'_>) {
         let ttl = clock::format_duration(self.config.subject_delete_marker_ttl.to_duration());
         let mut block = Vec::new();
         header_block::add(&mut block, headers::MARKER_REASON, MarkerReason::MaxAge.as_str().as_bytes());
         header_block::add(&mut block, headers::TTL, ttl.as_bytes());
         header_block::add(&mut block, headers::ROLLUP, Rollup::Subject.as_str().as_bytes());
-        self.publish_internal(subject, &block, b"", turn);
+        // Without room, the messages go without a marker: expiry is how a full account gets room again.
+        let _ = self.publish_internal((subject, &block, b""), replaced_bytes, turn);
     }
 }
 

@@ -1,5 +1,6 @@
 //! [`Stream`]: messages of an account's subjects, stored and acknowledged, and the consumers that read them.
 
+mod admission;
 mod backup;
 mod batch;
 mod consumer_set;
@@ -23,6 +24,7 @@ mod recover;
 mod remove;
 mod rounds;
 mod schedule;
+mod schedule_scan;
 mod sourcing;
 mod staging;
 mod state_writes;
@@ -56,6 +58,7 @@ use crate::environment::Turn;
 use crate::input::{Input, InputKind};
 
 pub use backup::ConsumerBackup;
+pub use batch::BATCH_BYTES_MAX;
 pub use consumer_set::{ConsumerCounts, ConsumerId};
 pub use direct_get::DirectGets;
 pub use hand_over::HandedOver;

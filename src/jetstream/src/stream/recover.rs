@@ -33,6 +33,7 @@ impl Stream {
             }
         }
         self.dedupe.expire(now);
+        self.follow_removals();
         if self.last.seq > 0 && self.store.load_seq_into(self.last.seq, &mut self.loaded)? {
             let id = Fields::read(&self.loaded.headers).msg_id;
             self.last.msg_id.clear();
@@ -90,7 +91,8 @@ impl Stream {
         let mut next = from.max(1);
         while self.store.load_next_into(&[], next, &mut loaded)? {
             next = loaded.seq + 1;
-            if loaded.headers.is_empty() {
+            // A message without headers may cancel a schedule.
+            if loaded.headers.is_empty() && loaded.seq < schedules_from {
                 continue;
             }
             let fields = Fields::read(&loaded.headers);

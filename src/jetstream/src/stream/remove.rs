@@ -41,12 +41,15 @@ impl Stream {
             (seq, _) => Purge::Matching { filter: filter.clone(), below: Some(seq) },
         };
         self.read_ids_if_used(turn.now.wall);
-        if filter.is_all() && request.keep == 0 {
+        let all_below =
+            (filter.is_all() && request.keep == 0).then_some(if request.seq == 0 { u64::MAX } else { request.seq });
+        if let Some(seq) = all_below {
             // Whole blocks go at once: the ids come first.
-            self.note_left_below(if request.seq == 0 { u64::MAX } else { request.seq });
+            self.note_left_below(seq);
             self.keep_left_ids(turn.now.wall, true);
         }
         let purged = self.store.purge_on_request(&what).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
+        self.publishing.schedules.remove_below(all_below.unwrap_or(0));
         let below = match (request.seq, request.keep) {
             (0, 0) => u64::MAX,
             (seq, 0) => seq,

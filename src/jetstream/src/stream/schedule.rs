@@ -3,6 +3,7 @@
 //! Source: ADR-51, JetStream message scheduler.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use clock::Timestamp;
 use jetstream_api::headers::{self, Rollup, parse_ttl};
@@ -15,9 +16,14 @@ use subject::overlap::filters_overlap;
 use subject::subject::is_valid_publish_subject;
 
 use super::Stream;
+use super::admission::stored_bytes;
 use super::header_block::{self, Fields, ScheduleFields, text};
 use super::ingest::{Message, parse_rollup};
+use super::schedule_scan::ScheduleScan;
 use crate::environment::Turn;
+
+/// How long a schedule that fires once waits for its next attempt, if its message cannot be stored.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// When which schedule is due.
 #[derive(Debug, Default)]
@@ -29,6 +35,8 @@ pub(super) struct Schedules {
     is_kept: bool,
     /// The subjects whose schedules the store does not know yet, if it receives them one by one.
     changed: Option<BTreeSet<Vec<u8>>>,
+    /// The search for schedules that are not known yet. None fires until it has ended.
+    pub(super) scan: Option<ScheduleScan>,
 }
 
 impl Schedules {
@@ -63,14 +71,31 @@ impl Schedules {
         }
     }
 
-    fn remove_seq(&mut self, seq: u64) {
+    /// Whether a subject has a schedule that is older than the message `seq`.
+    fn has_before(&self, subject: &[u8], seq: u64) -> bool {
+        self.by_subject.get(subject).is_some_and(|(_, own)| *own < seq)
+    }
+
+    /// Forgets the schedules of the messages below a sequence.
+    pub(super) fn remove_below(&mut self, seq: u64) {
+        while let Some((&first, _)) = self.subjects.first_key_value().filter(|(first, _)| **first < seq) {
+            self.remove_seq(first);
+        }
+    }
+
+    /// Forgets the schedule that a message is, if it is one.
+    pub(super) fn remove_seq(&mut self, seq: u64) {
         if let Some(subject) = self.subjects.get(&seq).cloned() {
             self.remove_subject(&subject);
         }
     }
 
-    pub(super) fn next_deadline(&self) -> Option<Timestamp> {
-        self.by_time.first().map(|(due_at, _)| *due_at)
+    /// When there is something to do, in a stream whose messages are durable up to `durable_seq`.
+    pub(super) fn next_deadline(&self, durable_seq: u64, now: Timestamp) -> Option<Timestamp> {
+        match &self.scan {
+            Some(scan) => scan.next_deadline(durable_seq, now),
+            None => self.by_time.first().map(|(due_at, _)| *due_at),
+        }
     }
 }
 
@@ -172,7 +197,7 @@ impl Stream {
                     None => store.remove_schedule(&subject),
                 }
             }
-        } else if config.allow_msg_schedules && !schedules.is_kept {
+        } else if config.allow_msg_schedules && !schedules.is_kept && schedules.scan.is_none() {
             let entry = |(subject, (due_at, seq)): (&Vec<u8>, &(Timestamp, u64))| ScheduleEntry {
                 subject: subject.clone(),
                 due_at: *due_at,
@@ -216,11 +241,11 @@ impl Stream {
             if let Ok(due_at) = schedule.next(stored, now, &zone) {
                 self.publishing.schedules.set(subject, seq, due_at);
             }
-        } else if self.publishing.schedules.by_subject.contains_key(subject) {
-            // Something else took the schedule's place.
+        } else if fields.scheduler.is_empty() && self.publishing.schedules.has_before(subject, seq) {
+            // A client's message takes the schedule's place. That of another schedule does not.
             self.publishing.schedules.remove_subject(subject);
         }
-        if !fields.scheduler.is_empty() {
+        if self.publishing.schedules.has_before(fields.scheduler, seq) {
             match Timestamp::parse(text(fields.next)) {
                 Some(next) => self.publishing.schedules.put_off(fields.scheduler, next),
                 None => self.publishing.schedules.remove_subject(fields.scheduler),
@@ -230,11 +255,18 @@ impl Stream {
 
     /// Publishes what is due, at most `budget` messages; the rest is due again at once.
     pub(super) fn run_schedules(&mut self, budget: usize, turn: &mut Turn<'_>) {
+        if self.publishing.schedules.scan.is_some() {
+            return self.scan_schedules(turn.now.wall);
+        }
         let is_due = |(due_at, seq): &&(Timestamp, u64)| *due_at <= turn.now.wall && *seq <= self.durable_seq;
         let mut due: Vec<(Timestamp, u64)> =
             self.publishing.schedules.by_time.iter().filter(is_due).take(budget).copied().collect();
         due.sort_unstable_by_key(|(_, seq)| *seq);
         for (due_at, seq) in due {
+            // The message of an earlier one may have replaced it.
+            if !self.publishing.schedules.subjects.contains_key(&seq) {
+                continue;
+            }
             let schedule = match self.store.load_seq(seq) {
                 // It stays due until the replica is repaired.
                 Err(store::Error::Missing { .. }) => return,
@@ -247,13 +279,14 @@ impl Stream {
         }
     }
 
-    /// Publishes what a schedule says; `None` if it isn't one any more.
+    /// Publishes what a schedule says; `None` if it isn't one any more. If there is no room, a schedule that repeats leaves out
+    /// this time, and another one waits.
     fn run_schedule(&mut self, message: &StoredMessage, due_at: Timestamp, turn: &mut Turn<'_>) -> Option<()> {
         let fields = Fields::read(&message.headers).schedule;
         let (schedule, zone) = read_schedule(&fields).ok().flatten()?;
         let next = schedule.next(due_at, turn.now.wall, &zone).ok()?;
         // A schedule from a backup or an origin has not passed `check`.
-        if !is_valid_publish_subject(fields.target) || parse_ttl(text(fields.ttl)).is_err() {
+        if self.config.sealed || !is_valid_publish_subject(fields.target) || parse_ttl(text(fields.ttl)).is_err() {
             return None;
         }
         let source = Some(fields.source).filter(|source| !source.is_empty());
@@ -267,17 +300,23 @@ impl Stream {
         header_block::add(&mut block, headers::SCHEDULER, &message.subject);
         if schedule.repeats() {
             header_block::add(&mut block, headers::SCHEDULE_NEXT, next.to_string().as_bytes());
-            self.publishing.schedules.put_off(&message.subject, next);
         } else {
             header_block::add(&mut block, headers::SCHEDULE_NEXT, headers::SCHEDULE_NEXT_PURGE.as_bytes());
-            self.publishing.schedules.remove_subject(&message.subject);
         }
         for (name, value) in [(headers::TTL, fields.ttl), (headers::ROLLUP, fields.rollup)] {
             if !value.is_empty() {
                 header_block::add(&mut block, name, value);
             }
         }
-        self.publish_internal(fields.target, &block, &content.payload, turn);
+        // A schedule that is over goes with its message. So delayed messages also reach their consumers in a full account.
+        let is_replaced = !schedule.repeats() && self.may_roll_up();
+        let freed = if is_replaced { stored_bytes(&message.subject, &message.headers, &message.payload) } else { 0 };
+        let is_stored = self.publish_internal((fields.target, &block, &content.payload), freed, turn).is_ok();
+        match (schedule.repeats(), is_stored) {
+            (true, _) => self.publishing.schedules.put_off(&message.subject, next),
+            (false, true) => self.publishing.schedules.remove_subject(&message.subject),
+            (false, false) => self.publishing.schedules.put_off(&message.subject, turn.now.wall + RETRY_PAUSE),
+        }
         Some(())
     }
 }

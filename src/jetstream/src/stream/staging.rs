@@ -195,13 +195,10 @@ impl Stream {
 
 impl Stage {
     fn note(&mut self, message: &Message<'_>, is_schedule: bool) {
-        // A record: 22 bytes before the subject, 4 for the length of headers, 8 for the checksum.
-        let frame = if message.headers.is_empty() { 30 } else { 34 };
-        let bytes = (frame + message.subject.len() + message.len()) as u64;
         let on = self.subjects.entry(message.subject.to_vec()).or_default();
         on.msgs += 1;
         on.is_schedule = is_schedule;
         self.msgs += 1;
-        self.bytes += bytes;
+        self.bytes += message.stored_bytes();
     }
 }

@@ -50,12 +50,8 @@ impl Stream {
 
     /// Checks a message and leaves the stream as it was.
     fn try_single(&mut self, mut message: Message<'_>, turn: &Turn<'_>) -> Result<(), Refused> {
-        let subject = message.subject.to_vec();
-        let counter = self.counters.get(&subject).cloned();
-        let checked = self.check_single(&mut message, turn).map(|_| ());
-        self.counters.remove(&subject);
-        self.counters.extend(counter.map(|counter| (subject, counter)));
-        checked
+        self.check_single(&mut message, turn)?;
+        Ok(self.admit_message(&mut message, turn)?)
     }
 
     /// Tells the publisher of a message that was not stored.

@@ -59,6 +59,9 @@ impl Stream {
         self.dedupe.set_window(config.duplicate_window.to_duration());
         let old = std::mem::replace(&mut self.config, Arc::new(config));
         self.update_sourcing(&old, turn);
+        if self.config.allow_msg_schedules && !old.allow_msg_schedules {
+            self.start_schedule_scan();
+        }
         self.follow_removals();
         self.handle_removed(turn);
         if old.retention != self.config.retention {

@@ -1,7 +1,7 @@
 //! Periodic work of a stream's owner: background work on the stores, and accounting.
 
 use clock::Timestamp;
-use store::{Filter, Lost, Position, Purge, ScrubStep, SyncRequest, UsageChange};
+use store::{Filter, Lost, Position, Purge, ScrubStep, SyncRequest};
 
 use super::Stream;
 use super::rounds::PendingPurge;
@@ -15,6 +15,7 @@ impl Stream {
     pub fn maintain(&mut self, now: Timestamp) -> Result<bool, store::Error> {
         self.keep_schedules();
         self.keep_left_ids(now, false);
+        self.save_origin()?;
         self.store.maintain(now)
     }
 
@@ -110,11 +111,6 @@ impl Stream {
     #[must_use]
     pub fn held_bytes(&self) -> u64 {
         self.store.held_bytes()
-    }
-
-    /// Messages and bytes that came and went since the last call.
-    pub fn take_usage_change(&mut self) -> UsageChange {
-        self.store.take_usage_change()
     }
 
     /// The position of the newest change; see [`Stream::is_durable`].

@@ -5,6 +5,7 @@ use jetstream_api::api_subjects::AckSubject;
 
 use crate::codec::Qos;
 use crate::names::{MESSAGES_STREAM, SHARED_CONSUMER};
+use crate::offline_memory::Reservation;
 
 const ID_COUNT: u64 = u16::MAX as u64;
 
@@ -80,12 +81,21 @@ pub(crate) struct InFlight {
     ids: HashMap<Key, u16>,
     parked: usize,
     last_id: u16,
+    /// Its memory, while the session has no connection.
+    pub(crate) reservation: Option<Box<Reservation>>,
 }
 
 impl InFlight {
     /// Messages that count towards the client's limit.
     pub(super) fn len(&self) -> usize {
         self.sent.len() - self.parked + self.releases.len()
+    }
+
+    /// About how much memory it takes after [`InFlight::park`].
+    pub(crate) fn len_bytes(&self) -> usize {
+        let acks = self.sent.values().filter_map(|sent| sent.delivery.as_ref()).map(|(_, ack)| ack.len());
+        let tables = self.sent.capacity() * size_of::<(u16, Sent)>() + self.ids.capacity() * size_of::<(Key, u16)>();
+        size_of::<Self>() + tables + acks.sum::<usize>()
     }
 
     pub(super) fn stage(&self, key: Key) -> Stage {

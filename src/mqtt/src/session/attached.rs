@@ -20,6 +20,7 @@ use crate::election::ElectionWait;
 use crate::mailbox::{Mail, Reader};
 use crate::names::{RELEASES, header};
 use crate::offline::{Duty, Offline, OfflineSession};
+use crate::offline_memory::{Kept, Reservation};
 use crate::outgoing::{Outgoing, Received};
 use crate::properties::{FIRST_LINE, LINE_END, add};
 use crate::requests::{Error, Purpose, Requests, Response, Tag};
@@ -529,7 +530,12 @@ impl Attached {
             will.subject = super::publish::admit(batch, client, Word::new(&will.subject)?, Word::EMPTY).ok()?.to_vec();
             Some((now + will.delay.min(Duration::from_secs(lifetime.into())), will))
         });
-        let in_flight = in_flight.filter(|_| self.duty != Duty::None);
+        // Without its packet IDs, a session continues as after a restart of the server.
+        let in_flight = in_flight.filter(|_| self.duty != Duty::None).and_then(|mut in_flight| {
+            let account = &self.stored.requests.account;
+            in_flight.reservation = Some(Reservation::new(account, Kept::PacketIds, in_flight.len_bytes())?);
+            Some(in_flight)
+        });
         let remains = Remains { in_flight, expiry: None, was_replaced };
         let mut offline =
             Offline { stored: self.stored, publications: self.publications, will, duty: self.duty, remains };

@@ -10,10 +10,12 @@ use server_core::{Batch, ClientSession, LogLine};
 
 use super::attached::{Attached, Task};
 use super::{Refusal, trace};
+use crate::account_sessions::AccountSessions;
 use crate::codec::{Connect, Publish, Qos, Reason, Version, as_text, encode, property};
 use crate::directory::{Claim, FLAPPING_PAUSE};
 use crate::names::ID_LENGTH;
 use crate::offline::{Duty, OfflineSession, Will};
+use crate::offline_memory::{Kept, Reservation};
 use crate::outgoing::{ALIASES_MAX, Limits};
 use crate::stored::publications::IN_PROGRESS_MAX;
 use crate::stored::record::Record;
@@ -107,9 +109,11 @@ fn will(message: &Publish<'_>, settings: &MqttOptions) -> Result<Box<Will>, Refu
         return Err(Refusal::new(Reason::QosNotSupported, "server does not accept QoS2 for Will messages"));
     }
     let (mut subject, asked) = (Vec::new(), message.properties.as_deref().cloned().unwrap_or_default());
-    let Some(lines) = properties::to_lines(&asked).filter(|_| topic::to_subject(message.topic, &mut subject)) else {
+    let Some(mut lines) = properties::to_lines(&asked).filter(|_| topic::to_subject(message.topic, &mut subject))
+    else {
         return Err(Refusal::new(Reason::TopicNameInvalid, "a topic of the will is not valid"));
     };
+    lines.shrink_to_fit();
     Ok(Box::new(Will {
         subject,
         qos: message.qos,
@@ -118,6 +122,7 @@ fn will(message: &Publish<'_>, settings: &MqttOptions) -> Result<Box<Will>, Refu
         expiry_seconds: asked.message_expiry,
         delay: Duration::from_secs(asked.will_delay.into()),
         payload: message.payload.to_vec(),
+        reservation: None,
     }))
 }
 
@@ -154,6 +159,7 @@ impl Attached {
     /// Resumes or replaces the session that was loaded, or starts a new one.
     pub(super) fn open(&mut self, batch: &mut Batch) -> Result<Task, Refusal> {
         let (findings, account) = (self.stored.take_findings(), Arc::clone(&self.stored.requests.account));
+        self.reserve_will(&account)?;
         if let Some(last) = findings.last_record
             && !account.is_surveyed.swap(true, Ordering::Relaxed)
         {
@@ -175,7 +181,8 @@ impl Attached {
                 self.stored.purge_unreleased();
             }
         }
-        if let Some(in_flight) = account.directory.take_remains(&self.stored.hash).filter(|_| is_present) {
+        if let Some(mut in_flight) = account.directory.take_remains(&self.stored.hash).filter(|_| is_present) {
+            in_flight.reservation = None;
             self.outgoing.lock().in_flight = in_flight;
         }
         record.origin.clone_from(&account.server.hash);
@@ -186,6 +193,17 @@ impl Attached {
         self.stored.replace(record);
         self.duty = Duty::Close { is_changed: false };
         Ok(Task::Saving { is_present })
+    }
+
+    /// Reserves the memory of a will that can outlive the connection. The last holder of the client ID has given back its own.
+    fn reserve_will(&mut self, account: &AccountSessions) -> Result<(), Refusal> {
+        let Hello { will, client_id, expiry_seconds, .. } = &mut self.hello;
+        let Some(will) = will.as_mut().filter(|will| !will.delay.is_zero() && *expiry_seconds > 0) else {
+            return Ok(());
+        };
+        will.reservation = Reservation::new(account, Kept::DelayedWill, will.len_bytes(client_id));
+        let text = "delayed wills have reached the memory limit of the account or the server";
+        if will.reservation.is_some() { Ok(()) } else { Err(Refusal::new(Reason::QuotaExceeded, text)) }
     }
 
     /// Sends CONNACK, and then the messages of a resumed session.

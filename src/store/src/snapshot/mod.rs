@@ -73,7 +73,16 @@ pub type ItemVisitor<'a> = dyn FnMut(BackupItem) -> Result<ControlFlow<()>> + 'a
 /// [`Error::Backup`] for bytes that are no backup, damaged or cut; what was handed over before is part of it. Errors of
 /// `visit` end it too.
 pub fn read_backup(input: impl Read, visit: &mut ItemVisitor<'_>) -> Result<BackupVersion> {
-    let mut plain = S2Reader::new(input);
+    read_backup_within(input, u64::MAX, visit)
+}
+
+/// As [`read_backup`]; fails with [`io::ErrorKind::QuotaExceeded`] once more than `plain_max` bytes were decompressed.
+pub(crate) fn read_backup_within(
+    input: impl Read,
+    plain_max: u64,
+    visit: &mut ItemVisitor<'_>,
+) -> Result<BackupVersion> {
+    let mut plain = S2Reader::new(input).within(plain_max);
     let mut magic = [0; MAGIC.len()];
     plain.read_exact(&mut magic).map_err(Error::Backup)?;
     if magic == MAGIC {

@@ -64,11 +64,18 @@ pub(super) struct S2Reader<R> {
     inner: R,
     plain: Vec<u8>,
     position: usize,
+    /// How many more bytes may be decompressed.
+    left: u64,
 }
 
 impl<R: Read> S2Reader<R> {
     pub(super) fn new(inner: R) -> Self {
-        Self { inner, plain: Vec::new(), position: 0 }
+        Self { inner, plain: Vec::new(), position: 0, left: u64::MAX }
+    }
+
+    /// Limits the bytes that are decompressed.
+    pub(super) fn within(self, plain_max: u64) -> Self {
+        Self { left: plain_max, ..self }
     }
 
     /// Reads the next chunk; `false` at the end.
@@ -92,6 +99,7 @@ impl<R: Read> S2Reader<R> {
         (&mut self.inner).take(u64::from(len)).read_to_end(&mut chunk)?;
         self.plain = decompress_stream(&chunk, CHUNK_LEN_MAX).map_err(invalid)?;
         self.position = 0;
+        self.left = self.left.checked_sub(self.plain.len() as u64).ok_or(io::ErrorKind::QuotaExceeded)?;
         Ok(true)
     }
 }

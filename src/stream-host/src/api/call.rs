@@ -193,9 +193,14 @@ impl Deferred {
 
     /// Passes the request to the server that handles its next stage. Never waits.
     pub(super) fn pass_on(self, batch: &mut Batch, stage: Stage) {
+        self.pass_on_with_size(batch, stage, 0);
+    }
+
+    /// The same with the bytes of the stream that the request is about.
+    pub(super) fn pass_on_with_size(self, batch: &mut Batch, stage: Stage, stored_bytes: u64) {
         let (context, request) = (&self.api.context, self.message.as_delivery());
         let Envelope { client, cluster, .. } = Envelope::of(context, &request);
-        let envelope = Envelope { client, cluster, stage, ..Envelope::default() };
+        let envelope = Envelope { client, cluster, stage, stored_bytes, ..Envelope::default() };
         route_again(context, self.account.as_ref(), batch, &envelope.around(&request));
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use clock::Rng;
-use jetstream::{Stream, Turn};
+use jetstream::{ConsumerCounts, Stream, Turn};
 use jetstream_api::advisory::Action;
 use jetstream_api::api_subjects::ConsumerCreateSubject;
 use jetstream_api::request::{ConsumerAction, CreateConsumerRequest};
@@ -20,6 +20,7 @@ use super::call::Call;
 use super::cluster::info::is_replicated;
 use super::consumer::{described_fully, hold, is_limitable, locate};
 use super::stream::find;
+use crate::account::JsAccount;
 use crate::assets::consumer_meta;
 use crate::stream_owner::{Changing, StreamOwner};
 
@@ -43,7 +44,7 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     adapt_to_sourcing(call, &mut request, &stream);
     let headers = check_identity(call, &owner, &request.config)?;
     let limits = (account.context().settings().limits, account_limits);
-    let adding = Adding { stream: &stream, limits };
+    let adding = Adding { account, stream: &stream, limits };
     let changing = owner.lock_changes();
     let mut rng = Rng::seeded(call.batch.rng.next_u64());
     let added = match call.look(&owner, |core| adding.plan(&request, core, &mut rng))?? {
@@ -152,6 +153,7 @@ fn make(
 
 /// What a consumer is added to.
 struct Adding<'a> {
+    account: &'a JsAccount,
     stream: &'a StreamConfig,
     limits: (ServerLimits, AccountLimits),
 }
@@ -230,9 +232,7 @@ impl Adding<'_> {
     }
 
     fn complete(&self, mut config: ConsumerConfig, core: &Stream, rng: &mut Rng) -> Result<ConsumerConfig, ApiError> {
-        if is_limitable(&config) && self.is_full(core) {
-            return Err(ErrorCode::MaximumConsumersLimit.error());
-        }
+        self.account.admit_consumers(self.stream, core.consumer_counts(), ConsumerCounts::of(&config))?;
         let others = core.consumers_overlapping(config.filters()).filter(|other| is_limitable(other.config()));
         check_work_queue(self.stream, &config, others.map(|consumer| consumer.config().filters()))?;
         complete_new_consumer(&mut config)?;
@@ -247,36 +247,10 @@ impl Adding<'_> {
         }
         Ok(config)
     }
-
-    fn is_full(&self, core: &Stream) -> bool {
-        let (server, account) = self.limits;
-        let max = consumers_max(self.stream.max_consumers, account.max_consumers, server.default_max_consumers);
-        max.is_some_and(|max| core.consumer_counts().limited >= max)
-    }
 }
 
 /// Shows a consumer that was made or changed, and holds it until that is sent.
 fn shown(core: &mut Stream, name: &str, turn: &mut Turn<'_>) -> Result<Shown, ApiError> {
     let info = described_fully(core, name, turn).ok_or_else(|| ErrorCode::ConsumerNotFound.error())?;
     Ok(Shown { info, is_held: hold(core, name, turn) })
-}
-
-/// How many consumers a stream may have: the lower one of its limit and its account's. If neither says, the server does.
-///
-/// Observed: nats-server 2.15.1. 0 and negative numbers are no limits.
-fn consumers_max(of_stream: i64, of_account: i64, by_default: Option<i64>) -> Option<u64> {
-    let said = |max: i64| u64::try_from(max).ok().filter(|max| *max > 0);
-    said(of_stream).into_iter().chain(said(of_account)).min().or_else(|| by_default.and_then(said))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::consumers_max;
-
-    #[test]
-    fn the_lower_limit_of_consumers_counts() {
-        let max = |of_stream, of_account| consumers_max(of_stream, of_account, Some(4));
-        assert_eq!([max(-1, -1), max(0, 5), max(6, 0)], [Some(4), Some(5), Some(6)]);
-        assert_eq!([max(3, 2), max(2, 3), consumers_max(-1, 0, None)], [Some(2), Some(2), None]);
-    }
 }

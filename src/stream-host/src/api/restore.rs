@@ -26,6 +26,7 @@ use super::cluster::info::cluster_info;
 use super::transfer::Listening;
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
+use crate::quota::{RestoreRoom, no_room};
 use crate::restored::RestoreError;
 use crate::stream_owner::{Role, StreamOwner};
 use protocol::EMULATED_VERSION;
@@ -129,7 +130,7 @@ struct Restoring {
 pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     let Some(cluster) = call.api.cluster() else {
         let config = decode(call)
-            .and_then(|(account, config)| account.admit(name, |admission| admission.restore(&config, name)));
+            .and_then(|(account, request)| account.admit(name, |admission| admission.restore(&request.config, name)));
         return Some(Answer::of(config.and_then(|config| start(call, config, None))));
     };
     if !matches!(call.envelope.stage, Stage::Restoring { .. }) {
@@ -150,16 +151,18 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     Some(Answer::of(started))
 }
 
-fn decode<'a>(call: &Call<'a>) -> Result<(&'a Arc<JsAccount>, StreamConfig), ApiError> {
+fn decode<'a>(call: &Call<'a>) -> Result<(&'a Arc<JsAccount>, RestoreRequest), ApiError> {
     let account = call.admit()?;
     call.check_not_empty()?;
-    Ok((account, call.decode::<RestoreRequest>()?.config))
+    Ok((account, call.decode()?))
 }
 
 fn reserve(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
-    let (account, config) = decode(call)?;
-    let request = Request::Restore(call.stream_request(account, name, StreamConfigRequest { config, pedantic: false }));
-    call.submit::<RestoreStarted>(cluster, request, |deferred, done, batch| {
+    let (account, RestoreRequest { config, state }) = decode(call)?;
+    let mut request = call.stream_request(account, name, StreamConfigRequest { config, pedantic: false });
+    // The client's figure only guides the placement; the backup is measured when it has come.
+    request.stored_bytes = state.bytes;
+    call.submit::<RestoreStarted>(cluster, Request::Restore(request), |deferred, done, batch| {
         let stage = done.responder.map_or(Stage::Overdue, |server| Stage::Restoring { server: server.0 });
         deferred.pass_on(batch, stage);
     });
@@ -198,7 +201,8 @@ fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRec
 
 impl Restoring {
     fn run(self, batch: &mut Batch) {
-        let received = self.receive(batch);
+        let room = RestoreRoom::new(&self.account, &self.config);
+        let received = self.receive(&room, batch);
         self.refresh(batch);
         let (name, account) = (self.config.name.clone(), self.account.name().to_owned());
         match received {
@@ -206,9 +210,12 @@ impl Restoring {
                 tracing::warn!("restore for stream '{account} > {name}' is stalled");
                 self.release(&restore_failed("the upload has stalled"));
             }
-            Received::Refused(reply, reason) => self.finish(batch, (reply, 0), Err(restore_failed(&reason))),
+            Received::Refused(reply, reason) => {
+                drop(room);
+                self.finish(batch, (reply, 0), Err(restore_failed(&reason)));
+            }
             Received::All(reply, bytes) => {
-                let made = self.make(batch);
+                let made = self.make(room, batch);
                 self.refresh(batch);
                 self.finish(batch, (reply, bytes), made);
             }
@@ -239,7 +246,7 @@ impl Restoring {
         disk.open(&self.file, OpenMode::CreateNew)
     }
 
-    fn receive(&self, batch: &mut Batch) -> Received {
+    fn receive(&self, room: &RestoreRoom<'_>, batch: &mut Batch) -> Received {
         let state = self.account.state();
         let file = match self.create_file() {
             Ok(file) => file,
@@ -259,7 +266,7 @@ impl Restoring {
                 return Received::All(piece.reply, bytes);
             }
             let end = bytes + piece.bytes.len() as u64;
-            if let Err(error) = self.account.check_room(self.config.storage, end, self.config.num_replicas.max(1)) {
+            if let Err(error) = room.resize(end) {
                 return Received::Refused(piece.reply, error.description);
             }
             if let Err(error) = file.write_all_at(&piece.bytes, bytes) {
@@ -273,7 +280,7 @@ impl Restoring {
         Received::Stalled
     }
 
-    fn make(&self, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
+    fn make(&self, room: RestoreRoom<'_>, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
         let account = &self.account;
         let check = || match &self.record {
             Some(_) => Ok(()),
@@ -283,12 +290,22 @@ impl Restoring {
         };
         let restoring = account.lock_restores();
         check()?;
-        let failed = |error: RestoreError| self.failed(&error.to_string());
+        let failed = |error: RestoreError| {
+            if let RestoreError::Limit(error) = error { error } else { self.failed(&error.to_string()) }
+        };
+        let (backup, bytes) = account.admit_backup(&self.file, &self.config, &room).map_err(failed)?;
+        if let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record)
+            && !cluster.have_room(record, bytes)
+        {
+            return Err(no_room(self.config.storage));
+        }
         let created = self.record.as_ref().map_or(self.api.clock().wall(), |record| record.created);
-        let prepared = account.prepare_restore(&self.file, (self.config.clone(), created)).map_err(failed)?;
+        let prepared = account.prepare_restore(&backup, (self.config.clone(), created)).map_err(failed)?;
+        drop(backup);
         let info = if let (Some(cluster), Some(record)) = (account.context().cluster(), &self.record) {
             let place = |batch: &mut Batch| {
                 let (owner, now) = (account.place_restored(prepared, batch).map_err(failed)?, batch.now);
+                room.pass_to(owner.usage());
                 Ok((Arc::clone(&owner), owner.look(batch, |stream| stream.info(false, now))))
             };
             let (owner, info) = cluster.enter_restored((self.api.accounts(), account), record, batch, place)?;
@@ -300,6 +317,7 @@ impl Restoring {
             let _changing = account.lock_changes()?;
             check()?;
             let owner = account.place_restored(prepared, batch).map_err(failed)?;
+            room.pass_to(owner.usage());
             account.insert(Arc::clone(&owner));
             owner.subscribe(&self.config.subjects);
             owner.start_sourcing(batch);

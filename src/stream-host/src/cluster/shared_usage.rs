@@ -6,6 +6,7 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 use bytes::Bytes;
 use jetstream_api::StorageType;
+use jetstream_meta::StreamRecord;
 use raft_group::ServerId;
 use serde::{Deserialize, Serialize};
 
@@ -67,6 +68,19 @@ impl Cluster {
     pub(super) fn is_behind(&self) -> bool {
         let own = self.table().revision();
         self.follower.usage.0.load().values().any(|(_, held)| held.revision > own)
+    }
+
+    /// Whether the other servers of a stream have room for a replica of `bytes`.
+    pub(crate) fn have_room(&self, record: &StreamRecord, bytes: u64) -> bool {
+        let table = self.table();
+        let others = record.assignment.voters.iter().filter(|server| **server != self.node.id());
+        others.filter_map(|server| table.server(*server)).all(|server| {
+            let (memory, file) = self.server_usage(server.id);
+            match record.config.storage {
+                StorageType::Memory => bytes <= server.info.memory_bytes_max.saturating_sub(memory),
+                StorageType::File => bytes <= server.info.file_bytes_max.saturating_sub(file),
+            }
+        })
     }
 
     /// Returns the bytes that a server holds in memory and in files.

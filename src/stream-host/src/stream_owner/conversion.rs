@@ -84,9 +84,8 @@ impl StreamOwner {
 
     /// Runs the stream that has left its group.
     pub(super) fn continue_solo(&self, running: &mut Running, mut stream: Box<Stream>, batch: &mut Batch) {
-        let Some(mut hosted) = running.replica.take() else { return };
-        stream.take_usage_change();
-        self.count_usage(&mut hosted, stream.held_bytes());
+        let Some(hosted) = running.replica.take() else { return };
+        self.count_usage(&hosted, stream.footprint());
         drop(hosted);
         // The group was closed when everything was applied.
         running.waiting.clear();

@@ -163,6 +163,7 @@ impl StreamOwner {
                 self.name
             );
         }
+        self.account.usage().uncount_memory(&self.usage, self.config().storage);
         self.listening.clear();
         running.outputs = Outputs::default();
         running.waiting.clear();

@@ -607,10 +607,7 @@ impl StreamOwner {
             // Damaged blocks are written anew, so that whoever opens the store after a kill loses nothing more.
             self.ask_upkeep(batch.now.wall + UPKEEP_DELAY);
         }
-        let change = stream.take_usage_change();
-        if change.bytes != 0 {
-            self.account.usage().count(&self.usage, stream.config().storage, change.bytes);
-        }
+        self.account.usage().count(&self.usage, stream.config().storage, stream.footprint());
         let mut deadline = stream.next_deadline(batch.now);
         if let Some((at, _)) = deadline.as_mut().filter(|_| stream.failure().is_some()) {
             // What is due can't be done, now or soon, and each try is told in the log.

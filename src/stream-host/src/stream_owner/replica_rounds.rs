@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use clock::Moment;
-use jetstream::{Delivered, Outputs, TraceResult, Turn};
+use jetstream::{Delivered, Footprint, Outputs, TraceResult, Turn};
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_cluster::{Leader, Replica, ReplicaOutput, ReplicaRole, WorkDone};
 use raft_group::{HostEffect, HostInput, Lane, Placed, ReadId};
@@ -54,8 +54,6 @@ pub(super) struct Hosted {
     pub(super) next_reads: Vec<Arc<dyn Send + Sync>>,
     /// A stream that was solo keeps its subjects until this time, and its messages wait for it to lead.
     pub(super) awaits_lead_until: Option<Moment>,
-    /// The bytes that the account's usage includes.
-    pub(super) counted_bytes: u64,
     /// The versions of the applied and of the wanted configuration, and whether it led, when the configuration was last compared.
     compared: Option<(Option<u64>, u64, bool)>,
     /// Whether it has sent a large part of a transfer in this round.
@@ -73,7 +71,6 @@ impl Hosted {
             reading: None,
             next_reads: Vec::new(),
             awaits_lead_until: None,
-            counted_bytes: 0,
             compared: None,
             has_sent_bulk: false,
             now: Moment::default(),
@@ -298,8 +295,8 @@ impl StreamOwner {
             return self.continue_solo(running, stream, batch);
         }
         self.follow_role(hosted);
-        let held_bytes = hosted.replica.held_bytes();
-        self.count_usage(hosted, held_bytes);
+        let footprint = hosted.replica.footprint();
+        self.count_usage(hosted, footprint);
         let replica = &mut hosted.replica;
         waiting.retain(|(position, _)| replica.durability(*position).is_none());
         for (position, answer) in std::mem::take(answers) {
@@ -343,13 +340,9 @@ impl StreamOwner {
         }
     }
 
-    /// Lets the account's usage include so many bytes of the replica.
-    pub(super) fn count_usage(&self, hosted: &mut Hosted, held_bytes: u64) {
-        let bytes = held_bytes.cast_signed() - std::mem::replace(&mut hosted.counted_bytes, held_bytes).cast_signed();
-        if bytes != 0 {
-            let storage = hosted.replica.spec().config.storage;
-            self.account.usage().count(&self.usage, storage, bytes);
-        }
+    /// Sets what the replica counts for in the usage of its account.
+    pub(super) fn count_usage(&self, hosted: &Hosted, footprint: Footprint) {
+        self.account.usage().count(&self.usage, hosted.replica.spec().config.storage, footprint);
     }
 
     /// Runs `act` on the leader, if the replica may respond to requests. Its changes are proposed without delay.

@@ -130,11 +130,11 @@ impl StreamOwner {
 
     /// Drops the replica, if there is one, with all that it uses.
     pub(super) fn drop_replica(&self, running: &mut Running) {
-        let Some(mut hosted) = running.replica.take() else { return };
+        let Some(hosted) = running.replica.take() else { return };
         self.role.set(Role::Ended);
         self.unsubscribe();
         self.listening.clear();
-        self.count_usage(&mut hosted, 0);
+        self.count_usage(&hosted, jetstream::Footprint::default());
         self.inbox.lock().hold(false);
     }
 

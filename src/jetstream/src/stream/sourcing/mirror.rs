@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 
 use clock::Timestamp;
+use jetstream_api::ApiError;
 use jetstream_api::api_subjects::AckSubject;
-use jetstream_api::{ApiError, StreamSource};
 use store::Purge;
 
 use super::request::Start;
@@ -12,21 +12,62 @@ use super::upstream::Upstream;
 use super::{Stream, is_of_origin, rewind, start_at, stored_block};
 use crate::environment::Turn;
 use crate::input::Input;
-use crate::stream::header_block::Fields;
 use crate::stream::in_flight::Outcome;
 use crate::stream::ingest::{Message, Place, Refused, store_error};
 
+/// How far before its end a mirror looks for the message that it requests again. The origin also sends all messages after it.
+const REPEATED_MAX: u64 = 1024;
+
 impl Stream {
+    /// Gets a mirror ready for a request, and chooses the message by which it recognises its origin.
+    pub(super) fn prepare_mirror(
+        &mut self,
+        upstream: &mut Upstream,
+        revoked_from: &mut Option<u64>,
+    ) -> Result<(), store::Error> {
+        self.take_back_revoked(revoked_from)?;
+        // A mirror whose last message cannot be read continues, and relies on the identity.
+        let last = self.store.load_previous(&[], self.last.seq).ok().flatten();
+        let last = last.filter(|last| last.seq + REPEATED_MAX > self.last.seq);
+        upstream.origin.awaited = last.map(|last| (last.seq, last.timestamp));
+        Ok(())
+    }
+
+    /// Tells the store the identity of the origin; whether it had another one.
+    pub(super) fn keep_origin(&mut self, upstream: &Upstream) -> bool {
+        let entries = Vec::from_iter(upstream.origin.entry());
+        let is_new = self.store.sources().entries != entries;
+        if is_new {
+            self.store.set_sources(entries);
+        }
+        is_new
+    }
+
+    /// Writes the store's state if it has a new identity of the origin, so that a kill does not lose that.
+    pub(in crate::stream) fn save_origin(&mut self) -> Result<(), store::Error> {
+        if self.sourcing.has_unsaved_origin && self.store.checkpoint()? {
+            self.sourcing.has_unsaved_origin = false;
+        }
+        Ok(())
+    }
+
     /// Where the origin's consumer is to start. What the configuration says of it is for a mirror that never held anything.
-    pub(super) fn mirror_start(&self, mirror: &StreamSource) -> Start {
-        match self.last.seq {
-            0 => start_at(mirror.opt_start_seq, mirror.opt_start_time),
-            last => Start::Seq(last + 1),
+    pub(super) fn mirror_start(&self, upstream: &Upstream) -> Start {
+        match (self.last.seq, upstream.origin.awaited) {
+            (0, _) => start_at(upstream.config.opt_start_seq, upstream.config.opt_start_time),
+            (_, Some((seq, _))) => Start::Seq(seq),
+            (last, None) => Start::Seq(last + 1),
         }
     }
 
     /// Skips what the origin's consumer will not send because it is before its start. Returns where the mirror is.
-    pub(super) fn begin_mirror(&mut self, delivered_seq: u64, turn: &mut Turn<'_>) -> Result<u64, ApiError> {
+    pub(super) fn begin_mirror(
+        &mut self,
+        upstream: &mut Upstream,
+        delivered_seq: u64,
+        turn: &mut Turn<'_>,
+    ) -> Result<u64, ApiError> {
+        upstream.origin.handle_response(&upstream.progress.identity, delivered_seq, self.last.seq)?;
         let is_empty = self.in_flight.is_empty() && self.store.state().msgs == 0;
         if is_empty && delivered_seq > self.last.seq {
             // The sequences were never anybody's, so there is no time at which they went.
@@ -61,13 +102,7 @@ impl Stream {
     ) -> Result<u64, Refused> {
         let block = stored_block(input.headers, is_of_origin);
         let subject = upstream.transformed(input.subject, turn).map_or(Cow::Borrowed(input.subject), Cow::Owned);
-        let mut message = Message {
-            subject,
-            reply: b"",
-            headers: Cow::Borrowed(&block),
-            payload: Cow::Borrowed(input.payload),
-            fields: Fields::read(&block),
-        };
+        let mut message = Message::new(subject, &block, input.payload);
         self.transform_subject(&mut message, turn);
         let extra = self.check_fed(&mut message, turn)?;
         let timestamp = Timestamp::from_nanos(ack.timestamp_ns);
@@ -76,7 +111,7 @@ impl Stream {
     }
 
     /// Gives the sequences of messages that a full disk has taken back to the messages that they belong to.
-    pub(super) fn take_back_revoked(&mut self, revoked_from: &mut Option<u64>) -> Result<(), store::Error> {
+    fn take_back_revoked(&mut self, revoked_from: &mut Option<u64>) -> Result<(), store::Error> {
         if let Some(first) = *revoked_from {
             self.store.truncate(first.saturating_sub(1))?;
             rewind(&mut self.last, self.store.state().last_seq);

@@ -3,11 +3,13 @@
 //! Another stream sends its messages through a consumer of its own, which is asked for with a request of the API like any
 //! other: the other stream may be of another account or domain, and of another server. What comes in is stored like what
 //! clients publish, but for most checks, which it has passed already. `upstream` is the conversation with one other stream,
-//! `request` what is sent to it, `mirror` and `source` what becomes of its messages, `positions` how far it was taken.
+//! `request` what is sent to it, `mirror` and `source` what becomes of its messages, `positions` how far it was taken,
+//! `origin` whether a mirror still reaches the same stream.
 //!
 //! Source: NATS documentation, "Source and mirror streams".
 
 mod mirror;
+mod origin;
 mod positions;
 mod request;
 mod source;
@@ -70,6 +72,8 @@ pub(super) struct Sourcing {
     settled_at: u64,
     /// Where a full disk took back messages of a mirror, which are to be stored under the same sequences.
     revoked_from: Option<u64>,
+    /// Whether the store has an identity of a mirror's origin that it has not written yet.
+    has_unsaved_origin: bool,
 }
 
 impl Sourcing {
@@ -165,6 +169,9 @@ impl Stream {
             sourcing.iter_mut().filter(|upstream| upstream.role == Role::Source).collect();
         let known = self.store.sources();
         self.recover_positions(&mut sources, &known)?;
+        if let Some(mirror) = sourcing.iter_mut().find(|upstream| upstream.role == Role::Mirror) {
+            mirror.origin = origin::Origin::read(&known);
+        }
         self.keep_positions(&sourcing);
         self.sourcing.sourcing = sourcing;
         self.sourcing.settle(self.durable_seq);
@@ -212,7 +219,7 @@ impl Stream {
 
     fn ask_for(&self, upstream: &Upstream) -> Ask<'_> {
         let start = match upstream.role {
-            Role::Mirror => self.mirror_start(&upstream.config),
+            Role::Mirror => self.mirror_start(upstream),
             Role::Source => self.source_start(upstream),
         };
         Ask { asker: self.asker(), needs_index: needs_index(&self.config, &upstream.config), start }
@@ -221,20 +228,22 @@ impl Stream {
     /// Takes what came on a subject that the stream listens to.
     pub(super) fn handle_heard(&mut self, listener: Listener, input: &Input<'_>, turn: &mut Turn<'_>) {
         let mut sourcing = std::mem::take(&mut self.sourcing);
-        let Sourcing { sourcing: all, subscription_changes, .. } = &mut sourcing;
-        let mut is_caught_up = false;
+        let Sourcing { sourcing: all, subscription_changes, has_unsaved_origin, .. } = &mut sourcing;
+        let (mut is_caught_up, mut is_in_doubt) = (false, false);
         if let Some(upstream) = all.iter_mut().find(|upstream| upstream.listens(listener)) {
+            let checks_origin =
+                upstream.role == Role::Mirror && (upstream.is_asking() || upstream.origin.awaited.is_some());
             if upstream.is_resting() {
                 upstream.handle_probe(subscription_changes, turn);
             } else if upstream.is_asking() {
                 let ask = self.ask_for(upstream);
                 let answer = upstream.take_answer(input, &ask, subscription_changes, turn);
-                if upstream.progress.is_recreated {
-                    self.keep_position(upstream);
-                }
                 if let Some((accepted, info)) = answer {
                     match self.begin(upstream, &accepted, turn) {
                         Ok(seq) => upstream.follow(info, seq, subscription_changes, turn),
+                        Err(error) if upstream.origin.is_in_doubt() => {
+                            upstream.back_off(error, subscription_changes, turn)
+                        }
                         Err(error) => upstream.refuse(error, subscription_changes, turn),
                     }
                     is_caught_up = upstream.role == Role::Mirror && accepted.pending < CAUGHT_UP_BELOW;
@@ -243,8 +252,12 @@ impl Stream {
                 upstream.note_heard(turn.now.mono);
                 is_caught_up = self.take_fed(upstream, input, subscription_changes, turn);
             }
+            *has_unsaved_origin |= checks_origin && self.keep_origin(upstream);
+            is_in_doubt = upstream.origin.is_in_doubt();
         }
-        if is_caught_up && self.config.mirror_direct {
+        if is_in_doubt {
+            sourcing.answer_for(None);
+        } else if is_caught_up && self.config.mirror_direct {
             sourcing.answer_for(self.config.mirror.as_ref().map(|mirror| mirror.name.clone()));
         }
         self.sourcing = sourcing;
@@ -259,9 +272,9 @@ impl Stream {
     }
 
     /// Where the stream is when a consumer begins to send.
-    fn begin(&mut self, upstream: &Upstream, accepted: &Accepted, turn: &mut Turn<'_>) -> Result<u64, ApiError> {
+    fn begin(&mut self, upstream: &mut Upstream, accepted: &Accepted, turn: &mut Turn<'_>) -> Result<u64, ApiError> {
         match upstream.role {
-            Role::Mirror => self.begin_mirror(accepted.delivered_seq, turn),
+            Role::Mirror => self.begin_mirror(upstream, accepted.delivered_seq, turn),
             Role::Source => Ok(upstream.progress.stream_seq.max(accepted.delivered_seq)),
         }
     }
@@ -282,11 +295,17 @@ impl Stream {
             return false;
         }
         let Some(ack) = AckSubject::parse(text(input.reply)) else { return false };
+        let was_in_doubt = upstream.origin.is_in_doubt();
         if upstream.role == Role::Mirror {
             upstream.progress.stream_seq = self.last.seq;
+            if let Err(error) = upstream.origin.handle_delivery(&ack) {
+                upstream.back_off(error, subscription_changes, turn);
+                return false;
+            }
         }
         match upstream.judge(&ack) {
-            Verdict::Old => return false,
+            // The message that ends the doubt may be the only one.
+            Verdict::Old => return was_in_doubt && ack.pending < CAUGHT_UP_BELOW,
             Verdict::TooFar => {
                 upstream.retry(subscription_changes, turn);
                 return false;
@@ -323,7 +342,7 @@ impl Stream {
                 continue;
             }
             if upstream.role == Role::Mirror
-                && let Err(error) = self.take_back_revoked(&mut sourcing.revoked_from)
+                && let Err(error) = self.prepare_mirror(upstream, &mut sourcing.revoked_from)
             {
                 upstream.refuse(super::ingest::store_error(&error), &mut sourcing.subscription_changes, turn);
                 continue;

@@ -90,11 +90,13 @@ impl Stream {
         Ok(())
     }
 
-    /// Tells the store how far all sources were taken.
+    /// Tells the store how far all sources were taken, or which stream a mirror's origin is.
     pub(super) fn keep_positions(&mut self, sourcing: &[Upstream]) {
-        let sources = sourcing.iter().filter(|upstream| upstream.role == Role::Source);
-        let entries: Vec<SourceEntry> =
-            sources.map(|upstream| upstream.position(upstream.progress.stream_seq)).collect();
+        let entry = |upstream: &Upstream| match upstream.role {
+            Role::Mirror => upstream.origin.entry(),
+            Role::Source => Some(upstream.position(upstream.progress.stream_seq)),
+        };
+        let entries: Vec<SourceEntry> = sourcing.iter().filter_map(entry).collect();
         if !entries.is_empty() || !self.store.sources().entries.is_empty() {
             self.store.set_sources(entries);
         }

@@ -244,6 +244,11 @@ pub(super) fn headers(role: Role, offer: Offer, identity: &str) -> Vec<u8> {
     block.into_bytes()
 }
 
+/// The headers with which a mirror resets a durable consumer: the response is to name the identity of its stream.
+pub(super) fn identity_wanted() -> Vec<u8> {
+    format!("NATS/1.0\r\n{STREAM_IDENTITY}: \r\n\r\n").into_bytes()
+}
+
 #[cfg(test)]
 mod tests {
     use jetstream_api::{ExternalStream, SubjectTransformConfig};

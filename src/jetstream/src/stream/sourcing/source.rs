@@ -10,7 +10,7 @@ use super::upstream::Upstream;
 use super::{Stream, is_of_origin, start_at};
 use crate::environment::Turn;
 use crate::input::Input;
-use crate::stream::header_block::{self, Fields, text};
+use crate::stream::header_block::{self, text};
 use crate::stream::ingest::{Message, Place, Refused};
 
 impl Stream {
@@ -26,7 +26,7 @@ impl Stream {
         let source = &upstream.config;
         match start_at(source.opt_start_seq, source.opt_start_time) {
             Start::Time(time) => Start::Time(last_time.map_or(time, |last| time.max(last))),
-            Start::Beginning if state.first_seq > 1 && !upstream.progress.is_recreated => {
+            Start::Beginning if state.first_seq > 1 && upstream.progress.replaced.is_none() => {
                 last_time.map_or(Start::Beginning, Start::Time)
             }
             start @ (Start::Beginning | Start::Seq(_)) => start,
@@ -45,13 +45,7 @@ impl Stream {
         let mut block = header_block::without(input.headers, is_unwanted);
         header_block::add(&mut block, headers::STREAM_SOURCE, source_header(upstream, input, ack).as_bytes());
         let subject = upstream.transformed(input.subject, turn).map_or(Cow::Borrowed(input.subject), Cow::Owned);
-        let mut message = Message {
-            subject,
-            reply: b"",
-            headers: Cow::Borrowed(&block),
-            payload: Cow::Borrowed(input.payload),
-            fields: Fields::read(&block),
-        };
+        let mut message = Message::new(subject, &block, input.payload);
         self.transform_subject(&mut message, turn);
         let extra = self.check_fed(&mut message, turn)?;
         Ok(self.store_as(message, extra, Place::Next, turn)?)

@@ -15,6 +15,7 @@ use store::{Position, header_value};
 use subject::SubjectTransform;
 
 use super::SubscriptionChanges;
+use super::origin::{self, Origin};
 use super::request::{self, Asker, Offer, Role, Start, Wanted};
 use super::subscription_change::Listener;
 use crate::environment::Turn;
@@ -65,8 +66,17 @@ pub(super) struct Progress {
     pub(super) settled_seq: u64,
     /// Which incarnation of the other stream it was; empty if that is unknown.
     pub(super) identity: String,
-    /// Whether the other stream turned out to be another one of the same name.
-    pub(super) is_recreated: bool,
+    /// The sequence and identity of an earlier stream of the same name, until a message of this one is taken. The store keeps
+    /// them so long, so that a start or a new leader notices the replacement again, and begins with the first message.
+    pub(super) replaced: Option<(u64, String)>,
+}
+
+impl Progress {
+    /// Begins again, because the other stream is another one of the same name.
+    fn start_over(&mut self) {
+        let replaced = self.replaced.take().unwrap_or_else(|| (self.stream_seq, std::mem::take(&mut self.identity)));
+        *self = Self { replaced: Some(replaced), ..Self::default() };
+    }
 }
 
 /// A flow control request: answered when everything before it is durable.
@@ -123,6 +133,8 @@ pub(super) struct Upstream {
     pub(super) config: StreamSource,
     pub(super) index_name: String,
     pub(super) progress: Progress,
+    /// Only mirrors use it.
+    pub(super) origin: Origin,
     transforms: Vec<SubjectTransform>,
     state: State,
     flow: Flow,
@@ -144,6 +156,7 @@ impl Upstream {
             index_name: config.index_name(),
             config,
             progress: Progress::default(),
+            origin: Origin::default(),
             transforms,
             state: State::Resting { due_at: turn.now.mono, probe: None },
             flow: Flow::default(),
@@ -238,6 +251,17 @@ impl Upstream {
         self.retry(subscription_changes, turn);
     }
 
+    /// As [`Upstream::refuse`], with the longer pause of a failure that is unlikely to pass soon.
+    pub(super) fn back_off(
+        &mut self,
+        error: ApiError,
+        subscription_changes: &mut SubscriptionChanges,
+        turn: &mut Turn<'_>,
+    ) {
+        self.failures += 1;
+        self.refuse(error, subscription_changes, turn);
+    }
+
     /// Listens to nothing any more.
     pub(super) fn stop(&mut self, subscription_changes: &mut SubscriptionChanges) {
         self.flow = Flow::default();
@@ -279,7 +303,7 @@ impl Upstream {
             Some(durable) => {
                 let subject = request::reset_subject(&self.config, &durable.name);
                 if self.role == Role::Mirror {
-                    headers.clear();
+                    headers = request::identity_wanted();
                 }
                 (subject, Vec::new(), durable.deliver_subject.clone(), RESET_WAIT)
             }
@@ -346,11 +370,10 @@ impl Upstream {
         let identity = String::from_utf8_lossy(identity).into_owned();
         let known = &self.progress.identity;
         let differs = !identity.is_empty() && !known.is_empty() && *known != identity;
-        if self.role == Role::Source && (differs || self.progress.is_recreated) {
-            (self.progress.stream_seq, self.progress.settled_seq) = (0, 0);
+        if self.role == Role::Source && differs {
+            self.progress.start_over();
         }
         self.progress.identity = identity;
-        self.progress.is_recreated = false;
         (Accepted { delivered_seq: info.delivered.stream_seq, pending: info.num_pending }, info)
     }
 
@@ -364,7 +387,7 @@ impl Upstream {
         turn: &mut Turn<'_>,
     ) {
         if refusal.is(ErrorCode::ConsumerStreamIdentityMismatch) {
-            self.progress = Progress { is_recreated: true, ..Progress::default() };
+            self.progress.start_over();
             self.retry(subscription_changes, turn);
             return;
         }
@@ -374,8 +397,7 @@ impl Upstream {
             self.send_request(ask, next, subscription_changes, turn);
             return;
         }
-        self.failures += 1;
-        self.refuse(refusal, subscription_changes, turn);
+        self.back_off(refusal, subscription_changes, turn);
     }
 
     /// Listens to the consumer that was promised, from `stream_seq` on.
@@ -457,6 +479,9 @@ impl Upstream {
     /// stream keeps messages until they are stored here.
     pub(super) fn answer_flow(&mut self, durable: Position, turn: &mut Turn<'_>) {
         let Some(request) = self.flow.open.take_if(|open| open.position <= durable) else { return };
+        if self.origin.is_in_doubt() {
+            return;
+        }
         let FlowRequest { reply, consumer_seq, stream_seq, .. } = request;
         let (consumer, stream) = (headers::LAST_CONSUMER, headers::LAST_STREAM);
         let headers = format!("NATS/1.0\r\n{consumer}: {consumer_seq}\r\n{stream}: {stream_seq}\r\n\r\n");
@@ -498,6 +523,7 @@ impl Upstream {
     pub(super) fn advance(&mut self, ack: &AckSubject<'_>) {
         self.progress.stream_seq = ack.stream_seq;
         self.progress.is_start = false;
+        self.progress.replaced = None;
         self.progress.consumer_seq = ack.consumer_seq;
         self.progress.lag = ack.pending.saturating_sub(1);
         self.error = None;
@@ -505,8 +531,8 @@ impl Upstream {
 
     /// What the store keeps of it.
     pub(super) fn position(&self, seq: u64) -> SourceEntry {
-        let (name, identity) = (self.index_name.clone().into_bytes(), self.progress.identity.clone().into_bytes());
-        SourceEntry { name, seq, identity }
+        let (seq, identity) = self.progress.replaced.clone().unwrap_or_else(|| (seq, self.progress.identity.clone()));
+        SourceEntry { name: self.index_name.clone().into_bytes(), seq, identity: identity.into_bytes() }
     }
 
     /// The subject under which a message is stored here, if it is another one.
@@ -529,7 +555,7 @@ impl Upstream {
             lag: self.progress.lag,
             seq: if self.role == Role::Source && !self.progress.is_start { self.progress.stream_seq } else { 0 },
             active: self.heard_at.map_or(Nanos::new(-1), silence),
-            error: self.error.clone(),
+            error: self.error.clone().or_else(|| self.origin.is_in_doubt().then(origin::replaced)),
             filter_subject: if shows_filter { filter_subject.clone() } else { String::new() },
             subject_transforms: subject_transforms.clone(),
         }

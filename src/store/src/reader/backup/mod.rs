@@ -28,7 +28,7 @@ use super::picture::{Picture, Totals};
 use super::stream::StreamReader;
 use crate::format::record::{Record, RecordKind};
 use crate::message::StoredMessage;
-use crate::snapshot::{BackupDamage, BackupItem, BackupVersion, read_backup, salvage_backup};
+use crate::snapshot::{BackupDamage, BackupItem, BackupVersion, read_backup_within, salvage_backup};
 
 /// Our addition to a consumer, which nats-server ignores: false if its state is only a placeholder.
 pub(crate) const HAS_STATE: &str = "has_state";
@@ -65,8 +65,8 @@ pub struct Backup {
 /// What is done where a backup is damaged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Reading {
-    /// Nothing behind it is believed.
-    Strict,
+    /// Nothing behind it is believed. At most `plain_max` bytes are decompressed.
+    Strict { plain_max: u64 },
     /// It is left out.
     Partial,
 }
@@ -115,7 +115,15 @@ impl Backup {
     /// It is no backup, its files are damaged or too long, or the disk fails. Damage among messages shows when they are
     /// read.
     pub fn read(disk: Arc<dyn Disk>, path: &Path) -> Result<Self> {
-        Self::read_as(disk, path, Reading::Strict, MEMORY_MAX)
+        Self::read_within(disk, path, u64::MAX)
+    }
+
+    /// As [`Backup::read`], for a backup that may decompress to at most `plain_max` bytes.
+    ///
+    /// # Errors
+    /// As there. If it has more, this or any later call fails with [`io::ErrorKind::QuotaExceeded`].
+    pub fn read_within(disk: Arc<dyn Disk>, path: &Path, plain_max: u64) -> Result<Self> {
+        Self::read_as(disk, path, Reading::Strict { plain_max }, MEMORY_MAX)
     }
 
     /// As [`Backup::read`], but leaves out what is damaged, now and in everything that is asked of it.
@@ -332,7 +340,9 @@ fn walk(
     let file = FileBytes { file: disk.open(path, OpenMode::Read)?, position: 0 };
     let (file, visit) = (BufReader::with_capacity(BUFFER_LEN, file), &mut |item| Ok(visit(item)));
     let read = match reading {
-        Reading::Strict => read_backup(file, visit).map(|version| (version, BackupDamage::default())),
+        Reading::Strict { plain_max } => {
+            read_backup_within(file, plain_max, visit).map(|version| (version, BackupDamage::default()))
+        }
         Reading::Partial => salvage_backup(file, CONTENT_LEN_MAX, visit),
     };
     read.map_err(InspectError::of_store(path.display().to_string()))
@@ -513,7 +523,10 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("stream.tar.s2");
         std::fs::copy(backup_fixture("go-backup-v1").0.join("stream.s2"), &path).expect("copied");
-        let read = |memory_max| Backup::read_as(Arc::new(RealDisk), &path, Reading::Strict, memory_max).expect("reads");
+        let read = |memory_max| {
+            Backup::read_as(Arc::new(RealDisk), &path, Reading::Strict { plain_max: u64::MAX }, memory_max)
+                .expect("reads")
+        };
         let backup = read(1000);
         let Content::Files { root, .. } = &backup.content else { panic!("it has files") };
         assert!(format!("{root:?}").contains("unpacked-0"), "some are on disk");

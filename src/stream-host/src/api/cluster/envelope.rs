@@ -19,7 +19,7 @@ pub(in crate::api) enum Stage {
     /// Nothing has been done.
     #[default]
     New,
-    /// An update changes the limits of consumers, which only the stream's leader can check.
+    /// An update changes the limits of consumers or the servers of the stream. Only its leader knows the consumers and the size.
     ChecksConsumers,
     /// The stream's leader has checked them.
     Checked,
@@ -48,6 +48,14 @@ pub(in crate::api) struct Envelope {
     /// The stream that an earlier attempt of a deletion may have deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(in crate::api) deleting: Option<u64>,
+    /// The bytes of the stream that an update is about, according to its leader; 0 if they are unknown.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub(in crate::api) stored_bytes: u64,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_zero(bytes: &u64) -> bool {
+    *bytes == 0
 }
 
 impl Envelope {

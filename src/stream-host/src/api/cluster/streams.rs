@@ -7,8 +7,8 @@ use std::sync::Arc;
 use jetstream_api::advisory::Action;
 use jetstream_api::request::{StreamConfigRequest, check_empty};
 use jetstream_api::response::{AccountPurged, ResponseBody, StreamCreated, StreamDeleted, StreamUpdated};
-use jetstream_api::{ApiError, ErrorCode, StreamInfo, changes_consumer_limits};
-use jetstream_meta::{Done, Request, StreamRequest};
+use jetstream_api::{ApiError, ErrorCode, REPLICAS_MAX, StreamConfig, StreamInfo, changes_consumer_limits};
+use jetstream_meta::{Done, Request, StreamRecord, StreamRequest};
 use raft_group::StreamId;
 use server_core::Batch;
 
@@ -60,7 +60,8 @@ impl Call<'_> {
         body: StreamConfigRequest,
     ) -> Box<StreamRequest> {
         let (account, policy, name) = (account.name().to_owned(), account.policy(), name.to_owned());
-        Box::new(StreamRequest { account, policy, name, body, client_cluster: self.envelope.cluster.clone() })
+        let (client_cluster, stored_bytes) = (self.envelope.cluster.clone(), self.envelope.stored_bytes);
+        Box::new(StreamRequest { account, policy, name, body, client_cluster, stored_bytes })
     }
 }
 
@@ -95,13 +96,19 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
     let table = cluster.table();
     let old = table.find(account.name(), name);
     match call.envelope.stage {
-        Stage::New if old.is_some_and(|old| changes_consumer_limits(&old.config, &body.config)) => {
+        Stage::New if old.is_some_and(|old| needs_leader(cluster, old, &body.config)) => {
             call.defer().pass_on(call.batch, Stage::ChecksConsumers);
         }
         Stage::ChecksConsumers => {
             let owner = stream::find(account, name)?;
             stream::check_consumers(call, &owner, &body.config)?;
-            call.defer().pass_on(call.batch, Stage::Checked);
+            let stored_bytes = call.look(&owner, jetstream::Stream::held_bytes)?;
+            let replicas = body.config.num_replicas.max(1);
+            // The meta leader has better errors for a number that is invalid or has no tier.
+            if replicas <= REPLICAS_MAX && account.policy().select(replicas).is_ok() {
+                account.check_scaling(&owner.config(), replicas, stored_bytes)?;
+            }
+            call.defer().pass_on_with_size(call.batch, Stage::Checked, stored_bytes);
         }
         Stage::New
         | Stage::Checked
@@ -114,6 +121,17 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
         }
     }
     Ok(())
+}
+
+/// Whether the stream's leader has to check an update first.
+///
+/// Fewer replicas or other servers may be the way out for a stream without a leader, so such an update does not wait for one.
+fn needs_leader(cluster: &Cluster, old: &StreamRecord, new: &StreamConfig) -> bool {
+    let (before, after) = (old.config.num_replicas, new.num_replicas.max(1));
+    let changes_servers = before != after || (new.placement.is_some() && new.placement != old.config.placement);
+    changes_consumer_limits(&old.config, new)
+        || after > before
+        || (changes_servers && leader_of(cluster, old).is_some())
 }
 
 /// The response of a stream's leader to a change that the meta group has made.

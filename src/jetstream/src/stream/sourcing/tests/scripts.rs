@@ -59,7 +59,7 @@ impl Runner {
                 self.answer(&Response::<ConsumerCreated>::refused(code.error()).encode());
             }
             "answer" => self.answer(rest.as_bytes()),
-            "message" | "message-again" => self.message(verb, "", rest),
+            "message" | "message-again" | "message-later" => self.message(verb, "", rest),
             "message-with" => {
                 let (header, rest) = rest.split_once(' ').expect("a header and a message");
                 self.message(verb, header, rest);
@@ -167,6 +167,7 @@ impl Runner {
         let (consumer, to) = self.sender();
         let delivered = if verb == "message-again" { 2 } else { 1 };
         let stored = STORED + stream_seq.parse::<u64>().expect("a number") * 1_000_000_000;
+        let stored = stored + u64::from(verb == "message-later");
         let reply = format!("$JS.ACK.O.{consumer}.{delivered}.{stream_seq}.{consumer_seq}.{stored}.{pending}");
         let headers = if header.is_empty() {
             String::new()

@@ -7,7 +7,9 @@ use std::time::Duration;
 use clock::{Moment, Now, Rng, Timestamp};
 use disk::{CrashOutcome, SimDisk};
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
-use jetstream_api::{ConsumerConfig, DiscardPolicy, Nanos, Republish, RetentionPolicy, StreamConfig};
+use jetstream_api::{
+    ApiError, ConsumerConfig, DiscardPolicy, ErrorCode, Nanos, Republish, RetentionPolicy, StorageType, StreamConfig,
+};
 use store::{
     Durability, FileConsumerStore, FileStore, MemoryConsumerStore, MemoryStore, NewMessage, StoreConfig,
     StoreDirectory, StoreLocation, StreamStore, SyncRequest,
@@ -15,12 +17,16 @@ use store::{
 
 use super::{Stream, StreamParts, store_config};
 use crate::consumer::{Consumer, ConsumerParts, Delivered, consumer_store_config};
-use crate::environment::{Environment, Turn};
+use crate::environment::{Environment, Footprint, Turn};
 use crate::input::{Input, InputKind};
 use crate::instant_log::{InstantLog, as_leader};
 use crate::outputs::Outputs;
 
-struct Everybody;
+mod limits;
+mod schedules;
+
+/// An account in which everybody listens, with room for so many bytes of messages and IDs.
+struct Everybody(u64);
 
 impl Environment for Everybody {
     fn has_interest(&self, _subject: &[u8]) -> bool {
@@ -29,6 +35,11 @@ impl Environment for Everybody {
 
     fn pressure(&self, _subject: &[u8]) -> u8 {
         0
+    }
+
+    fn admit(&self, _storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
+        let Footprint { message_bytes, id_bytes, .. } = held.plus(more);
+        if message_bytes + id_bytes > self.0 { Err(ErrorCode::AccountResourcesExceeded.error()) } else { Ok(()) }
     }
 }
 
@@ -40,6 +51,7 @@ struct Bench {
     now: Now,
     rng: Rng,
     log: Option<InstantLog>,
+    account: Everybody,
 }
 
 impl Bench {
@@ -66,12 +78,18 @@ impl Bench {
             None => store(store_config(&config, false, Durability::Synced)),
         };
         let parts = StreamParts { config, created: now.wall, account: "A".to_owned(), domain: None, store };
-        Self { stream: Stream::open(parts, now.wall).expect("memory doesn't fail"), now, rng: Rng::seeded(1), log }
+        Self {
+            stream: Stream::open(parts, now.wall).expect("memory doesn't fail"),
+            now,
+            rng: Rng::seeded(1),
+            log,
+            account: Everybody(u64::MAX),
+        }
     }
 
     fn turn(&mut self, act: impl FnOnce(&mut Stream, &mut Turn<'_>)) -> Published {
         let mut outputs = Outputs::default();
-        let mut turn = Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &Everybody };
+        let mut turn = Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &self.account };
         act(&mut self.stream, &mut turn);
         self.log.iter_mut().for_each(|log| log.settle(&mut self.stream, &mut turn));
         assert!(self.stream.start_sync(&mut turn).is_none());
@@ -153,7 +171,8 @@ impl Bench {
         let request = format!("$JS.API.CONSUMER.MSG.NEXT.S.{consumer}");
         let (subject, payload) = (request.as_bytes(), b"{\"batch\":1,\"no_wait\":true}".as_slice());
         let pull = Input { kind: InputKind::Pull, subject, reply: b"pull", headers: b"", payload };
-        let mut turn = Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &Everybody };
+        let mut turn =
+            Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &Everybody(u64::MAX) };
         self.stream.handle(&pull, &mut turn);
         assert_eq!(self.stream.deliver(100, &mut turn), Delivered::Idle);
         let message = outputs.iter().find(|message| !message.reply.is_empty())?;
@@ -424,7 +443,8 @@ fn a_counter_does_not_go_on_from_what_is_no_number() {
 /// Lets the stream do something while syncs take their time; returns what it says.
 fn say(bench: &mut Bench, act: impl FnOnce(&mut Stream, &mut Turn<'_>)) -> (String, Option<SyncRequest>) {
     let mut outputs = Outputs::default();
-    let mut turn = Turn { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody };
+    let mut turn =
+        Turn { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody(u64::MAX) };
     act(&mut bench.stream, &mut turn);
     let request = bench.stream.start_sync(&mut turn);
     (outputs.iter().map(|message| String::from_utf8_lossy(message.payload())).collect(), request)
@@ -501,7 +521,8 @@ fn the_end_of_a_fast_batch_is_acknowledged_where_it_wants_to_be() {
         request = request.or(say(&mut bench, |stream, turn| stream.handle(&input, turn)).1);
     }
     while let Some(outcome) = request.map(SyncRequest::run) {
-        let mut turn = Turn { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody };
+        let mut turn =
+            Turn { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody(u64::MAX) };
         bench.stream.handle_synced(outcome, &mut turn);
         request = bench.stream.start_sync(&mut turn);
     }
@@ -722,7 +743,8 @@ fn what_is_asked_after_a_message_was_published_does_not_miss_it() {
     assert_eq!(ask("$JS.API.CONSUMER.MSG.NEXT.S.c", r#"{"batch":1,"no_wait":true}"#), "");
     let outcome = first.expect("a message to be synced").run();
     let mut outputs = Outputs::default();
-    let mut turn = Turn { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody };
+    let mut turn =
+        Turn { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody(u64::MAX) };
     bench.stream.handle_synced(outcome, &mut turn);
     let _ = bench.stream.deliver(100, &mut turn);
     let found = outputs.iter().filter(|message| message.payload() == b"it").count();

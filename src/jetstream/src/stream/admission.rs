@@ -1,0 +1,64 @@
+//! What a stream counts against the limits of its account and its server, and how it asks for more.
+//!
+//! [`Stream::store_as`] asks for every message, whoever has made it. The answer counts the bytes at once, so streams that run
+//! on different threads cannot take the same room.
+
+use jetstream_api::ApiError;
+use store::format::record::encoded_len;
+
+use super::Stream;
+use super::dedupe::Dedupe;
+use super::ingest::Message;
+use crate::environment::{Footprint, Turn};
+
+/// The bytes that a message takes in a store.
+pub(super) fn stored_bytes(subject: &[u8], headers: &[u8], payload: &[u8]) -> u64 {
+    encoded_len(subject.len(), headers.len(), payload.len()) as u64
+}
+
+impl Stream {
+    /// What the stream holds now.
+    #[must_use]
+    pub fn footprint(&self) -> Footprint {
+        // What `max_bytes` pushes out stays until the newer messages are durable. Counting both would make a stream reject
+        // messages that fit, only because they come quickly.
+        let stored = self.store.held_bytes().min(self.config.bytes_max().unwrap_or(u64::MAX));
+        let batch_bytes = self.publishing.atomic.len_bytes();
+        Footprint { message_bytes: stored + batch_bytes, batch_bytes, id_bytes: self.dedupe.len_bytes() }
+    }
+
+    /// What storing a message adds.
+    #[inline]
+    pub(super) fn cost_of(&self, message: &Message<'_>) -> Footprint {
+        let id = message.fields.msg_id;
+        let keeps_id = !id.is_empty() && !self.dedupe.window().is_zero();
+        Footprint {
+            message_bytes: if self.wants(&message.subject) { message.stored_bytes() } else { 0 },
+            batch_bytes: 0,
+            id_bytes: if keeps_id { Dedupe::bytes_for(id) } else { 0 },
+        }
+    }
+
+    /// Takes the room for a message, as far as it has none yet.
+    #[inline]
+    pub(super) fn admit_message(&self, message: &mut Message<'_>, turn: &Turn<'_>) -> Result<(), ApiError> {
+        let (cost, covered) = (self.cost_of(message), message.covered);
+        let more = Footprint {
+            message_bytes: cost.message_bytes.saturating_sub(covered.message_bytes),
+            batch_bytes: 0,
+            id_bytes: cost.id_bytes.saturating_sub(covered.id_bytes),
+        };
+        self.admit(more, turn)?;
+        message.covered = cost;
+        Ok(())
+    }
+
+    /// Takes room in the account and the server. What is not used is given back by the next call, or when the turn ends.
+    #[inline]
+    pub(super) fn admit(&self, more: Footprint, turn: &Turn<'_>) -> Result<(), ApiError> {
+        if more == Footprint::default() {
+            return Ok(());
+        }
+        turn.environment.admit(self.config.storage, self.footprint(), more)
+    }
+}
