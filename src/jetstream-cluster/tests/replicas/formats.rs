@@ -6,10 +6,11 @@ use clock::Timestamp;
 use disk::Disk;
 use jetstream_api::StreamConfig;
 use jetstream_cluster::{
-    Applied, Change, Chunk, ConsumerChange, Digest, Entry, EntryId, Gone, LocalFault, Step, Supply, SyncNote,
+    Applied, Change, Chunk, ConsumerChange, Digest, Entry, EntryId, Gone, LocalFault, ReplicaOutput, Step, Supply,
+    SyncNote,
 };
 use level::Level;
-use raft_group::{GroupId, PeerId};
+use raft_group::{GroupId, HostEffect, HostInput, Lane, Liveness, PeerId};
 use store::format::checksum::Hasher;
 use store::format::consumer::{ConsumerState, Pending, SequencePair};
 use store::{
@@ -116,6 +117,20 @@ fn the_bytes_of_every_note_between_replicas_stay() {
         assert_eq!((note.encode(), note.level()), (bytes.to_vec(), Level::FIRST), "{note:?}");
         assert_eq!(SyncNote::decode(bytes), Ok(note));
     }
+}
+
+#[test]
+fn the_bytes_with_which_a_follower_asks_for_the_end_of_the_log_stay() {
+    let mut trio = Trio::new(config());
+    let (leader, now) = (trio.leader(), clock::Moment::default());
+    let follower = trio.servers[(leader + 1) % 3].soundness.server();
+    let server = &mut trio.servers[leader];
+    let servers = Liveness::new(server.soundness.server(), server.soundness.boot(), now);
+    let replica = server.replica.as_mut().expect("it runs");
+    let last = replica.participant().and_then(|it| it.group()).expect("it leads").last_index();
+    replica.handle_host(HostInput::Note(follower, vec![0x80].into()), &servers, now);
+    let end = HostEffect::Note(follower, Lane::Log, [&[0x81][..], &last.to_le_bytes()].concat().into());
+    assert!(matches!(replica.poll_output(), Some(ReplicaOutput::Host(effect)) if effect == end));
 }
 
 #[test]

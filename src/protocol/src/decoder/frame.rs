@@ -53,6 +53,13 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_bytes_of_the_line_stay() {
+        let mut line = Vec::new();
+        Frame { kind: 1, content: &[0; 12] }.write_line(&mut line);
+        assert_eq!(line, b"NRF 1 12\r\n");
+    }
+
+    #[test]
     fn a_frame_is_complete_at_its_last_byte_and_not_before() {
         for content in [&b""[..], b"\n", b"NRF 1 2\r\n", &[0xff; 300]] {
             let (frame, mut bytes) = (Frame { kind: 255, content }, Vec::new());

@@ -28,6 +28,9 @@ impl Check<'_> {
         let mut found = check_meta(consumer.meta(), &place("meta.inf"), (name, "Name"), opens_others);
         match consumer.state()? {
             StateFile::Missing | StateFile::Locked => {}
+            StateFile::Damaged(error) if error.is_newer() => {
+                found.push(super::metadata::newer(&place("o.dat"), &error))
+            }
             StateFile::Damaged(error) => found.push(
                 Finding::new(
                     Severity::Error,

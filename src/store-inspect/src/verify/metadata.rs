@@ -44,6 +44,10 @@ impl Check<'_> {
         let Some(file) = read_or_none(self.reader.disk(), &path, u64::MAX)? else { return Ok(()) };
         if let Err(error) = Mark::decode(&file, &Hasher::named(&self.entry.name), self.reader.state_key()?) {
             let place = FindingPlace { file: root.relative(&path), ..self.place("") };
+            if error.is_newer() {
+                self.add(newer(&place, &error));
+                return Ok(());
+            }
             let finding = Finding::new(
                 Severity::Error,
                 FindingKind::RaftDamaged,
@@ -298,4 +302,16 @@ mod tests {
             ]
         );
     }
+}
+
+/// Returns the finding for a file that a later version has written.
+pub(super) fn newer(place: &FindingPlace<'_>, error: &store::format::FormatError) -> Finding {
+    Finding::new(
+        Severity::Warning,
+        FindingKind::MetaLevel,
+        place,
+        format!("written by a later server version: {error}"),
+    )
+    .effect("this version keeps it offline and unchanged")
+    .next("start a later server version with it")
 }

@@ -82,3 +82,27 @@ impl Envelope {
         InternalDelivery { headers: &headers, arrival: Arrival::Relayed, ..*message }.to_message()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_of_an_envelope_stay() {
+        let stages = [
+            r#""New""#,
+            r#""ChecksConsumers""#,
+            r#""Checked""#,
+            r#"{"Done":{"is_changed":true}}"#,
+            r#"{"Deleted":{"stream":1,"leader":2}}"#,
+            r#"{"Restoring":{"server":2}}"#,
+            r#""Overdue""#,
+        ];
+        for stage in stages {
+            let text =
+                format!(r#"{{"client":null,"cluster":"C","stage":{stage},"held":{{"secs":1,"nanos":2}},"hops":3}}"#);
+            let envelope: Envelope = serde_json::from_str(&text).expect("it is known");
+            assert_eq!(serde_json::to_string(&envelope).expect("it is JSON"), text);
+        }
+    }
+}

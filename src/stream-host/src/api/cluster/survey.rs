@@ -196,3 +196,15 @@ pub(super) fn ask_to_load(cluster: &Cluster, server: ServerId, account: &str, ba
 fn send(cluster: &Cluster, to: ServerId, note: &Note, batch: &mut Batch) -> bool {
     cluster.node().send_note(to, &json::encode(note), batch)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_of_a_survey_stay() {
+        let text = r#"{"survey":1,"question":{"account":"A","streams":[2],"wants_counts":true},"findings":{"infos":[],"offline":{"S":"why"},"consumers":{"R3":3},"requests":4,"errors":5},"needed_account":"B"}"#;
+        let note: Note = json::decode_fields(text.as_bytes(), "Note").expect("it is known");
+        assert_eq!(json::encode(&note), text.as_bytes());
+    }
+}
