@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
+use store::BackupWriter;
 use store::format::checksum::Hasher;
 use support::{Cluster, Implementation, retry};
 
@@ -225,4 +226,30 @@ fn consumers_with_unknown_settings_stay_offline_alone_and_survive_scaling() {
         cluster.restart(index).unwrap();
     }
     assert_eq!(text(&Application::connect(&cluster, 0).fetch("S.SETTING")), "2");
+}
+
+#[test]
+fn a_restore_does_not_drop_an_unknown_setting_of_a_consumer() {
+    let server =
+        support::Launch::new(Implementation::NatsRs).config("jetstream { store_dir: \"@DIR@\" }").start().unwrap();
+    let (mut client, time) =
+        (support::Client::connect(server.address(), "").unwrap(), clock::Timestamp::from_nanos(1 << 60));
+    let state = json!({"consumer_count": 1});
+    let mut backup = BackupWriter::begin(Vec::new(), state.to_string().as_bytes(), time).unwrap();
+    let consumer =
+        json!({"config": {"durable_name": "C", "name": "C", "ack_policy": "explicit", "pace": 5}, "state": {}});
+    backup.put_consumer("C", consumer.to_string().as_bytes(), time).unwrap();
+    let backup = backup.finish().unwrap();
+    let mut restore = |storage: &str| {
+        let begun = client.api(
+            &format!("STREAM.RESTORE.{storage}"),
+            &json!({"config": {"name": storage, "storage": storage}, "state": state}),
+        );
+        let subject = begun.unwrap()["deliver_subject"].as_str().unwrap().to_owned();
+        client.request(&subject, &[], &backup).unwrap();
+        client.request(&subject, &[], b"").unwrap().json()["error"].clone()
+    };
+    assert!(restore("memory")["description"].as_str().is_some_and(|text| text.contains("pace")));
+    assert_eq!(restore("file"), Value::Null);
+    assert_eq!(client.api("CONSUMER.INFO.file.C", &Value::Null).unwrap()["error"]["err_code"], 10195);
 }

@@ -133,8 +133,12 @@ impl JsAccount {
         let server = self.context().settings().limits;
         for (name, value) in backup.consumers()? {
             let refused = |problem: String| RestoreError::Consumer { name: name.clone(), problem };
-            let config = json::decode_fields(value["config"].to_string().as_bytes(), "ConsumerConfig");
-            let config: ConsumerConfig = config.map_err(|problem| refused(problem.to_string()))?;
+            let read = jetstream_api::read_consumer_config(value["config"].to_string().as_bytes());
+            let (config, unsupported) = read.map_err(|problem| refused(problem.to_string()))?;
+            // In files it stays offline with its settings. In memory it would run without those that this version does not know.
+            if let Some(reason) = unsupported.filter(|_| stream.storage == StorageType::Memory) {
+                return Err(refused(reason));
+            }
             let checked = self.policy().select(stream.num_replicas).and_then(|(account, _)| {
                 check_restored_consumer(&name, &config, ConsumerContext { server, account, stream, is_pedantic: false })
             });
