@@ -247,7 +247,12 @@ impl View for Verified {
         let mut text = FindingsView { findings: &self.findings, shows_notes: self.shows_notes }.text();
         let read: u64 = self.streams.iter().map(|row| row.bytes_read).sum();
         let records: u64 = self.streams.iter().map(|row| row.records).sum();
-        let verdict = if self.sound { "no damage found" } else { "damaged" };
+        let mut faults = self.findings.iter().filter(|found| found.severity != Severity::Note);
+        let verdict = match self.sound {
+            true => "no damage found",
+            false if faults.all(|found| found.kind == FindingKind::MetaLevel) => "needs a later version",
+            false => "damaged",
+        };
         // Where a block was cut and nothing tells what was in it.
         let is_guess = |found: &Finding| found.severity != Severity::Note && found.lost > 1 && !found.is_exact;
         let bound = if self.findings.iter().any(is_guess) { "up to " } else { "" };
