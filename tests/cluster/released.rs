@@ -138,7 +138,9 @@ impl Load {
         for address in self.addresses.iter().cycle().take_while(|_| !self.is_finished.load(Ordering::Relaxed)) {
             let Ok(mut client) = Client::connect(*address, "") else { continue };
             client.set_patience(ATTEMPT_PATIENCE);
-            while !self.is_finished.load(Ordering::Relaxed) && step(&mut client).is_ok() {}
+            while !self.is_finished.load(Ordering::Relaxed) {
+                let Ok(()) = step(&mut client) else { break };
+            }
         }
     }
 

@@ -259,6 +259,18 @@ fn check_config(json: &Value, place: &FindingPlace<'_>, name: &str, name_key: &s
     found
 }
 
+/// Returns the finding for a file that a later version has written.
+pub(super) fn newer(place: &FindingPlace<'_>, error: &store::format::FormatError) -> Finding {
+    Finding::new(
+        Severity::Warning,
+        FindingKind::MetaLevel,
+        place,
+        format!("written by a later server version: {error}"),
+    )
+    .effect("this version keeps it offline and unchanged")
+    .next("start a later server version with it")
+}
+
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
@@ -302,16 +314,4 @@ mod tests {
             ]
         );
     }
-}
-
-/// Returns the finding for a file that a later version has written.
-pub(super) fn newer(place: &FindingPlace<'_>, error: &store::format::FormatError) -> Finding {
-    Finding::new(
-        Severity::Warning,
-        FindingKind::MetaLevel,
-        place,
-        format!("written by a later server version: {error}"),
-    )
-    .effect("this version keeps it offline and unchanged")
-    .next("start a later server version with it")
 }
