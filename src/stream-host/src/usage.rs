@@ -102,12 +102,12 @@ impl TierBytes {
 
 /// What one stream is counted with. Only the lock of the account's tiers is taken after this one.
 #[derive(Debug, Default)]
-pub(crate) struct StreamUsage(Mutex<Counted>);
+pub(crate) struct StreamUsage(Box<Mutex<Counted>>);
 
 impl StreamUsage {
     /// For room that is promised to all replicas of a stream, although only this server knows of it.
     pub(crate) fn promise(replicas: i64) -> Self {
-        Self(Mutex::new(Counted { tier: tier_of(replicas), is_promise: true, ..Counted::default() }))
+        Self(Box::new(Mutex::new(Counted { tier: tier_of(replicas), is_promise: true, ..Counted::default() })))
     }
 
     /// Returns the bytes of messages that the stream is counted with.
