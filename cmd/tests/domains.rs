@@ -141,8 +141,39 @@ fn copies_to_a_linked_context_do_not_reach_their_source() {
     assert!(refused.status == 8 && refused.stderr.contains("another JetStream"), "{refused:?}");
     assert_eq!([last("hub", "S"), last("leaf", "S")], [5, 5]);
 
+    // Only the second subject is also stored behind the link.
+    succeeds(&on("leaf", &["stream", "add", "U", "--subjects", "own,shared"]));
+    ["own", "shared"].iter().for_each(|subject| _ = succeeds(&on("leaf", &["pub", subject, "x", "--jetstream"])));
+    succeeds(&on("leaf", &["stream", "export", "U", "--file", &format!("{file}2")]));
+    succeeds(&on("hub", &["stream", "add", "U", "--subjects", "shared"]));
+    // The response follows the stream's interest over the link.
+    succeeds(&domains.across(&["stream", "info", "U"]));
+    let refused = on("leaf", &["stream", "import", "U", &format!("{file}2"), "--yes"]);
+    assert!(refused.status == 8 && refused.stderr.contains("\"shared\""), "{refused:?}");
+    assert_eq!([last("hub", "U"), last("leaf", "U")], [0, 3]);
+
     succeeds(&on("hub", &["kv", "put", "B", "k", "v"]));
     succeeds(&on("leaf", &["kv", "put", "B", "extra", "v"]));
     succeeds(&on("hub", &["kv", "sync", "B", "B", "--to-context", "leaf", "--prune", "--yes"]));
     assert_eq!([last("hub", "KV_B"), last("leaf", "KV_B")], [1, 3]);
+}
+
+#[test]
+fn a_user_who_may_publish_only_on_the_subjects_of_a_stream_can_clone_it() {
+    let home = tempfile::tempdir().expect("a folder");
+    let program = |words: &[&str]| {
+        let output = run::program(home.path()).args(words).output().expect("it runs");
+        assert!(output.status.success(), "{words:?}: {output:?}");
+    };
+    let limited = r#"authorization { users: [{user: u, password: u, permissions: {publish: ["s.>", "$JS.API.>"]}}] }"#;
+    let _servers = [("from", ""), ("to", limited)].map(|(name, rest)| {
+        let config = format!("jetstream {{ store_dir: \"@DIR@/store\" }}\n{rest}");
+        let server = Launch::new(Implementation::NatsRs).config(config).start().expect("the server starts");
+        program(&["context", "add", name, "-s", &format!("nats://u:u@{}", server.address())]);
+        server
+    });
+    program(&["stream", "add", "S", "--subjects", "s.>", "--context", "from"]);
+    program(&["pub", "s.a", "x", "--count", "3", "--jetstream", "--context", "from"]);
+    program(&["stream", "clone", "S", "S", "--context", "from", "--to-context", "to"]);
+    program(&["stream", "get", "S", "3", "--context", "to"]);
 }

@@ -1,19 +1,14 @@
 //! Publishing many messages, with a bounded number of unanswered ones.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use async_nats::{HeaderMap, Message, StatusCode, Subscriber};
 use bytes::Bytes;
 use futures_util::StreamExt;
-use jetstream_api::headers::EXPECTED_STREAM;
 use jetstream_api::{PubAck, PubAckResponse};
 
 use crate::error::Error;
 use crate::jetstream::JetStream;
-
-/// How long [`JetStream::has_second_receiver`] waits for a second response after the first.
-const SECOND_RESPONSE_WAIT: Duration = Duration::from_millis(500);
 
 /// Messages on their way into streams.
 pub struct AckWindow {
@@ -36,34 +31,6 @@ pub struct NumberedAck {
 }
 
 impl JetStream {
-    /// Whether two streams would store a message, such as one here and one behind a leafnode.
-    ///
-    /// No API lists the streams of linked servers. So this publishes the message for a stream that cannot exist: each stream
-    /// that receives it responds with an error, and stores nothing. Subscribers receive it.
-    ///
-    /// # Errors
-    /// [`Error::Send`] when the connection is closed.
-    pub async fn has_second_receiver(&self, subject: &str, payload: Bytes) -> Result<bool, Error> {
-        let (connection, mut headers) = (self.connection(), HeaderMap::new());
-        let inbox = connection.client().new_inbox();
-        let mut responses = connection.subscribe(&inbox, None).await?;
-        // No name of a stream has a dot.
-        headers.insert(EXPECTED_STREAM, "no.stream");
-        connection.publish(subject, Some(&inbox), Some(headers), payload).await?;
-        let (mut until, mut has_first) = (tokio::time::Instant::now() + connection.timeout(), false);
-        while let Ok(Some(response)) = tokio::time::timeout_at(until, responses.next()).await {
-            match ack_of(subject, &response) {
-                Err(Error::NoResponders { .. }) => break,
-                Err(Error::Api { .. }) if has_first => return Ok(true),
-                Err(Error::Api { .. }) => {
-                    (until, has_first) = (tokio::time::Instant::now() + SECOND_RESPONSE_WAIT, true)
-                }
-                Ok(_) | Err(_) => {}
-            }
-        }
-        Ok(false)
-    }
-
     /// Begins to publish with at most so many unanswered messages.
     ///
     /// # Errors

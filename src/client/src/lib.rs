@@ -33,6 +33,7 @@ mod object_store;
 mod ordered;
 mod paging;
 mod report;
+mod second_stream;
 pub mod secret;
 mod service;
 mod stream;
@@ -69,6 +70,7 @@ pub use report::{
     account_connection_rows, account_rows, connection_rows, gateway_rows, health_rows, jetstream_rows, leaf_rows,
     route_rows, server_rows,
 };
+pub use second_stream::SecondStream;
 pub use service::{
     EndpointStats, ServiceEndpoint, ServiceIdentity, ServiceInfo, ServicePing, ServiceSelection, ServiceStats,
     ServiceVerb, ping_services, service_infos, service_stats,

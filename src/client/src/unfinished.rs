@@ -1,5 +1,7 @@
 //! [`UnfinishedStream`]: a new stream on its way to what it should become.
 
+use jetstream_api::StreamConfig;
+
 use crate::error::Error;
 use crate::jetstream::JetStream;
 
@@ -9,6 +11,8 @@ pub struct UnfinishedStream {
     jetstream: JetStream,
     /// Empty for a stream that is not to be deleted.
     name: String,
+    /// What a stream that existed before gets back.
+    config: Option<StreamConfig>,
 }
 
 impl JetStream {
@@ -22,7 +26,7 @@ impl JetStream {
             Err(error) => return Err(error),
             Ok(_) => String::new(),
         };
-        Ok(UnfinishedStream { jetstream: self.clone(), name })
+        Ok(UnfinishedStream { jetstream: self.clone(), name, config: None })
     }
 }
 
@@ -33,20 +37,24 @@ impl UnfinishedStream {
         !self.name.is_empty()
     }
 
+    /// Lets a stream that existed before get this configuration back, in place of one that is only for the meantime.
+    pub fn return_to(&mut self, config: &StreamConfig) {
+        self.config = Some(config.clone());
+    }
+
     /// Keeps the stream.
     pub fn finish(mut self) {
-        self.name.clear();
+        (self.name, self.config) = (String::new(), None);
     }
 }
 
 impl Drop for UnfinishedStream {
     fn drop(&mut self) {
-        if self.name.is_empty() {
-            return;
-        }
         let (jetstream, name) = (self.jetstream.clone(), std::mem::take(&mut self.name));
-        self.jetstream.connection().bid_farewell(async move {
-            jetstream.delete_stream(&name).await.ok();
-        });
+        if !name.is_empty() {
+            self.jetstream.connection().bid_farewell(async move { _ = jetstream.delete_stream(&name).await });
+        } else if let Some(config) = self.config.take() {
+            self.jetstream.connection().bid_farewell(async move { _ = jetstream.update_stream(&config).await });
+        }
     }
 }

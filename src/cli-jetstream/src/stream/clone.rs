@@ -6,11 +6,11 @@ use cli_base::argument;
 use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use cli_base::quantity::counted;
-use client::{JetStream, MIRROR_PROMOTION};
+use client::{JetStream, MIRROR_PROMOTION, SecondStream};
 use jetstream_api::{ApiError, StreamConfig, StreamInfo, StreamSource, SubjectTransformConfig};
 
 use super::config_flags::ConfigFlags;
-use super::import::headers_again;
+use super::import::{check_only_stream, headers_again};
 use super::info::StreamView;
 use super::reading::{Reading, SelectFlags};
 
@@ -195,9 +195,9 @@ async fn copy(
     invocation: &Invocation,
 ) -> Result<StreamInfo, CommandError> {
     let refused = |text: String| Err(CommandError::message(CommandErrorKind::Refused, text));
-    let prefix = to.connection().client().new_inbox();
-    let loading = loading_config(config, &prefix);
-    let unfinished = to.unfinished_stream(&args.destination).await?;
+    let prefix = private_prefix(to).await?;
+    let loading = prefix.as_ref().map_or_else(|| config.clone(), |prefix| loading_config(config, prefix));
+    let mut unfinished = to.unfinished_stream(&args.destination).await?;
     if unfinished.is_new() {
         // The server checks these only at the end, when the stream gets them.
         to.require_for_stream(config).await?;
@@ -211,15 +211,23 @@ async fn copy(
         if to.create_stream(config).await?.0.state.messages > 0 {
             return refused(format!("the stream {} already exists and has messages", args.destination));
         }
+        unfinished.return_to(config);
         to.update_stream(&loading).await?;
     }
-    let loaded = load(args, from, to, &prefix, invocation).await;
-    // A stream that existed before gets its configuration back after a failure too.
-    let updated = to.update_stream(config).await;
-    loaded?;
-    let info = updated?;
+    load(args, from, to, prefix.as_deref(), invocation).await?;
+    let info = to.update_stream(config).await?;
     unfinished.finish();
     Ok(info)
+}
+
+/// Returns a prefix below which no other stream or client listens; `None` if the user may not publish there.
+async fn private_prefix(to: &JetStream) -> Result<Option<String>, CommandError> {
+    let connection = to.connection();
+    let prefix = connection.client().new_inbox();
+    let subject = format!("{prefix}.permission");
+    connection.publish(&subject, None, None, bytes::Bytes::new()).await?;
+    connection.sync().await?;
+    Ok(connection.denied(&subject).is_ok().then_some(prefix))
 }
 
 /// Returns the configuration under which a stream stores the messages of `PREFIX.SUBJECT` as `SUBJECT`.
@@ -238,22 +246,26 @@ fn loading_config(config: &StreamConfig, prefix: &str) -> StreamConfig {
     }
 }
 
-/// Publishes every message under `prefix`.
+/// Publishes every message under `prefix`, or without one on its own subject.
 async fn load(
     args: &Args,
     from: &JetStream,
     to: &JetStream,
-    prefix: &str,
+    prefix: Option<&str>,
     invocation: &Invocation,
 ) -> Result<(), CommandError> {
     let mut reading = Reading::open(from, &args.source, &SelectFlags::default()).await?;
     let progress = invocation.progress(true);
     let bar = progress.bar("clone", reading.last_seq());
-    let mut window = to.ack_window(WINDOW).await?;
+    let (mut window, mut second) = (to.ack_window(WINDOW).await?, SecondStream::default());
     while let Some(record) = reading.next().await? {
         let headers = headers_again(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
         bar.set_position(record.seq);
-        let subject = format!("{prefix}.{}", record.subject);
+        if prefix.is_none() {
+            let checked = check_only_stream(&mut second, to, &record.subject).await;
+            checked.map_err(|error| error.hint("allow the user of the other context to publish on _INBOX.>"))?;
+        }
+        let subject = prefix.map_or_else(|| record.subject.clone(), |prefix| format!("{prefix}.{}", record.subject));
         if let Some(ack) = window.publish(&subject, Some(headers), record.body.into()).await? {
             ack.ack?;
         }

@@ -13,7 +13,7 @@ use cli_base::invocation::Invocation;
 use cli_base::quantity::counted;
 use cli_base::record_line::stored_record;
 use cli_base::stored_message::StoredRecord;
-use client::{AckWindow, JetStream, NumberedAck};
+use client::{AckWindow, JetStream, NumberedAck, SecondStream};
 use data_encoding::BASE64;
 use jetstream_api::headers::{BATCH_PREFIX, EXPECTED_PREFIX, MSG_ID, STREAM_SOURCE};
 use subject::overlap::filters_overlap;
@@ -109,7 +109,7 @@ impl Sending {
         is_done: bool,
     ) -> Result<(), CommandError> {
         let mut lines = Lines::open(args)?;
-        let (mut line_number, mut count) = (0, 0);
+        let (mut line_number, mut count, mut second) = (0, 0, SecondStream::default());
         while let Some(line) = lines.next().await? {
             line_number += 1;
             let Some((seq, subject, headers, body)) = message(&line, line_number, args)? else { continue };
@@ -128,12 +128,9 @@ impl Sending {
                 self.tally.stored += 1;
                 continue;
             }
-            if count == 0 && jetstream.has_second_receiver(&subject, body.clone()).await? {
-                let text =
-                    format!("a stream of another JetStream also stores {subject:?}, and would get every message too");
-                return Err(CommandError::message(CommandErrorKind::Refused, text)
-                    .hint("copy it with 'nats-rs stream clone --to-context' or a backup, or choose another subject with --subject"));
-            }
+            check_only_stream(&mut second, jetstream, &subject).await.map_err(|error| {
+                error.hint("copy it with 'nats-rs stream clone --to-context' or a backup, or choose another subject with --subject")
+            })?;
             self.sent.insert(count, line_number);
             count += 1;
             self.tally.last = line_number;
@@ -165,6 +162,19 @@ impl Sending {
         }
         Ok(())
     }
+}
+
+/// Refuses a subject on which a message would also reach a stream behind a link, which may be the one that it was read from.
+pub(super) async fn check_only_stream(
+    second: &mut SecondStream,
+    jetstream: &JetStream,
+    subject: &str,
+) -> Result<(), CommandError> {
+    if second.stores(jetstream, subject).await? {
+        let text = format!("a stream of another JetStream also stores {subject:?}, and would get its messages too");
+        return Err(CommandError::message(CommandErrorKind::Refused, text));
+    }
+    Ok(())
 }
 
 /// The lines of the input.
