@@ -279,13 +279,13 @@ fn a_leafnode_cannot_choose_the_stored_subject_beyond_its_permissions() {
         for (node, client) in nodes.iter().zip(&clients) {
             api(client, "STREAM.CREATE.S", &json!({ "name": "S", "subjects": ["dev.>"], "num_replicas": 2 }));
             lead(client, &node.name);
-            let sids = ["dev.>", "inbox"].map(|subject| client.subscribe(subject));
+            let sids = ["dev.>", "inbox", "dev.1.*"].map(|subject| client.subscribe(subject));
             sync_all(&clients);
             let lines = [("dev.1.t", "dev.2.t"), ("dev.1.t", "dev.1.own"), ("inbox", "dev.2.t")];
             let lines = lines.map(|(subject, stored)| format!("LMSG {subject} {ack}@{stored} 1\r\nx\r\n"));
             assert!(converse(&mut peer, &lines.concat()).1);
-            let got = [0, 0, 1].map(|sid| client.next(&sids[sid]));
-            assert_eq!(got.each_ref().map(|it| &*it.subject), ["dev.1.t", "dev.1.own", "dev.2.t"]);
+            let got = [0, 0, 1, 2].map(|sid| client.next(&sids[sid]));
+            assert_eq!(got.each_ref().map(|it| &*it.subject), ["dev.1.t", "dev.1.own", "dev.2.t", "dev.1.t"]);
             assert!(got.iter().all(|message| message.reply == ack), "{got:?}");
             sids.iter().for_each(|sid| client.unsubscribe(sid));
             // A new leader may still wait for the PONG of the route.

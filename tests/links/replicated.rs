@@ -150,9 +150,18 @@ fn a_gateway_keeps_the_jetstreams_of_two_domains_apart() {
 #[test]
 fn a_cluster_without_jetstream_uses_a_domain_behind_a_gateway() {
     run(&["ours", "ours,ours,go"], &[()], |network, ()| {
-        let _nodes = pair(network, "GA", ["A1", "A2"], &[&jetstream("new"), &gateway("GA", &[], "")]);
-        let far = network.start("B", &[ACCOUNTS, &gateway("GB", &[("GA", "A1")], "")]);
+        let nodes = pair(network, "GA", ["A1", "A2"], &[&jetstream("new"), &gateway("GA", &[], "")]);
+        let tenant = "accounts { OWN { users: [{user: own, password: pw}] },";
+        let accounts = ACCOUNTS.replacen("accounts {", tenant, 1);
+        let far = network.start("B", &[&accounts, &gateway("GB", &[("GA", "A1")], "")]);
         let client = far.client("one");
+        // An account that the other cluster does not know must not pass for the system account of a nats-server.
+        let stranger = far.client("own");
+        if far.is_ours() {
+            stranger.subscribe("$NRG.V._meta_");
+            sync(&nodes[0].client("one"), &client);
+            sync(&nodes[1].client("one"), &client);
+        }
         // A response can be lost while the gateways connect.
         eventually("a response", true, || {
             client.begin_request("$JS.API.INFO", "");

@@ -56,10 +56,15 @@ fn claims_services_and_the_takeover_of_a_directory() {
         }
 
         server.server.stop()?;
+        let files: Vec<_> = server.folder().join("jwt").read_dir().unwrap().map(|it| it.unwrap().path()).collect();
+        let readable = || std::os::unix::fs::PermissionsExt::from_mode(0o644);
+        files.iter().for_each(|path| std::fs::set_permissions(path, readable()).unwrap());
         let successor = start(
             other(implementation),
             &operator.config(&FULL.replace("@DIR@", server.folder().to_str().unwrap()), &[]),
         )?;
+        let mode = server.folder().join(format!("jwt/{}.jwt", a.public_key())).metadata().unwrap().mode();
+        assert!(other(implementation) != support::Implementation::NatsRs || mode & 0o077 == 0, "{mode:o}");
         Client::of(&successor, &a).map(drop)
     });
 }

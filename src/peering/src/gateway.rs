@@ -134,6 +134,21 @@ impl Gateway {
         self.note_progress(wire);
     }
 
+    /// Whether interest of the other cluster shows that it runs the JetStream of nats-server.
+    ///
+    /// A tenant must not be able to cause this. Only a nats-server is believed for an account that is unknown here: its system
+    /// account may have another name, except in operator mode, and it has no other way to show its JetStream.
+    pub(crate) fn shows_nats_jetstream(
+        &self,
+        (settings, view): (&PeerSettings, &ServerView),
+        account: &str,
+        key: InterestKey<'_>,
+    ) -> bool {
+        let may_be_system = || self.info.implementation.is_empty() && !settings.options.operator.is_enabled();
+        key.subject == META_VOTES
+            && view.accounts.get(account).map_or_else(may_be_system, |it| view.is_system_account(&it.state))
+    }
+
     /// A nats-server begins all its accounts before its first PONG, and ends them in any order.
     fn note_progress(&self, wire: &Wire) {
         if wire.dial.is_some() && wire.is_confirmed && self.open_accounts == 0 {
@@ -164,23 +179,6 @@ impl Gateway {
             gateways.remove(&exchange.peer);
         }
     }
-}
-
-/// Whether interest of another cluster shows that it runs the JetStream of nats-server.
-///
-/// A tenant must not be able to cause this. The other cluster's system account may have a name that is unknown here, except in
-/// operator mode, where unknown accounts are those of tenants.
-pub(crate) fn shows_nats_jetstream(
-    settings: &PeerSettings,
-    view: &ServerView,
-    account: &str,
-    key: InterestKey<'_>,
-) -> bool {
-    key.subject == META_VOTES
-        && view
-            .accounts
-            .get(account)
-            .map_or(!settings.options.operator.is_enabled(), |entry| view.is_system_account(&entry.state))
 }
 
 /// Logs in on a gateway port.

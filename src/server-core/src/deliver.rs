@@ -252,7 +252,7 @@ impl Delivery<'_> {
 
     #[inline]
     fn to_connection(&self, batch: &mut Batch, subscription: &SubscriptionRef, connection: &Arc<Connection>) -> bool {
-        if self.message.is_claimed && matches_filter(self.message.shown, subscription.subject()) {
+        if self.message.is_claimed && could_mistake(subscription.subject(), self.message.shown) {
             return self.without_claim(batch, subscription, connection);
         }
         match self.from.trace {
@@ -473,4 +473,13 @@ fn end_subscription(batch: &mut Batch, subscription: &SubscriptionRef, connectio
             connection.outbound.wake();
         }
     }
+}
+
+/// Whether a subscription could take a message with a claimed subject for one that was published there: it matches the subject,
+/// or has a wildcard and the same first token, as `dev.*.t` for `dev.2.t.x`. The inbox of a consumer does neither.
+#[cold]
+fn could_mistake(filter: &str, claimed: &[u8]) -> bool {
+    let first = filter.split('.').next().unwrap_or_default();
+    let is_near = first == "*" || claimed.split(|byte| *byte == b'.').next() == Some(first.as_bytes());
+    matches_filter(claimed, filter) || (is_near && filter.split('.').any(|token| token == "*" || token == ">"))
 }

@@ -11,10 +11,10 @@ use server_core::{Batch, InterestKey, LogLine, PeerContext, wire_trace};
 use super::{PeerSession, Role};
 use crate::frames::{CONTENT_BYTES_MAX, Frames};
 use crate::input_buffer::{InputBuffer, Progress};
+use crate::leafnode;
 use crate::s2::{Chunk, decode_chunk};
 use crate::settings::PortKind;
 use crate::wire::{Failure, Handled, with_remedy};
-use crate::{gateway, leafnode};
 
 /// The largest message of a server that has checked `max_payload` itself.
 const PAYLOAD_BYTES_MAX: usize = 128 * 1024 * 1024;
@@ -291,8 +291,8 @@ impl PeerSession {
                 return Ok(());
             }
             Role::Route(route) if route.has_moved(account) => return Ok(()),
-            Role::Gateway(_)
-                if weight > 0 && gateway::shows_nats_jetstream(&wire.settings, &wire.view, account, key) =>
+            Role::Gateway(gateway)
+                if weight > 0 && gateway.shows_nats_jetstream((&wire.settings, &wire.view), account, key) =>
             {
                 wire.peering.change(|topology| topology.note_nats_jetstream(wire.connection.id));
             }

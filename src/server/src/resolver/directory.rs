@@ -1,9 +1,9 @@
 //! The directory of a `full` or `cache` resolver: one file `KEY.jwt` for each account, as nats-server has it.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fs::{self, DirBuilder, File};
+use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
@@ -40,10 +40,25 @@ impl Directory {
             );
         }
         let mut directory = Self { options: options.clone(), files, oldest_first: VecDeque::new() };
+        if let Err(error) = directory.make_private() {
+            tracing::warn!("Other users can read the account JWTs in {}: {error}", options.dir);
+        }
         let mut keys: Vec<_> = directory.keys().take_while(|_| options.is_cache).cloned().collect();
         keys.sort_by_cached_key(|key| directory.modified(key.as_str()));
         directory.oldest_first = keys.into();
         Ok(directory)
+    }
+
+    /// Takes the rights of others from files that nats-server or an older build has written.
+    ///
+    /// The first file stands for all and is changed last, so that a start with many accounts looks at only one.
+    fn make_private(&self) -> io::Result<()> {
+        let path = |key: &AccountName| path_of(&self.options.dir, key.as_str());
+        let Some(first) = self.keys().next() else { return Ok(()) };
+        if fs::metadata(path(first)?)?.mode() & 0o007 == 0 {
+            return Ok(());
+        }
+        self.files.keys().rev().try_for_each(|key| fs::set_permissions(path(key)?, Permissions::from_mode(FILE_MODE)))
     }
 
     pub(super) fn keys(&self) -> impl Iterator<Item = &AccountName> {
