@@ -253,3 +253,26 @@ fn a_restore_does_not_drop_an_unknown_setting_of_a_consumer() {
     assert_eq!(restore("file"), Value::Null);
     assert_eq!(client.api("CONSUMER.INFO.file.C", &Value::Null).unwrap()["error"]["err_code"], 10195);
 }
+
+#[test]
+fn neither_scaling_nor_a_backup_drops_a_damaged_consumer() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let mut config = json!({"name": "S", "num_replicas": 1, "retention": "interest"});
+    let home = cluster.create_stream(&config).unwrap();
+    let mut app = Application::connect(&cluster, home);
+    app.add_consumer("S", "C", json!({}));
+    assert_eq!(app.store("S", "1"), 1);
+    app.fetch("S.C");
+    cluster.stop(home).unwrap();
+    let consumer = cluster.server(home).folder().join("store/jetstream/APP/streams/S/obs/C");
+    fs::write(consumer.join("o.dat"), "damaged").unwrap();
+    // The log is the second copy of the state.
+    fs::remove_file(own_file(&cluster, home, "APP/streams/S/consumers/C.log")).unwrap();
+    cluster.restart(home).unwrap();
+    assert_refused(&cluster, "CONSUMER.INFO.S.C", &Value::Null, 10195);
+    config["num_replicas"] = json!(3);
+    assert_refused(&cluster, "STREAM.UPDATE.S", &config, 10069);
+    assert_refused(&cluster, "STREAM.SNAPSHOT.S", &json!({"deliver_subject": "backup"}), 10064);
+    cluster.api("CONSUMER.DELETE.S.C", &Value::Null).unwrap();
+    cluster.api("STREAM.UPDATE.S", &config).unwrap();
+}

@@ -136,3 +136,29 @@ fn new_replicas_need_room_in_the_account_and_on_their_servers() -> Result<()> {
     assert_eq!(code(&scale(&mut unlimited, 3)?), Some(10005));
     Ok(())
 }
+
+#[test]
+fn streams_that_are_scaled_together_do_not_get_the_same_room() -> Result<()> {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).accounts(ACCOUNTS).jetstream(SERVER_LIMITS).start()?;
+    let mut tenant = cluster.client_as(0, "t")?;
+    let names = ["A", "B", "C", "D", "E", "F"];
+    for name in names {
+        assert_eq!(code(&tenant.api(&format!("STREAM.CREATE.{name}"), &json!({ "name": name }))?), None);
+        assert_eq!(code(&tenant.request(name, &[], &vec![0; MESSAGE_BYTES])?.json()), None);
+    }
+    retry("the usage of all servers", || {
+        let bytes = used(&mut tenant)?;
+        if bytes > 6 * MESSAGE_BYTES as u64 { Ok(()) } else { Err(bytes.to_string().into()) }
+    })?;
+    let scale = |name: &&str| {
+        let config = json!({ "name": name, "num_replicas": 3 }).to_string();
+        tenant.send_request(&format!("$JS.API.STREAM.UPDATE.{name}"), &[], config.as_bytes())
+    };
+    let mut granted = 0;
+    for reply in names.iter().map(scale).collect::<Result<Vec<_>>>()? {
+        granted += u8::from(code(&tenant.response(&reply)?.json()).is_none());
+    }
+    // Each needs 0.2 MB more, and 0.4 MB are left.
+    assert_eq!(granted, 2);
+    Ok(())
+}

@@ -9,8 +9,8 @@ use clock::Timestamp;
 use jetstream::{ConsumerParts, Stream, StreamParts, SubscriptionChange, Turn, consumer_store_config};
 use jetstream_api::{ConsumerConfig, StorageType, StreamConfig, read_stored_consumer};
 use store::{
-    ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, MemoryStore, Purge, ReplicaStore,
-    StoreConfig, StoreDirectory, StoreLocation, StreamStore,
+    ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, FoundAsset, MemoryStore, Purge,
+    ReplicaStore, StoreConfig, StoreDirectory, StoreLocation, StreamStore,
 };
 
 use crate::applied::{Applied, AppliedConsumer, FoundMark, Group, configured};
@@ -277,18 +277,12 @@ impl ReplicaHome {
             self.location().map_or(Ok(Vec::new()), |_| self.directory.consumers(&self.account, self.name()))?;
         let mut consumers = Vec::new();
         for found in on_disk.into_iter().filter(|found| stream.consumer(&found.name).is_none()) {
-            let Some((Ok(stored), json)) = found.meta.ok().map(|json| (read_stored_consumer(&json), json)) else {
-                continue;
-            };
-            let location = self.directory.consumer_location(&self.account, self.name(), &found.name);
-            match FileConsumerStore::open(location, consumer_store_config(&stored.config, Durability::Synced)) {
-                Ok((store, _)) if stored.unsupported.is_some() => {
-                    let state = store.has_state().then(|| store.state().clone());
-                    let known = AppliedConsumer::of(&stored.config, stored.created, state);
-                    consumers.push(AppliedConsumer { name: found.name, json, ..known });
-                }
-                Err(error) if error.is_newer() => return Err(error.into()),
-                Ok(_) | Err(_) => {}
+            let (account, stream, name) = (&self.account, self.name(), found.name.clone());
+            match read_unsupported(&self.directory, (account, stream), found)? {
+                Some(consumer) => consumers.push(consumer),
+                None => tracing::error!(
+                    "Stream '{account} > {stream}' continues without its consumer '{name}', whose files are damaged"
+                ),
             }
         }
         Ok(consumers)
@@ -362,4 +356,32 @@ impl ReplicaHome {
         stream.remove_settled(turn);
         Ok(stream)
     }
+}
+
+/// Reads an offline consumer as a replica would have it; `None` if it is offline because its files are damaged.
+fn read_unsupported(
+    directory: &StoreDirectory,
+    (account, stream): (&str, &str),
+    found: FoundAsset,
+) -> Result<Option<AppliedConsumer>, LocalFault> {
+    let Some((Ok(stored), json)) = found.meta.ok().map(|json| (read_stored_consumer(&json), json)) else {
+        return Ok(None);
+    };
+    let location = directory.consumer_location(account, stream, &found.name);
+    match FileConsumerStore::open(location, consumer_store_config(&stored.config, Durability::Synced)) {
+        Ok((store, _)) if stored.unsupported.is_some() => {
+            let state = store.has_state().then(|| store.state().clone());
+            let known = AppliedConsumer::of(&stored.config, stored.created, state);
+            Ok(Some(AppliedConsumer { name: found.name, json, ..known }))
+        }
+        Err(error) if error.is_newer() => Err(error.into()),
+        Ok(_) | Err(_) => Ok(None),
+    }
+}
+
+/// Whether [`ReplicaHome::adopt`] can take an offline consumer of a stream with one replica along. It reads the consumer's files.
+#[must_use]
+pub fn can_replicate(directory: &StoreDirectory, (account, stream): (&str, &str), consumer: &str) -> bool {
+    let found = directory.consumers(account, stream).unwrap_or_default().into_iter().find(|it| it.name == consumer);
+    found.is_none_or(|found| matches!(read_unsupported(directory, (account, stream), found), Ok(Some(_))))
 }

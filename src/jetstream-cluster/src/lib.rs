@@ -29,12 +29,12 @@ mod store_sync;
 pub use applied::{Applied, AppliedConsumer, Digest, EntryId, FoundMark, Group};
 pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, Entry};
 pub use error::LocalFault;
-pub use home::{Found, ReplicaHome};
+pub use home::{Found, ReplicaHome, can_replicate};
 pub use last_state::LastState;
 pub use leader::{Leader, LeaderParts};
 pub use leader_store::LeaderStore;
 pub use log_key::{LogKey, LogKeyError};
-pub use meta_file::{consumer_meta, stream_meta};
+pub use meta_file::{consumer_meta, stream_meta, unsupported_consumer_meta};
 pub use replica::{
     Replica, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, ReplicaStatus, StreamSpec, Upkeep, Work,
     WorkDone,

@@ -36,7 +36,8 @@ pub fn consumer_meta(config: &ConsumerConfig, created: Timestamp) -> Vec<u8> {
 }
 
 /// The same for a configuration that this version does not know. `json` is an object; it keeps all its fields.
-pub(crate) fn unsupported_consumer_meta(json: &[u8], name: &str, created: Timestamp) -> Vec<u8> {
+#[must_use]
+pub fn unsupported_consumer_meta(json: &[u8], name: &str, created: Timestamp) -> Vec<u8> {
     let has_creation = read_stored_consumer(json).is_ok_and(|stored| stored.created != Timestamp::EPOCH);
     let Some(fields) = json.trim_ascii_start().strip_prefix(b"{").filter(|_| !has_creation) else {
         return json.to_vec();

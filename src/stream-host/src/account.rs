@@ -14,6 +14,7 @@ use server_core::{AccountState, InternalReceiver, Receiver, Subscription, Subscr
 use subject::overlap::filters_overlap;
 
 use super::JetStreamContext;
+use super::quota::Scalings;
 use super::stored_subjects::StoredSubjects;
 use super::stream_owner::StreamOwner;
 use super::upstream::Mirrors;
@@ -47,6 +48,7 @@ pub(crate) struct JsAccount {
     pub(super) tiers: Mutex<BTreeMap<String, AccountLimits>>,
     has_tiers: AtomicBool,
     usage: AccountUsage,
+    pub(crate) scalings: Scalings,
     api: ApiCounters,
     /// The lock is a leaf: nothing is run while it is held.
     streams: RwLock<BTreeMap<String, Arc<StreamOwner>>>,
@@ -85,6 +87,7 @@ impl JsAccount {
             tiers: Mutex::default(),
             has_tiers: AtomicBool::new(false),
             usage: AccountUsage::new(Arc::clone(&context.usage)),
+            scalings: Scalings::default(),
             api: ApiCounters::default(),
             context,
             streams: RwLock::default(),

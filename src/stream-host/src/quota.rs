@@ -1,7 +1,10 @@
 //! What an account may add: bytes, whichever way they come, and consumers. `admission` decides about streams.
 
 use jetstream::{ConsumerCounts, Footprint};
-use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
+use jetstream_api::{ApiError, ErrorCode, REPLICAS_MAX, StorageType, StreamConfig};
+use jetstream_meta::{StreamRecord, Table};
+use parking_lot::Mutex;
+use raft_group::StreamId;
 
 use super::account::JsAccount;
 use super::usage::StreamUsage;
@@ -36,17 +39,46 @@ impl JsAccount {
         admitted
     }
 
-    /// Checks that the account has room for a stream of `bytes` when it goes from one number of replicas to another.
+    /// Returns the room that a stream of `bytes` needs for another number of replicas, and the room that the account has.
     ///
     /// # Errors
-    /// 10028 or 10047.
-    pub(crate) fn check_scaling(&self, old: &StreamConfig, replicas: i64, bytes: u64) -> Result<(), ApiError> {
+    /// 10028 or 10047 if it needs more than there is.
+    pub(crate) fn check_scaling(&self, old: &StreamConfig, replicas: i64, bytes: u64) -> Result<(u64, u64), ApiError> {
+        // The planner has better errors for a number that is invalid or has no tier.
+        if replicas > REPLICAS_MAX || self.policy().select(replicas).is_err() {
+            return Ok((0, 0));
+        }
         let limits = self.limits_of(replicas);
         // With tiers, all replicas move to another one.
         let added = if limits.is_tier && replicas != old.num_replicas { replicas } else { replicas - old.num_replicas };
         let wanted = bytes.saturating_mul(added.max(0).unsigned_abs());
         let left = self.usage().left(old.storage, replicas, &limits).unwrap_or(0);
-        if wanted > left { Err(no_room(old.storage)) } else { Ok(()) }
+        if wanted > left { Err(no_room(old.storage)) } else { Ok((wanted, left)) }
+    }
+
+    /// Takes that room. The stream's leader has the latest figures, but only the meta leader sees the updates of all streams.
+    ///
+    /// # Errors
+    /// As [`JsAccount::check_scaling`]; 10008 if that depends on other streams whose new replicas are not counted yet.
+    pub(crate) fn admit_scaling(&self, old: &StreamRecord, replicas: i64, bytes: u64) -> Result<(), ApiError> {
+        let mut granted = self.scalings.0.lock();
+        let (bytes, left) = self.check_scaling(&old.config, replicas, bytes)?;
+        if bytes == 0 {
+            return Ok(());
+        }
+        let (limits, storage) = (self.limits_of(replicas), old.config.storage);
+        let competes = |it: &&Scaling| {
+            it.stream != old.id && it.storage == storage && (!limits.is_tier || it.replicas == replicas)
+        };
+        // Their replicas may be counted in part already, so the request waits instead of failing.
+        if granted.iter().filter(competes).fold(bytes, |sum, it| sum.saturating_add(it.bytes)) > left {
+            let mut error = ErrorCode::ClusterNotAvail.error();
+            error.description.push_str(": other streams that are being scaled may need the room of the account");
+            return Err(error);
+        }
+        granted.retain(|it| it.stream != old.id);
+        granted.push(Scaling { stream: old.id, storage, replicas, bytes, pulses_left: PULSES_TO_BEGIN });
+        Ok(())
     }
 
     /// Checks that a stream may have these consumers. Each kind is only checked if it is `added`, because limits can be lowered.
@@ -74,6 +106,38 @@ impl JsAccount {
             return Err(ErrorCode::MaximumConsumersLimit.error());
         }
         Ok(())
+    }
+}
+
+/// How many pulses a scaling may take to reach the table, and its new replicas to be counted after it.
+const PULSES_TO_BEGIN: u8 = 25;
+const PULSES_TO_COUNT: u8 = 3;
+
+/// The room that an account's streams were granted for new replicas, at most once for each stream.
+#[derive(Debug, Default)]
+pub(crate) struct Scalings(Mutex<Vec<Scaling>>);
+
+#[derive(Debug)]
+struct Scaling {
+    stream: StreamId,
+    storage: StorageType,
+    replicas: i64,
+    bytes: u64,
+    pulses_left: u8,
+}
+
+impl Scalings {
+    /// Forgets the scalings that are counted by now, or have never begun. Called once for each pulse.
+    pub(crate) fn review(&self, table: &Table) {
+        self.0.lock().retain_mut(|it| {
+            let Some(record) = table.stream(it.stream) else { return false };
+            it.pulses_left = match (record.config.num_replicas == it.replicas, &record.origin) {
+                (true, Some(_)) => PULSES_TO_COUNT,
+                (true, None) => it.pulses_left.min(PULSES_TO_COUNT + 1) - 1,
+                (false, _) => it.pulses_left - 1,
+            };
+            it.pulses_left > 0
+        });
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use jetstream_api::read_stored_stream;
-use jetstream_cluster::{LastState, LogKey, consumer_meta};
+use jetstream_cluster::{LastState, LocalFault, LogKey, consumer_meta, unsupported_consumer_meta};
 use jetstream_meta::{MetaFiles, Table};
 use raft_group::{EngineLog, EngineSettings, RaftLog};
 use store::format::checksum::Hasher;
@@ -69,7 +69,12 @@ fn describe(last: LastState) -> Outcome<ReplicaState> {
     let mut state = ReplicaState { records, has_purge, has_log, ..ReplicaState::default() };
     // A log may end between the creation of a consumer and its configuration.
     for consumer in consumers.values().filter(|consumer| !consumer.json.is_empty()) {
-        let meta = serde_json::from_slice(&consumer_meta(&consumer.config()?, consumer.created))?;
+        let meta = serde_json::from_slice(&match consumer.config() {
+            Err(LocalFault::Unsupported { .. }) => {
+                unsupported_consumer_meta(&consumer.json, &consumer.name, consumer.created)
+            }
+            config => consumer_meta(&config?, consumer.created),
+        })?;
         state.consumers.insert(consumer.name.clone(), (meta, consumer.has_state().then(|| consumer.state().clone())));
     }
     Ok(state)

@@ -146,6 +146,11 @@ fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>,
         return Err(ErrorCode::SnapshotDeliverSubjectInvalid.error());
     }
     let no_consumers = request.no_consumers;
+    // A restore without this consumer would also remove the messages that only it needs.
+    if let Some((name, reason)) = owner.offline_consumers().pop_first().filter(|_| !no_consumers) {
+        let text = format!("consumer {name} is offline ({reason}); delete it, or leave the consumers out");
+        return Err(ErrorCode::StreamSnapshot.because(text));
+    }
     let (state, consumers) = call.run(&owner, |stream, _| {
         let state = stream.state(false);
         let consumers = if no_consumers { Vec::new() } else { stream.consumer_backups(state.last_seq) };

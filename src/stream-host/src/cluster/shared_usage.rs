@@ -56,7 +56,9 @@ impl Cluster {
             let held = known.unwrap_or_else(|| Arc::new(serde_json::from_slice(&server.usage).unwrap_or_default()));
             servers.insert(server.id, (server.usage.clone(), held));
         }
+        let table = self.table();
         for (name, account) in accounts {
+            account.scalings.review(&table);
             let elsewhere = servers.values().filter_map(|(_, held)| held.accounts.get(name));
             account.usage().set_elsewhere(elsewhere.fold(TierBytes::default(), TierBytes::plus));
         }

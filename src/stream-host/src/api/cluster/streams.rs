@@ -7,7 +7,8 @@ use std::sync::Arc;
 use jetstream_api::advisory::Action;
 use jetstream_api::request::{StreamConfigRequest, check_empty};
 use jetstream_api::response::{AccountPurged, ResponseBody, StreamCreated, StreamDeleted, StreamUpdated};
-use jetstream_api::{ApiError, ErrorCode, REPLICAS_MAX, StreamConfig, StreamInfo, changes_consumer_limits};
+use jetstream_api::{ApiError, ErrorCode, StreamConfig, StreamInfo, changes_consumer_limits};
+use jetstream_cluster::can_replicate;
 use jetstream_meta::{Done, Request, StreamRecord, StreamRequest};
 use raft_group::StreamId;
 use server_core::Batch;
@@ -19,6 +20,7 @@ use crate::api::answer::{Answer, Outcome};
 use crate::api::call::{Call, Deferred};
 use crate::api::stream;
 use crate::cluster::Cluster;
+use crate::stream_owner::StreamOwner;
 
 impl Call<'_> {
     /// Submits a request to the meta group. `finish` runs on the meta group's thread if it succeeds; an error is the response,
@@ -103,10 +105,9 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
             let owner = stream::find(account, name)?;
             stream::check_consumers(call, &owner, &body.config)?;
             let stored_bytes = call.look(&owner, jetstream::Stream::held_bytes)?;
-            let replicas = body.config.num_replicas.max(1);
-            // The meta leader has better errors for a number that is invalid or has no tier.
-            if replicas <= REPLICAS_MAX && account.policy().select(replicas).is_ok() {
-                account.check_scaling(&owner.config(), replicas, stored_bytes)?;
+            account.check_scaling(&owner.config(), body.config.num_replicas.max(1), stored_bytes)?;
+            if changes_servers(&owner.config(), &body.config) {
+                check_replicable(&owner)?;
             }
             call.defer().pass_on_with_size(call.batch, Stage::Checked, stored_bytes);
         }
@@ -116,6 +117,9 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
         | Stage::Deleted { .. }
         | Stage::Restoring { .. }
         | Stage::Overdue => {
+            if let Some(old) = old {
+                account.admit_scaling(old, body.config.num_replicas.max(1), call.envelope.stored_bytes)?;
+            }
             let request = Request::Update(call.stream_request(account, name, body));
             call.submit_for_leader::<StreamUpdated>(cluster, request);
         }
@@ -127,11 +131,25 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
 ///
 /// Fewer replicas or other servers may be the way out for a stream without a leader, so such an update does not wait for one.
 fn needs_leader(cluster: &Cluster, old: &StreamRecord, new: &StreamConfig) -> bool {
-    let (before, after) = (old.config.num_replicas, new.num_replicas.max(1));
-    let changes_servers = before != after || (new.placement.is_some() && new.placement != old.config.placement);
     changes_consumer_limits(&old.config, new)
-        || after > before
-        || (changes_servers && leader_of(cluster, old).is_some())
+        || new.num_replicas > old.config.num_replicas
+        || (changes_servers(&old.config, new) && leader_of(cluster, old).is_some())
+}
+
+fn changes_servers(old: &StreamConfig, new: &StreamConfig) -> bool {
+    old.num_replicas != new.num_replicas.max(1) || (new.placement.is_some() && new.placement != old.placement)
+}
+
+/// Refuses other servers for a solo stream with a damaged consumer. Replicas would not have it, nor keep messages for it.
+fn check_replicable(owner: &StreamOwner) -> Result<(), ApiError> {
+    let (account, offline) = (owner.account(), owner.offline_consumers());
+    let is_lost = |name: &&String| !can_replicate(&account.context().directory, (account.name(), owner.name()), name);
+    match offline.keys().filter(|_| owner.stream_id().is_none()).find(is_lost) {
+        Some(name) => {
+            Err(ErrorCode::StreamUpdate.because(format!("consumer {name} is damaged; repair or delete it first")))
+        }
+        None => Ok(()),
+    }
 }
 
 /// The response of a stream's leader to a change that the meta group has made.
