@@ -55,7 +55,8 @@ impl StreamOwner {
         // So that no subscription is left for `adopt` to end.
         stream.stop_sourcing();
         self.apply_subscription_changes(&mut stream);
-        self.account.usage().uncount(&self.usage, stream.config().storage);
+        // Its messages stay counted, or other streams could take their room meanwhile.
+        self.account.usage().uncount_memory(&self.usage, stream.config().storage);
         let applied = settings.home(&spec).adopt(*stream, &mut self.turn(batch, outputs));
         let hosted = applied.and_then(|(applied, _)| replicated::host(&self.context, spec, Some(applied)));
         let mut hosted = hosted.inspect_err(|_| self.role.set(Role::Ended))?;
