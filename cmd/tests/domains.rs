@@ -143,7 +143,7 @@ fn copies_to_a_linked_context_do_not_reach_their_source() {
 
     // Only the second subject is also stored behind the link.
     succeeds(&on("leaf", &["stream", "add", "U", "--subjects", "own,shared"]));
-    ["own", "shared"].iter().for_each(|subject| _ = succeeds(&on("leaf", &["pub", subject, "x", "--jetstream"])));
+    ["own", "shared"].iter().for_each(|subject| succeeds(&on("leaf", &["pub", subject, "x", "--jetstream"])));
     succeeds(&on("leaf", &["stream", "export", "U", "--file", &format!("{file}2")]));
     succeeds(&on("hub", &["stream", "add", "U", "--subjects", "shared"]));
     // The response follows the stream's interest over the link.
