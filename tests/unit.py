@@ -105,7 +105,8 @@ def main():
         list(runners.map(lambda program: run(program, variables), programs))
     failed = [program for program in programs if program.failed]
     for program in failed:
-        print(f"\n== {program}\n{program.output[program.output.find(chr(10) + 'failures:') + 1:][-12000:]}", flush=True)
+        # The messages of the failures come before the logs of their servers.
+        print(f"\n== {program}\n{program.output[program.output.find(chr(10) + 'failures:') + 1:][:40000]}", flush=True)
     skipped = [f"{program}::{test}" for program in programs for test in program.skipped]
     for test in skipped:
         print(f"SKIPPED: {test}")

@@ -40,7 +40,13 @@ pub(super) fn compare(cluster: &Cluster, stores: &[PathBuf], ledger: &Ledger, af
         let fault = log.lines().find(|line| line.contains("nternal fault") || line.contains("panic"));
         assert_eq!(fault, None, "after {after}");
     }
-    compared.unwrap_or_else(|error| panic!("{error}"))
+    compared.unwrap_or_else(|error| {
+        for index in 0..stores.len() {
+            let groups = cluster.monitor(index, "/raftz?acc=APP").unwrap_or_default();
+            eprintln!("the groups of {}: {groups}", Cluster::name(index));
+        }
+        panic!("{error}")
+    })
 }
 
 /// A server must run, report and store exactly the streams that name it as a replica, in the state of their leaders.

@@ -262,6 +262,8 @@ impl Driver {
             }
             let mut outputs: Vec<_> = inputs.drain(..).filter_map(|input| self.handle(meta, turn, input)).collect();
             if is_last {
+                // The mark of a clean stop needs a group whose outputs are all taken.
+                outputs.extend(std::iter::from_fn(|| meta.poll_output(turn)));
                 meta.stop();
             }
             outputs.extend(std::iter::from_fn(|| meta.poll_output(turn)));
@@ -272,8 +274,8 @@ impl Driver {
                 job = self.perform(output).or(job);
             }
             self.batch.flush();
-            mark = job.map(jetstream_meta::MarkJob::run);
-            if mark.is_none() || is_last {
+            mark = job.filter(|_| !is_last).map(jetstream_meta::MarkJob::run);
+            if mark.is_none() {
                 return deadline;
             }
         }

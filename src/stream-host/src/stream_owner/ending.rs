@@ -76,7 +76,10 @@ impl StreamOwner {
     }
 
     fn try_end(&self, running: &mut Running, (fate, until): (Fate, Moment), batch: &mut Batch) -> Ending {
-        self.catch_up(running, batch);
+        // A replica with inputs that no step has followed could make no mark.
+        if running.replica.is_none() {
+            self.catch_up(running, batch);
+        }
         if fate == Fate::Stop {
             // A state that is written before the outcome of a sync or a mark is known says nothing of what that covers.
             while running.is_syncing && running.stream.is_ok() && self.context.clock.mono() < until {
