@@ -86,7 +86,7 @@ fn compare_name(client: &mut Client, name: &'static str, info: &Value, ledger: &
     if let Some(created) = known.creations.last_word(&known.deletions) {
         require!(life == Some(created), "life {created} was confirmed and never deleted: {info}");
     }
-    require!(life.is_none() || known.deletions.last_word(&known.creations).is_none(), "it was deleted: {info}");
+    require!(life.is_none_or(|life| !known.has_deleted(life)), "it was deleted: {info}");
     let compared = match life.and_then(|life| known.lives.get(&life)) {
         Some(life) => compare_life(client, name, info, life)?,
         None => 0,

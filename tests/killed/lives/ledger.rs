@@ -18,6 +18,8 @@ const LATE_MAX: Duration = Duration::from_secs(15);
 /// What one life must have.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Life {
+    /// The time after which its creation no longer takes effect.
+    pub(super) begun_by: Option<SystemTime>,
     /// The acknowledged messages by sequence, with the time when they were sent; `None` for those of a backup.
     pub(super) messages: BTreeMap<u64, Vec<(String, Option<SystemTime>)>>,
     /// The confirmed consumers that no client deletes, with the same time.
@@ -39,6 +41,22 @@ pub(super) struct Name {
     pub(super) lives: BTreeMap<u64, Life>,
     pub(super) creations: Requests,
     pub(super) deletions: Requests,
+}
+
+impl Name {
+    /// Notes how the creation of a life has ended. One that was rejected may exist all the same: the cluster repeats a request
+    /// after a change of the meta leader, and finds its name in use if another client has updated the stream meanwhile.
+    pub(super) fn note_creation(&mut self, life: u64, sent: SystemTime, outcome: Result<Option<u64>, ()>) {
+        let late = if outcome.is_ok() { Duration::ZERO } else { LATE_MAX };
+        self.lives.entry(life).or_default().begun_by = Some(SystemTime::now() + late);
+        self.creations.note(sent, outcome);
+    }
+
+    /// Whether a deletion was confirmed that was sent after a life had begun.
+    pub(super) fn has_deleted(&self, life: u64) -> bool {
+        let begun_by = self.lives.get(&life).and_then(|life| life.begun_by);
+        self.deletions.confirmed.is_some_and(|(sent, _)| begun_by < Some(sent))
+    }
 }
 
 impl Requests {

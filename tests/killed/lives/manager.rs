@@ -16,7 +16,7 @@ use crate::faults::SERVERS;
 /// How long a client waits for a response before it connects again.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-/// The errors after which a creation or deletion has certainly not happened: the name is taken, or is free.
+/// The errors that end a creation or deletion: the name is taken, or is free.
 const REJECTIONS: [u64; 3] = [10058, 10130, 10059];
 
 /// What all clients share.
@@ -104,7 +104,7 @@ impl<'a> Manager<'a> {
         let ((life, mut config), sent) = (self.new_life(), SystemTime::now());
         config["num_replicas"] = self.replicas().into();
         let response = self.request("create", &format!("STREAM.CREATE.{}", self.name), &config);
-        self.scene.ledger.with_name(self.name, |name| name.creations.note(sent, outcome(&response, life)));
+        self.scene.ledger.with_name(self.name, |name| name.note_creation(life, sent, outcome(&response, life)));
         response.map(drop)
     }
 
@@ -180,7 +180,7 @@ impl<'a> Manager<'a> {
             Ok(self.client.request(subject, &[], b"")?.json())
         });
         self.scene.ledger.count("restore", &response);
-        self.scene.ledger.with_name(self.name, |name| name.creations.note(sent, outcome(&response, life)));
+        self.scene.ledger.with_name(self.name, |name| name.note_creation(life, sent, outcome(&response, life)));
         response.map(drop)
     }
 

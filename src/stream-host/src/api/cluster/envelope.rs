@@ -45,9 +45,9 @@ pub(in crate::api) struct Envelope {
     pub(in crate::api) held: Duration,
     /// How often it was relayed since it last waited.
     pub(in crate::api) hops: u8,
-    /// The stream that an earlier attempt of a deletion may have deleted.
+    /// The stream that an earlier attempt of a deletion may have deleted, and the time of that attempt in nanoseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(in crate::api) deleting: Option<u64>,
+    pub(in crate::api) deleting: Option<(u64, i64)>,
     /// The bytes of the stream that an update is about, according to its leader; 0 if they are unknown.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(in crate::api) stored_bytes: u64,

@@ -168,14 +168,19 @@ pub(in crate::api) fn delete(call: &mut Call<'_>, cluster: &Cluster, name: &str)
     Answer::unless_deferred::<StreamDeleted>(call.admit().and_then(|account| {
         check_empty(call.body())?;
         let table = cluster.table();
+        let record = table.find(account.name(), name);
         // A request is repeated if the meta leader has changed before its outcome was known. If the first attempt has taken effect,
-        // the name may belong to a new stream by now, which must stay.
-        if let Some(stream) = call.envelope.deleting.filter(|stream| table.stream(StreamId(*stream)).is_none()) {
+        // the name may belong to a new stream by now, which must stay. A stream that is older than the attempt must go: the
+        // first leader had been replaced, and did not know it.
+        if let Some((stream, attempted)) = call.envelope.deleting
+            && table.stream(StreamId(stream)).is_none()
+            && record.is_none_or(|record| record.created.nanos() > attempted)
+        {
             call.defer().pass_on(call.batch, Stage::Deleted { stream, leader: None });
             return Ok(());
         }
-        let record = table.find(account.name(), name);
-        let (leader, deleting) = (record.and_then(|it| leader_of(cluster, it)), record.map(|it| it.id.0));
+        let leader = record.and_then(|record| leader_of(cluster, record));
+        let deleting = record.map(|record| (record.id.0, call.batch.now.wall.nanos()));
         let deferred = call.defer();
         let finish = move |response: Result<Done, ApiError>, batch: &mut Batch| match response {
             Ok(done) => {
