@@ -18,7 +18,7 @@ pub struct MountedImage {
 
 impl MountedImage {
     /// Makes an image of `bytes` bytes in `folder` and mounts it there. If this user can't, the test is reported as
-    /// [skipped](skip), and must return on `None`.
+    /// [skipped](skip()), and must return on `None`.
     ///
     /// # Errors
     /// [`Error::Io`] when the folder can't be written.
