@@ -1,7 +1,7 @@
 //! The file `nats-rs/level`: the highest format level that the files of a store directory may have.
 //!
 //! It holds the level in decimal digits and a line feed, and is missing at the first level. A server writes it before it uses
-//! any format of a higher level. Not every file has a version, and a build that met such a file in a newer form would take it for
+//! any format of a higher level. Not every file has a version, and a build that met such a file in a newer form would mistake it for
 //! damage and repair it. So servers and commands check this file before they change anything.
 
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! Streams and consumers are created, updated, scaled, moved, restored and deleted under the same few names, through all five
 //! servers at once, while clients publish and faults happen.
 //!
-//! A run has rounds. After each the faults end, and `audit` compares what the clients were told with the responses, the reports and
+//! A run has rounds. After each the faults end, and `audit` compares the clients' confirmations with the responses, the reports and
 //! the disks of all servers. `LIVES_SECONDS` sets the duration, `LIVES_SEED` the random numbers.
 
 mod audit;

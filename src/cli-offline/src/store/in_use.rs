@@ -17,7 +17,7 @@ pub(super) fn survey(root: &StoreRoot) -> Survey {
     store_holders::survey(&root.own_dir(), &root.jetstream)
 }
 
-/// Refuses a store that somebody uses or may use, or that a newer build has written; else holds it until dropped.
+/// Refuses a store that a process uses or may use, or that a newer build has written; else holds it until dropped.
 pub(super) fn hold(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock, CommandError> {
     refuse_if_used(root, is_server_stopped)?;
     let held = store_holders::hold(&root.own_dir(), "nats-rs store")

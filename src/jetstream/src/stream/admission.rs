@@ -1,6 +1,6 @@
 //! What a stream counts against the limits of its account and its server, and how it asks for more.
 //!
-//! [`Stream::store_as`] asks for every message, whoever has made it. The answer counts the bytes at once, so streams that run
+//! [`Stream::store_as`] asks for every message, whatever its origin is. The answer counts the bytes at once, so streams that run
 //! on different threads cannot take the same room.
 
 use jetstream_api::ApiError;

@@ -69,7 +69,7 @@ impl Delivery<'_> {
             return false;
         }
         if self.message.subject.starts_with(RESPONSES.as_bytes()) {
-            // A retained message. Its sequence alone lets the reader go on after it.
+            // A retained message. Its sequence alone lets the reader continue after it.
             let headers = set_header(b"", SEQUENCE, headers_of(self.message).appended(SEQUENCE).unwrap_or_default());
             let body = [&headers, b"\r\n".as_slice()].concat();
             let empty = Message { header_length: Some(headers.len()), body: &body, ..*self.message };

@@ -2,7 +2,7 @@
 //!
 //! A leafnode can write any subject there, also one that it may not publish to. Such a message cannot be rejected: a leafnode
 //! that may only publish to inboxes must still deliver its streams to consumers, mirrors and sources. It is marked instead
-//! ([`Message::is_claimed`]), and receivers that would take it for an ordinary message on that subject see the subject that
+//! ([`Message::is_claimed`]), and receivers that would mistake it for an ordinary message on that subject see the subject that
 //! it was published to.
 //!
 //! These receivers may be on other servers, so the mark travels with the message, as leading zeros in the last token of the

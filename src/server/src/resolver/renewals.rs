@@ -32,7 +32,7 @@ impl Renewals {
         self.due.insert((next, key));
     }
 
-    /// An account to fetch now, and whether its `ttl` has ended. It is due again until it is [`Self::set`] anew.
+    /// An account to fetch now, and whether its `ttl` has ended. It is due again until the next [`Self::set`].
     pub(super) fn take_due(&mut self, now: Moment) -> Option<(AccountName, bool)> {
         let (_, key) = self.due.first().filter(|(at, _)| *at <= now)?.clone();
         let (_, until) = *self.times.get(&key)?;
