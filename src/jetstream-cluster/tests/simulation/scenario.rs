@@ -334,9 +334,9 @@ impl World {
             };
             let replica = owner.replica()?;
             let (role, group) = (replica.role(), replica.participant().and_then(|it| it.group()));
-            let is_member = group.is_some_and(|it| {
-                assignment.placed_membership().is_some_and(|placed| placed.member(it.identity().peer).is_some())
-            });
+            let placed = assignment.placed_membership().into_iter().flat_map(|placed| &placed.members);
+            let peers = placed.filter(|member| member.server == *id).map(|member| member.peer);
+            let is_member = group.is_some_and(|it| peers.eq([it.identity().peer]));
             let is_current = matches!(role, ReplicaRole::Leading | ReplicaRole::Following { is_current: true });
             (!is_current || !is_member || record.is_solo)
                 .then(|| format!("s{slot} is {role:?}, and a member: {is_member}"))

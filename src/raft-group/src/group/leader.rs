@@ -45,6 +45,8 @@ pub(super) struct Leader {
     joiners: Vec<Member>,
     /// Members that no longer exist, although their server does.
     absent: Vec<PeerId>,
+    /// Those of `absent` whose own server has said so. The others are inferred from a request to join, which may be outdated.
+    ended: Vec<PeerId>,
     /// The successor, and when the attempt ends.
     hand_over: Option<(PeerId, Moment)>,
     commit_due: Option<Moment>,
@@ -78,6 +80,7 @@ impl Leader {
             needed: 0,
             joiners: Vec::new(),
             absent: Vec::new(),
+            ended: Vec::new(),
             hand_over: None,
             commit_due: None,
             commit_wanted: 0,
@@ -182,9 +185,17 @@ impl Leader {
 
     pub(super) fn handle_heard(&mut self, peer: PeerId) {
         self.absent.retain(|absent| *absent != peer);
+        self.ended.retain(|ended| *ended != peer);
     }
 
-    pub(super) fn handle_absent(&mut self, driver: &Driver, server: ServerId, is_absent: impl Fn(PeerId) -> bool) {
+    /// Takes the response of a server that it does not run `peer`.
+    pub(super) fn handle_absent(&mut self, driver: &Driver, server: ServerId, peer: PeerId) {
+        self.set_absent(driver, server, |other| other == peer);
+        self.ended.retain(|ended| *ended != peer && self.absent.contains(ended));
+        self.ended.extend((driver.server_of(peer) == Some(server) && self.absent.contains(&peer)).then_some(peer));
+    }
+
+    fn set_absent(&mut self, driver: &Driver, server: ServerId, is_absent: impl Fn(PeerId) -> bool) {
         self.absent.retain(|peer| driver.membership.member(*peer).is_some());
         for member in driver.membership.members.iter().filter(|it| it.server == server && is_absent(it.peer)) {
             if !self.absent.contains(&member.peer) {
@@ -194,7 +205,7 @@ impl Leader {
     }
 
     pub(super) fn handle_join(&mut self, driver: &mut Driver, assignment: &Assignment, server: ServerId, peer: PeerId) {
-        self.handle_absent(driver, server, |other| other != peer);
+        self.set_absent(driver, server, |other| other != peer);
         self.joiners.retain(|joiner| joiner.server != server && joiner.peer != peer);
         if driver.membership.member(peer).is_some() {
             self.handle_heard(peer);
@@ -323,8 +334,8 @@ impl Leader {
         let goal = self.goal.max(membership.index);
         let is_caught_up =
             |member: &Member| driver.node.raft.prs().get(member.peer.0).is_some_and(|it| it.matched >= goal);
-        let next =
-            next_membership(membership, assignment, &self.joiners, |it| self.is_reachable(it, turn), is_caught_up);
+        let is_reachable = |member: &Member| self.is_reachable(member, turn);
+        let next = next_membership(membership, assignment, (&self.joiners, &self.ended), is_reachable, is_caught_up);
         match next.as_ref().and_then(last_voter).filter(|_| last_copy != LastCopy::Trusted) {
             Some(last) if last.peer != driver.peer() => {
                 is_caught_up(&last) && self.hand_over(driver, turn, |server| server == last.server).is_ok()

@@ -541,7 +541,7 @@ impl RaftGroup {
 
     pub(crate) fn handle_absent(&mut self, server: ServerId, peer: PeerId) {
         match &mut self.leader {
-            Some(leader) => leader.handle_absent(&self.driver, server, |other| other == peer),
+            Some(leader) => leader.handle_absent(&self.driver, server, peer),
             // From its leader, it means that this peer is not a member. Without a leader, it asks to join.
             None if self.driver.leader() == Some(peer) => self.handle_not_leading(server),
             None => {}

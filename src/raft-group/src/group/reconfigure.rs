@@ -4,13 +4,16 @@
 //! entry leaves the joint state, because the raft crate's `auto_leave` is lost when the leader changes.
 
 use crate::assignment::Assignment;
+use crate::ids::PeerId;
 use crate::membership::{MEMBERS_MAX, Member, Membership, Role};
 
 /// Returns the next step, or `None` if the group is where it should be or must wait.
+///
+/// `joiners` have asked to join. `ended` are members that their servers no longer run.
 pub(super) fn next_membership(
     current: &Membership,
     assignment: &Assignment,
-    joiners: &[Member],
+    (joiners, ended): (&[Member], &[PeerId]),
     is_reachable: impl Fn(&Member) -> bool,
     is_caught_up: impl Fn(&Member) -> bool,
 ) -> Option<Membership> {
@@ -27,10 +30,15 @@ pub(super) fn next_membership(
     }
 
     let joiners = || joiners.iter().filter(|it| assignment.wants(it.server) && current.member(it.peer).is_none());
-    let stays = |member: &&Member| {
-        member.role != Role::Learner
-            || (assignment.wants(member.server) && joiners().all(|it| it.server != member.server))
+    // A request to join can arrive after its server has started a newer peer, which may already vote. No further request would
+    // replace the learner that it adds, and the server would look for ever as if it were still replacing its voter.
+    let is_outdated = |learner: &Member| {
+        ended.contains(&learner.peer)
+            && current.members.iter().any(|it| it.server == learner.server && it.peer != learner.peer)
     };
+    let is_replaced = |learner: &Member| joiners().any(|it| it.server == learner.server) || is_outdated(learner);
+    let stays =
+        |member: &&Member| member.role != Role::Learner || (assignment.wants(member.server) && !is_replaced(member));
     let members: Vec<_> = current.members.iter().filter(stays).chain(joiners()).take(MEMBERS_MAX).copied().collect();
     if members != current.members || assignment.version > current.version {
         return next(assignment.version, members);

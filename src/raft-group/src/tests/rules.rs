@@ -71,6 +71,18 @@ fn a_transfer_goes_to_the_server_that_qualifies() {
 }
 
 #[test]
+fn a_late_request_to_join_leaves_no_second_member_on_its_server() {
+    let mut world = idle_world(5);
+    let leader = world.leader().unwrap();
+    let (from, group) = (world.servers[(leader + 1) % 3].id, world.assignment().group);
+    world.with(leader, |it, turn| it.handle_message(turn, from, Message::Join { group, peer: PeerId(77) }));
+    world.drain(leader);
+    assert_eq!(world.servers[leader].group().unwrap().entries_in_flight(), 1, "the leader adds a learner");
+    settle(&mut world, 2000 * MS);
+    assert_eq!(world.servers[leader].group().unwrap().membership().members.len(), 3);
+}
+
+#[test]
 fn a_reluctant_server_lets_another_one_win() {
     for offset in [1, 2] {
         let mut world = idle_world(6);

@@ -117,10 +117,8 @@ pub(super) fn settle(world: &mut World, limit: u64) {
             let (Some(process), Some(participant)) = (&server.process, server.participant()) else { return false };
             let is_right = if assignment.wants(server.id) {
                 server.status(world.now).is_some_and(|status| {
-                    let is_member = status
-                        .members
-                        .iter()
-                        .any(|it| server.group().is_some_and(|own| own.identity().peer == it.member.peer));
+                    let own = status.members.iter().filter(|it| it.member.server == server.id);
+                    let is_member = own.map(|it| it.member.peer).eq(server.group().map(|own| own.identity().peer));
                     is_member && status.leader == Some(leader.id)
                 }) && leader.process.as_ref().is_some_and(|its| its.values == process.values)
                     && process.values.starts_with(&world.oracle.acknowledged)
