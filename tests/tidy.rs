@@ -22,7 +22,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("protocol", 0),
     ("jwt", 0),
     ("clock", 0),
-    ("input", 0),
+    ("human-input", 0),
     ("disk", 0),
     ("level", 0),
     ("websocket", 0),
@@ -36,16 +36,17 @@ const LAYERS: &[(&str, u8)] = &[
     ("jetstream", 2),
     ("jetstream-meta", 2),
     ("options", 2),
-    ("monitor", 2),
-    ("jetstream-cluster", 3),
-    ("store-holders", 3),
+    ("monitor-api", 2),
+    ("jetstream-replica", 3),
+    ("store-lock", 3),
     ("client", 3),
     ("server-core", 3),
     ("threads", 3),
-    ("stream-host", 4),
-    ("peering", 4),
+    ("raft-node", 4),
+    ("jetstream-server", 5),
+    ("server-links", 4),
     ("mqtt", 4),
-    ("server", 5),
+    ("server", 6),
     ("tui", 4),
     ("cli-base", 4),
     ("cli-offline", 5),
@@ -60,7 +61,7 @@ const LAYERS: &[(&str, u8)] = &[
 /// Edges inside a layer, each with its reason.
 const SIDEWAYS: &[(&str, &str, &str)] = &[
     ("disk", "clock", "the simulated disk stamps files with a simulated clock"),
-    ("input", "clock", "durations and times are its types"),
+    ("human-input", "clock", "durations and times are its types"),
 ];
 
 fn root() -> PathBuf {

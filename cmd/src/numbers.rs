@@ -65,13 +65,13 @@ fn explained(error: clap::Error) -> clap::Error {
 }
 
 /// The digits of a number. The name of the flag's value says how to read it.
-fn read(value: &str, name: &str) -> Result<String, input::Error> {
+fn read(value: &str, name: &str) -> Result<String, human_input::Error> {
     match value.strip_suffix('%') {
         _ if value == "unlimited" => Ok("-1".to_owned()),
         // That of a processor can have a fraction, and be above 100.
         Some(number) if name.contains("<PERCENT>") => Ok(number.trim_end().to_owned()),
-        _ if name.contains("<BYTES>") => input::size(value).map(|bytes| bytes.to_string()),
-        _ => input::count(value).map(|count| count.to_string()),
+        _ if name.contains("<BYTES>") => human_input::size(value).map(|bytes| bytes.to_string()),
+        _ => human_input::count(value).map(|count| count.to_string()),
     }
 }
 

@@ -130,7 +130,7 @@ fn a_server_does_not_start_on_newer_files_and_leaves_them_as_they_are() {
     }
     cluster.restart(0).unwrap();
     wait_readyz(&cluster, 0);
-    assert!(!cluster.server(0).log().contains("in doubt"));
+    assert!(!cluster.server(0).log().contains("may have lost writes"));
 }
 
 #[test]

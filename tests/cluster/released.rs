@@ -65,7 +65,7 @@ fn stored_message(client: &mut Client, stream: &str, seq: &Value) -> Value {
 /// Replicas that are rebuilt from the others would hide that a server cannot read its own files.
 fn assert_no_damage(cluster: &Cluster) {
     for log in cluster.servers().iter().map(support::Server::log) {
-        let signs = ["in doubt", "damaged", "orphan", "stays offline", "newer", "has lost its only"];
+        let signs = ["may have lost writes", "damaged", "orphan", "stays offline", "newer", "has lost its only"];
         let is_rejoining = |line: &str| line.contains("joins again") && !line.contains("MEMORY");
         let found = log.lines().find(|line| is_rejoining(line) || signs.iter().any(|sign| line.contains(sign)));
         assert_eq!(found, None);

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use clock::{Clock, Moment};
-use monitor::{Connz, Jsz, JszOptions, Varz};
+use monitor_api::{Connz, Jsz, JszOptions, Varz};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout};
 

@@ -9,7 +9,7 @@ use client::{ServerAnswer, TlsFiles};
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
-use monitor::{Connz, Jsz, JszOptions, ServerInfo, Varz};
+use monitor_api::{Connz, Jsz, JszOptions, ServerInfo, Varz};
 use rustls::pki_types::ServerName;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncRead, AsyncWrite};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clock::{Timestamp, parse_duration};
 use jetstream_api::{ConsumerInfo, StreamConfig, StreamSourceInfo};
-use monitor::{ConnectionInfo, Connz, Jsz, OrderedJson, ServerStats, StreamDetail, Varz};
+use monitor_api::{ConnectionInfo, Connz, Jsz, OrderedJson, ServerStats, StreamDetail, Varz};
 use serde::de::DeserializeOwned;
 
 use crate::state::assets::{Assets, Consumer, ConsumerId, Stream, StreamId, Totals};

@@ -4,8 +4,8 @@ use std::collections::HashMap;
 
 use client::survey::{RaftGroup, Survey};
 use client::{ServerAnswer, ServerSelection, ServerSource, ask_servers};
-use monitor::server_subject::ServerRequest;
-use monitor::{Connz, ConnzOptions, Jsz, NoOptions, ServerFilter, ServerStats, Varz};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{Connz, ConnzOptions, Jsz, NoOptions, ServerFilter, ServerStats, Varz};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

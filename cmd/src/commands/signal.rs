@@ -86,7 +86,7 @@ fn process_id(digits: &str) -> Option<Pid> {
 
 fn read_pid_file(path: &str) -> Result<String, CommandError> {
     let read = std::fs::read(path);
-    let text = read.and_then(|bytes| input::text(&bytes).map(str::to_owned).map_err(std::io::Error::other));
+    let text = read.and_then(|bytes| human_input::text(&bytes).map(str::to_owned).map_err(std::io::Error::other));
     text.map_err(|error| {
         CommandError::message(CommandErrorKind::NotFound, format!("can't read the pid file {path}: {error}"))
             .hint("give a process ID, or the file that pid_file names in the configuration")

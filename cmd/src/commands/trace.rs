@@ -13,7 +13,7 @@ use client::Connection;
 use client::message_trace::TraceCollector;
 use clock::Timestamp;
 use futures_util::StreamExt;
-use monitor::message_trace::{
+use monitor_api::message_trace::{
     MessageTraceEvent, TRACE_DESTINATION, TRACE_ONLY, TraceEgress, TraceEvent, TraceIngress, TraceJetStream,
     TraceServiceImport, TraceStreamExport, TraceSubjectMapping,
 };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use client::{ConnectionRow, ServerRow};
-use monitor::{ConnectionInfo, ServerInfo, ServerStats};
+use monitor_api::{ConnectionInfo, ServerInfo, ServerStats};
 use serde::Serialize;
 
 /// A server with its heartbeat.

@@ -3,8 +3,8 @@
 use client::{Archive, ServerAnswer, ServerSelection, artifact};
 use clock::Timestamp;
 use jetstream_api::{ConsumerInfo, StreamInfo};
-use monitor::server_subject::ServerRequest;
-use monitor::{AccountInfo, Gatewayz, Healthz, Jsz, Leafz, ServerApiResponse, ServerInfo, Varz};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{AccountInfo, Gatewayz, Healthz, Jsz, Leafz, ServerApiResponse, ServerInfo, Varz};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;

@@ -13,8 +13,8 @@ use client::{
     ArchiveTags, ArchiveWriter, Connection, ServerAnswer, ServerSelection, artifact, ask_about_account, ask_servers,
 };
 use data_encoding::BASE64;
-use monitor::server_subject::{AccountRequest, ServerRequest};
-use monitor::{Accountz, NoOptions, OrderedJson, Profilez, ProfilezOptions, ServerApiResponse, ServerInfo};
+use monitor_api::server_subject::{AccountRequest, ServerRequest};
+use monitor_api::{Accountz, NoOptions, OrderedJson, Profilez, ProfilezOptions, ServerApiResponse, ServerInfo};
 use serde_json::{Value, json};
 
 use crate::analysis::Metadata;
@@ -285,7 +285,7 @@ impl Gathering<'_> {
                 "consumer": !self.args.no_consumers,
                 "offset": page * PAGE_ROWS, "limit": PAGE_ROWS,
             });
-            let answer: Option<(ServerInfo, monitor::Jsz)> = self.ask(server, ServerRequest::Jsz, &options).await;
+            let answer: Option<(ServerInfo, monitor_api::Jsz)> = self.ask(server, ServerRequest::Jsz, &options).await;
             let Some((_, report)) = answer else { break };
             for account in &report.account_details {
                 for stream in &account.streams {

@@ -11,12 +11,12 @@ const HOUR: u64 = 3_600;
 
 /// Reads a duration such as `1d3h5m2s` or `300ms`: Go's units and `d`, `w`, `M` (30 days), `y` (365 days).
 pub fn duration(text: &str) -> Result<Duration, String> {
-    input::duration(text).map_err(|error| error.to_string())
+    human_input::duration(text).map_err(|error| error.to_string())
 }
 
 /// Reads a time such as `2026-12-24`, `2026-12-24 18:00` or RFC 3339; without a zone, it is UTC.
 pub fn time(text: &str) -> Result<Timestamp, String> {
-    input::time(text).map_err(|error| error.to_string())
+    human_input::time(text).map_err(|error| error.to_string())
 }
 
 /// Reads a time in the past, or how long ago it was: `2026-12-24`, `1h`, `5m ago`.
@@ -32,14 +32,14 @@ pub fn future(text: &str) -> Result<Timestamp, String> {
 }
 
 fn time_or_span(text: &str, from: fn(Timestamp, Duration) -> Timestamp) -> Result<Timestamp, String> {
-    match (input::time(text), input::duration(text)) {
+    match (human_input::time(text), human_input::duration(text)) {
         (Ok(time), _) => Ok(time),
         (Err(_), Ok(span)) => Ok(from(clock::Clock::real().wall(), span)),
-        (Err(input::Error::Unlike { .. }), Err(input::Error::Unlike { .. })) => {
+        (Err(human_input::Error::Unlike { .. }), Err(human_input::Error::Unlike { .. })) => {
             Err(format!("{text:?} is neither a time such as 2024-02-14T18:00:00Z nor a duration such as 1h"))
         }
         // A date that can be read in two ways, or a number without a unit.
-        (Err(input::Error::Unlike { .. }), Err(error)) | (Err(error), Err(_)) => Err(error.to_string()),
+        (Err(human_input::Error::Unlike { .. }), Err(error)) | (Err(error), Err(_)) => Err(error.to_string()),
     }
 }
 
@@ -54,12 +54,12 @@ pub fn interval(text: &str) -> Result<Duration, String> {
 
 /// Reads a size such as `128`, `1KB` or `1.5 GiB`; all units are powers of 1024.
 pub fn size(text: &str) -> Result<u64, String> {
-    input::size(text).map_err(|error| error.to_string())
+    human_input::size(text).map_err(|error| error.to_string())
 }
 
 /// Reads one of the words of the API.
 pub fn word<T: Copy>(values: &[T], name: fn(T) -> &'static str, text: &str) -> Result<T, String> {
-    input::word(values, name, text).map_err(|error| error.to_string())
+    human_input::word(values, name, text).map_err(|error| error.to_string())
 }
 
 /// Subjects, tags or names given as one value, with commas or blanks between them.
@@ -68,7 +68,7 @@ pub struct WordList(pub Vec<String>);
 
 /// Reads a list of words.
 pub fn words(text: &str) -> Result<WordList, String> {
-    let words = input::list(text).map_err(|error| error.to_string())?;
+    let words = human_input::list(text).map_err(|error| error.to_string())?;
     if words.is_empty() { Err("the list is empty".to_owned()) } else { Ok(WordList(words)) }
 }
 

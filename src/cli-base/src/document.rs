@@ -28,7 +28,7 @@ pub fn read_text(path: &Path) -> Result<String, CommandError> {
     if bytes.len() as u64 > FILE_LEN_MAX {
         return Err(wrong_file(path, "it is longer than 64 MiB"));
     }
-    Ok(input::text(&bytes).map_err(|error| wrong_file(path, error))?.to_owned())
+    Ok(human_input::text(&bytes).map_err(|error| wrong_file(path, error))?.to_owned())
 }
 
 /// Reads the next line of standard input without its end; `None` after the last one.
@@ -40,7 +40,7 @@ pub fn read_line() -> Result<Option<String>, CommandError> {
     if io::stdin().lock().take(FILE_LEN_MAX).read_until(b'\n', &mut line)? == 0 {
         return Ok(None);
     }
-    let text = input::text(&line).map_err(|error| wrong_file(Path::new("standard input"), error))?;
+    let text = human_input::text(&line).map_err(|error| wrong_file(Path::new("standard input"), error))?;
     Ok(Some(text.trim_end_matches(['\r', '\n']).to_owned()))
 }
 

@@ -108,7 +108,7 @@ impl EditFlags {
         if self.interactive {
             let text = serde_json::to_vec_pretty(&edit.wanted).map_err(unwritable)?;
             let edited = invocation.edit_text(&std::env::temp_dir(), "json", &text).await?;
-            let text = input::text(&edited).map_err(|error| CommandError::usage(error.to_string()))?;
+            let text = human_input::text(&edited).map_err(|error| CommandError::usage(error.to_string()))?;
             edit.wanted = decode_config(text, "the edited text")?;
         }
         let changes = changes(&edit.old, &edit.wanted)?;

@@ -138,19 +138,19 @@ mod tests {
     #[test]
     fn what_is_printed_can_be_read() {
         for value in [0, 999, 1_536, 14_086_144, 5 << 40] {
-            let read = input::size(&bytes(value)).expect("a size");
+            let read = human_input::size(&bytes(value)).expect("a size");
             assert!(read.abs_diff(value) <= value / 20, "{value}: {read}");
-            assert_eq!(input::count(&count(value)), Ok(value));
-            assert_eq!(input::size(&exact_bytes(value)), Ok(value));
+            assert_eq!(human_input::count(&count(value)), Ok(value));
+            assert_eq!(human_input::size(&exact_bytes(value)), Ok(value));
         }
         for millis in [1, 1_500, 185_000, 187_260_000] {
             let value = Duration::from_millis(millis);
-            assert_eq!(input::duration(&clock::plain_duration(value)), Ok(value));
-            let rounded = input::duration(&span(value)).expect("a duration");
+            assert_eq!(human_input::duration(&clock::plain_duration(value)), Ok(value));
+            let rounded = human_input::duration(&span(value)).expect("a duration");
             assert!(rounded.abs_diff(value) <= value / 20, "{value:?}: {rounded:?}");
         }
         let time = clock::Timestamp::parse("2024-05-06T07:08:09Z");
-        assert_eq!((input::time(&date(time)).ok(), input::time(&moment(time)).ok()), (time, time));
+        assert_eq!((human_input::time(&date(time)).ok(), human_input::time(&moment(time)).ok()), (time, time));
     }
 
     #[test]

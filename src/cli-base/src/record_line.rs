@@ -33,10 +33,10 @@ impl RecordLine {
     /// # Errors
     /// It is not a JSON object in UTF-8.
     pub fn read(line: &[u8]) -> Result<Self, String> {
-        let text = input::text(line).map_err(|error| match error {
+        let text = human_input::text(line).map_err(|error| match error {
             // Its line is the only one here.
-            input::TextError::NotUtf8 { .. } => "it is not UTF-8; save the file as UTF-8".to_owned(),
-            input::TextError::Utf16 | input::TextError::Der => error.to_string(),
+            human_input::TextError::NotUtf8 { .. } => "it is not UTF-8; save the file as UTF-8".to_owned(),
+            human_input::TextError::Utf16 | human_input::TextError::Der => error.to_string(),
         })?;
         const ONE_DOCUMENT: &str =
             "the file is one JSON document; write one object on each line, for example with 'jq -c .[]'";
@@ -117,7 +117,7 @@ const NUMBERS: [&str; 4] = ["seq", "revision", "size", "delta"];
 
 fn whole(value: Value) -> Value {
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    input::count(&text).map_or(value, Value::from)
+    human_input::count(&text).map_or(value, Value::from)
 }
 
 /// Reads a stored message from a line of `stream export`, of `store export`, or of the API.

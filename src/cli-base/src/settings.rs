@@ -242,11 +242,11 @@ fn convert(form: &Form, value: &mut Value) -> Result<(), String> {
         (Form::Span, Value::Array(_)) => return each(value, |item| convert(&Form::Span, item)),
         (Form::Span, Value::String(text)) => match text.as_str() {
             "-1" | "unlimited" => json!(0),
-            text => json!(Nanos::from(input::duration(text).map_err(|error| error.to_string())?)),
+            text => json!(Nanos::from(human_input::duration(text).map_err(|error| error.to_string())?)),
         },
         (Form::Size | Form::Count, Value::String(text)) if matches!(text.as_str(), "-1" | "unlimited") => json!(-1),
-        (Form::Size, Value::String(text)) => json!(input::size(text).map_err(|error| error.to_string())?),
-        (Form::Count, Value::String(text)) => json!(input::count(text).map_err(|error| error.to_string())?),
+        (Form::Size, Value::String(text)) => json!(human_input::size(text).map_err(|error| error.to_string())?),
+        (Form::Count, Value::String(text)) => json!(human_input::count(text).map_err(|error| error.to_string())?),
         (Form::Span, Value::Number(number)) if number.as_u64().is_some_and(|nanos| (1..SPAN_MIN).contains(&nanos)) => {
             return Err(format!("{number} has no unit, and would be nanoseconds; write {number}s for seconds"));
         }
@@ -254,10 +254,10 @@ fn convert(form: &Form, value: &mut Value) -> Result<(), String> {
         (Form::Percent, Value::String(text)) if text.is_empty() => return Ok(()),
         (Form::Percent, Value::String(_) | Value::Number(_)) => {
             let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-            json!(format!("{}%", input::percent(&text).map_err(|error| error.to_string())?))
+            json!(format!("{}%", human_input::percent(&text).map_err(|error| error.to_string())?))
         }
         (Form::Time, Value::String(text)) => {
-            json!(input::time(text).map_err(|error| error.to_string())?.to_string())
+            json!(human_input::time(text).map_err(|error| error.to_string())?.to_string())
         }
         (Form::Word(word), Value::String(text)) => json!(word(text)?),
         (Form::Flag, Value::String(text)) => match text.to_ascii_lowercase().as_str() {
@@ -265,23 +265,24 @@ fn convert(form: &Form, value: &mut Value) -> Result<(), String> {
             "false" | "no" | "off" => json!(false),
             _ => return Err(format!("{text:?} is neither true nor false")),
         },
-        (Form::List, Value::String(text)) => json!(input::list(text).map_err(|error| error.to_string())?),
+        (Form::List, Value::String(text)) => json!(human_input::list(text).map_err(|error| error.to_string())?),
         (Form::List, Value::Array(items)) => {
             let mut names = Vec::new();
             for item in items {
                 match item.as_str() {
                     // No subject or tag has a space. A subject can have a comma.
                     Some(text) if text.contains(char::is_whitespace) => {
-                        names
-                            .extend(input::list(text).map_err(|error| error.to_string())?.into_iter().map(Value::from));
+                        names.extend(
+                            human_input::list(text).map_err(|error| error.to_string())?.into_iter().map(Value::from),
+                        );
                     }
-                    Some(text) => names.push(json!(input::name(text).map_err(|error| error.to_string())?)),
+                    Some(text) => names.push(json!(human_input::name(text).map_err(|error| error.to_string())?)),
                     None => names.push(item.clone()),
                 }
             }
             Value::Array(names)
         }
-        (Form::Name, Value::String(text)) => json!(input::name(text).map_err(|error| error.to_string())?),
+        (Form::Name, Value::String(text)) => json!(human_input::name(text).map_err(|error| error.to_string())?),
         (Form::Text | Form::Name, _) => return text(value),
         (Form::Notes, Value::Object(_)) => return notes(value),
         (Form::Block, _) => return to_api_form(value),
@@ -334,7 +335,7 @@ fn word<T: Copy>(values: &[T], name: fn(T) -> &'static str, text: &str) -> Resul
         "" => Ok(""),
         // As on the command line.
         "work" | "workq" if values.iter().any(|value| name(*value) == "workqueue") => Ok("workqueue"),
-        _ => input::word(values, name, text).map(name).map_err(|error| error.to_string()),
+        _ => human_input::word(values, name, text).map(name).map_err(|error| error.to_string()),
     }
 }
 

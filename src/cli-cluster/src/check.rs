@@ -8,7 +8,7 @@ use cli_base::invocation::Invocation;
 use cli_base::quantity;
 use client::survey::{MetaGroup, MetaPeer, PeerState, PlacedStream, RaftGroup, Survey};
 use client::{Check, CheckStatus, Metric};
-use monitor::JszOptions;
+use monitor_api::JszOptions;
 
 use crate::plan::listed;
 use crate::raft;

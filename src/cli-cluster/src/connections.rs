@@ -8,8 +8,8 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::{argument, quantity};
 use client::{ConnectionRow, ServerAnswer, ServerSelection, ServerSource, connection_rows, order_server};
-use monitor::server_subject::{ServerRequest, kick_request};
-use monitor::{ConnectionRequest, ConnzOptions, NoOptions, ServerStats};
+use monitor_api::server_subject::{ServerRequest, kick_request};
+use monitor_api::{ConnectionRequest, ConnzOptions, NoOptions, ServerStats};
 
 use crate::plan::Plan;
 use crate::system_account::{no_answer, system_error};

@@ -4,7 +4,7 @@ use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use client::survey::{MetaGroup, PlacedStream, Survey};
 use client::{JetStream, ServerSource};
-use monitor::JszOptions;
+use monitor_api::JszOptions;
 
 /// What to do if the system account's services do not respond.
 const SYSTEM_HINT: &str = "this needs a system account user (--user, --creds or --context)";

@@ -122,7 +122,7 @@ impl Context {
     /// # Errors
     /// The JSON error when the bytes are not an object with fields of the right types.
     pub fn from_json(bytes: &[u8]) -> Result<Self, serde_json::Error> {
-        let text = input::text(bytes).map_err(serde::de::Error::custom)?;
+        let text = human_input::text(bytes).map_err(serde::de::Error::custom)?;
         let fields: BTreeMap<String, Value> = serde_json::from_str(text)?;
         let known = serde_json::to_value(Self::default())?;
         let mut present = serde_json::Map::new();

@@ -252,7 +252,7 @@ fn read_name(path: &Path) -> Result<Option<String>, Error> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(fail(error)),
     };
-    let text = input::text(&bytes).map_err(|error| fail(io::Error::new(io::ErrorKind::InvalidData, error)))?;
+    let text = human_input::text(&bytes).map_err(|error| fail(io::Error::new(io::ErrorKind::InvalidData, error)))?;
     Ok(Some(text.trim().to_owned()).filter(|name| !name.is_empty()))
 }
 

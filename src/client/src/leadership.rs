@@ -4,7 +4,8 @@ use bytes::Bytes;
 use jetstream_api::api_subjects::{ConsumerVerb, StreamVerb};
 use jetstream_api::plan::{Plan, PlanRequest};
 use jetstream_api::recovery::{
-    MetaBegun, MetaUpgradeRequest, MetaUpgraded, StreamHashRequest, StreamHashed, StreamRescueRequest, StreamRescued,
+    MetaBootstrapped, MetaUpgradeRequest, MetaUpgraded, StreamHashRequest, StreamHashed, StreamRescueRequest,
+    StreamRescued,
 };
 use jetstream_api::request::{MetaRescueRequest, RemovePeerRequest, ServerRemoveRequest, StepDownRequest};
 use jetstream_api::response::{
@@ -148,7 +149,7 @@ impl JetStream {
     /// # Errors
     /// The error of a server if none agrees.
     pub async fn begin_meta(&self, servers: usize) -> Result<(), Error> {
-        self.ask_all::<MetaBegun>("META.BEGIN", b"{}".to_vec(), servers).await
+        self.ask_all::<MetaBootstrapped>("META.BEGIN", b"{}".to_vec(), servers).await
     }
 
     /// Raises the format level of the cluster; only the system account may.

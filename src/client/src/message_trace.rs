@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use monitor::message_trace::{MessageTraceEvent, TRACE_HOP, TraceEvent};
+use monitor_api::message_trace::{MessageTraceEvent, TRACE_HOP, TraceEvent};
 
 /// Reports kept for one message; more than any sane network has hops.
 const REPORTS_MAX: usize = 4_096;

@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use monitor::server_subject::ServerRequest;
-use monitor::{
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{
     AccountDetail, Accstatz, ConnectionInfo, Connz, ConnzOptions, Gatewayz, HealthFindingKind, Healthz,
     JetStreamAssets, JetStreamStats, Jsz, LeafInfo, Leafz, RemoteGateway, RouteInfo, Routez, ServerInfo, ServerStats,
 };
@@ -437,7 +437,7 @@ fn account_assets(account: &AccountDetail, server: &str) -> JetStreamAssets {
 mod tests {
     use std::time::Duration;
 
-    use monitor::{AccountStat, DataStats, HealthFinding, ServerApiError};
+    use monitor_api::{AccountStat, DataStats, HealthFinding, ServerApiError};
 
     use super::*;
 

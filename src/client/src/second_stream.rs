@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use jetstream_api::Feature;
 use jetstream_api::headers::EXPECTED_STREAM;
-use monitor::message_trace::{MessageTraceEvent, TRACE_DESTINATION, TRACE_ONLY, TraceEvent};
+use monitor_api::message_trace::{MessageTraceEvent, TRACE_DESTINATION, TRACE_ONLY, TraceEvent};
 
 use crate::error::Error;
 use crate::jetstream::JetStream;

@@ -158,13 +158,15 @@ fn decode_data(field: &'static str, reference: &str) -> Result<String, Error> {
     }
     let bytes =
         BASE64.decode(payload.as_bytes()).map_err(|_| Error::secret(field, "a data: value is not valid base64"))?;
-    input::text(&bytes).map(str::to_owned).map_err(|_| Error::secret(field, "a data: value does not contain text"))
+    human_input::text(&bytes)
+        .map(str::to_owned)
+        .map_err(|_| Error::secret(field, "a data: value does not contain text"))
 }
 
 fn read_file(path: &str) -> Result<String, Error> {
     let fail = |source| Error::file("cannot read", path, source);
     let bytes = fs::read(Path::new(path)).map_err(fail)?;
-    let text = input::text(&bytes).map_err(|error| fail(io::Error::new(io::ErrorKind::InvalidData, error)))?;
+    let text = human_input::text(&bytes).map_err(|error| fail(io::Error::new(io::ErrorKind::InvalidData, error)))?;
     Ok(text.to_owned())
 }
 

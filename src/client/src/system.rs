@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use async_nats::Message;
 use bytes::Bytes;
-use monitor::server_subject::ServerRequest;
-use monitor::{ServerApiError, ServerFilter, ServerId, ServerInfo, ServerStats};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{ServerApiError, ServerFilter, ServerId, ServerInfo, ServerStats};
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

@@ -128,7 +128,7 @@ fn read_certificates(field: &'static str, path: &Path) -> Result<Vec<Certificate
 fn read_pem(path: &Path) -> Result<Vec<u8>, Error> {
     let fail = |error| Error::file("cannot read", path, error);
     let bytes = std::fs::read(path).map_err(fail)?;
-    let pem = input::pem(&bytes).map_err(|error| fail(io::Error::new(io::ErrorKind::InvalidData, error)))?;
+    let pem = human_input::pem(&bytes).map_err(|error| fail(io::Error::new(io::ErrorKind::InvalidData, error)))?;
     Ok(pem.to_vec())
 }
 

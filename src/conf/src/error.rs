@@ -66,7 +66,7 @@ pub enum ErrorKind {
     #[error("variables are written without braces")]
     BracedVariable,
     /// The file is in UTF-16.
-    #[error("{}", input::TextError::Utf16)]
+    #[error("{}", human_input::TextError::Utf16)]
     Utf16,
     /// A variable of the environment that refers to itself.
     #[error("the variable {name:?} refers to itself")]

@@ -27,7 +27,7 @@ enum Context {
 ///
 /// Bytes that are not UTF-8 are accepted in comments only.
 pub(crate) fn parse(file: &Arc<str>, bytes: &[u8]) -> Result<Vec<Item>, Error> {
-    let bytes = input::text_bytes(bytes).map_err(|_| Error::new(Position::start_of(file), ErrorKind::Utf16))?;
+    let bytes = human_input::text_bytes(bytes).map_err(|_| Error::new(Position::start_of(file), ErrorKind::Utf16))?;
     let text = String::from_utf8_lossy(bytes);
     let is_lossy = matches!(text, std::borrow::Cow::Owned(_));
     let mut parser =

@@ -159,7 +159,7 @@ pub enum SystemVerb {
     /// `META.RESCUE`.
     MetaRescue,
     /// `META.BEGIN`, which nats-server does not have.
-    MetaBegin,
+    MetaBootstrap,
     /// `META.UPGRADE`, which nats-server does not have.
     MetaUpgrade,
     /// `SERVER.REMOVE`.
@@ -247,7 +247,7 @@ impl<'a> ApiRequest<'a> {
             "STREAM.LIST" => return Some(Self::StreamList),
             "META.LEADER.STEPDOWN" => return Some(Self::System(SystemVerb::MetaLeaderStepDown)),
             "META.RESCUE" => return Some(Self::System(SystemVerb::MetaRescue)),
-            "META.BEGIN" => return Some(Self::System(SystemVerb::MetaBegin)),
+            "META.BEGIN" => return Some(Self::System(SystemVerb::MetaBootstrap)),
             "META.UPGRADE" => return Some(Self::System(SystemVerb::MetaUpgrade)),
             "SERVER.REMOVE" => return Some(Self::System(SystemVerb::ServerRemove)),
             "SERVER.PLAN" => return Some(Self::System(SystemVerb::ServerPlan)),

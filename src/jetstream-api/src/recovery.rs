@@ -31,7 +31,7 @@ pub struct StreamRescued {
 /// The response to `META.BEGIN`, which begins a cluster without the servers that it waits for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct MetaBegun {
+pub struct MetaBootstrapped {
     /// Whether the server agrees.
     #[serde(skip_serializing_if = "is_empty")]
     pub success: bool,
@@ -106,7 +106,7 @@ macro_rules! bodies {
 
 bodies! {
     StreamRescued = "stream_rescue_response",
-    MetaBegun = "meta_begin_response",
+    MetaBootstrapped = "meta_begin_response",
     MetaUpgraded = "meta_upgrade_response",
     StreamHashed = "stream_hash_response",
 }

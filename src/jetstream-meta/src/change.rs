@@ -14,11 +14,11 @@ use store::format::cursor::Cursor;
 use crate::codec::{Decoded, Field, structs, variants};
 use crate::record::{ClusterId, Dropped, Origin, Phase, ServerRecord, StreamRecord};
 
-/// One change of the table.
+/// One change of the metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     Head(Arc<Head>),
-    /// Only in marks, after all other changes.
+    /// Only in snapshots, after all other changes.
     Counters {
         revision: u64,
         last_number: u64,
@@ -31,13 +31,13 @@ pub(crate) enum Change {
         is_removed: bool,
     },
     PutStream(Arc<StreamRecord>),
-    Place(Place),
+    MembershipChange(MembershipChange),
     DropStream(Arc<Dropped>),
     /// Removes all that is known of a stream, so that any files of it become orphans.
     Forget(StreamId),
 }
 
-/// What the table says of the cluster as a whole.
+/// What the metadata says of the cluster as a whole.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Head {
     pub(crate) cluster: ClusterId,
@@ -51,24 +51,24 @@ pub(crate) struct Head {
 
 /// The parts of a record that change without its configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct MembershipChange {
     pub(crate) assignment: Arc<Assignment>,
     group_name: Arc<str>,
     cluster: Arc<str>,
-    is_solo: bool,
+    is_standalone: bool,
     phase: Phase,
     origin: Option<Arc<Origin>>,
 }
 
-impl Place {
+impl MembershipChange {
     pub(crate) fn of(record: StreamRecord) -> Self {
-        let StreamRecord { assignment, group_name, cluster, is_solo, phase, origin, .. } = record;
-        Self { assignment, group_name, cluster, is_solo, phase, origin }
+        let StreamRecord { assignment, group_name, cluster, is_standalone, phase, origin, .. } = record;
+        Self { assignment, group_name, cluster, is_standalone, phase, origin }
     }
 
     pub(crate) fn onto(self, record: &StreamRecord) -> StreamRecord {
-        let Self { assignment, group_name, cluster, is_solo, phase, origin } = self;
-        StreamRecord { assignment, group_name, cluster, is_solo, phase, origin, ..record.clone() }
+        let Self { assignment, group_name, cluster, is_standalone, phase, origin } = self;
+        StreamRecord { assignment, group_name, cluster, is_standalone, phase, origin, ..record.clone() }
     }
 }
 
@@ -76,13 +76,13 @@ impl Change {
     /// Returns the lowest level that can express the change.
     pub(crate) fn level(&self) -> Level {
         match self {
-            // A server that lacks the cluster's level stops here, and does not open a mark that includes this change.
+            // A server that lacks the cluster's level stops here, and does not open a snapshot that includes this change.
             Self::Head(head) => head.level.max(Level::FIRST),
             Self::Counters { .. }
             | Self::PutServer(_)
             | Self::DropServer { .. }
             | Self::PutStream(_)
-            | Self::Place(_)
+            | Self::MembershipChange(_)
             | Self::DropStream(_)
             | Self::Forget(_) => Level::FIRST,
         }
@@ -92,7 +92,7 @@ impl Change {
     pub(crate) fn stream(&self) -> Option<StreamId> {
         match self {
             Self::PutStream(record) => Some(record.id),
-            Self::Place(place) => Some(place.assignment.stream),
+            Self::MembershipChange(place) => Some(place.assignment.stream),
             Self::DropStream(dropped) => Some(dropped.id),
             Self::Forget(stream) => Some(*stream),
             Self::Head(_) | Self::Counters { .. } | Self::PutServer(_) | Self::DropServer { .. } => None,
@@ -144,7 +144,7 @@ pub(crate) fn decode_entry(bytes: &[u8], supported: Level) -> Decoded<Vec<Change
 
 structs! {
     Head { cluster, group, former, level }
-    Place { assignment, group_name, cluster, is_solo, phase, origin }
+    MembershipChange { assignment, group_name, cluster, is_standalone, phase, origin }
 }
 
 variants! { Change:
@@ -153,7 +153,7 @@ variants! { Change:
     3 => PutServer(server),
     4 => DropServer { server, is_removed },
     5 => PutStream(record),
-    6 => Place(place),
+    6 => MembershipChange(place),
     7 => DropStream(dropped),
     8 => Forget(stream),
 }

@@ -1,4 +1,4 @@
-//! The fields of which entries, notes and marks consist.
+//! The fields of which entries, notes and snapshots consist.
 //!
 //! Numbers are varints. Texts and lists follow their length, an optional value follows a flag, a struct is its fields
 //! in order, and an enum is a kind followed by fields. Shapes of the JetStream API are JSON.
@@ -9,7 +9,10 @@ use bytes::Bytes;
 use clock::Timestamp;
 use jetstream_api::{ApiError, Placement, StreamConfig, json, read_stream_config};
 use level::Level;
-use raft_group::{Assignment, Boot, Founder, GroupId, LogPoint, Mark, Membership, Placed, ServerId, StreamId};
+use raft_group::{
+    Assignment, BootstrapServer, CommittedMembership, GroupId, Incarnation, LogPoint, Membership, RaftSnapshot,
+    ServerId, StreamId,
+};
 use store::format::FormatError;
 use store::format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
 
@@ -117,8 +120,8 @@ scalars! {
     Membership: |value, out| nested(out, |out| value.encode(out)), |input| {
         Self::decode(input.counted("a membership")?).map_err(|_| invalid("an invalid membership"))
     };
-    Mark: |value, out| nested(out, |out| value.encode(out)), |input| {
-        Self::decode(input.counted("a mark")?).map_err(|_| invalid("an invalid mark"))
+    RaftSnapshot: |value, out| nested(out, |out| value.encode(out)), |input| {
+        Self::decode(input.counted("a mark")?).map_err(|_| invalid("an invalid snapshot"))
     };
 }
 
@@ -192,15 +195,15 @@ macro_rules! ids {
     };
 }
 
-ids!(ServerId, StreamId, GroupId, Boot, ClusterId, RequestId);
+ids!(ServerId, StreamId, GroupId, Incarnation, ClusterId, RequestId);
 
 type Groups = std::ops::Range<GroupId>;
 
 structs! {
     LogPoint { term, index }
-    Founder { server, boot }
-    Placed { group, membership }
-    Assignment { stream, group, founder, version, voters, learners, evicted, holders, placed, forgotten }
+    BootstrapServer { server, incarnation }
+    CommittedMembership { group, membership }
+    Assignment { stream, group, bootstrap_server, version, voters, learners, evicted, servers_with_data, reported, forgotten }
     Groups { start, end }
     Placement { cluster, tags, preferred }
     ApiError { code, err_code, description }
@@ -210,7 +213,7 @@ structs! {
     ServerRecord { id, info, level, is_voter, is_leaving }
 }
 
-/// An offer ends its note, so `is_chosen` is an optional last field. A meta leader that ignores it waits for the offers of the
+/// An offer ends its control message, so `is_chosen` is an optional last field. A meta leader that ignores it waits for the offers of the
 /// other replicas, which do not come, and so never chooses a worse store.
 impl Field for Offer {
     fn put(&self, out: &mut Vec<u8>) {
@@ -247,7 +250,7 @@ impl Field for StreamRecord {
         self.config_version.put(out);
         self.cluster.put(out);
         self.assignment.put(out);
-        self.is_solo.put(out);
+        self.is_standalone.put(out);
         self.phase.put(out);
         self.origin.put(out);
     }
@@ -266,7 +269,7 @@ impl Field for StreamRecord {
             config_version: Field::read(input)?,
             cluster: Field::read(input)?,
             assignment: Field::read(input)?,
-            is_solo: Field::read(input)?,
+            is_standalone: Field::read(input)?,
             phase: Field::read(input)?,
             origin: Field::read(input)?,
         })
@@ -275,13 +278,13 @@ impl Field for StreamRecord {
 
 variants! { Phase:
     0 => Restoring,
-    1 => Founding { is_empty },
+    1 => Bootstrapping { is_empty },
     2 => Running,
     3 => Closing,
 }
 
 variants! { StreamReport:
-    0 => Placed(placed),
+    0 => CommittedMembership(reported),
     1 => Serving { config_version },
     2 => Restored,
     3 => Failed(error),

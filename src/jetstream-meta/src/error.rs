@@ -10,13 +10,13 @@ pub enum Error {
     /// A file operation failed.
     #[error(transparent)]
     Disk(#[from] disk::Error),
-    /// The mark is intact, but no configured key opens it.
+    /// The snapshot is intact, but no configured key opens it.
     #[error("{} is encrypted with a key that is not configured", path.display())]
     WrongKey {
-        /// The mark.
+        /// The snapshot.
         path: PathBuf,
     },
-    /// An entry or a mark has a level or a form that this version does not know.
+    /// An entry or a snapshot has a level or a form that this version does not know.
     #[error("cannot read the cluster's metadata, which a newer version may have written: {0}")]
     Format(#[from] FormatError),
 }

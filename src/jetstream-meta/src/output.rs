@@ -6,24 +6,24 @@ use std::sync::Arc;
 use jetstream_api::ApiError;
 use raft_group::{GroupStatus, HostEffect, Message, ServerId, StreamId};
 
-use crate::mark::MarkJob;
+use crate::metadata::ClusterMetadata;
 use crate::record::ClusterId;
 use crate::request::{Done, RequestId};
-use crate::table::Table;
+use crate::snapshot::SnapshotJob;
 
 /// An effect. The caller performs effects in order.
 #[derive(Debug)]
 pub enum MetaOutput {
-    /// An effect of the meta group's participant.
+    /// An effect of the meta group's local peer.
     Host(HostEffect),
-    /// Send the arbiter's query to the replica of a stream on a server, which may be this one.
+    /// Send the quorum recovery's query to the replica of a stream on a server, which may be this one.
     Query(ServerId, StreamId, Message),
     /// This server now belongs to that cluster, or joins it.
     Cluster(Option<ClusterId>),
-    /// Follow this table. It is never older than one that this server was given before, even in an earlier run.
-    Table {
-        /// The table.
-        table: Arc<Table>,
+    /// Follow this metadata. It is never older than one that this server was given before, even in an earlier run.
+    ClusterMetadata {
+        /// The metadata.
+        metadata: Arc<ClusterMetadata>,
         /// The streams whose records are new, changed or gone; the first time, all.
         changed: Vec<StreamId>,
     },
@@ -31,8 +31,8 @@ pub enum MetaOutput {
     Leader(Option<ServerId>),
     /// The one response to a request.
     Response(RequestId, Result<Done, ApiError>),
-    /// Run this on any thread, and pass the result to [`Meta::handle_mark_written`](crate::Meta::handle_mark_written).
-    WriteMark(MarkJob),
+    /// Run this on any thread, and pass the result to [`Meta::handle_snapshot_written`](crate::Meta::handle_snapshot_written).
+    WriteSnapshot(SnapshotJob),
     /// This server was removed from the cluster. Switch JetStream off and keep the files.
     Removed,
 }
@@ -41,30 +41,30 @@ pub enum MetaOutput {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MetaStatus {
     /// How far this server is.
-    pub standing: Standing,
+    pub member_state: MemberState,
     /// The meta leader.
     pub leader: Option<ServerId>,
     /// This server's replica.
     pub group: Option<GroupStatus>,
     /// One sentence for each connected server that cannot join.
     pub refused: Vec<String>,
-    /// On the leader: the streams that cannot begin again, each with the servers that it waits for.
+    /// On the leader: the streams that cannot be bootstrapped again, each with the servers that it waits for.
     pub stalled: Vec<(StreamId, Vec<ServerId>)>,
 }
 
 /// How far a server is in the meta group. It prints as a sentence for health checks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Standing {
+pub enum MemberState {
     /// No connected server has a cluster, and the first start waits for these routes or servers.
     Waiting(Vec<String>),
     /// It is not a member yet, or no longer trusts its log.
     #[default]
     Joining,
-    /// It is a member, but its table may be older than in its last run.
+    /// It is a member, but its metadata may be older than in its last run.
     CatchingUp,
     /// It knows no leader.
     Leaderless,
-    /// It has a leader and a table.
+    /// It has a leader and metadata.
     Current,
     /// The meta leader does not admit it, for this reason.
     Refused(String),
@@ -74,7 +74,7 @@ pub enum Standing {
     Failed(String),
 }
 
-impl fmt::Display for Standing {
+impl fmt::Display for MemberState {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Waiting(missing) if missing.is_empty() => out.write_str("JetStream is beginning a new cluster"),

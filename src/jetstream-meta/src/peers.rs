@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use raft_group::{Founder, ServerId};
+use raft_group::{BootstrapServer, ServerId};
 
-use crate::note::Hello;
-use crate::settings::MetaTurn;
+use crate::message::Hello;
+use crate::settings::MetaContext;
 
 /// The last hello of each server's current run.
 #[derive(Debug, Default)]
@@ -15,7 +15,7 @@ pub(crate) struct Peers(BTreeMap<ServerId, Peer>);
 #[derive(Debug)]
 struct Peer {
     hello: Arc<Hello>,
-    /// The revision of the table that its server follows.
+    /// The revision of the metadata that its server follows.
     applied: u64,
 }
 
@@ -42,8 +42,10 @@ impl Peers {
     }
 
     /// Returns the current run of a live server.
-    pub(crate) fn founder(&self, server: ServerId, turn: MetaTurn<'_>) -> Option<Founder> {
-        self.hello(server).filter(|_| turn.is_live(server)).map(|hello| Founder { server, boot: hello.boot })
+    pub(crate) fn bootstrap_server(&self, server: ServerId, context: MetaContext<'_>) -> Option<BootstrapServer> {
+        self.hello(server)
+            .filter(|_| context.is_live(server))
+            .map(|hello| BootstrapServer { server, incarnation: hello.incarnation })
     }
 
     pub(crate) fn set_applied(&mut self, server: ServerId, revision: u64) {
@@ -51,9 +53,9 @@ impl Peers {
     }
 
     /// Returns the lowest revision that a live server follows, apart from this one.
-    pub(crate) fn applied_everywhere(&self, turn: MetaTurn<'_>) -> u64 {
+    pub(crate) fn applied_everywhere(&self, context: MetaContext<'_>) -> u64 {
         let counts = |(server, peer): &(&ServerId, &Peer)| {
-            **server != turn.own() && peer.hello.is_current && turn.is_live(**server)
+            **server != context.own() && peer.hello.is_current && context.is_live(**server)
         };
         self.0.iter().filter(counts).map(|(_, peer)| peer.applied).min().unwrap_or(u64::MAX)
     }

@@ -1,4 +1,4 @@
-//! What the table says of one stream or server.
+//! What the metadata says of one stream or server.
 
 use std::fmt;
 use std::sync::Arc;
@@ -38,10 +38,10 @@ pub struct StreamRecord {
     pub config_version: u64,
     /// The cluster, of a supercluster, in which it should be.
     pub cluster: Arc<str>,
-    /// Its servers. A solo stream has one voter.
+    /// Its servers. A standalone stream has one voter.
     pub assignment: Arc<Assignment>,
     /// Whether it runs on one server without a group.
-    pub is_solo: bool,
+    pub is_standalone: bool,
     /// How far it is.
     pub phase: Phase,
     /// Where it was before the move or the scaling that is under way.
@@ -53,23 +53,23 @@ pub struct StreamRecord {
 pub struct Unsupported {
     /// Why not, as a sentence.
     pub reason: String,
-    /// The configuration as it was read. Entries and marks get these bytes, so that no setting is lost.
+    /// The configuration as it was read. Entries and snapshots get these bytes, so that no setting is lost.
     pub(crate) json: Bytes,
 }
 
 /// How far a stream is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
-    /// Its founder receives a backup. The name is reserved, and nothing runs.
+    /// Its bootstrap server receives a backup. The name is reserved, and nothing runs.
     Restoring,
     /// Its group has never been placed, so it has acknowledged nothing.
-    Founding {
-        /// False if the founder has content from a backup or from nats-server.
+    Bootstrapping {
+        /// False if the bootstrap server has content from a backup or from nats-server.
         is_empty: bool,
     },
     /// It serves while it has a leader.
     Running,
-    /// As `Running`, but an arbiter may have asked servers to close its group.
+    /// As `Running`, but a quorum recovery may have asked servers to close its group.
     Closing,
 }
 
@@ -103,16 +103,16 @@ impl StreamRecord {
         self.unsupported.as_ref().map_or(Ok(()), |it| Err(ErrorCode::StreamOfflineReason.because(&it.reason)))
     }
 
-    /// Returns the server of a solo stream.
+    /// Returns the server of a standalone stream.
     #[must_use]
-    pub fn solo_server(&self) -> Option<ServerId> {
-        self.assignment.voters.first().copied().filter(|_| self.is_solo)
+    pub fn standalone_server(&self) -> Option<ServerId> {
+        self.assignment.voters.first().copied().filter(|_| self.is_standalone)
     }
 
-    /// Whether `server` must run the stream. It does so even with an empty store, because the arbiter may ask it.
+    /// Whether `server` must run the stream. It does so even with an empty store, because the quorum recovery may ask it.
     #[must_use]
     pub fn involves(&self, server: ServerId) -> bool {
-        self.phase != Phase::Restoring && self.assignment.holders.contains(&server)
+        self.phase != Phase::Restoring && self.assignment.servers_with_data.contains(&server)
     }
 
     /// Whether this is the evidence on which `server` deletes its files of the stream.
@@ -128,8 +128,8 @@ impl StreamRecord {
     }
 
     /// Whether the last report of the current group has a voter on `server`.
-    pub(crate) fn has_placed_voter(&self, server: ServerId) -> bool {
-        let mut members = self.assignment.placed_membership().into_iter().flat_map(|placed| &placed.members);
+    pub(crate) fn has_reported_voter(&self, server: ServerId) -> bool {
+        let mut members = self.assignment.reported_membership().into_iter().flat_map(|reported| &reported.members);
         members.any(|member| member.server == server && member.role == Role::Voter)
     }
 
@@ -156,7 +156,7 @@ pub struct Dropped {
     pub created: Timestamp,
     /// When it was deleted.
     pub time: Timestamp,
-    /// After a rescue of the meta group, the only servers that delete. Others may have messages that the table never knew.
+    /// After a rescue of the meta group, the only servers that delete. Others may have messages that the metadata never knew.
     pub only_on: Option<Vec<ServerId>>,
 }
 

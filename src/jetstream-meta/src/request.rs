@@ -7,7 +7,7 @@ use jetstream_api::plan::Plan;
 use jetstream_api::request::{ServerRemoveRequest, StreamConfigRequest, StreamMoveRequest};
 use jetstream_api::{ApiError, Placement, StreamConfig};
 use level::Level;
-use raft_group::{Placed, ServerId};
+use raft_group::{CommittedMembership, ServerId};
 
 use crate::admission::AccountPolicy;
 use crate::record::StreamRecord;
@@ -89,7 +89,7 @@ pub enum Request {
     /// `META.UPGRADE`: raises the level of the cluster to this one.
     Upgrade(Level),
     /// Begins a cluster without waiting for all routes. Any server accepts it.
-    Begin,
+    Bootstrap,
     /// Enters a stream that is on this server's disk. Any server accepts it, and waits for a meta leader.
     Adopt(Box<Offer>),
 }
@@ -145,7 +145,7 @@ pub struct Done {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StreamReport {
     /// The members of the stream's group.
-    Placed(Placed),
+    CommittedMembership(CommittedMembership),
     /// The stream has begun to serve here, or has applied a newer configuration.
     Serving {
         /// [`StreamRecord::config_version`].

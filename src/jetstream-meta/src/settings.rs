@@ -5,7 +5,7 @@ use std::time::Duration;
 use clock::Now;
 use jetstream_api::ServerLimits;
 use level::Level;
-use raft_group::{Liveness, ServerId, StreamId, Turn};
+use raft_group::{Liveness, RaftContext, ServerId, StreamId};
 
 use crate::record::ServerInfo;
 
@@ -29,9 +29,9 @@ pub struct MetaSettings {
 pub struct Tuning {
     /// A voter whose server is gone for this long loses its place.
     pub lost_after: Duration,
-    /// A mark is due after this many bytes of entries, or after four times its own size if that is more.
-    pub mark_bytes: u64,
-    /// The size of the pieces in which the table is sent to a server.
+    /// A snapshot is due after this many bytes of entries, or after four times its own size if that is more.
+    pub snapshot_bytes: u64,
+    /// The size of the pieces in which the metadata is sent to a server.
     pub piece_bytes: usize,
     /// The highest level that the server supports. With a higher one than its build has, it stands for a later build.
     pub level: Level,
@@ -41,7 +41,7 @@ impl Default for Tuning {
     fn default() -> Self {
         Self {
             lost_after: Duration::from_secs(300),
-            mark_bytes: 4 << 20,
+            snapshot_bytes: 4 << 20,
             piece_bytes: 512 << 10,
             level: Level::SUPPORTED,
         }
@@ -57,13 +57,13 @@ pub struct Routes {
     pub linked: Vec<ServerId>,
 }
 
-/// What a server knows from the pulses and announcements of all servers.
+/// What a server knows from the server heartbeats and announcements of all servers.
 pub trait Observations {
     /// Returns the live server that leads the group of `stream`.
     fn leader(&self, stream: StreamId) -> Option<ServerId>;
 
     /// Returns what the streams of `server` use.
-    fn figures(&self, server: ServerId) -> ServerFigures;
+    fn stats(&self, server: ServerId) -> ServerUsage;
 
     /// Whether this server is new in the cluster, and has streams on its disk whose offers have no response yet.
     fn brings_streams(&self) -> bool {
@@ -73,7 +73,7 @@ pub trait Observations {
 
 /// What the streams of a server use.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ServerFigures {
+pub struct ServerUsage {
     /// Bytes in memory.
     pub memory_bytes: u64,
     /// Bytes in files.
@@ -82,7 +82,7 @@ pub struct ServerFigures {
 
 /// What a [`Meta`](crate::Meta) may know of the world during one call.
 #[derive(Clone, Copy)]
-pub struct MetaTurn<'a> {
+pub struct MetaContext<'a> {
     /// The time. Its monotonic part must not go back.
     pub now: Now,
     /// Which servers are gone.
@@ -91,9 +91,9 @@ pub struct MetaTurn<'a> {
     pub observations: &'a dyn Observations,
 }
 
-impl<'a> MetaTurn<'a> {
-    pub(crate) fn raft(&self) -> Turn<'a> {
-        Turn { now: self.now.mono, servers: self.servers }
+impl<'a> MetaContext<'a> {
+    pub(crate) fn raft(&self) -> RaftContext<'a> {
+        RaftContext { now: self.now.mono, servers: self.servers }
     }
 
     pub(crate) fn own(&self) -> ServerId {

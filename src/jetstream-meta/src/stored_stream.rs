@@ -1,14 +1,14 @@
 //! [`StoredStream`]: a stream's files on one server, and the rule that decides what happens to them.
 //!
 //! Files belong to a record if account, name and creation time are equal. They are deleted only on evidence in the
-//! table, never because the table lacks something.
+//! metadata, never because the metadata lacks something.
 
 use clock::Timestamp;
 use jetstream_api::{StreamConfig, read_stored_stream};
 use raft_group::ServerId;
 use store::{Label, StoreDirectory};
 
-use crate::{Offer, Table};
+use crate::{ClusterMetadata, Offer};
 
 /// What a server has on disk under the name of a stream.
 #[derive(Clone, Debug)]
@@ -21,8 +21,8 @@ pub struct StoredStream {
     pub meta: Result<(StreamConfig, Timestamp), String>,
     /// Why this version cannot run it, if a newer one has written its configuration.
     pub unsupported: Option<String>,
-    /// Whether it has a mark, so that its blocks alone are not its state.
-    pub has_mark: bool,
+    /// Whether it has a snapshot, so that its blocks alone are not its state.
+    pub has_snapshot: bool,
     /// The servers that have a replica, if an operator wants the cluster to take it over.
     pub adoption: Option<Vec<String>>,
     /// Why it was last found to be an orphan.
@@ -31,10 +31,10 @@ pub struct StoredStream {
 
 /// What happens to the files of a stream that does not run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// They are this server's store of the stream that the table has under their name.
+pub enum FileAction {
+    /// They are this server's store of the stream that the metadata has under their name.
     Follow,
-    /// They are deleted: the table has dropped the stream, or placed it on other servers.
+    /// They are deleted: the metadata has dropped the stream, or placed it on other servers.
     Delete,
     /// They are moved out of the way, because this server needs their name for another stream or a new replica.
     SetAside,
@@ -65,16 +65,16 @@ impl StoredStream {
             name: name.to_owned(),
             meta,
             unsupported,
-            has_mark: directory.disk().exists(&directory.mark_path(account, name))?,
+            has_snapshot: directory.disk().exists(&directory.snapshot_path(account, name))?,
             adoption: adoption.map(|text| text.lines().map(str::to_owned).collect()),
             orphaned: directory.label(account, name, Label::Orphan)?,
         }))
     }
 
-    /// Whether these are the files of a replica. One that is younger than its first mark has only its configuration to show it.
+    /// Whether these are the files of a replica. One that is younger than its first snapshot has only its configuration to show it.
     #[must_use]
     pub fn is_replica(&self) -> bool {
-        self.has_mark || self.meta.as_ref().is_ok_and(|(config, _)| config.num_replicas > 1)
+        self.has_snapshot || self.meta.as_ref().is_ok_and(|(config, _)| config.num_replicas > 1)
     }
 
     /// Decides what `server` does with the files.
@@ -83,42 +83,44 @@ impl StoredStream {
     /// one, a placement that does not list the server proves nothing: the server may have lost its ID with its log.
     /// The log must also satisfy [`Assignment::supersedes_log`](raft_group::Assignment::supersedes_log).
     #[must_use]
-    pub fn judge(&self, table: &Table, server: ServerId, has_taken_part: bool) -> Verdict {
-        let record = table.find(&self.account, &self.name);
-        let is_needed =
-            record.is_some_and(|record| record.assignment.holders.contains(&server) && !record.releases(server));
+    pub fn decide(&self, metadata: &ClusterMetadata, server: ServerId, has_taken_part: bool) -> FileAction {
+        let record = metadata.find(&self.account, &self.name);
+        let is_needed = record
+            .is_some_and(|record| record.assignment.servers_with_data.contains(&server) && !record.releases(server));
         let created = match &self.meta {
             Ok((_, created)) => *created,
             // The log shows whose files these are, and the replica writes its metadata again. After a power failure, all replicas may be so.
-            Err(_) if is_needed && has_taken_part => return Verdict::Follow,
+            Err(_) if is_needed && has_taken_part => return FileAction::Follow,
             // The other replicas have what these files had. A stream with one replica has nothing else.
-            Err(_) if is_needed && record.is_some_and(|record| !record.is_solo) => return Verdict::SetAside,
-            Err(_) if is_needed && self.orphaned.is_some() => return Verdict::SetAside,
-            Err(problem) if is_needed => return Verdict::Offline(problem.clone()),
-            Err(problem) => return Verdict::Orphan(problem.clone()),
+            Err(_) if is_needed && record.is_some_and(|record| !record.is_standalone) => return FileAction::SetAside,
+            Err(_) if is_needed && self.orphaned.is_some() => return FileAction::SetAside,
+            Err(problem) if is_needed => return FileAction::Offline(problem.clone()),
+            Err(problem) => return FileAction::Orphan(problem.clone()),
         };
-        let orphan = |reason: &str| Verdict::Orphan(reason.to_owned());
+        let orphan = |reason: &str| FileAction::Orphan(reason.to_owned());
         // A replica would rewrite its metadata, and an offer would enter the stream, without the unknown settings.
-        let if_supported = |verdict| self.unsupported.clone().map_or(verdict, Verdict::Offline);
+        let if_supported = |verdict| self.unsupported.clone().map_or(verdict, FileAction::Offline);
         match record {
-            Some(record) if record.created == created && record.releases(server) && has_taken_part => Verdict::Delete,
-            Some(record) if record.created == created && is_needed => if_supported(Verdict::Follow),
-            Some(record) if record.created == created => orphan("the cluster has placed it on other servers"),
-            _ if table.find_dropped(&self.account, &self.name, created).is_some_and(|it| it.releases(server)) => {
-                Verdict::Delete
+            Some(record) if record.created == created && record.releases(server) && has_taken_part => {
+                FileAction::Delete
             }
-            Some(_) if is_needed => Verdict::SetAside,
+            Some(record) if record.created == created && is_needed => if_supported(FileAction::Follow),
+            Some(record) if record.created == created => orphan("the cluster has placed it on other servers"),
+            _ if metadata.find_dropped(&self.account, &self.name, created).is_some_and(|it| it.releases(server)) => {
+                FileAction::Delete
+            }
+            Some(_) if is_needed => FileAction::SetAside,
             Some(_) => orphan("the cluster has another stream of this name"),
-            None if self.adoption.is_some() => if_supported(Verdict::Offer),
+            None if self.adoption.is_some() => if_supported(FileAction::Offer),
             None => match &self.orphaned {
                 Some(reason) => orphan(reason),
                 None if self.is_replica() => orphan("it is a replica of a stream that the cluster does not know"),
-                None => if_supported(Verdict::Offer),
+                None => if_supported(FileAction::Offer),
             },
         }
     }
 
-    /// Returns the request that enters the stream into the table; `None` if its metadata cannot be read.
+    /// Returns the request that enters the stream into the metadata; `None` if its metadata cannot be read.
     #[must_use]
     pub fn offer(&self, last_sequence: u64) -> Option<Offer> {
         let (config, created) = self.meta.clone().ok()?;

@@ -9,33 +9,34 @@ use disk::SimDisk;
 use jetstream_api::{ApiError, Placement, StreamConfig, json};
 use level::Level;
 use raft_group::{
-    Assignment, Boot, Founder, GroupId, LogPoint, Mark, Member, Membership, PeerId, Placed, Role, ServerId, StreamId,
+    Assignment, BootstrapServer, CommittedMembership, GroupId, Incarnation, LogPoint, Member, Membership, PeerId,
+    RaftSnapshot, Role, ServerId, StreamId,
 };
 use store::format::cursor::put_counted;
 
-use crate::change::{Change, EntryWriter, Head, Place, decode_entry};
+use crate::change::{Change, EntryWriter, Head, MembershipChange, decode_entry};
 use crate::codec::encode;
-use crate::note::Note;
+use crate::message::MetaMessage;
 use crate::*;
 
-const MARK: &[u8] = &[9, 21, 5, 6, 2, 3, 1, 4, 11, 0];
-const PLACED: &[u8] = &[21, 6, 2, 3, 1, 4, 11, 0];
-/// What follows the name of the cluster in a record: the assignment, `is_solo`, the phase and the origin.
+const SNAPSHOT: &[u8] = &[9, 21, 5, 6, 2, 3, 1, 4, 11, 0];
+const REPORTED: &[u8] = &[21, 6, 2, 3, 1, 4, 11, 0];
+/// What follows the name of the cluster in a record: the assignment, `is_standalone`, the phase and the origin.
 const PLACE: [&[u8]; 3] = [
     &[20, 21, 11, 7, 8, 1, 11, 1, 12, 1, 13, 2, 11, 12, 1],
-    PLACED,
+    REPORTED,
     &[1, 17, 18, 0, 1, 1, 1, 1, 12, 1, b'O', 6, 1, 1, b'P', 1, 1, b't', 1, b'n', 1],
 ];
 const SERVER: &[u8] = &[3, 11, 1, b'n', 1, b'C', 1, b'd', 1, 1, b't', 2, 3, 1, 1, 0];
 const DROPPED: &[u8] = &[7, 19, 1, b'A', 1, b'D', 4, 6, 1, 1, 11];
 
-fn placed() -> Placed {
+fn reported() -> CommittedMembership {
     let members = vec![Member { peer: PeerId(4), server: ServerId(11), role: Role::Voter }];
-    Placed { group: GroupId(21), membership: Membership { index: 2, version: 3, members } }
+    CommittedMembership { group: GroupId(21), membership: Membership { index: 2, version: 3, members } }
 }
 
-fn mark() -> Mark {
-    Mark { group: GroupId(21), point: LogPoint { term: 5, index: 6 }, membership: placed().membership }
+fn snapshot() -> RaftSnapshot {
+    RaftSnapshot { group: GroupId(21), point: LogPoint { term: 5, index: 6 }, membership: reported().membership }
 }
 
 fn config() -> StreamConfig {
@@ -54,10 +55,15 @@ fn record() -> StreamRecord {
         version: 8,
         learners: vec![b],
         evicted: vec![c],
-        holders: vec![a, b],
-        placed: Some(placed()),
+        servers_with_data: vec![a, b],
+        reported: Some(reported()),
         forgotten: Some(GroupId(17)..GroupId(18)),
-        ..Assignment::new(StreamId(20), GroupId(21), Founder { server: a, boot: Boot(7) }, vec![a])
+        ..Assignment::new(
+            StreamId(20),
+            GroupId(21),
+            BootstrapServer { server: a, incarnation: Incarnation(7) },
+            vec![a],
+        )
     };
     let placement = Some(Placement { cluster: "P".into(), tags: vec!["t".into()], preferred: "n".into() });
     StreamRecord {
@@ -70,8 +76,8 @@ fn record() -> StreamRecord {
         config_version: 9,
         cluster: "C".into(),
         assignment: assignment.into(),
-        is_solo: false,
-        phase: Phase::Founding { is_empty: true },
+        is_standalone: false,
+        phase: Phase::Bootstrapping { is_empty: true },
         origin: Some(Origin { servers: vec![b], cluster: "O".into(), replicas: 3, placement, is_move: true }.into()),
     }
 }
@@ -86,7 +92,7 @@ fn head(level: u8) -> Change {
     )
 }
 
-/// One change of each kind, with its bytes. The first five build a table.
+/// One change of each kind, with its bytes. The first five build metadata.
 fn changes() -> Vec<(Change, Vec<u8>)> {
     let [name, cluster, domain, tag] = ["n", "C", "d", "t"].map(str::to_owned);
     let info = ServerInfo { name, cluster, domain, tags: vec![tag], memory_bytes_max: 2, file_bytes_max: 3 };
@@ -101,8 +107,8 @@ fn changes() -> Vec<(Change, Vec<u8>)> {
         (head(1), vec![1, 5, 6, 1, 7, 1]),
         (Change::Counters { revision: 30, last_number: 31, servers_version: 32 }, vec![2, 30, 31, 32]),
         (
-            Change::Place(Place::of(record())),
-            [&[6], PLACE[0], PLACED, &[1, 17, 18, 1, b'G', 1, b'C'], &PLACE[2][3..]].concat(),
+            Change::MembershipChange(MembershipChange::of(record())),
+            [&[6], PLACE[0], REPORTED, &[1, 17, 18, 1, b'G', 1, b'C'], &PLACE[2][3..]].concat(),
         ),
         (Change::Forget(StreamId(20)), vec![8, 20]),
     ]
@@ -119,19 +125,19 @@ fn the_bytes_of_every_change_stay() {
 }
 
 #[test]
-fn the_bytes_of_the_table_in_its_mark_stay() {
-    let (mut table, mut file) = (Table::default(), [&[1], MARK, &[1]].concat());
+fn the_bytes_of_the_metadata_in_its_snapshot_stay() {
+    let (mut metadata, mut file) = (ClusterMetadata::default(), [&[1], SNAPSHOT, &[1]].concat());
     for (change, bytes) in changes().into_iter().take(6) {
-        table.apply(change);
+        metadata.apply(change);
         file.extend(bytes);
     }
     file.extend(crc32c::crc32c(&file).to_le_bytes());
     let disk = Arc::new(SimDisk::new(0));
     let files = MetaFiles { disk: disk.clone(), directory: "/meta".into(), keys: None };
-    files.write(&mark(), &table).expect("a disk");
+    files.write(&snapshot(), &metadata).expect("a disk");
     assert_eq!(disk.contents(Path::new("/meta/mark")), Some(file));
     let found = files.read(Level::FIRST).expect("it is known").expect("it exists");
-    assert_eq!((found.mark, found.table), (mark(), table));
+    assert_eq!((found.snapshot, found.metadata), (snapshot(), metadata));
 }
 
 #[test]
@@ -139,39 +145,39 @@ fn the_bytes_of_every_note_stay() {
     let (request, error) = (RequestId(3), ApiError { code: 400, err_code: 10005, description: "e".into() });
     let error_bytes = [0x90, 1, 0x15, 0x27, 1, b'e'];
     let reports = [
-        StreamReport::Placed(placed()),
+        StreamReport::CommittedMembership(reported()),
         StreamReport::Serving { config_version: 9 },
         StreamReport::Restored,
         StreamReport::Failed(error.clone()),
     ];
     let (created, servers) = (Timestamp::from_nanos(2), vec!["n".to_owned()]);
     let offer = Offer { account: "A".into(), config: config(), created, servers, last_sequence: 9, is_chosen: false };
-    let notes = [
-        (Note::MayBegin { round: 3 }, vec![2, 3]),
-        (Note::Agreed { round: 3 }, vec![3, 3]),
-        (Note::Rescue(ClusterId(5)), vec![4, 5]),
-        (Note::Refused("r".into()), vec![5, 1, b'r']),
-        (Note::Removed(ClusterId(5)), vec![6, 5]),
-        (Note::Applied(9), vec![7, 9]),
+    let controls = [
+        (MetaMessage::MayBootstrap { round: 3 }, vec![2, 3]),
+        (MetaMessage::Agreed { round: 3 }, vec![3, 3]),
+        (MetaMessage::Rescue(ClusterId(5)), vec![4, 5]),
+        (MetaMessage::Refused("r".into()), vec![5, 1, b'r']),
+        (MetaMessage::Removed(ClusterId(5)), vec![6, 5]),
+        (MetaMessage::Applied(9), vec![7, 9]),
         (
-            Note::Reports { batch: 3, reports: reports.map(|report| (StreamId(20), report)).into() },
-            [&[8, 3, 4, 20, 0], PLACED, &[20, 1, 9, 20, 2, 20, 3], &error_bytes].concat(),
+            MetaMessage::Reports { batch: 3, reports: reports.map(|report| (StreamId(20), report)).into() },
+            [&[8, 3, 4, 20, 0], REPORTED, &[20, 1, 9, 20, 2, 20, 3], &error_bytes].concat(),
         ),
-        (Note::Reported { batch: 3 }, vec![9, 3]),
+        (MetaMessage::Reported { batch: 3 }, vec![9, 3]),
         (
-            Note::Offer { request, offer: offer.into() },
+            MetaMessage::Offer { request, offer: offer.into() },
             [&[10, 3, 1, b'A'][..], &counted(&json::encode(&config())), &[4, 1, 1, b'n', 9]].concat(),
         ),
-        (Note::Entered { request, error: Some(error) }, [&[11, 3, 1][..], &error_bytes].concat()),
+        (MetaMessage::Adopted { request, error: Some(error) }, [&[11, 3, 1][..], &error_bytes].concat()),
         (
-            Note::Piece { transfer: 3, number: 4, entry: Bytes::from_static(&[1]), mark: Some(mark()) },
-            [&[13, 3, 4, 1, 1, 1], MARK].concat(),
+            MetaMessage::Piece { transfer: 3, number: 4, entry: Bytes::from_static(&[1]), snapshot: Some(snapshot()) },
+            [&[13, 3, 4, 1, 1, 1], SNAPSHOT].concat(),
         ),
-        (Note::Received { transfer: 3, number: 4 }, vec![14, 3, 4]),
+        (MetaMessage::Received { transfer: 3, number: 4 }, vec![14, 3, 4]),
     ];
-    for (note, bytes) in notes {
-        assert_eq!((encode(&note), note.level()), (bytes.clone(), Level::FIRST), "{note:?}");
-        assert!(Note::decode(&bytes).is_ok_and(|decoded| encode(&decoded) == bytes), "{note:?}");
+    for (control, bytes) in controls {
+        assert_eq!((encode(&control), control.level()), (bytes.clone(), Level::FIRST), "{control:?}");
+        assert!(MetaMessage::decode(&bytes).is_ok_and(|decoded| encode(&decoded) == bytes), "{control:?}");
     }
 }
 
@@ -191,20 +197,20 @@ fn a_configuration_of_a_newer_version_keeps_its_bytes_and_is_not_offered() {
     for field in [r#""pace":5"#, r#""retention":"later""#, r#""metadata":{"_nats.req.level":"99"}"#] {
         let json = format!(r#"{{"name":"S",{field},"num_replicas":3}}"#);
         let entry = [&[1], &*record_bytes(json.as_bytes())].concat();
-        let mut table = Table::default();
-        decode_entry(&entry, Level::FIRST).expect("it is known").into_iter().for_each(|change| table.apply(change));
-        table.apply(Change::Place(Place::of(record())));
-        let found = table.find("A", "S").expect("it is listed");
+        let mut metadata = ClusterMetadata::default();
+        decode_entry(&entry, Level::FIRST).expect("it is known").into_iter().for_each(|change| metadata.apply(change));
+        metadata.apply(Change::MembershipChange(MembershipChange::of(record())));
+        let found = metadata.find("A", "S").expect("it is listed");
         assert!(found.check_supported().is_err() && found.config.num_replicas == 3, "{field}");
         assert_eq!(EntryWriter::of([Change::PutStream(found.clone())]).bytes(), entry);
 
-        assert!(Note::decode(&[&[10, 3, 1, b'A'][..], &counted(json.as_bytes()), &[4, 0, 9]].concat()).is_err());
+        assert!(MetaMessage::decode(&[&[10, 3, 1, b'A'][..], &counted(json.as_bytes()), &[4, 0, 9]].concat()).is_err());
     }
     let (account, name, meta) = ("A".to_owned(), "S".to_owned(), Ok((config(), record().created)));
     let unsupported = Some("newer".to_owned());
-    let files = StoredStream { account, name, meta, unsupported, has_mark: false, adoption: None, orphaned: None };
-    let mut table = Table::default();
-    assert_eq!(files.judge(&table, ServerId(11), true), Verdict::Offline("newer".to_owned()));
-    table.apply(Change::PutStream(record().into()));
-    assert_eq!(files.judge(&table, ServerId(11), true), Verdict::Offline("newer".to_owned()));
+    let files = StoredStream { account, name, meta, unsupported, has_snapshot: false, adoption: None, orphaned: None };
+    let mut metadata = ClusterMetadata::default();
+    assert_eq!(files.decide(&metadata, ServerId(11), true), FileAction::Offline("newer".to_owned()));
+    metadata.apply(Change::PutStream(record().into()));
+    assert_eq!(files.decide(&metadata, ServerId(11), true), FileAction::Offline("newer".to_owned()));
 }

@@ -131,7 +131,7 @@ impl Default for PublishLimits {
 }
 
 /// The working space of one turn: the time, what was said, and whom to ask.
-pub struct Turn<'a> {
+pub struct StreamContext<'a> {
     /// The time of the turn.
     pub now: Now,
     /// What is to be published, in order.
@@ -142,7 +142,7 @@ pub struct Turn<'a> {
     pub environment: &'a dyn Environment,
 }
 
-impl std::fmt::Debug for Turn<'_> {
+impl std::fmt::Debug for StreamContext<'_> {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         out.debug_struct("Turn").field("now", &self.now).field("outputs", &self.outputs).finish_non_exhaustive()
     }

@@ -4,10 +4,10 @@ use std::cell::Cell;
 
 use clock::Timestamp;
 use jetstream_api::StreamConfig;
-use jetstream_cluster::{Applied, EntryId, LeaderStore};
+use jetstream_replica::{Applied, EntryId, LeaderStore};
 use store::{Durability, MemoryStore};
 
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::stream::{Stream, store_config};
 
 thread_local! {
@@ -57,13 +57,13 @@ impl InstantLog {
     }
 
     /// Commits rounds until the stream changes nothing more.
-    pub(crate) fn settle(&mut self, stream: &mut Stream, turn: &mut Turn<'_>) {
+    pub(crate) fn settle(&mut self, stream: &mut Stream, context: &mut StreamContext<'_>) {
         loop {
             stream.end_round();
             if !self.commit(stream.store_as_mut().expect("a leader")) {
                 return;
             }
-            stream.handle_applied(turn);
+            stream.handle_applied(context);
         }
     }
 

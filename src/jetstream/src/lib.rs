@@ -18,7 +18,7 @@ mod stream;
 pub use consumer::{
     Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, consumer_store_config,
 };
-pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, Turn};
+pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use input::{Input, InputKind};
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{

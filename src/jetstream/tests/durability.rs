@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use clock::{Moment, Now, Rng, Timestamp};
 use disk::{CrashOutcome, SimDisk};
-use jetstream::{Environment, Input, InputKind, Outputs, Stream, StreamParts, Turn, store_config};
+use jetstream::{Environment, Input, InputKind, Outputs, Stream, StreamContext, StreamParts, store_config};
 use jetstream_api::StreamConfig;
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use store::{Durability, FileStore, Position, StoreLocation};
@@ -126,13 +126,17 @@ impl Driver {
         Self { stream, rng: Rng::seeded(seed), now, witness, batches: 0, sync: None }
     }
 
-    fn turn<T>(&mut self, act: impl FnOnce(&mut Stream, &mut Option<store::SyncRequest>, &mut Turn<'_>) -> T) -> T {
+    fn context<T>(
+        &mut self,
+        act: impl FnOnce(&mut Stream, &mut Option<store::SyncRequest>, &mut StreamContext<'_>) -> T,
+    ) -> T {
         let mut outputs = Outputs::default();
-        let mut turn = Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &Nobody };
-        let result = act(&mut self.stream, &mut self.sync, &mut turn);
+        let mut context =
+            StreamContext { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &Nobody };
+        let result = act(&mut self.stream, &mut self.sync, &mut context);
         for message in outputs.iter().filter(|message| message.subject.starts_with(b"_R.")) {
             let payload = String::from_utf8(message.subject[3..].to_vec()).expect("text");
-            self.witness.note_answer(&payload, message.payload());
+            self.witness.record_answer(&payload, message.payload());
         }
         for request in &mut self.witness.removing {
             request.is_answered |= request.position.is_some_and(|position| self.stream.is_durable(position));
@@ -142,7 +146,7 @@ impl Driver {
 
     fn publish(&mut self, subject: &'static str, payload: &str, headers: &[(&str, String)]) {
         let (reply, headers) = (format!("_R.{payload}"), block(headers));
-        self.turn(|stream, _, turn| {
+        self.context(|stream, _, context| {
             let input = Input {
                 kind: InputKind::Publish,
                 subject: subject.as_bytes(),
@@ -150,7 +154,7 @@ impl Driver {
                 headers: headers.as_bytes(),
                 payload: payload.as_bytes(),
             };
-            stream.handle(&input, turn);
+            stream.handle(&input, context);
         });
     }
 
@@ -188,14 +192,14 @@ impl Driver {
             6 => self.publish_batch(subject, &payload),
             7 => {
                 if self.sync.is_none() {
-                    self.turn(|stream, sync, turn| *sync = stream.start_sync(turn));
+                    self.context(|stream, sync, context| *sync = stream.start_sync(context));
                 }
             }
             10 => self.delete_one(),
             11 => self.purge(subject),
-            _ => self.turn(|stream, sync, turn| {
+            _ => self.context(|stream, sync, context| {
                 if let Some(request) = sync.take() {
-                    stream.handle_synced(request.run(), turn);
+                    stream.handle_synced(request.run(), context);
                 }
             }),
         }
@@ -204,19 +208,24 @@ impl Driver {
     fn delete_one(&mut self) {
         let seq = 1 + self.rng.below(self.stream.last_seq().max(1));
         let request = MsgDeleteRequest { seq, no_erase: self.rng.below(2) == 0 };
-        let deleted = self.turn(|stream, _, turn| stream.delete_message(request, turn));
+        let deleted = self.context(|stream, _, context| stream.delete_message(request, context));
         // Even one that fails may have deleted the message.
-        self.note_removing(None, seq..seq + 1, deleted.ok());
+        self.record_removing(None, seq..seq + 1, deleted.ok());
     }
 
     fn purge(&mut self, subject: &'static str) {
         let request = PurgeRequest { filter: subject.to_owned(), ..PurgeRequest::default() };
         let seqs = 0..self.stream.last_seq() + 1;
-        let purged = self.turn(|stream, _, turn| stream.purge(&request, turn));
-        self.note_removing(Some(subject), seqs, purged.ok().map(|purged| purged.position));
+        let purged = self.context(|stream, _, context| stream.purge(&request, context));
+        self.record_removing(Some(subject), seqs, purged.ok().map(|purged| purged.position));
     }
 
-    fn note_removing(&mut self, subject: Option<&'static str>, seqs: std::ops::Range<u64>, position: Option<Position>) {
+    fn record_removing(
+        &mut self,
+        subject: Option<&'static str>,
+        seqs: std::ops::Range<u64>,
+        position: Option<Position>,
+    ) {
         self.witness.removing.push(Removing { subject, seqs, position, is_answered: false });
     }
 
@@ -228,10 +237,10 @@ impl Driver {
         );
         let before = self.stream.last_seq();
         self.publish(subject, payload, headers);
-        self.note_assigned(subject, before);
+        self.record_assigned(subject, before);
     }
 
-    fn note_assigned(&mut self, subject: &'static str, before: u64) {
+    fn record_assigned(&mut self, subject: &'static str, before: u64) {
         let seq = self.stream.last_seq();
         if seq > before {
             assert_eq!(seq, before + 1);
@@ -279,7 +288,7 @@ impl Witness {
             || after >= usize::try_from(HISTORY).expect("small") && self.is_bucket
     }
 
-    fn note_answer(&mut self, payload: &str, answer: &[u8]) {
+    fn record_answer(&mut self, payload: &str, answer: &[u8]) {
         let Ok(answer) = serde_json::from_slice::<serde_json::Value>(answer) else { return };
         let seq = answer["seq"].as_u64().unwrap_or(0);
         if !answer["error"].is_null() || seq == 0 {

@@ -1,10 +1,10 @@
 //! Streams answer published messages and direct gets as nats-server does: `data/ingest.json` is what it answered.
 
 use clock::{Moment, Now, Rng, Timestamp};
-use jetstream::{Environment, Input, InputKind, Outputs, Stream, StreamParts, Turn, store_config};
+use jetstream::{Environment, Input, InputKind, Outputs, Stream, StreamContext, StreamParts, store_config};
 use jetstream_api::StreamConfig;
 use jetstream_api::request::PurgeRequest;
-use jetstream_cluster::{Applied, EntryId, LeaderStore};
+use jetstream_replica::{Applied, EntryId, LeaderStore};
 use serde::Deserialize;
 use store::{Durability, MemoryStore, StreamStore};
 
@@ -43,22 +43,22 @@ impl Environment for Nobody {
 }
 
 /// Commits what a leader has changed.
-fn commit(stream: &mut Stream, turn: &mut Turn<'_>) {
+fn commit(stream: &mut Stream, context: &mut StreamContext<'_>) {
     stream.end_round();
     let Some(store) = stream.store_as_mut::<LeaderStore>() else { return };
-    for entry in store.take_entries(turn.now.wall) {
+    for entry in store.take_entries(context.now.wall) {
         let last = store.applied().last();
         store.apply(EntryId { index: last.index + 1, ..last }, &entry).expect("its own entry");
     }
-    stream.handle_applied(turn);
+    stream.handle_applied(context);
 }
 
 fn run(stream: &mut Stream, step: &Step, now: Now, rng: &mut Rng) -> Answers {
     let mut outputs = Outputs::default();
-    let mut turn = Turn { now, outputs: &mut outputs, rng, environment: &Nobody };
+    let mut context = StreamContext { now, outputs: &mut outputs, rng, environment: &Nobody };
     if let Some(purge) = &step.purge {
-        stream.purge(purge, &mut turn).expect("purges are allowed");
-        commit(stream, &mut turn);
+        stream.purge(purge, &mut context).expect("purges are allowed");
+        commit(stream, &mut context);
         return Answers::new();
     }
     let input = Input {
@@ -68,9 +68,9 @@ fn run(stream: &mut Stream, step: &Step, now: Now, rng: &mut Rng) -> Answers {
         headers: step.headers.as_bytes(),
         payload: step.payload.as_bytes(),
     };
-    stream.handle(&input, &mut turn);
-    commit(stream, &mut turn);
-    assert!(stream.start_sync(&mut turn).is_none(), "memory needs no sync");
+    stream.handle(&input, &mut context);
+    commit(stream, &mut context);
+    assert!(stream.start_sync(&mut context).is_none(), "memory needs no sync");
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("answers are text");
     let is_answer = |subject: &[u8]| subject.starts_with(b"_R.");
     let answers = outputs.iter().filter(|message| is_answer(message.subject));

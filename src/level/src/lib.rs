@@ -17,7 +17,7 @@
 //! |---|---|---|---|
 //! | change of the meta table | `Change::level` of `jetstream-meta` | `Table::level` | `Draft::adopt` |
 //! | note of the meta group | `Note::level` | `Table::level` | `Meta::send` |
-//! | change of a stream | `Change::level` of `jetstream-cluster` | `StreamSpec::level` | `Leading::propose` |
+//! | change of a stream | `Change::level` of `jetstream-replica` | `StreamSpec::level` | `Leading::propose` |
 //! | note between replicas | `SyncNote::level` | `StreamSpec::level` | `Context::send` |
 //! | item of a frame | `Item::level` | `Node::set_level` | `Link::push` |
 //! | file, or new form of one | its version | `store::read_level` | |

@@ -33,7 +33,7 @@ pub(crate) enum Claim {
 
 /// What a session leaves behind.
 #[derive(Debug, Default)]
-pub(crate) struct Remains {
+pub(crate) struct SavedSessionState {
     /// The packet IDs of unacknowledged messages.
     pub(crate) in_flight: Option<InFlight>,
     /// When the session expires, and the sequence of its record.
@@ -148,14 +148,14 @@ impl Directory {
     }
 
     /// Gives the holder of a session the packet IDs that the last one has left, and cancels the expiry.
-    pub(crate) fn take_remains(&self, hash: &str) -> Option<InFlight> {
+    pub(crate) fn take_saved_state(&self, hash: &str) -> Option<InFlight> {
         let mut sessions = self.sessions.lock();
         sessions.cancel_expiry(hash);
         sessions.in_flight.remove(hash).map(|in_flight| *in_flight)
     }
 
     /// Ends a claim, and passes the client ID to the connection that waits for it.
-    pub(crate) fn release(&self, batch: &mut Batch, hash: &str, mailbox: &Mailbox, remains: Remains) {
+    pub(crate) fn release(&self, batch: &mut Batch, hash: &str, mailbox: &Mailbox, saved_state: SavedSessionState) {
         let mut sessions = self.sessions.lock();
         let Some(place) = sessions.places.get_mut(hash) else { return };
         place.successor.take_if(|successor| successor.mailbox.id == mailbox.id);
@@ -165,14 +165,14 @@ impl Directory {
         if let Some(successor) = place.successor.take() {
             successor.mailbox.post(batch, Mail::Granted);
             place.holder = successor;
-            place.taken_over_at.take_if(|_| !remains.was_replaced);
+            place.taken_over_at.take_if(|_| !saved_state.was_replaced);
         } else {
             sessions.places.remove(hash);
         }
-        if let Some(in_flight) = remains.in_flight {
+        if let Some(in_flight) = saved_state.in_flight {
             sessions.in_flight.insert(hash.into(), Box::new(in_flight));
         }
-        if let Some(expiry) = remains.expiry {
+        if let Some(expiry) = saved_state.expiry {
             sessions.set_expiry(hash, expiry);
         }
     }
@@ -260,13 +260,18 @@ mod tests {
         assert_eq!(directory.claim(&mut batch, ("h", "b"), &second, false), Claim::Collision);
         assert_eq!(directory.claim(&mut batch, ("h", "a"), &second, true), Claim::Waiting);
         assert!(matches!(first.take()[..], [Mail::TakenOver { is_clean: true }]) && second.take().is_empty());
-        directory.release(&mut batch, "h", &first, Remains { was_replaced: true, ..Remains::default() });
+        directory.release(
+            &mut batch,
+            "h",
+            &first,
+            SavedSessionState { was_replaced: true, ..SavedSessionState::default() },
+        );
         assert!(matches!(second.take()[..], [Mail::Granted]));
         assert_eq!(directory.claim(&mut batch, ("h", "a"), &third, false), Claim::Flapping);
         batch.begin(Now { mono: Moment::default() + FLAPPING_PAUSE, ..Now::default() });
         assert_eq!(directory.claim(&mut batch, ("h", "a"), &third, false), Claim::Waiting);
-        directory.release(&mut batch, "h", &third, Remains::default());
-        directory.release(&mut batch, "h", &second, Remains::default());
+        directory.release(&mut batch, "h", &third, SavedSessionState::default());
+        directory.release(&mut batch, "h", &second, SavedSessionState::default());
         assert!(directory.claim_if_free("h", &first));
     }
 }

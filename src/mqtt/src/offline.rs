@@ -11,7 +11,7 @@ use server_core::{Batch, Owner};
 
 use crate::account_sessions::AccountSessions;
 use crate::codec::{Qos, Version};
-use crate::directory::Remains;
+use crate::directory::SavedSessionState;
 use crate::mailbox::{Mail, Reader};
 use crate::offline_memory::Reservation;
 use crate::properties;
@@ -69,7 +69,7 @@ pub(crate) struct Offline {
     /// Mapped and permitted already.
     pub(crate) will: Option<(Moment, Box<Will>)>,
     pub(crate) duty: Duty,
-    pub(crate) remains: Remains,
+    pub(crate) saved_state: SavedSessionState,
 }
 
 impl OfflineSession {
@@ -87,7 +87,7 @@ impl OfflineSession {
     pub(crate) fn expire(batch: &mut Batch, account: &Arc<AccountSessions>, hash: &str, seq: u64) {
         let mut offline = Offline::new(batch, account, hash, Duty::Expire(seq));
         if account.directory.claim_if_free(hash, &offline.stored.requests.mailbox) {
-            offline.remains.in_flight = account.directory.take_remains(hash);
+            offline.saved_state.in_flight = account.directory.take_saved_state(hash);
             offline.stored.load_record();
             Self::start(batch, offline);
         }
@@ -104,10 +104,12 @@ impl OfflineSession {
 impl Owner for OfflineSession {
     fn run(&self, batch: &mut Batch) {
         let mut state = self.0.lock();
-        let Some(Offline { stored, mut remains, .. }) = state.take_if(|offline| offline.advance(batch)) else { return };
+        let Some(Offline { stored, mut saved_state, .. }) = state.take_if(|offline| offline.advance(batch)) else {
+            return;
+        };
         let Requests { account, mailbox } = &stored.requests;
-        remains.expiry = remains.expiry.map(|(at, _)| (at, stored.seq));
-        account.directory.release(batch, &stored.hash, mailbox, remains);
+        saved_state.expiry = saved_state.expiry.map(|(at, _)| (at, stored.seq));
+        account.directory.release(batch, &stored.hash, mailbox, saved_state);
         account.offline.lock().remove(&mailbox.id);
     }
 }
@@ -116,7 +118,7 @@ impl Offline {
     fn new(batch: &mut Batch, account: &Arc<AccountSessions>, hash: &str, duty: Duty) -> Self {
         let stored = StoredSession::new(Requests::new(batch, Arc::clone(account), Reader::Unknown), hash.to_owned());
         let publications = Publications::new(Version::V3, "");
-        Self { stored, publications, will: None, duty, remains: Remains::default() }
+        Self { stored, publications, will: None, duty, saved_state: SavedSessionState::default() }
     }
 
     /// Does what is due; `true` if nothing is left.
@@ -159,7 +161,7 @@ impl Offline {
             Mail::TakenOver { is_clean } => self.end_will_delay(is_clean, batch.now.mono),
             Mail::StoredElsewhere(seq) if seq > self.stored.seq => {
                 self.end_will_delay(false, batch.now.mono);
-                (self.duty, self.remains) = (Duty::None, Remains::default());
+                (self.duty, self.saved_state) = (Duty::None, SavedSessionState::default());
             }
             Mail::Settled(subject) => self.stored.requests.acknowledge(batch, &subject, None, b""),
             Mail::StoredElsewhere(_) | Mail::Granted | Mail::Held | Mail::Release(_) => {}
@@ -194,7 +196,7 @@ impl Offline {
     fn close(&mut self, batch: &Batch, is_changed: bool) {
         let mut record = self.stored.record.clone();
         if record.is_clean {
-            self.remains.in_flight = None;
+            self.saved_state.in_flight = None;
             if !self.publications.unreleased.is_empty() {
                 self.stored.purge_unreleased();
             }
@@ -202,7 +204,7 @@ impl Offline {
         }
         let expiry = record.expiry_seconds.map(|seconds| Duration::from_secs(seconds.into()));
         record.set_expires_at(expiry.map(|expiry| batch.now.wall + expiry));
-        self.remains.expiry = expiry.map(|expiry| (batch.now.mono + expiry, 0));
+        self.saved_state.expiry = expiry.map(|expiry| (batch.now.mono + expiry, 0));
         if is_changed || expiry.is_some() {
             self.stored.replace(record);
         }
@@ -211,7 +213,7 @@ impl Offline {
     fn expire(&mut self, seq: u64) {
         let message = self.stored.take_findings().message.filter(|message| message.seq == seq);
         if let Some(record) = message.and_then(|message| Record::read(&message.data).ok()) {
-            (self.stored.record, self.stored.seq, self.remains.in_flight) = (record, seq, None);
+            (self.stored.record, self.stored.seq, self.saved_state.in_flight) = (record, seq, None);
             self.stored.purge_unreleased();
             self.stored.delete();
         }

@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use conf::{Entry, ValueKind};
-use input::LetterUnits;
+use human_input::LetterUnits;
 
 use crate::field::{Field, FieldKind};
 use crate::jetstream_limits::{self, JetStreamLimitOptions, JetStreamTuning};

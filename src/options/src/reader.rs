@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clock::parse_duration;
 use conf::{ConfigInputs, Entry, Map, Position, Source, Value, ValueKind};
-use input::LetterUnits;
+use human_input::LetterUnits;
 
 use crate::address::{self, Address, Port};
 use crate::error::{Problem, ProblemKind, Warning};
@@ -173,7 +173,7 @@ impl<'a> Reader<'a> {
         if number.is_none() {
             // The text of a variable can be a secret, so that only its type is reported.
             let wrong = entry.value.kind.as_text().filter(|_| entry.value.source == Source::Place);
-            match wrong.filter(|text| text.starts_with(|first: char| first.is_ascii_digit())).map(input::size) {
+            match wrong.filter(|text| text.starts_with(|first: char| first.is_ascii_digit())).map(human_input::size) {
                 Some(Err(error)) => self.bad_value(entry, error.to_string()),
                 Some(Ok(_)) => self.bad_value(entry, "the number is out of range"),
                 None => self.wrong_type(entry, FieldKind::Integer),
@@ -306,7 +306,7 @@ impl<'a> Reader<'a> {
 
     fn duration_of(&mut self, entry: &Entry, text: &str) -> Option<Duration> {
         // nats-server knows no days. A month would be an `M`, which is more likely to mean minutes.
-        let longer = || input::duration(text).ok().filter(|_| !text.contains('M'));
+        let longer = || human_input::duration(text).ok().filter(|_| !text.contains('M'));
         let duration = parse_duration(text).or_else(longer);
         if duration.is_none() {
             let reason = if text.starts_with('-') {
@@ -456,7 +456,7 @@ impl<'a> Reader<'a> {
 
 /// An integer, also one in quotes: `"2MB"` is `2MB`. Only quotes can hold one with a blank or separators.
 fn integer(value: &Value, letters: LetterUnits) -> Option<i64> {
-    let of_size = |text: &str| input::size_with(text, letters).ok().and_then(|size| i64::try_from(size).ok());
+    let of_size = |text: &str| human_input::size_with(text, letters).ok().and_then(|size| i64::try_from(size).ok());
     let of_text = |text: &str| text.parse().ok().or_else(|| of_size(text));
     value.kind.as_integer().or_else(|| value.kind.as_text().and_then(of_text))
 }

@@ -10,7 +10,7 @@ const RESERVED: &[&str] = &["G", "SYS", "JS", "JSC", "KV", "O", "OBJ", "SRV", "M
 /// Warns of variables in quotes or braces and of typographic quotes, anywhere in a configuration.
 pub(crate) fn warn(map: &Map, reader: &mut Reader<'_>) {
     for entry in map.entries() {
-        if let Some(message) = input::pasted(&entry.key) {
+        if let Some(message) = human_input::pasted(&entry.key) {
             reader.warn(Some(entry.key_position.clone()), message, false);
         }
         warn_of_value(&entry.value, reader);
@@ -26,7 +26,7 @@ fn warn_of_value(value: &Value, reader: &mut Reader<'_>) {
         ValueKind::Text(text) if value.source == Source::Place => match text.as_str() {
             text if is_variable(text) => "a variable in quotes is plain text; remove the quotes to use its value",
             text if text.contains("${") => "variables are not replaced inside of text; write $NAME as the whole value",
-            text => match input::pasted(text) {
+            text => match human_input::pasted(text) {
                 Some(message) => message,
                 None => return,
             },

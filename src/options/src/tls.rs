@@ -413,7 +413,7 @@ fn looks_like_key(bytes: &[u8]) -> Result<(), String> {
 }
 
 fn check_pem(bytes: &[u8], label_end: &str, what: &str) -> Result<(), String> {
-    let pem = input::pem(bytes).map_err(|error| error.to_string())?;
+    let pem = human_input::pem(bytes).map_err(|error| error.to_string())?;
     let is_label = |line: &str| line.trim_end().starts_with("-----BEGIN ") && line.trim_end().ends_with(label_end);
     let is_found = String::from_utf8_lossy(pem).lines().any(is_label);
     is_found.then_some(()).ok_or_else(|| format!("it contains no PEM {what}"))

@@ -57,7 +57,7 @@ fn main() {
                     cluster.lead(stream, |group, _| group.propose(Bytes::copy_from_slice(&data)).expect("it leads"));
                 }
                 cluster.run(Duration::from_micros(200), &mut meter);
-                cluster.make_marks(64 << 20);
+                cluster.make_snapshots(64 << 20);
             }
             assert_eq!(meter.messages, rounds * streams * batch);
             let each = |time: Duration| time.as_secs_f64() * 1e6 / meter.messages as f64;

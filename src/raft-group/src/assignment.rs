@@ -3,22 +3,22 @@
 use std::ops::Range;
 
 use crate::bugs::Bug;
-use crate::ids::{Boot, GroupId, ServerId, StreamId};
+use crate::ids::{GroupId, Incarnation, ServerId, StreamId};
 use crate::log::LogState;
 use crate::membership::Membership;
 
 /// The server that begins a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Founder {
+pub struct BootstrapServer {
     /// The server.
     pub server: ServerId,
     /// The run in which it may begin. A later run cannot know whether the group has already begun.
-    pub boot: Boot,
+    pub incarnation: Incarnation,
 }
 
 /// A leader's report of a membership that a quorum knows durably.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Placed {
+pub struct CommittedMembership {
     /// The group.
     pub group: GroupId,
     /// Its members. It is never a joint state.
@@ -34,7 +34,7 @@ pub struct Assignment {
     /// Its current group.
     pub group: GroupId,
     /// Who begins that group.
-    pub founder: Founder,
+    pub bootstrap_server: BootstrapServer,
     /// Increases whenever `voters`, `learners` or `evicted` change.
     pub version: u64,
     /// The servers that should vote.
@@ -43,10 +43,10 @@ pub struct Assignment {
     pub learners: Vec<ServerId>,
     /// Servers whose voters leave without waiting for a successor: they were removed by name or are gone for long.
     pub evicted: Vec<ServerId>,
-    /// All servers that were assigned since the replicas were last complete, and were not released. The [`Arbiter`](crate::Arbiter) asks them.
-    pub holders: Vec<ServerId>,
+    /// All servers that were assigned since the replicas were last complete, and were not released. The [`QuorumRecovery`](crate::QuorumRecovery) asks them.
+    pub servers_with_data: Vec<ServerId>,
     /// The last report, possibly of an earlier group. A group serves only once it is placed.
-    pub placed: Option<Placed>,
+    pub reported: Option<CommittedMembership>,
     /// The groups whose history a rescue of the meta group may have lost; `None` without a rescue.
     pub forgotten: Option<Range<GroupId>>,
 }
@@ -54,9 +54,20 @@ pub struct Assignment {
 impl Assignment {
     /// Returns the assignment of a new stream.
     #[must_use]
-    pub fn new(stream: StreamId, group: GroupId, founder: Founder, voters: Vec<ServerId>) -> Self {
-        let (holders, learners, evicted) = (voters.clone(), vec![], vec![]);
-        Self { stream, group, founder, version: 0, voters, learners, evicted, holders, placed: None, forgotten: None }
+    pub fn new(stream: StreamId, group: GroupId, bootstrap_server: BootstrapServer, voters: Vec<ServerId>) -> Self {
+        let (servers_with_data, learners, evicted) = (voters.clone(), vec![], vec![]);
+        Self {
+            stream,
+            group,
+            bootstrap_server,
+            version: 0,
+            voters,
+            learners,
+            evicted,
+            servers_with_data,
+            reported: None,
+            forgotten: None,
+        }
     }
 
     /// Notes that this assignment may be outdated, and that groups are numbered from `next` on.
@@ -69,7 +80,7 @@ impl Assignment {
 
     /// Whether the current group continues the history of `group`, so that it may delete or replace its replicas.
     ///
-    /// Group 0 stands for a store without a mark. After a rescue, it may have run alone with the newest messages.
+    /// Group 0 stands for a store without a snapshot. After a rescue, it may have run alone with the newest messages.
     #[must_use]
     pub fn supersedes(&self, group: GroupId) -> bool {
         self.forgotten.as_ref().is_none_or(|forgotten| {
@@ -86,8 +97,8 @@ impl Assignment {
     /// Changes the desired replicas.
     pub fn reassign(&mut self, voters: Vec<ServerId>, learners: Vec<ServerId>) {
         for server in voters.iter().chain(&learners) {
-            if !self.holders.contains(server) {
-                self.holders.push(*server);
+            if !self.servers_with_data.contains(server) {
+                self.servers_with_data.push(*server);
             }
         }
         self.evicted.retain(|server| !voters.contains(server) && !learners.contains(server));
@@ -99,41 +110,42 @@ impl Assignment {
     pub fn replace_server(&mut self, lost: ServerId, new: ServerId) {
         let replaced =
             |list: &[ServerId]| list.iter().map(|&server| if server == lost { new } else { server }).collect();
-        self.holders.retain(|server| *server != lost);
+        self.servers_with_data.retain(|server| *server != lost);
         self.evicted.push(lost);
         self.reassign(replaced(&self.voters), replaced(&self.learners));
     }
 
     /// Applies a leader's report, unless it is of another group or older than the last one. Returns whether it did.
-    pub fn apply_placed(&mut self, placed: Placed) -> bool {
-        let is_old = self.placed_membership().is_some_and(|last| last.index >= placed.membership.index);
-        if placed.group != self.group || is_old {
+    pub fn apply_reported(&mut self, reported: CommittedMembership) -> bool {
+        let is_old = self.reported_membership().is_some_and(|last| last.index >= reported.membership.index);
+        if reported.group != self.group || is_old {
             return false;
         }
         // The group has had a leader since the rescue, so its own log has all its history.
-        if let Some(forgotten) = self.forgotten.as_mut().filter(|forgotten| forgotten.start == placed.group)
-            && placed.membership.version == self.version
+        if let Some(forgotten) = self.forgotten.as_mut().filter(|forgotten| forgotten.start == reported.group)
+            && reported.membership.version == self.version
         {
-            forgotten.start = GroupId(placed.group.0.saturating_add(1));
+            forgotten.start = GroupId(reported.group.0.saturating_add(1));
         }
-        self.placed = Some(placed);
-        // These servers delete their replicas and no longer respond, so the arbiter must not wait for them.
-        self.holders = self.holders.iter().copied().filter(|server| !self.releases(*server)).collect();
+        self.reported = Some(reported);
+        // These servers delete their replicas and no longer respond, so the quorum recovery must not wait for them.
+        self.servers_with_data =
+            self.servers_with_data.iter().copied().filter(|server| !self.releases(*server)).collect();
         if self.is_complete() {
-            self.holders = self.voters.iter().chain(&self.learners).copied().collect();
+            self.servers_with_data = self.voters.iter().chain(&self.learners).copied().collect();
             self.evicted.clear();
         }
         true
     }
 
-    /// Replaces the group, as the [`Arbiter`](crate::Arbiter) decided. Returns whether it did.
+    /// Replaces the group, as the [`QuorumRecovery`](crate::QuorumRecovery) decided. Returns whether it did.
     ///
-    /// A decision counts only for the assignment that the arbiter has `judged`: a group that was placed meanwhile may
-    /// have acknowledged entries on servers that the arbiter did not wait for.
-    pub fn begin_again(&mut self, judged: &Self, group: GroupId, founder: Founder) -> bool {
-        let is_valid = self == judged && group > self.group;
+    /// A decision counts only for the assignment that the quorum recovery has `judged`: a group that was placed meanwhile may
+    /// have acknowledged entries on servers that the quorum recovery did not wait for.
+    pub fn rebootstrap(&mut self, decided_on: &Self, group: GroupId, bootstrap_server: BootstrapServer) -> bool {
+        let is_valid = self == decided_on && group > self.group;
         if is_valid {
-            (self.group, self.founder) = (group, founder);
+            (self.group, self.bootstrap_server) = (group, bootstrap_server);
         }
         is_valid
     }
@@ -141,10 +153,10 @@ impl Assignment {
     /// Whether the placed voters are exactly the desired ones, and no other server is a member.
     #[must_use]
     pub fn is_complete(&self) -> bool {
-        self.placed_membership().is_some_and(|placed| {
-            let voters = || placed.members.iter().filter(|member| member.role.is_new_voter());
-            placed.version == self.version
-                && placed.members.iter().all(|member| self.wants(member.server))
+        self.reported_membership().is_some_and(|reported| {
+            let voters = || reported.members.iter().filter(|member| member.role.is_new_voter());
+            reported.version == self.version
+                && reported.members.iter().all(|member| self.wants(member.server))
                 && voters().count() == self.voters.len()
                 && self.voters.iter().all(|server| voters().any(|member| member.server == *server))
         })
@@ -158,17 +170,17 @@ impl Assignment {
 
     /// Returns the last reported membership of the current group.
     #[must_use]
-    pub fn placed_membership(&self) -> Option<&Membership> {
-        self.placed.as_ref().filter(|placed| placed.group == self.group).map(|placed| &placed.membership)
+    pub fn reported_membership(&self) -> Option<&Membership> {
+        self.reported.as_ref().filter(|reported| reported.group == self.group).map(|reported| &reported.membership)
     }
 
     /// Whether this is the evidence on which `server` deletes its replica, if the group [supersedes](Self::supersedes) that.
     #[must_use]
     pub fn releases(&self, server: ServerId) -> bool {
         !self.wants(server)
-            && self.placed_membership().is_some_and(|placed| {
-                Bug::DeletesBeforePlaced.is_on()
-                    || placed.version == self.version && placed.members.iter().all(|member| member.server != server)
+            && self.reported_membership().is_some_and(|reported| {
+                Bug::DeletesBeforeReport.is_on()
+                    || reported.version == self.version && reported.members.iter().all(|member| member.server != server)
             })
     }
 }

@@ -1,4 +1,4 @@
-//! What a server says about itself: once in a [`Hello`], and with each pulse in its [`Figures`].
+//! What a server says about itself: once in a [`Hello`], and with each server heartbeat in its [`ServerStats`].
 //!
 //! Both are varints in the order of their fields. A later version may add fields at the end, which this one skips.
 
@@ -10,8 +10,8 @@ use level::Level;
 
 use crate::codec::{Decoded, Reader, put, put_bytes};
 use crate::error::WireError;
-use crate::ids::{Boot, ServerId};
-use crate::liveness::Fitness;
+use crate::ids::{Incarnation, ServerId};
+use crate::liveness::LeaderEligibility;
 
 const TAGS_MAX: usize = 4096;
 
@@ -21,7 +21,7 @@ pub struct Hello {
     /// The server.
     pub server: ServerId,
     /// Its run.
-    pub boot: Boot,
+    pub incarnation: Incarnation,
     /// The highest level that it supports.
     pub level: Level,
     /// Its JetStream cluster; `None` until it has begun or joined one.
@@ -33,7 +33,7 @@ pub struct Hello {
 impl Hello {
     pub(crate) fn encode(&self, out: &mut Vec<u8>) {
         let mut fields = Vec::new();
-        put(&mut fields, &[self.server.0, self.boot.0, self.level.0.into(), self.cluster_id.is_some().into()]);
+        put(&mut fields, &[self.server.0, self.incarnation.0, self.level.0.into(), self.cluster_id.is_some().into()]);
         put(&mut fields, self.cluster_id.as_slice());
         put(&mut fields, &[self.tags.len().min(TAGS_MAX) as u64]);
         self.tags.iter().take(TAGS_MAX).for_each(|tag| put_bytes(&mut fields, tag.as_bytes()));
@@ -45,7 +45,7 @@ impl Hello {
         let reader = &mut Reader::new(&fields);
         Ok(Self {
             server: ServerId(reader.number()?),
-            boot: Boot(reader.number()?),
+            incarnation: Incarnation(reader.number()?),
             level: Level(reader.number()?.try_into().map_err(|_| WireError::Invalid("level"))?),
             cluster_id: reader.optional(Reader::number)?,
             tags: reader.list(TAGS_MAX, |reader| {
@@ -55,9 +55,9 @@ impl Hello {
     }
 }
 
-/// The state of a server, in [`Pulse::figures`](crate::Pulse::figures).
+/// The state of a server, in [`ServerHeartbeat::stats`](crate::ServerHeartbeat::stats).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Figures {
+pub struct ServerStats {
     /// Its wall clock.
     pub time: Timestamp,
     /// The free space on the disk of its log.
@@ -65,24 +65,24 @@ pub struct Figures {
     /// How long its last sync took, or the current one if that is longer. Whole microseconds.
     pub sync_latency: Duration,
     /// What follows from its disk, its clock and draining.
-    pub fitness: Fitness,
+    pub eligibility: LeaderEligibility,
     /// It is about to stop.
     pub is_draining: bool,
     /// Its log has failed, so it takes part in no group.
     pub has_failed: bool,
-    /// The usage of accounts, in the caller's format; `None` if it is the same as in the pulse before.
+    /// The usage of accounts, in the caller's format; `None` if it is the same as in the server heartbeat before.
     pub usage: Option<Bytes>,
 }
 
-impl Figures {
-    /// Returns the bytes for a pulse.
+impl ServerStats {
+    /// Returns the bytes for a server heartbeat.
     #[must_use]
     pub fn encode(&self) -> Bytes {
         let mut out = Vec::with_capacity(32);
         let micros = u64::try_from(self.sync_latency.as_micros()).unwrap_or(u64::MAX);
         put(&mut out, &[self.time.nanos().cast_unsigned(), self.free_bytes, micros]);
-        let Fitness { is_reluctant, lacks_space } = self.fitness;
-        let flags = [is_reluctant, lacks_space, self.is_draining, self.has_failed, self.usage.is_some()];
+        let LeaderEligibility { avoids_leadership, lacks_space } = self.eligibility;
+        let flags = [avoids_leadership, lacks_space, self.is_draining, self.has_failed, self.usage.is_some()];
         put(&mut out, &flags.map(u64::from));
         self.usage.iter().for_each(|usage| put_bytes(&mut out, usage));
         out.into()
@@ -98,7 +98,7 @@ impl Figures {
             time: Timestamp::from_nanos(reader.number()?.cast_signed()),
             free_bytes: reader.number()?,
             sync_latency: Duration::from_micros(reader.number()?),
-            fitness: Fitness { is_reluctant: reader.flag()?, lacks_space: reader.flag()? },
+            eligibility: LeaderEligibility { avoids_leadership: reader.flag()?, lacks_space: reader.flag()? },
             is_draining: reader.flag()?,
             has_failed: reader.flag()?,
             // A copy, because it is kept for longer than the frame.

@@ -1,4 +1,4 @@
-//! What a server and the owners of its participants say to each other.
+//! What a server and the owners of its local peers say to each other.
 //!
 //! The replica of a stream and that of the meta group both take [`HostInput`]s and return [`HostEffect`]s, so one piece of
 //! code connects all of them with links and log.
@@ -11,25 +11,25 @@ use crate::error::Result;
 use crate::ids::{PeerId, ServerId};
 use crate::liveness::ServerChange;
 use crate::log::{Entry, LogChange, LogRead};
+use crate::log_trust::TrustRecord;
 use crate::message::{Leaders, Leadership, Message, Report};
-use crate::soundness::Fact;
 
 /// One of the two connections between two servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Lane {
     /// Pulses, entries, votes and other small messages.
     Log,
-    /// Marks and blocks.
+    /// Snapshots and blocks.
     Bulk,
 }
 
-/// What a server passes to the owner of a participant.
+/// What a server passes to the owner of a local peer.
 #[derive(Debug)]
 pub enum HostInput {
-    /// A message from the participant on another server, or a query of the arbiter.
+    /// A message from the local peer on another server, or a query of the quorum recovery.
     Message(ServerId, Message),
-    /// What the owner on another server has sent as [`HostEffect::Note`].
-    Note(ServerId, Bytes),
+    /// What the owner on another server has sent as [`HostEffect::Control`].
+    Control(ServerId, Bytes),
     /// The groups that another server leads.
     Leaders(ServerId, Arc<Leaders>),
     /// News about another server.
@@ -38,26 +38,26 @@ pub enum HostInput {
     Written(PeerId, u64),
     /// The result of [`HostEffect::Read`].
     Read(LogRead, Result<Vec<Entry>>),
-    /// The log needs the space of this participant's entries, so a mark is due.
-    MarkWanted,
-    /// The log has failed. The participant takes no part until the server starts again.
+    /// The log needs the space of this local peer's entries, so a snapshot is due.
+    SnapshotWanted,
+    /// The log has failed. The local peer takes no part until the server starts again.
     LogFailed,
     /// The disk was restored from an image; see
-    /// [`handle_earlier_logs_in_doubt`](crate::Participant::handle_earlier_logs_in_doubt).
-    EarlierLogsInDoubt,
+    /// [`handle_earlier_logs_untrusted`](crate::LocalPeer::handle_earlier_logs_untrusted).
+    EarlierLogsUntrusted,
     /// This server drains, or its disk or clock is bad. A leader hands over to a server that is not
-    /// [reluctant](crate::Liveness::is_reluctant), if there is one.
+    /// [reluctant](crate::Liveness::avoids_leadership), if there is one.
     StepDown,
 }
 
-/// What a server does for the owner of a participant, in this order.
+/// What a server does for the owner of a local peer, in this order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostEffect {
-    /// Send a message to the participant on another server.
+    /// Send a message to the local peer on another server.
     Send(ServerId, Message),
     /// Send bytes to the owner on another server. They keep their order within a lane, and are lost if its connection ends.
-    Note(ServerId, Lane, Bytes),
-    /// Send a report to the arbiter on this or another server.
+    Control(ServerId, Lane, Bytes),
+    /// Send a report to the quorum recovery on this or another server.
     Report(ServerId, Report),
     /// Queue a change for the log.
     Log(LogChange),
@@ -66,5 +66,5 @@ pub enum HostEffect {
     /// Tell all other servers of a leadership.
     Announce(Leadership),
     /// Record this durably, **before the next effect**.
-    Record(Fact),
+    Record(TrustRecord),
 }

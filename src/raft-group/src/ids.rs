@@ -24,7 +24,7 @@ id! {
 }
 id! {
     /// One run of a server's process. Later runs have higher numbers.
-    Boot
+    Incarnation
 }
 id! {
     /// A replicated state, such as a stream, over all the groups that it has had.
@@ -51,11 +51,11 @@ impl StreamId {
 impl PeerId {
     /// Returns the ID of the member that begins `group`.
     #[must_use]
-    pub const fn founder(group: GroupId) -> Self {
+    pub const fn bootstrap_server(group: GroupId) -> Self {
         Self(group.0)
     }
 
-    /// Chooses the ID of a member that joins. Its highest bit keeps it apart from all founders.
+    /// Chooses the ID of a member that joins. Its highest bit keeps it apart from all bootstrap servers.
     pub(crate) fn random(rng: &mut Rng) -> Self {
         Self(rng.next_u64() | 1 << 63)
     }

@@ -4,65 +4,65 @@
 //!
 //! | Type | One for each | Duty |
 //! |---|---|---|
-//! | [`Participant`] | stream on a server | begins, joins and closes the stream's groups; owns the current [`RaftGroup`] |
+//! | [`LocalPeer`] | stream on a server | begins, joins and closes the stream's groups; owns the current [`RaftGroup`] |
 //! | [`RaftGroup`] | peer | proposals, reads, elections, membership, catch-up, compaction |
 //! | [`RaftLog`] | server | the logs of all peers, with one sync for all: [`EngineLog`], [`MemoryLog`] |
-//! | [`Soundness`] | server | its ID, which logs are in doubt, which groups it has closed |
-//! | [`Liveness`] | server | pulses, and which servers are gone |
-//! | [`Arbiter`] | stream, on the meta leader | replaces a group that has lost its quorum |
+//! | [`LogTrust`] | server | its ID, which logs are untrusted, which groups it has closed |
+//! | [`Liveness`] | server | server heartbeats, and which servers are gone |
+//! | [`QuorumRecovery`] | stream, on the meta leader | replaces a group that has lost its quorum |
 //!
-//! The caller passes inputs to `handle_*`, then performs every [`Output`] of [`Participant::poll_output`] in order,
-//! and calls again at [`Participant::next_deadline`]. It owns the replicated state and its marks, the connections, the
+//! The caller passes inputs to `handle_*`, then performs every [`Output`] of [`LocalPeer::poll_output`] in order,
+//! and calls again at [`LocalPeer::next_deadline`]. It owns the replicated state and its snapshots, the connections, the
 //! threads that write the log, and the meta log, from which each [`Assignment`] comes. `src/tests/server.rs` is such a
 //! caller.
 //!
 //! **Invariants:** no vote or acknowledgement leaves before its write is complete. A replica that may have lost one
 //! never takes part under its old peer ID. The parser of `protobuf` reads only our own log. Only [`EngineLog`] and
-//! [`Soundness`] reach files.
+//! [`LogTrust`] reach files.
 
-mod arbiter;
 mod assignment;
 mod bugs;
 mod codec;
-mod condition;
 mod engine_log;
 mod error;
 mod greeting;
 mod group;
+mod health_monitor;
 mod host;
 mod ids;
 mod liveness;
+mod local_peer;
 mod log;
+mod log_trust;
 mod membership;
 mod memory_log;
 mod message;
 mod output;
-mod participant;
+mod quorum_recovery;
 mod settings;
-mod soundness;
 #[cfg(test)]
 mod tests;
 mod wire;
 
-pub use arbiter::{Arbiter, ArbiterOutput};
-pub use assignment::{Assignment, Founder, Placed};
+pub use assignment::{Assignment, BootstrapServer, CommittedMembership};
 pub use bugs::Bug;
-pub use condition::{Condition, DiskSpace, Trouble};
 pub use engine_log::{EngineLog, EngineSettings, Seal};
 pub use error::{Error, Refusal, Result, WireError};
-pub use greeting::{Figures, Hello};
+pub use greeting::{Hello, ServerStats};
 pub use group::{GroupStatus, LastCopy, MemberStatus, RaftGroup, Retention};
+pub use health_monitor::{DiskSpace, HealthMonitor, HealthProblem};
 pub use host::{HostEffect, HostInput, Lane};
-pub use ids::{Boot, GroupId, LogIndex, LogPoint, PeerId, ReadId, ServerId, StreamId, Term};
-pub use liveness::{Fitness, Liveness, PULSE_INTERVAL, ServerChange, Turn};
-pub use log::{Entry, LogChange, LogIdentity, LogRead, LogState, LogWrite, Mark, Payload, RaftLog, StoredLog};
+pub use ids::{GroupId, Incarnation, LogIndex, LogPoint, PeerId, ReadId, ServerId, StreamId, Term};
+pub use liveness::{HEARTBEAT_INTERVAL, LeaderEligibility, Liveness, RaftContext, ServerChange};
+pub use local_peer::{LocalPeer, Recovered, Store};
+pub use log::{Entry, LogChange, LogIdentity, LogRead, LogState, LogWrite, Payload, RaftLog, RaftSnapshot, StoredLog};
+pub use log_trust::{DataLossCause, LogTrust, Start, TrustRecord};
 pub use membership::{Member, Membership, Role};
 pub use memory_log::MemoryLog;
-pub use message::{Body, Item, Leaders, Leadership, LogSummary, Message, Pulse, RaftMessage, Report};
+pub use message::{Body, Item, Leaders, Leadership, LogSummary, Message, RaftMessage, Report, ServerHeartbeat};
 pub use output::Output;
-pub use participant::{Participant, Recovered, Store};
+pub use quorum_recovery::{QuorumRecovery, RecoveryOutput};
 pub use settings::{LogClaims, Settings, WindowBudget};
-pub use soundness::{Evidence, Fact, Soundness, Start};
 pub use wire::{
     ENTRY_BYTES_MAX, FRAME_BYTES_MAX, FRAME_KIND, FrameContent, decode_content, decode_frame, encode_frame,
 };

@@ -5,35 +5,35 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::Moment;
 
-use crate::ids::{Boot, ServerId};
-use crate::message::Pulse;
+use crate::ids::{Incarnation, ServerId};
+use crate::message::ServerHeartbeat;
 
-/// How often a server sends a pulse to each other server.
-pub const PULSE_INTERVAL: Duration = Duration::from_millis(200);
+/// How often a server sends a server heartbeat to each other server.
+pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A server from which nothing has arrived for this long is gone.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 
 /// What a group may know of the world during one call.
 #[derive(Clone, Copy, Debug)]
-pub struct Turn<'a> {
+pub struct RaftContext<'a> {
     /// The time. It must not go back.
     pub now: Moment,
     /// The servers.
     pub servers: &'a Liveness,
 }
 
-impl Turn<'_> {
+impl RaftContext<'_> {
     pub(crate) fn is_live(&self, server: ServerId) -> bool {
         self.servers.is_live(server, self.now)
     }
 }
 
-/// News about a server, for all participants.
+/// News about a server, for all local peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServerChange {
     /// It is silent, or refuses connections.
-    Gone(ServerId),
+    Offline(ServerId),
     /// It has another boot number.
     Restarted(ServerId),
     /// It is no longer gone, or has a new connection. Messages may have been lost.
@@ -46,9 +46,9 @@ pub enum ServerChange {
 #[derive(Clone, Debug)]
 pub struct Liveness {
     server: ServerId,
-    boot: Boot,
+    incarnation: Incarnation,
     started: Moment,
-    fitness: Fitness,
+    eligibility: LeaderEligibility,
     /// Ordered by ID.
     others: Vec<Other>,
 }
@@ -56,20 +56,20 @@ pub struct Liveness {
 #[derive(Clone, Copy, Debug, Default)]
 struct Other {
     server: ServerId,
-    /// Boot and synced position in its last pulse.
-    current: (Boot, u64),
+    /// Boot and synced position in its last server heartbeat.
+    current: (Incarnation, u64),
     /// The same of its run before.
-    earlier: Option<(Boot, u64)>,
+    earlier: Option<(Incarnation, u64)>,
     /// `None` while it is gone.
     heard: Option<Moment>,
-    fitness: Fitness,
+    eligibility: LeaderEligibility,
 }
 
 /// How well a server can take part in groups.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Fitness {
+pub struct LeaderEligibility {
     /// It should lead no group.
-    pub is_reluctant: bool,
+    pub avoids_leadership: bool,
     /// Its disk is almost full.
     pub lacks_space: bool,
 }
@@ -77,8 +77,8 @@ pub struct Fitness {
 impl Liveness {
     /// Begins with no other server.
     #[must_use]
-    pub fn new(server: ServerId, boot: Boot, now: Moment) -> Self {
-        Self { server, boot, started: now, fitness: Fitness::default(), others: Vec::new() }
+    pub fn new(server: ServerId, incarnation: Incarnation, now: Moment) -> Self {
+        Self { server, incarnation, started: now, eligibility: LeaderEligibility::default(), others: Vec::new() }
     }
 
     /// Returns the ID of this server.
@@ -89,8 +89,8 @@ impl Liveness {
 
     /// Returns the number of this run.
     #[must_use]
-    pub fn boot(&self) -> Boot {
-        self.boot
+    pub fn incarnation(&self) -> Incarnation {
+        self.incarnation
     }
 
     /// Whether `server` is this one, or was heard within the last second. A pause of this process counts as silence.
@@ -103,54 +103,65 @@ impl Liveness {
     /// Makes this server campaign only if no other has won within a second: it drains, or its disk or clock is bad.
     ///
     /// It may hold the only log that can win. The caller transfers the leaderships that the server has or gains.
-    pub fn set_reluctant(&mut self, is_reluctant: bool) {
-        self.fitness.is_reluctant = is_reluctant;
+    pub fn set_avoids_leadership(&mut self, avoids_leadership: bool) {
+        self.eligibility.avoids_leadership = avoids_leadership;
     }
 
-    /// Notes the fitness of this server, or of another one that has sent a pulse.
-    pub fn set_fitness(&mut self, server: ServerId, fitness: Fitness) {
+    /// Notes the fitness of this server, or of another one that has sent a server heartbeat.
+    pub fn set_eligibility(&mut self, server: ServerId, eligibility: LeaderEligibility) {
         if server == self.server {
-            self.fitness = fitness;
+            self.eligibility = eligibility;
         } else if let Some(other) = self.other_mut(server) {
-            other.fitness = fitness;
+            other.eligibility = eligibility;
         }
     }
 
     /// Whether this or another server should lead no group.
     #[must_use]
-    pub fn is_reluctant(&self, server: ServerId) -> bool {
-        self.fitness(server).is_reluctant
+    pub fn avoids_leadership(&self, server: ServerId) -> bool {
+        self.eligibility(server).avoids_leadership
     }
 
     /// Whether the disk of this or another server is almost full.
     #[must_use]
     pub fn lacks_space(&self, server: ServerId) -> bool {
-        self.fitness(server).lacks_space
+        self.eligibility(server).lacks_space
     }
 
-    fn fitness(&self, server: ServerId) -> Fitness {
-        if server == self.server { self.fitness } else { self.other(server).map(|it| it.fitness).unwrap_or_default() }
+    fn eligibility(&self, server: ServerId) -> LeaderEligibility {
+        if server == self.server {
+            self.eligibility
+        } else {
+            self.other(server).map(|it| it.eligibility).unwrap_or_default()
+        }
     }
 
-    /// Whether groups may start: each of `expected` other servers has sent a pulse, or has had a second to do so.
+    /// Whether groups may start: each of `expected` other servers has sent a server heartbeat, or has had a second to do so.
     ///
-    /// Only their pulses can show that this server's disk was restored from an image.
+    /// Only their server heartbeats can show that this server's disk was restored from an image.
     #[must_use]
     pub fn has_heard(&self, expected: usize, now: Moment) -> bool {
         self.others.len() >= expected || now >= self.started + SILENCE_MAX
     }
 
-    /// Returns the pulse for `to`, whose run is `boot` according to the handshake of the connection.
+    /// Returns the server heartbeat for `to`, whose run is `incarnation` according to the handshake of the connection.
     #[must_use]
-    pub fn pulse(&self, to: ServerId, boot: Boot, synced_position: u64, figures: Bytes) -> Pulse {
-        let remembered =
-            self.other(to).and_then(|other| if other.current.0 == boot { other.earlier } else { Some(other.current) });
-        Pulse { boot: self.boot, synced_position, remembered, figures }
+    pub fn heartbeat(
+        &self,
+        to: ServerId,
+        incarnation: Incarnation,
+        synced_position: u64,
+        stats: Bytes,
+    ) -> ServerHeartbeat {
+        let remembered = self
+            .other(to)
+            .and_then(|other| if other.current.0 == incarnation { other.earlier } else { Some(other.current) });
+        ServerHeartbeat { incarnation: self.incarnation, synced_position, remembered, stats }
     }
 
-    /// Notes a pulse. The caller then treats it as any other item, with [`Self::handle_traffic`].
-    pub fn handle_pulse(&mut self, from: ServerId, pulse: &Pulse) -> Option<ServerChange> {
-        let current = (pulse.boot, pulse.synced_position);
+    /// Notes a server heartbeat. The caller then treats it as any other item, with [`Self::handle_traffic`].
+    pub fn handle_heartbeat(&mut self, from: ServerId, heartbeat: &ServerHeartbeat) -> Option<ServerChange> {
+        let current = (heartbeat.incarnation, heartbeat.synced_position);
         let other = match self.others.binary_search_by_key(&from, |other| other.server) {
             Ok(at) => &mut self.others[at],
             Err(at) => {
@@ -160,7 +171,7 @@ impl Liveness {
         };
         let before = other.current;
         other.current = before.max(current);
-        (pulse.boot > before.0).then(|| {
+        (heartbeat.incarnation > before.0).then(|| {
             (other.earlier, other.heard) = (Some(before), None);
             ServerChange::Restarted(from)
         })
@@ -168,8 +179,8 @@ impl Liveness {
 
     /// Whether a connection is with the latest known run of its server. The caller drops the items of any other.
     #[must_use]
-    pub fn is_current(&self, from: ServerId, boot: Boot) -> bool {
-        self.other(from).is_some_and(|other| other.current.0 == boot)
+    pub fn is_current(&self, from: ServerId, incarnation: Incarnation) -> bool {
+        self.other(from).is_some_and(|other| other.current.0 == incarnation)
     }
 
     /// Notes that bytes have arrived, before their items are handled.
@@ -181,14 +192,14 @@ impl Liveness {
 
     /// Notes that the connection to a server has closed and that it refuses a new one.
     pub fn handle_refused(&mut self, server: ServerId) -> Option<ServerChange> {
-        self.other_mut(server)?.heard.take().map(|_| ServerChange::Gone(server))
+        self.other_mut(server)?.heard.take().map(|_| ServerChange::Offline(server))
     }
 
     /// Returns the next server that has fallen silent. The caller repeats this until it returns `None`.
     pub fn handle_deadline(&mut self, now: Moment) -> Option<ServerChange> {
         let other = self.others.iter_mut().find(|other| other.heard.is_some_and(|at| now >= at + SILENCE_MAX))?;
         other.heard = None;
-        Some(ServerChange::Gone(other.server))
+        Some(ServerChange::Offline(other.server))
     }
 
     /// Returns when the next server is gone, unless something arrives from it.

@@ -5,16 +5,16 @@ use raft::eraftpb::{self, EntryType};
 
 use crate::codec::{Decoded, Reader, decode_all, put};
 use crate::error::{Result, WireError};
-use crate::ids::{Boot, GroupId, LogIndex, LogPoint, PeerId, StreamId, Term};
+use crate::ids::{GroupId, Incarnation, LogIndex, LogPoint, PeerId, StreamId, Term};
+use crate::log_trust::DataLossCause;
 use crate::membership::Membership;
-use crate::soundness::Evidence;
 
 /// The logs of many peers. One caller writes at a time; any thread may read.
 pub trait RaftLog: Send + Sync {
     /// Makes changes in order, all or none, with one sync if any of them needs it.
     ///
     /// # Errors
-    /// [`Error::Stopped`](crate::Error::Stopped), for good. The caller confirms no write, drops all participants, and
+    /// [`Error::Stopped`](crate::Error::Stopped), for good. The caller confirms no write, drops all local peers, and
     /// sends a complete, empty list of [`Leaders`](crate::Leaders) to all servers.
     fn write(&self, changes: &[LogChange]) -> Result<()>;
 
@@ -51,8 +51,8 @@ pub trait RaftLog: Send + Sync {
 
     /// Returns what showed, when the log was opened, that it has lost synced data.
     ///
-    /// The caller passes it to [`Soundness::start`](crate::Soundness::start) before the first write.
-    fn loss(&self) -> Option<Evidence>;
+    /// The caller passes it to [`LogTrust::start`](crate::LogTrust::start) before the first write.
+    fn loss(&self) -> Option<DataLossCause>;
 }
 
 /// What an entry holds.
@@ -107,7 +107,7 @@ impl Entry {
 
 /// Where in the log of a group a checkpoint of the caller's state is. The caller stores it with that state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mark {
+pub struct RaftSnapshot {
     /// The group.
     pub group: GroupId,
     /// The last entry that the state includes.
@@ -116,7 +116,7 @@ pub struct Mark {
     pub membership: Membership,
 }
 
-impl Mark {
+impl RaftSnapshot {
     /// Appends `group, term, index` as varints, then the membership.
     pub fn encode(&self, out: &mut Vec<u8>) {
         put(out, &[self.group.0, self.point.term, self.point.index]);
@@ -132,10 +132,10 @@ impl Mark {
     }
 
     pub(crate) fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
-        let mark =
+        let snapshot =
             Self { group: GroupId(reader.number()?), point: reader.point()?, membership: Membership::read(reader)? };
-        let is_valid = mark.point.index > 0 && mark.point.term > 0 && !mark.membership.members.is_empty();
-        if is_valid { Ok(mark) } else { Err(WireError::Invalid("mark")) }
+        let is_valid = snapshot.point.index > 0 && snapshot.point.term > 0 && !snapshot.membership.members.is_empty();
+        if is_valid { Ok(snapshot) } else { Err(WireError::Invalid("mark")) }
     }
 }
 
@@ -149,7 +149,7 @@ pub struct LogIdentity {
     /// The member.
     pub peer: PeerId,
     /// The run of the server that created the log.
-    pub boot: Boot,
+    pub incarnation: Incarnation,
 }
 
 /// Everything about a log but its entries. Each write stores all of it. A later level may only add fields at the end.
@@ -176,15 +176,16 @@ impl LogState {
 
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(64);
-        let LogIdentity { stream, group, peer, boot } = self.identity;
-        put(&mut out, &[stream.0, group.0, peer.0, boot.0, self.term, self.vote.map_or(0, |vote| vote.0)]);
+        let LogIdentity { stream, group, peer, incarnation } = self.identity;
+        put(&mut out, &[stream.0, group.0, peer.0, incarnation.0, self.term, self.vote.map_or(0, |vote| vote.0)]);
         put(&mut out, &[self.commit, self.start.term, self.start.index, self.last]);
         out
     }
 
     pub(crate) fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
         let (stream, group) = (StreamId(reader.number()?), GroupId(reader.number()?));
-        let identity = LogIdentity { stream, group, peer: PeerId(reader.number()?), boot: Boot(reader.number()?) };
+        let identity =
+            LogIdentity { stream, group, peer: PeerId(reader.number()?), incarnation: Incarnation(reader.number()?) };
         let (term, vote) = (reader.counter()?, Some(PeerId(reader.number()?)).filter(|vote| vote.0 != 0));
         let state =
             Self { identity, term, vote, commit: reader.counter()?, start: reader.point()?, last: reader.counter()? };
@@ -211,7 +212,7 @@ impl StoredLog {
 
     /// Makes the log continue from `point`, unless it already contains that entry.
     ///
-    /// A mark is installed before the log is reset, so a crash can leave a mark that supersedes the log.
+    /// A snapshot is installed before the log is reset, so a crash can leave a snapshot that supersedes the log.
     pub(crate) fn continue_from(&mut self, point: LogPoint) {
         let state = &mut self.state;
         if point != state.start && self.entries.iter().all(|entry| entry.point != point) {
@@ -228,7 +229,7 @@ impl StoredLog {
 /// A change to the log of one peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LogChange {
-    /// Stores a state and entries. The caller confirms it with [`handle_written`](crate::Participant::handle_written).
+    /// Stores a state and entries. The caller confirms it with [`handle_written`](crate::LocalPeer::handle_written).
     Write(LogWrite),
     /// Removes a log.
     Remove(PeerId),

@@ -55,8 +55,12 @@ pub struct Membership {
 impl Membership {
     /// Returns the membership with which `server` begins `group`.
     #[must_use]
-    pub fn founding(group: GroupId, server: ServerId) -> Self {
-        Self { index: 0, version: 0, members: vec![Member { peer: PeerId::founder(group), server, role: Role::Voter }] }
+    pub fn initial(group: GroupId, server: ServerId) -> Self {
+        Self {
+            index: 0,
+            version: 0,
+            members: vec![Member { peer: PeerId::bootstrap_server(group), server, role: Role::Voter }],
+        }
     }
 
     /// Finds a member.

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use crate::error::{Error, Result};
 use crate::ids::{LogIndex, PeerId};
 use crate::log::{Entry, LogChange, LogRead, LogState, RaftLog};
-use crate::soundness::Evidence;
+use crate::log_trust::DataLossCause;
 
 /// A [`RaftLog`] without files. A clone is an image of the disk.
 #[derive(Debug, Default)]
@@ -20,7 +20,7 @@ struct Content {
     /// Only a simulated log has one.
     device: Option<Device>,
     synced_position: u64,
-    loss: Option<Evidence>,
+    loss: Option<DataLossCause>,
     fails_next_sync: bool,
     has_failed: bool,
 }
@@ -125,7 +125,7 @@ impl MemoryLog {
     /// Loses everything that was written after `image` was cloned, as a truncated file does.
     pub fn truncate_to(&self, image: &Self) {
         let mut content = image.0.lock().clone();
-        content.loss = Some(Evidence::LogTruncated);
+        content.loss = Some(DataLossCause::LogTruncated);
         *self.0.lock() = content;
     }
 
@@ -175,7 +175,7 @@ impl RaftLog for MemoryLog {
         self.0.lock().synced_position
     }
 
-    fn loss(&self) -> Option<Evidence> {
+    fn loss(&self) -> Option<DataLossCause> {
         self.0.lock().loss
     }
 }

@@ -4,54 +4,54 @@ use bytes::Bytes;
 use level::Level;
 
 use crate::greeting::Hello;
-use crate::ids::{Boot, GroupId, LogIndex, LogPoint, PeerId, StreamId, Term};
-use crate::log::{Entry, Mark, Payload};
+use crate::ids::{GroupId, Incarnation, LogIndex, LogPoint, PeerId, StreamId, Term};
+use crate::log::{Entry, Payload, RaftSnapshot};
 use crate::membership::Membership;
 
 /// One part of a frame. A connection delivers items in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Item {
-    /// For [`Liveness`](crate::Liveness) and [`Soundness`](crate::Soundness). It precedes the messages of groups.
-    Pulse(Pulse),
-    /// For all participants, or those that it names.
+    /// For [`Liveness`](crate::Liveness) and [`LogTrust`](crate::LogTrust). It precedes the messages of groups.
+    ServerHeartbeat(ServerHeartbeat),
+    /// For all local peers, or those that it names.
     Leaders(Leaders),
-    /// For the [`Participant`](crate::Participant) of a stream.
+    /// For the [`LocalPeer`](crate::LocalPeer) of a stream.
     Message(StreamId, Message),
-    /// For the [`Arbiter`](crate::Arbiter) of a stream.
+    /// For the [`QuorumRecovery`](crate::QuorumRecovery) of a stream.
     Report(StreamId, Report),
     /// Who the sender is. It begins a connection, and is repeated when it changes.
     Hello(Box<Hello>),
-    /// Bytes for the owner of a stream's participant, or without a stream for the server.
-    Note(Option<StreamId>, Bytes),
+    /// Bytes for the owner of a stream's local peer, or without a stream for the server.
+    Control(Option<StreamId>, Bytes),
 }
 
 impl Item {
-    /// Returns the lowest level that has this item. The bytes of notes and entries have levels of their own.
+    /// Returns the lowest level that has this item. The bytes of control messages and entries have levels of their own.
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
             Self::Message(_, Message::Raft(message)) => message.body.level(),
             Self::Message(_, Message::Join { .. } | Message::Absent { .. } | Message::Query { .. })
-            | Self::Pulse(_)
+            | Self::ServerHeartbeat(_)
             | Self::Leaders(_)
             | Self::Report(..)
             | Self::Hello(_)
-            | Self::Note(..) => Level::FIRST,
+            | Self::Control(..) => Level::FIRST,
         }
     }
 }
 
 /// The heartbeat of a server, on behalf of all its groups.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pulse {
+pub struct ServerHeartbeat {
     /// The sender's run.
-    pub boot: Boot,
+    pub incarnation: Incarnation,
     /// The synced position of the sender's log.
     pub synced_position: u64,
     /// The last synced position that the sender has heard from an earlier run of the receiver.
-    pub remembered: Option<(Boot, u64)>,
+    pub remembered: Option<(Incarnation, u64)>,
     /// Figures of the caller, such as clock, free space and usage.
-    pub figures: Bytes,
+    pub stats: Bytes,
 }
 
 /// That a server has begun or ceased to lead a group.
@@ -105,7 +105,7 @@ pub enum Message {
         /// The peer that does not exist.
         peer: PeerId,
     },
-    /// The arbiter requests a [`Report`].
+    /// The quorum recovery requests a [`Report`].
     Query {
         /// The current group.
         group: GroupId,
@@ -167,8 +167,8 @@ pub enum Body {
         hint: LogPoint,
         /// The follower's commit index.
         commit: LogIndex,
-        /// Whether the follower has an older store, which only a mark may replace.
-        needs_mark: bool,
+        /// Whether the follower has an older store, which only a snapshot may replace.
+        needs_snapshot: bool,
     },
     /// A heartbeat from the leader.
     Heartbeat {
@@ -204,8 +204,8 @@ pub enum Body {
         /// If not, the voter's last committed entry.
         commit: LogPoint,
     },
-    /// The follower installs the mark whose data it has fetched.
-    Install(Mark),
+    /// The follower installs the snapshot whose data it has fetched.
+    Install(RaftSnapshot),
     /// The follower takes over the leadership.
     TimeoutNow,
 }
@@ -234,7 +234,7 @@ pub struct Report {
     /// As in the query.
     pub round: u64,
     /// The server's run.
-    pub boot: Boot,
+    pub incarnation: Incarnation,
     /// Whether it has closed the group.
     pub is_closed: bool,
     /// Whether it leads the group, or is about to begin it.
@@ -248,12 +248,12 @@ pub struct Report {
 /// How far the log of a server reaches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogSummary {
-    /// The group of the log; 0 for a store without mark and log.
+    /// The group of the log; 0 for a store without snapshot and log.
     pub group: GroupId,
     /// The last entry before any gap.
     pub end: LogPoint,
     /// Whether the log holds all that its server has ever acknowledged for the stream.
-    pub is_sound: bool,
+    pub is_trusted: bool,
     /// The applied membership, and all that follow in the log.
     pub memberships: Vec<Membership>,
 }

@@ -17,9 +17,9 @@ pub struct Settings {
     pub window_bytes_max: u64,
     /// The same limit for all groups together.
     pub budget: WindowBudget,
-    /// Bytes of the log before its mark that a leader keeps for members that lag.
+    /// Bytes of the log before its snapshot that a leader keeps for members that lag.
     pub lag_bytes_max: u64,
-    /// The same for members that fetch a mark, until they have caught up.
+    /// The same for members that fetch a snapshot, until they have caught up.
     pub catch_up_bytes_max: u64,
     /// Publishers are slowed down when such a member has come no closer in this time.
     pub catch_up_period: Duration,
@@ -84,7 +84,7 @@ pub struct LogClaims(Arc<AtomicU64>);
 pub(crate) struct LogClaim(LogClaims);
 
 impl LogClaims {
-    /// Whether there is such a member. Purging the log would make its transfer begin again.
+    /// Whether there is such a member. Purging the log would make its transfer be bootstrapped again.
     #[must_use]
     pub fn exist(&self) -> bool {
         self.0.load(Ordering::Relaxed) > 0

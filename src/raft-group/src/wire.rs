@@ -16,10 +16,10 @@ use bytes::{Buf, Bytes, BytesMut};
 use crate::codec::{Decoded, Reader, put, put_bytes};
 use crate::error::WireError;
 use crate::greeting::Hello;
-use crate::ids::{Boot, GroupId, LogPoint, PeerId, StreamId};
-use crate::log::{Entry, Mark, Payload};
+use crate::ids::{GroupId, Incarnation, LogPoint, PeerId, StreamId};
+use crate::log::{Entry, Payload, RaftSnapshot};
 use crate::membership::Membership;
-use crate::message::{Body, Item, Leaders, Leadership, LogSummary, Message, Pulse, RaftMessage, Report};
+use crate::message::{Body, Item, Leaders, Leadership, LogSummary, Message, RaftMessage, Report, ServerHeartbeat};
 
 /// Bytes of data in one entry: the largest message of NATS, and room for its subject and headers.
 pub const ENTRY_BYTES_MAX: usize = 65 << 20;
@@ -73,7 +73,7 @@ impl FrameContent {
     }
 }
 
-/// Returns the items of a frame's content. Entries and notes share its memory.
+/// Returns the items of a frame's content. Entries and control messages share its memory.
 ///
 /// # Errors
 /// The bytes are not such a content; the caller closes the connection.
@@ -127,12 +127,12 @@ pub fn decode_frame(input: &mut BytesMut) -> Result<Option<Vec<Item>>, WireError
 
 fn put_item(out: &mut Vec<u8>, item: &Item) {
     match item {
-        Item::Pulse(Pulse { boot, synced_position, remembered, figures }) => {
-            put(out, &[1, boot.0, *synced_position, remembered.is_some().into()]);
-            if let Some((boot, position)) = remembered {
-                put(out, &[boot.0, *position]);
+        Item::ServerHeartbeat(ServerHeartbeat { incarnation, synced_position, remembered, stats }) => {
+            put(out, &[1, incarnation.0, *synced_position, remembered.is_some().into()]);
+            if let Some((incarnation, position)) = remembered {
+                put(out, &[incarnation.0, *position]);
             }
-            put_bytes(out, figures);
+            put_bytes(out, stats);
         }
         Item::Leaders(Leaders { is_complete, groups }) => {
             put(out, &[2, (*is_complete).into(), groups.len() as u64]);
@@ -144,10 +144,10 @@ fn put_item(out: &mut Vec<u8>, item: &Item) {
             put(out, &[8]);
             hello.encode(out);
         }
-        Item::Note(stream, note) => {
+        Item::Control(stream, control) => {
             put(out, &[9, stream.is_some().into()]);
             put(out, stream.map(|stream| stream.0).as_slice());
-            put_bytes(out, note);
+            put_bytes(out, control);
         }
         Item::Message(stream, Message::Raft(message)) => {
             put(out, &[3, stream.0, message.group.0, message.from.0, message.to.0, message.term]);
@@ -158,12 +158,15 @@ fn put_item(out: &mut Vec<u8>, item: &Item) {
         Item::Message(stream, Message::Query { group, round, closes }) => {
             put(out, &[6, stream.0, group.0, *round, (*closes).into()]);
         }
-        Item::Report(stream, Report { round, boot, is_closed, leads, peer, log }) => {
-            put(out, &[7, stream.0, *round, boot.0, (*is_closed).into(), (*leads).into(), peer.is_some().into()]);
+        Item::Report(stream, Report { round, incarnation, is_closed, leads, peer, log }) => {
+            put(
+                out,
+                &[7, stream.0, *round, incarnation.0, (*is_closed).into(), (*leads).into(), peer.is_some().into()],
+            );
             put(out, peer.map(|peer| peer.0).as_slice());
             put(out, &[log.is_some().into()]);
-            if let Some(LogSummary { group, end, is_sound, memberships }) = log {
-                put(out, &[group.0, end.term, end.index, (*is_sound).into(), memberships.len() as u64]);
+            if let Some(LogSummary { group, end, is_trusted, memberships }) = log {
+                put(out, &[group.0, end.term, end.index, (*is_trusted).into(), memberships.len() as u64]);
                 memberships.iter().for_each(|membership| membership.encode(out));
             }
         }
@@ -188,8 +191,8 @@ fn put_body(out: &mut Vec<u8>, body: &Body) {
             }
         }
         Body::Appended { index, commit } => put(out, &[2, *index, *commit]),
-        Body::Rejected { index, hint, commit, needs_mark } => {
-            put(out, &[3, *index, hint.term, hint.index, *commit, (*needs_mark).into()]);
+        Body::Rejected { index, hint, commit, needs_snapshot } => {
+            put(out, &[3, *index, hint.term, hint.index, *commit, (*needs_snapshot).into()]);
         }
         Body::Heartbeat { commit, read } => put(out, &[4, *commit, *read]),
         Body::HeartbeatResponse { commit, read } => put(out, &[5, *commit, *read]),
@@ -202,9 +205,9 @@ fn put_body(out: &mut Vec<u8>, body: &Body) {
         Body::Vote { is_pre_vote, is_granted, commit } => {
             put(out, &[7, (*is_pre_vote).into(), (*is_granted).into(), commit.term, commit.index]);
         }
-        Body::Install(mark) => {
+        Body::Install(snapshot) => {
             put(out, &[8]);
-            mark.encode(out);
+            snapshot.encode(out);
         }
         Body::TimeoutNow => put(out, &[9]),
     }
@@ -212,11 +215,11 @@ fn put_body(out: &mut Vec<u8>, body: &Body) {
 
 fn read_item(reader: &mut Reader<'_>) -> Decoded<Item> {
     Ok(match reader.number()? {
-        1 => Item::Pulse(Pulse {
-            boot: Boot(reader.number()?),
+        1 => Item::ServerHeartbeat(ServerHeartbeat {
+            incarnation: Incarnation(reader.number()?),
             synced_position: reader.number()?,
-            remembered: reader.optional(|reader| Ok((Boot(reader.number()?), reader.number()?)))?,
-            figures: reader.bytes()?,
+            remembered: reader.optional(|reader| Ok((Incarnation(reader.number()?), reader.number()?)))?,
+            stats: reader.bytes()?,
         }),
         2 => Item::Leaders(read_leaders(reader)?),
         kind @ 3..=6 => {
@@ -234,7 +237,7 @@ fn read_item(reader: &mut Reader<'_>) -> Decoded<Item> {
         }
         7 => Item::Report(StreamId(reader.number()?), read_report(reader)?),
         8 => Item::Hello(Box::new(Hello::read(reader)?)),
-        9 => Item::Note(reader.optional(|reader| reader.number().map(StreamId))?, reader.bytes()?),
+        9 => Item::Control(reader.optional(|reader| reader.number().map(StreamId))?, reader.bytes()?),
         _ => return Err(WireError::UnknownKind("item")),
     })
 }
@@ -258,7 +261,7 @@ fn read_leaders(reader: &mut Reader<'_>) -> Decoded<Leaders> {
 fn read_report(reader: &mut Reader<'_>) -> Decoded<Report> {
     Ok(Report {
         round: reader.number()?,
-        boot: Boot(reader.number()?),
+        incarnation: Incarnation(reader.number()?),
         is_closed: reader.flag()?,
         leads: reader.flag()?,
         peer: reader.optional(read_peer)?,
@@ -266,7 +269,7 @@ fn read_report(reader: &mut Reader<'_>) -> Decoded<Report> {
             Ok(LogSummary {
                 group: GroupId(reader.number()?),
                 end: reader.point()?,
-                is_sound: reader.flag()?,
+                is_trusted: reader.flag()?,
                 memberships: reader.list(COUNT_MAX, Membership::read)?,
             })
         })?,
@@ -295,7 +298,7 @@ fn read_body(reader: &mut Reader<'_>) -> Decoded<Body> {
             index: reader.counter()?,
             hint: reader.point()?,
             commit: reader.counter()?,
-            needs_mark: reader.flag()?,
+            needs_snapshot: reader.flag()?,
         },
         4 => Body::Heartbeat { commit: reader.counter()?, read: reader.number()? },
         5 => Body::HeartbeatResponse { commit: reader.counter()?, read: reader.number()? },
@@ -306,7 +309,7 @@ fn read_body(reader: &mut Reader<'_>) -> Decoded<Body> {
             commit: reader.point()?,
         },
         7 => Body::Vote { is_pre_vote: reader.flag()?, is_granted: reader.flag()?, commit: reader.point()? },
-        8 => Body::Install(Mark::read(reader)?),
+        8 => Body::Install(RaftSnapshot::read(reader)?),
         9 => Body::TimeoutNow,
         _ => return Err(WireError::UnknownKind("message")),
     })

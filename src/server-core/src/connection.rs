@@ -389,9 +389,9 @@ impl Connection {
     }
 
     /// Who the client is: its account and round trip; all the rest only to those who may know, with this server's names.
-    pub(crate) fn client_info(&self, account: &str, server: Option<&protocol::Info>) -> monitor::ClientInfo {
+    pub(crate) fn client_info(&self, account: &str, server: Option<&protocol::Info>) -> monitor_api::ClientInfo {
         let rtt = Duration::from_nanos(self.counters.rtt.load(Ordering::Relaxed));
-        let mut info = monitor::ClientInfo::default();
+        let mut info = monitor_api::ClientInfo::default();
         info.connection.account = account.to_owned();
         info.connection.rtt = rtt;
         if let Some(server) = server {

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use monitor::AnswerEncoding;
+use monitor_api::AnswerEncoding;
 use protocol::set_header;
 
 /// Header block, empty for none, and payload of a JSON document in `encoding`.
@@ -30,7 +30,7 @@ pub fn encode_json(json: Vec<u8>, encoding: AnswerEncoding) -> std::io::Result<(
 #[cfg(test)]
 mod tests {
     use super::encode_json;
-    use monitor::AnswerEncoding;
+    use monitor_api::AnswerEncoding;
     use std::io::Read;
 
     #[test]

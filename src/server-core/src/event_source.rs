@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use arc_swap::ArcSwap;
 use clock::Timestamp;
-use monitor::ServerInfo;
+use monitor_api::ServerInfo;
 
 /// The source of every server block, whichever thread says something.
 #[derive(Debug, Default)]

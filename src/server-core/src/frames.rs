@@ -10,7 +10,7 @@ use crate::connection::Connection;
 
 /// A connection that has logged in and carries only frames.
 #[derive(Debug)]
-pub struct FrameLink {
+pub struct ReplicationSender {
     /// The connection.
     pub connection: Arc<Connection>,
     /// Whether it is for catch-up, and not for the log.
@@ -33,9 +33,9 @@ pub struct Neighbours {
 }
 
 /// The part of this server that replicates JetStream. No method waits.
-pub trait FrameHost: Debug + Send + Sync {
+pub trait ReplicationHost: Debug + Send + Sync {
     /// Takes a new connection.
-    fn open(self: Arc<Self>, link: FrameLink, batch: &mut Batch) -> Box<dyn FrameReceiver>;
+    fn open(self: Arc<Self>, link: ReplicationSender, batch: &mut Batch) -> Box<dyn FrameReceiver>;
 
     /// Notes that the connection to a server has closed, and that a new one has failed.
     fn handle_refused(&self, server_id: &str);

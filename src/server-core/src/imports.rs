@@ -15,8 +15,8 @@ use clock::{Moment, Rng};
 use hashbrown::HashMap;
 use jetstream_api::api_subjects::{ACK_PREFIX, AckRoute, AckSubject};
 use jetstream_api::short_hash;
-use monitor::message_trace::TRACE_DESTINATION;
-use monitor::{ClientInfo, LatencyStatus};
+use monitor_api::message_trace::TRACE_DESTINATION;
+use monitor_api::{ClientInfo, LatencyStatus};
 use parking_lot::Mutex;
 use protocol::{Word, has_header, set_header};
 
@@ -471,7 +471,7 @@ fn publisher_info(from: &Publisher<'_>, origin: &AccountState, shares: bool) -> 
 /// Body and header length with `info` in the place of every header of that name.
 fn with_info(message: &Message<'_>, info: &ClientInfo) -> (Vec<u8>, usize) {
     let (headers, rest) = message.body.split_at(message.header_length.unwrap_or(0));
-    let info = monitor::to_compact_json(info).expect("texts, numbers and times can always be written");
+    let info = monitor_api::to_compact_json(info).expect("texts, numbers and times can always be written");
     let headers = set_header(headers, REQUEST_INFO, &info);
     let header_length = headers.len();
     ([&headers, rest].concat(), header_length)

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use clock::Timestamp;
-use monitor::message_trace::TraceEvent;
+use monitor_api::message_trace::TraceEvent;
 
 use crate::account_state::AccountState;
 use crate::batch::Batch;

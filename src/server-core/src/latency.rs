@@ -13,7 +13,7 @@ use std::time::Duration;
 use account::{LatencyConfig, LatencySampling, ResponseKind};
 use clock::{Now, Rng};
 use hashbrown::HashMap;
-use monitor::{ClientInfo, EventHeader, LatencyStatus, ServiceLatency, event_type, to_compact_json};
+use monitor_api::{ClientInfo, EventHeader, LatencyStatus, ServiceLatency, event_type, to_compact_json};
 use parking_lot::Mutex;
 use subject::overlap::is_subset;
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clock::{Moment, Now};
 use hashbrown::HashMap;
-use monitor::{LatencyStatus, RemoteLatency, ServiceLatency, server_subject, to_compact_json};
+use monitor_api::{LatencyStatus, RemoteLatency, ServiceLatency, server_subject, to_compact_json};
 use parking_lot::Mutex;
 
 use crate::account_state::AccountState;

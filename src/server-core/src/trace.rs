@@ -12,12 +12,12 @@ use std::sync::{Arc, LazyLock};
 
 use clock::Timestamp;
 use memchr::memmem::{self, Finder};
-use monitor::message_trace::{
+use monitor_api::message_trace::{
     MessageTraceEvent, TRACE_DESTINATION, TRACE_DISABLED, TRACE_HOP, TRACE_ONLY, TRACE_PARENT, TraceConnectionKind,
     TraceEgress, TraceEvent, TraceIngress, TraceJetStream, TraceServiceImport, TraceStreamExport, TraceSubjectMapping,
     TracedRequest, not_delivered,
 };
-use monitor::{AnswerEncoding, to_compact_json};
+use monitor_api::{AnswerEncoding, to_compact_json};
 use parking_lot::Mutex;
 use protocol::{Word, set_header};
 

@@ -204,7 +204,7 @@ pub struct Published {
     /// What events begin with.
     pub event_source: Arc<EventSource>,
     /// Set while this server replicates JetStream.
-    pub frame_host: parking_lot::Mutex<Option<Arc<dyn crate::FrameHost>>>,
+    pub replication_host: parking_lot::Mutex<Option<Arc<dyn crate::ReplicationHost>>>,
 }
 
 impl Published {
@@ -216,7 +216,7 @@ impl Published {
             generation: AtomicU64::new(1),
             counters: ServerCounters::default(),
             event_source: Arc::default(),
-            frame_host: parking_lot::Mutex::default(),
+            replication_host: parking_lot::Mutex::default(),
         }
     }
 

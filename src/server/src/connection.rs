@@ -9,11 +9,11 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use clock::Moment;
-use peering::PeerSession;
 use protocol::{ClosedReason, ServerError};
 use server_core::{
     Connection, ConnectionCommand, ConnectionKind, Flushed, LogLine, QueueEnd, SessionOutput, Stall, SubscriptionRef,
 };
+use server_links::PeerSession;
 use tokio::io::{AsyncRead, Interest, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedReadHalf;

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use clock::{Clock, Rng};
 use options::{Loaded, Options};
-use peering::{PeerSettings, PeerSetup, Peering, PortKind};
 use protocol::ClosedReason;
 use server_core::{Batch, ConnectionCommand, Published, install_services, sweep_replies};
+use server_links::{PeerSettings, PeerSetup, Peering, PortKind};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::accounts::Accounts;
@@ -32,7 +32,7 @@ use crate::report::Reports;
 use crate::resolver::{self, AccountRequest, AccountStore, Resolver, ResolverError};
 use crate::session::ConnectionSetup;
 use crate::tls::{PreparedTls, PublishedTls, TlsError};
-use stream_host::{JetStreamError, JetStreamSwitch, Recovery};
+use jetstream_server::{JetStreamError, JetStreamSwitch, Recovery};
 use threads::fault::Fault;
 
 /// Commands that may wait for the hub; whoever sends more is told that it is busy.

@@ -39,10 +39,10 @@ mod websocket;
 
 pub use hub::{HubCommand, Reload, Server, ServerFault, Start, StartError};
 pub use identity::{EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
+pub use jetstream_server::JetStreamError;
 pub use log::LogError;
 pub use monitor_http::MonitorError;
 pub use publish_view::ViewError;
 pub use resolver::ResolverError;
-pub use stream_host::JetStreamError;
 pub use threads::fault::tell_faults_in_log;
 pub use tls::{TlsError, check_tls};

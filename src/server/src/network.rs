@@ -49,7 +49,7 @@ pub(crate) struct Shared {
     /// What logins with JWTs use.
     pub(crate) logins: crate::login::Logins,
     /// The other servers.
-    pub(crate) peering: Arc<peering::Peering>,
+    pub(crate) peering: Arc<server_links::Peering>,
     /// What MQTT sessions share.
     pub(crate) mqtt: Arc<mqtt::Mqtt>,
 }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use clock::Moment;
 use options::HandshakeFirst;
-use peering::{PeerSession, PortKind};
 use protocol::{ClosedReason, ProxyDecoded, ProxySource, ServerError, decode_proxy};
 use server_core::{ConnectionCommand, Greeting, LogLine};
+use server_links::{PeerSession, PortKind};
 
 use crate::client_port::ClientPort;
 use crate::connection::{Driver, Event};

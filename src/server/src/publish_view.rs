@@ -34,7 +34,7 @@ pub enum ViewError {
     Auth(#[from] AuthError),
     /// Users and permissions of other servers.
     #[error("{0}")]
-    Peers(#[from] peering::SettingsError),
+    Peers(#[from] server_links::SettingsError),
     /// Exports and imports.
     #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     Accounts(Vec<GraphError>),

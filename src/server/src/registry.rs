@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use clock::Timestamp;
-use monitor::{ClosedRecord, ConnectionRecord, SubscriptionInfo};
+use monitor_api::{ClosedRecord, ConnectionRecord, SubscriptionInfo};
 use parking_lot::Mutex;
 use protocol::ClosedReason;
 use server_core::{Connection, ConnectionId, SubscriptionRef};
@@ -172,7 +172,7 @@ fn closed_connection(
 #[cfg(test)]
 mod tests {
     use super::{ClosedConnection, ClosedRing, SUBSCRIPTIONS_MAX};
-    use monitor::{ConnectionRecord, SubscriptionInfo};
+    use monitor_api::{ConnectionRecord, SubscriptionInfo};
     use std::collections::VecDeque;
     use std::sync::Arc;
 

@@ -36,7 +36,7 @@ impl Hub {
         let mut view = crate::peers::with_facts(view, self.shared.peering.facts());
         view.gateways.clone_from(&self.shared.published.view().gateways);
         let addresses = self.peer_ports.addresses(&options, &self.client_ports);
-        let peers = peering::PeerSettings::new(&options, &view, addresses).map_err(|error| error.to_string())?;
+        let peers = server_links::PeerSettings::new(&options, &view, addresses).map_err(|error| error.to_string())?;
         let tls = PreparedTls::read(&options, &self.shared.clock).map_err(|error| error.to_string())?;
         if plan.has(|change| matches!(change, ChangeKind::LogLevel | ChangeKind::LogTarget)) {
             crate::log::configure(&options.logging).map_err(|error| error.to_string())?;

@@ -7,10 +7,10 @@ use account::{ConnectionType, Decision, PeerIdentity};
 use clock::{Moment, Rng};
 use data_encoding::BASE64URL_NOPAD;
 use mqtt::MqttSession;
-use peering::{Compressor, PeerSession, PeerSetup};
 use server_core::{
     Batch, ClientSession, Connection, ConnectionId, ConnectionKind, Greeting, Link, Outbound, SessionOutput,
 };
+use server_links::{Compressor, PeerSession, PeerSetup};
 
 use crate::client_label::ClientLabel;
 use crate::network::Shared;

@@ -7,9 +7,9 @@ use std::sync::{Arc, OnceLock};
 use std::task::Waker;
 
 use parking_lot::{Mutex, RwLock};
-use peering::Compressor;
 use rustix::net::SendFlags;
 use server_core::Link;
+use server_links::Compressor;
 use tokio::net::tcp::OwnedWriteHalf;
 use websocket::FrameWriter;
 

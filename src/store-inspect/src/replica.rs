@@ -1,4 +1,4 @@
-//! Streams that are replicas in a cluster of nats-rs. Their marks describe their blocks.
+//! Streams that are replicas in a cluster of nats-rs. Their snapshots describe their blocks.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -8,17 +8,17 @@ use store::{Label, StoreDirectory};
 use crate::layout::{StoreRoot, StreamEntry};
 use crate::{InspectError, Result};
 
-/// Where the mark of a stream is, if it has one.
-pub(crate) fn mark_path(root: &StoreRoot, entry: &StreamEntry) -> PathBuf {
+/// Where the snapshot of a stream is, if it has one.
+pub(crate) fn snapshot_path(root: &StoreRoot, entry: &StreamEntry) -> PathBuf {
     root.own_dir().join(&entry.account).join("streams").join(&entry.name).join("mark")
 }
 
-/// Whether a stream has a mark.
+/// Whether a stream has a snapshot.
 pub(crate) fn is_replica(root: &StoreRoot, entry: &StreamEntry) -> Result<bool> {
-    Ok(root.disk.exists(&mark_path(root, entry))?)
+    Ok(root.disk.exists(&snapshot_path(root, entry))?)
 }
 
-/// Refuses a change of a replica's files that its mark would no longer describe.
+/// Refuses a change of a replica's files that its snapshot would no longer describe.
 pub(crate) fn refuse_if_replica(root: &StoreRoot, entry: &StreamEntry) -> Result<()> {
     if !is_replica(root, entry)? {
         return Ok(());

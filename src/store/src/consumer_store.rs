@@ -221,7 +221,7 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
 
     /// When [`ConsumerStore::start_state_write`] or [`ConsumerStore::maintain`] has something to do, unless more changes; now if
     /// that has passed.
-    fn next_upkeep(&self) -> Option<Timestamp>;
+    fn next_maintenance(&self) -> Option<Timestamp>;
 
     /// Closes files that are opened again when needed.
     fn drop_caches(&mut self);

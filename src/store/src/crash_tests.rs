@@ -46,7 +46,7 @@ struct Witness {
     /// The highest sequence that was promised.
     last_promised: u64,
     durable: Position,
-    /// What a store that waits for no device otherwise has synced in its upkeep.
+    /// What a store that waits for no device otherwise has synced in its maintenance.
     synced: Position,
     /// What was done, for the reader of a failure.
     trace: Vec<String>,
@@ -69,7 +69,7 @@ impl Witness {
         }
     }
 
-    /// A power cut takes from a store that waits for no device what came after its last upkeep, and removals with it.
+    /// A power cut takes from a store that waits for no device what came after its last maintenance, and removals with it.
     fn forget_unsynced(&mut self) {
         self.durable = self.synced;
         let (kept, later): (Vec<_>, Vec<_>) =
@@ -196,7 +196,7 @@ fn step(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng, now: Timest
         15 => _ = store.skip(1 + rng.below(3), now)?,
         16 => {
             let wants_state = rng.below(2) == 0;
-            if let Some(request) = store.start_upkeep_sync(now, wants_state)? {
+            if let Some(request) = store.start_maintenance_sync(now, wants_state)? {
                 let covered = store.assigned();
                 let outcome = request.run();
                 witness.trace.push("while its state is written:".into());

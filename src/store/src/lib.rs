@@ -11,9 +11,10 @@
 //! take the entries, look at the messages from the stamp on, say what is so now, and from then on tell every change.
 //! Times to live need nothing: the store reads them in the headers.
 //!
-//! **Upkeep** that a server calls from time to time: [`StreamStore::maintain`] (blocks, state), and
+//! **Maintenance** that a server calls from time to time: [`StreamStore::maintain`] (blocks, state), and
 //! [`StreamStore::scrub`] as [`ScrubPace`] allows.
 
+mod backup;
 mod blocks;
 mod config;
 mod consumer;
@@ -28,11 +29,10 @@ mod filter;
 #[cfg(test)]
 mod fixtures;
 pub mod format;
-mod held_mark;
+mod held_snapshot;
 mod journal;
 mod key_copy;
 mod ledger;
-mod mark_request;
 mod memory;
 mod message;
 mod meta_pair;
@@ -46,7 +46,7 @@ mod replica_store;
 mod restore;
 mod scrub_pace;
 mod sequence_set;
-mod snapshot;
+mod snapshot_write;
 mod staged;
 mod staging;
 mod state;
@@ -58,6 +58,7 @@ mod usage;
 mod vectors;
 mod witness;
 
+pub use backup::{BackupDamage, BackupItem, BackupVersion, BackupWriter, ItemVisitor, read_backup, write_files_backup};
 pub use blocks::{Backing, BlockStore, NoBacking, ScrubStep, SideFiles};
 pub use config::{Durability, Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite};
@@ -67,10 +68,9 @@ pub use error::{Error, Refusal, Result};
 pub use expiry::message_ttl;
 pub use file::{CATCH_UP, FileBacking, FileStore, StoreKeys, StoreLocation};
 pub use filter::Filter;
-pub use held_mark::{HeldMark, Hold};
+pub use held_snapshot::{HeldSnapshot, Hold};
 pub use journal::CreationJournal;
 pub use ledger::Position;
-pub use mark_request::{MarkOutcome, MarkRequest};
 pub use memory::MemoryStore;
 pub use message::{NewMessage, StoredMessage, header_value};
 pub use meta_pair::MetaProblem;
@@ -78,9 +78,7 @@ pub use replica_store::{Ahead, ReplicaStore};
 pub use restore::{Prepared, Restore, Restored, RestoredConsumer};
 pub use scrub_pace::ScrubPace;
 pub use sequence_set::SequenceSet;
-pub use snapshot::{
-    BackupDamage, BackupItem, BackupVersion, BackupWriter, ItemVisitor, read_backup, write_files_backup,
-};
+pub use snapshot_write::{SnapshotOutcome, SnapshotWrite};
 pub use staging::{Base, Fetch, Staging, StagingAccess};
 pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState, Utilization};
 pub use store_level::{LevelError, check_level, raise_level, read_level};

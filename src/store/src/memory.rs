@@ -8,9 +8,9 @@ use crate::error::{Error, Result};
 use crate::file::books_of;
 use crate::format::FormatError;
 use crate::format::checksum::CHECKSUM_LEN;
-use crate::format::mark::Mark;
-use crate::mark_request::MARK;
+use crate::format::snapshot::StoreSnapshot;
 use crate::sequence_set::SequenceSet;
+use crate::snapshot_write::SNAPSHOT;
 
 /// A stream's messages in memory only: durable at once, gone with the process.
 pub type MemoryStore = BlockStore<NoBacking>;
@@ -27,18 +27,22 @@ impl MemoryStore {
         Self::from_books(config, NoBacking, Books { blocks, ..Books::default() })
     }
 
-    /// A store in the state of a mark, to which a log is applied. `contents` has the mark's blocks.
-    pub(crate) fn at_mark(config: StoreConfig, mark: Mark, mut contents: BTreeMap<u64, Content>) -> Result<Self> {
+    /// A store in the state of a snapshot, to which a log is applied. `contents` has the snapshot's blocks.
+    pub(crate) fn at_snapshot(
+        config: StoreConfig,
+        snapshot: StoreSnapshot,
+        mut contents: BTreeMap<u64, Content>,
+    ) -> Result<Self> {
         let config = StoreConfig { block_len: BLOCK_LEN.min(config.block_len), ..config };
-        let mut books = books_of(&mark.index);
+        let mut books = books_of(&snapshot.index);
         for block in &mut books.blocks {
             let source = FormatError::Inconsistent { what: "a block that it lists is missing" };
-            let content = contents.remove(&block.number).ok_or(Error::Format { file: MARK.to_owned(), source })?;
+            let content = contents.remove(&block.number).ok_or(Error::Format { file: SNAPSHOT.to_owned(), source })?;
             block.raw_len = Some(content.bytes().len() + content.slots().len() * CHECKSUM_LEN);
             (block.content, block.tombstones) = (Some(content), Some(SequenceSet::new()));
         }
         let mut store = Self::from_books(config, NoBacking, books);
-        store.resume_applying(mark);
+        store.resume_applying(snapshot);
         Ok(store)
     }
 }

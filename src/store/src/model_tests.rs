@@ -149,7 +149,7 @@ fn change<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rn
 /// What a store that waits for no device leaves to somebody else, while something happens to it.
 fn maintain_aside<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rng, now: Timestamp) {
     let wants_state = rng.below(3) == 0;
-    let Some(request) = store.start_upkeep_sync(now, wants_state).expect("the disk works") else { return };
+    let Some(request) = store.start_maintenance_sync(now, wants_state).expect("the disk works") else { return };
     let is_early = rng.below(2) == 0;
     let (mut outcome, mut request) = (None, Some(request));
     if is_early {

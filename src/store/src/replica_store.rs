@@ -7,10 +7,10 @@ use clock::Timestamp;
 use crate::blocks::{Backing, BlockStore};
 use crate::config::Limits;
 use crate::error::Result;
-use crate::held_mark::{HeldMark, Hold};
-use crate::mark_request::{MarkOutcome, MarkRequest};
+use crate::held_snapshot::{HeldSnapshot, Hold};
 use crate::message::{NewMessage, StoredMessage};
 use crate::sequence_set::SequenceSet;
+use crate::snapshot_write::{SnapshotOutcome, SnapshotWrite};
 use crate::stream_store::StreamStore;
 
 /// What the changes in flight add to a store; negative if they remove more.
@@ -50,26 +50,26 @@ pub trait ReplicaStore: StreamStore {
     /// See there.
     fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64>;
 
-    /// See [`BlockStore::start_mark`].
+    /// See [`BlockStore::start_snapshot`].
     ///
     /// # Errors
     /// See there.
-    fn start_mark(&mut self, replica: Vec<u8>) -> Result<Option<MarkRequest>>;
+    fn start_snapshot(&mut self, replica: Vec<u8>) -> Result<Option<SnapshotWrite>>;
 
-    /// See [`BlockStore::handle_marked`].
+    /// See [`BlockStore::handle_snapshot_written`].
     ///
     /// # Errors
     /// See there.
-    fn handle_marked(&mut self, outcome: MarkOutcome) -> Result<u64>;
+    fn handle_snapshot_written(&mut self, outcome: SnapshotOutcome) -> Result<u64>;
 
-    /// See [`BlockStore::blocks_awaiting_mark`].
-    fn blocks_awaiting_mark(&self) -> usize;
+    /// See [`BlockStore::blocks_awaiting_snapshot`].
+    fn blocks_awaiting_snapshot(&self) -> usize;
 
-    /// See [`BlockStore::hold_mark`].
+    /// See [`BlockStore::hold_snapshot`].
     ///
     /// # Errors
     /// See there.
-    fn hold_mark(&mut self, replica: Vec<u8>) -> Result<HeldMark>;
+    fn hold_snapshot(&mut self, replica: Vec<u8>) -> Result<HeldSnapshot>;
 
     /// See [`BlockStore::hold_files`].
     fn hold_files(&mut self) -> Arc<Hold>;
@@ -98,8 +98,8 @@ pub trait ReplicaStore: StreamStore {
     /// See [`BlockStore::block_before`].
     fn block_before(&self, number: u64) -> Option<u64>;
 
-    /// See [`BlockStore::is_mending_after_mark`].
-    fn is_mending_after_mark(&self) -> bool;
+    /// See [`BlockStore::is_mending_after_snapshot`].
+    fn is_mending_after_snapshot(&self) -> bool;
 
     /// See [`BlockStore::forget_missing`].
     fn forget_missing(&mut self, seqs: &SequenceSet, is_lost: bool);
@@ -132,20 +132,20 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         Self::expire_up_to(self, now, msgs_max, last_seq)
     }
 
-    fn start_mark(&mut self, replica: Vec<u8>) -> Result<Option<MarkRequest>> {
-        Self::start_mark(self, replica)
+    fn start_snapshot(&mut self, replica: Vec<u8>) -> Result<Option<SnapshotWrite>> {
+        Self::start_snapshot(self, replica)
     }
 
-    fn handle_marked(&mut self, outcome: MarkOutcome) -> Result<u64> {
-        Self::handle_marked(self, outcome)
+    fn handle_snapshot_written(&mut self, outcome: SnapshotOutcome) -> Result<u64> {
+        Self::handle_snapshot_written(self, outcome)
     }
 
-    fn blocks_awaiting_mark(&self) -> usize {
-        Self::blocks_awaiting_mark(self)
+    fn blocks_awaiting_snapshot(&self) -> usize {
+        Self::blocks_awaiting_snapshot(self)
     }
 
-    fn hold_mark(&mut self, replica: Vec<u8>) -> Result<HeldMark> {
-        Self::hold_mark(self, replica)
+    fn hold_snapshot(&mut self, replica: Vec<u8>) -> Result<HeldSnapshot> {
+        Self::hold_snapshot(self, replica)
     }
 
     fn hold_files(&mut self) -> Arc<Hold> {
@@ -180,8 +180,8 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         Self::block_before(self, number)
     }
 
-    fn is_mending_after_mark(&self) -> bool {
-        Self::is_mending_after_mark(self)
+    fn is_mending_after_snapshot(&self) -> bool {
+        Self::is_mending_after_snapshot(self)
     }
 
     fn forget_missing(&mut self, seqs: &SequenceSet, is_lost: bool) {

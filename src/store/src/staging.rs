@@ -10,7 +10,7 @@ use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::file::{FileStore, StagedFiles, StoreLocation};
 use crate::format::checksum::Hasher;
-use crate::format::mark::Mark;
+use crate::format::snapshot::StoreSnapshot;
 use crate::memory::MemoryStore;
 use crate::permit::{Permit, Permits};
 use crate::replica_store::ReplicaStore;
@@ -36,11 +36,11 @@ enum Place {
     Memory(Arc<Mutex<BTreeMap<u64, Content>>>),
 }
 
-/// The fetching of one mark's blocks. Its methods wait for the disk, and any thread may call them.
+/// The fetching of one snapshot's blocks. Its methods wait for the disk, and any thread may call them.
 #[derive(Debug)]
 pub struct Fetch {
     access: StagingAccess,
-    mark: Mark,
+    snapshot: StoreSnapshot,
     is_compressed: bool,
 }
 
@@ -89,24 +89,31 @@ impl Staging {
     /// The disk fails.
     pub fn install(&mut self, fetch: &Fetch, config: StoreConfig) -> Result<Box<dyn ReplicaStore>> {
         self.permits = Permits::default();
-        let mark = fetch.mark.clone();
+        let snapshot = fetch.snapshot.clone();
         Ok(match &self.access.place {
-            Place::Files(files) => Box::new(FileStore::open_at_mark(files.install()?, config, mark)?),
-            Place::Memory(blocks) => Box::new(MemoryStore::at_mark(config, mark, std::mem::take(&mut blocks.lock()))?),
+            Place::Files(files) => Box::new(FileStore::open_at_snapshot(files.install()?, config, snapshot)?),
+            Place::Memory(blocks) => {
+                Box::new(MemoryStore::at_snapshot(config, snapshot, std::mem::take(&mut blocks.lock()))?)
+            }
         })
     }
 }
 
 impl StagingAccess {
-    /// Begins to fetch the blocks of a mark. `make_dir` creates the stream's directory and its metadata if they are missing.
+    /// Begins to fetch the blocks of a snapshot. `make_dir` creates the stream's directory and its metadata if they are missing.
     ///
     /// # Errors
     /// The disk fails, or the access has ended.
-    pub fn begin(self, mark: Mark, is_compressed: bool, make_dir: impl FnOnce() -> Result<()>) -> Result<Fetch> {
+    pub fn begin(
+        self,
+        snapshot: StoreSnapshot,
+        is_compressed: bool,
+        make_dir: impl FnOnce() -> Result<()>,
+    ) -> Result<Fetch> {
         if let Place::Files(files) = &self.place {
             self.permit.run(|| make_dir().and_then(|()| files.prepare()))?;
         }
-        Ok(Fetch { access: self, mark, is_compressed })
+        Ok(Fetch { access: self, snapshot, is_compressed })
     }
 
     /// Removes all blocks.
@@ -125,10 +132,10 @@ impl StagingAccess {
 }
 
 impl Fetch {
-    /// The mark.
+    /// The snapshot.
     #[must_use]
-    pub fn mark(&self) -> &Mark {
-        &self.mark
+    pub fn snapshot(&self) -> &StoreSnapshot {
+        &self.snapshot
     }
 
     /// Finds what an earlier transfer has left of a block, or else what the store has. `copy` is from
@@ -148,7 +155,7 @@ impl Fetch {
     /// Stores a block that consists of the first `kept` bytes of `base`, and `rest`.
     ///
     /// # Errors
-    /// [`crate::Error::Format`] if it is not as the mark describes it; the disk fails or is full; the access has ended.
+    /// [`crate::Error::Format`] if it is not as the snapshot describes it; the disk fails or is full; the access has ended.
     pub fn put_block(&self, number: u64, base: Base, kept: usize, mut rest: Vec<u8>) -> Result<()> {
         let Base { mut bytes, whole } = base;
         let whole = whole.filter(|_| kept == bytes.len() && rest.is_empty());
@@ -159,8 +166,8 @@ impl Fetch {
             bytes.append(&mut rest);
         }
         let parsed = Parsed::from_bytes(bytes, &Hasher::for_block(&self.access.stream, number));
-        verify_block(&self.mark, number, &parsed, matches!(self.access.place, Place::Files(_)))?;
-        let is_compressed = self.is_compressed && number != self.mark.index.last_block;
+        verify_block(&self.snapshot, number, &parsed, matches!(self.access.place, Place::Files(_)))?;
+        let is_compressed = self.is_compressed && number != self.snapshot.index.last_block;
         self.access.permit.run(|| match (&self.access.place, whole) {
             (Place::Files(_), Some(Origin::Staging)) => Ok(()),
             (Place::Files(files), Some(Origin::Store)) => files.keep_stored(number),
@@ -172,12 +179,12 @@ impl Fetch {
         })
     }
 
-    /// Makes the blocks and the mark durable, after every block was put.
+    /// Makes the blocks and the snapshot durable, after every block was put.
     ///
     /// # Errors
     /// The disk fails or is full, or the access has ended.
     pub fn finish(&self) -> Result<()> {
         let Place::Files(files) = &self.access.place else { return Ok(()) };
-        self.access.permit.run(|| files.put_mark(&self.mark))
+        self.access.permit.run(|| files.put_snapshot(&self.snapshot))
     }
 }

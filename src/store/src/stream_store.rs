@@ -108,7 +108,7 @@ stream_store! {
     fn expire_some(&mut self, now: Timestamp, msgs_max: u64) -> Result<u64>;
     fn flush(&mut self) -> Result<()>;
     fn start_sync(&mut self) -> Result<Option<SyncRequest>>;
-    fn start_upkeep_sync(&mut self, now: Timestamp, wants_state: bool) -> Result<Option<SyncRequest>>;
+    fn start_maintenance_sync(&mut self, now: Timestamp, wants_state: bool) -> Result<Option<SyncRequest>>;
     fn handle_synced(&mut self, outcome: SyncOutcome) -> Result<Position>;
     fn maintain(&mut self, now: Timestamp) -> Result<bool>;
     fn truncate(&mut self, seq: u64) -> Result<Position>;

@@ -48,6 +48,9 @@ where
     })
 }
 
+/// Threads that their starter joins when it stops.
+pub type Threads = Vec<JoinHandle<Result<(), Fault>>>;
+
 /// Starts a thread called `name` without a runtime; should a fault end it, `failed` is called.
 pub fn start_plain_thread(
     name: String,

@@ -104,14 +104,14 @@ fn a_replica_that_waits_in_vain_for_the_others_keeps_its_name_across_a_restart_a
     let label = Label::Adopt.path(&store(&cluster, 0), "APP", "S");
     fs::write(label, [0, 1, 2].map(Cluster::name).join("\n")).unwrap();
     (0..3).for_each(|index| restart_clustered(&mut cluster, index, true));
-    cluster.server(0).wait_for_log("Entering stream 'APP > S'").unwrap();
+    cluster.server(0).wait_for_log("Offering stream 'APP > S'").unwrap();
     cluster.stop(0).unwrap();
     cluster.restart(0).unwrap();
-    let is_entering = || {
+    let is_adopting = || {
         let health = cluster.monitor(0, "/healthz")?.to_string();
         if health.contains("is entering") { Ok(()) } else { Err(health.into()) }
     };
-    retry("the health check", is_entering).unwrap();
+    retry("the health check", is_adopting).unwrap();
     cluster.meta_leader().unwrap();
     let response = cluster.client(0).unwrap().api("STREAM.CREATE.S", &config("S", 1)).unwrap();
     assert_eq!(response["error"]["err_code"], 10008, "{response}");

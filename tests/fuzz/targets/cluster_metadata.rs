@@ -1,4 +1,4 @@
-//! The notes, entries and marks of the meta group.
+//! The notes, entries and snapshots of the meta group.
 
 /// Whatever is decoded can be applied, and comes back unchanged when it is encoded and decoded again.
 pub fn run(input: &[u8]) {
@@ -7,8 +7,8 @@ pub fn run(input: &[u8]) {
             assert_eq!(jetstream_meta::reencode(&bytes)[kind].as_ref(), Some(&bytes), "decoder {kind}");
         }
     }
-    if let Some(note) = jetstream_meta::take_over::InventoryNote::decode(input) {
-        assert_eq!(jetstream_meta::take_over::InventoryNote::decode(&note.encode()), Some(note));
+    if let Some(control) = jetstream_meta::take_over::InventoryMessage::decode(input) {
+        assert_eq!(jetstream_meta::take_over::InventoryMessage::decode(&control.encode()), Some(control));
     }
     if let Ok(inventory) = store::format::inventory::Inventory::decode(input) {
         assert_eq!(store::format::inventory::Inventory::decode(inventory.encode().as_bytes()), Ok(inventory));

@@ -82,30 +82,30 @@ pub const DOCUMENT_WORDS: &[&str] = &[
 /// A value that is read has the same meaning when it is written plainly.
 pub fn run_value(bytes: &[u8]) {
     let Ok(text) = std::str::from_utf8(bytes) else { return };
-    if let Ok(count) = input::count(text) {
-        assert_eq!(input::count(&count.to_string()), Ok(count), "{text:?}");
+    if let Ok(count) = human_input::count(text) {
+        assert_eq!(human_input::count(&count.to_string()), Ok(count), "{text:?}");
     }
-    if let Ok(size) = input::size(text) {
-        assert_eq!(input::size(&format!("{size} B")), Ok(size), "{text:?}");
+    if let Ok(size) = human_input::size(text) {
+        assert_eq!(human_input::size(&format!("{size} B")), Ok(size), "{text:?}");
     }
-    if let Ok(span) = input::duration(text)
+    if let Ok(span) = human_input::duration(text)
         && let Ok(nanos) = u64::try_from(span.as_nanos())
     {
-        assert_eq!(input::duration(&format!("{nanos}ns")), Ok(span), "{text:?}");
+        assert_eq!(human_input::duration(&format!("{nanos}ns")), Ok(span), "{text:?}");
     }
-    if let Ok(time) = input::time(text) {
-        assert_eq!(input::time(&time.to_string()), Ok(time), "{text:?}");
+    if let Ok(time) = human_input::time(text) {
+        assert_eq!(human_input::time(&time.to_string()), Ok(time), "{text:?}");
     }
-    assert!(input::percent(text).is_ok_and(|percent| percent <= 100) || input::percent(text).is_err());
-    if let Ok(words) = input::list(text) {
-        assert_eq!(input::list(&words.join(", ")), Ok(words), "{text:?}");
+    assert!(human_input::percent(text).is_ok_and(|percent| percent <= 100) || human_input::percent(text).is_err());
+    if let Ok(words) = human_input::list(text) {
+        assert_eq!(human_input::list(&words.join(", ")), Ok(words), "{text:?}");
     }
 }
 
 /// Settings that have the API's form keep it.
 pub fn run_document(bytes: &[u8]) {
     let _ = record_line::stored_record(bytes);
-    let Ok(text) = input::text(bytes) else { return };
+    let Ok(text) = human_input::text(bytes) else { return };
     let Ok(value) = document::parse(text) else { return };
     let mut once = settings::configuration_of(value);
     if settings::to_api_form(&mut once).is_ok() {

@@ -1,7 +1,7 @@
 //! What two JetStream servers send to each other: `NRF` frames, and the items in them.
 
 use protocol::{Frame, Front, decode_frame};
-use raft_group::{Figures, FrameContent, Item, decode_content};
+use raft_group::{FrameContent, Item, ServerStats, decode_content};
 
 pub const WORDS: &[&str] = &["NRF ", "1 ", "255 ", "0", "4096", "999999999", "\r\n", " "];
 
@@ -31,10 +31,10 @@ pub fn run_items(input: &[u8]) {
         let (mut frame, mut written) = (FrameContent::default(), Vec::new());
         frame.push(&item);
         frame.finish(|content| written.extend_from_slice(content));
-        if let Item::Pulse(pulse) = &item
-            && let Ok(figures) = Figures::decode(&pulse.figures)
+        if let Item::ServerHeartbeat(heartbeat) = &item
+            && let Ok(figures) = ServerStats::decode(&heartbeat.stats)
         {
-            assert_eq!(Figures::decode(&figures.encode()), Ok(figures));
+            assert_eq!(ServerStats::decode(&figures.encode()), Ok(figures));
         }
         assert_eq!(decode_content(&written.into()), Ok(vec![item]));
     }

@@ -1,7 +1,7 @@
 //! What other servers send: operations, and the S2 stream around them.
 
-use peering::{Chunk, Credentials, decode_chunk};
 use protocol::{DecoderLimits, PeerConnect, PeerDecoded, PeerGrammar, PeerInfo, PeerOp, decode_peer};
+use server_links::{Chunk, Credentials, decode_chunk};
 
 pub const WORDS: &[&str] = &[
     "RMSG ",

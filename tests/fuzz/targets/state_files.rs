@@ -1,12 +1,12 @@
 //! The small files of a store: what is read and written again is read the same.
 
 use clock::Timestamp;
-use jetstream_cluster::{Applied, Entry, SyncNote};
+use jetstream_replica::{Applied, RepairMessage, StreamEntry};
 use store::format::checksum::Hasher;
 use store::format::consumer::ConsumerState;
 use store::format::index::Index;
-use store::format::mark::Mark;
 use store::format::schedule::Schedules;
+use store::format::snapshot::StoreSnapshot;
 use store::format::sources::Sources;
 use store::format::ttl::Expiries;
 use store::format::{message_ids, meta, sequence_set};
@@ -24,29 +24,31 @@ pub fn run_index(body: &[u8]) {
 }
 
 /// The input is the file without its checksum.
-pub fn run_mark(body: &[u8]) {
+pub fn run_snapshot(body: &[u8]) {
     let hasher = Hasher::named("FUZZ");
-    let Ok(mark) = Mark::decode(&[body, &hasher.checksum(&[body])].concat(), &hasher, None) else { return };
-    let again = mark.encode(&hasher, None).expect("nothing is sealed");
-    assert_eq!(Mark::decode(&again, &hasher, None), Ok(mark), "the mark comes back");
+    let Ok(snapshot) = StoreSnapshot::decode(&[body, &hasher.checksum(&[body])].concat(), &hasher, None) else {
+        return;
+    };
+    let again = snapshot.encode(&hasher, None).expect("nothing is sealed");
+    assert_eq!(StoreSnapshot::decode(&again, &hasher, None), Ok(snapshot), "the mark comes back");
 }
 
 /// An entry of a stream's log.
 pub fn run_entry(input: &[u8]) {
-    let Ok(entry) = Entry::decode(input) else { return };
-    assert_eq!(Entry::decode(&entry.encode()).as_ref(), Ok(&entry), "the entry comes back");
+    let Ok(entry) = StreamEntry::decode(input) else { return };
+    assert_eq!(StreamEntry::decode(&entry.encode()).as_ref(), Ok(&entry), "the entry comes back");
 }
 
-/// A note of a transfer, a comparison or a repair between two replicas.
+/// A control message of a transfer, a comparison or a repair between two replicas.
 pub fn run_sync_note(input: &[u8]) {
-    let Ok(note) = SyncNote::decode(input) else { return };
-    assert_eq!(SyncNote::decode(&note.encode()).as_ref(), Ok(&note), "the note comes back");
+    let Ok(control) = RepairMessage::decode(input) else { return };
+    assert_eq!(RepairMessage::decode(&control.encode()).as_ref(), Ok(&control), "the note comes back");
 }
 
-/// What a replica adds to a mark, which it also receives from its leader.
-pub fn run_replica_mark(input: &[u8]) {
+/// What a replica adds to a snapshot, which it also receives from its leader.
+pub fn run_replica_snapshot(input: &[u8]) {
     let store = Box::new(MemoryStore::new(StoreConfig::new("FUZZ")));
-    let Ok(applied) = Applied::at_mark("FUZZ", input, store) else { return };
+    let Ok(applied) = Applied::at_snapshot("FUZZ", input, store) else { return };
     assert_eq!(applied.digest().index, applied.last().index);
     applied.consumers().for_each(|(_, consumer)| _ = consumer.config());
     applied.message_ids().for_each(drop);

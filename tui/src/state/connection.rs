@@ -39,7 +39,7 @@ impl ConnectionState {
     }
 }
 
-impl From<ConnectionState> for monitor::ConnectionState {
+impl From<ConnectionState> for monitor_api::ConnectionState {
     fn from(state: ConnectionState) -> Self {
         match state {
             ConnectionState::Open => Self::Open,

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
-pub(crate) use monitor::SortKey as ServerKey;
+pub(crate) use monitor_api::SortKey as ServerKey;
 
 use super::board::Row;
 

@@ -46,7 +46,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let content = if is_stdin { interruptible(read_stdin).await? } else { read(path)? };
         let wrong = |error| CommandError::message(CommandErrorKind::Failed, format!("{}: {error}", path.display()));
         let formatted =
-            conf::format(input::text(&content).map_err(wrong)?).map_err(|error| syntax_error(path, &error))?;
+            conf::format(human_input::text(&content).map_err(wrong)?).map_err(|error| syntax_error(path, &error))?;
         let canonical = content == formatted.as_bytes();
         let written = args.write && !canonical && !is_stdin;
         if written {

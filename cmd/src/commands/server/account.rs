@@ -7,8 +7,8 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
 use client::{ServerAnswer, ServerSelection, ServerSource};
-use monitor::server_subject::ServerRequest;
-use monitor::{AccountInfo, Accountz, AccountzOptions};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{AccountInfo, Accountz, AccountzOptions};
 use serde::Serialize;
 
 use super::source::SourceArgs;

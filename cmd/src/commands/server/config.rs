@@ -5,8 +5,8 @@ use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, View};
 use client::{order_server, server_id};
-use monitor::NoOptions;
-use monitor::server_subject::reload_request;
+use monitor_api::NoOptions;
+use monitor_api::server_subject::reload_request;
 use serde::Serialize;
 
 use super::system_error;

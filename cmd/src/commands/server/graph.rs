@@ -7,8 +7,8 @@ use cli_base::graph::Charts;
 use cli_base::invocation::Invocation;
 use cli_base::live::{LiveFlags, Sample, follow};
 use client::{Connection, ServerAnswer, ServerSelection, ask_servers};
-use monitor::server_subject::ServerRequest;
-use monitor::{NoOptions, ServerStats};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{NoOptions, ServerStats};
 use serde::Serialize;
 
 use super::system_error;

@@ -5,8 +5,8 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Fields, View};
 use cli_base::quantity;
 use client::{ServerAnswer, ServerSelection, ServerSource};
-use monitor::server_subject::ServerRequest;
-use monitor::{NoOptions, OrderedJson, Varz};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{NoOptions, OrderedJson, Varz};
 use serde::{Serialize, Serializer};
 
 use super::source::SourceArgs;

@@ -5,8 +5,8 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, View};
 use cli_base::question::Question;
 use client::{order_server, server_id};
-use monitor::ConnectionRequest;
-use monitor::server_subject::kick_request;
+use monitor_api::ConnectionRequest;
+use monitor_api::server_subject::kick_request;
 use serde::Serialize;
 
 use super::system_error;

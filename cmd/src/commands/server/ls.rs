@@ -11,8 +11,8 @@ use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use client::survey::Levels;
 use client::{ServerRow, ServerSelection, server_rows};
-use monitor::NoOptions;
-use monitor::server_subject::ServerRequest;
+use monitor_api::NoOptions;
+use monitor_api::server_subject::ServerRequest;
 
 use super::source::SourceArgs;
 use super::{CompactFlags, expect_servers, no_answer, system_error, warn_of_missing_servers};
@@ -182,7 +182,7 @@ fn cells(row: &ServerRow) -> [String; 15] {
         format!("{:.0}", stats.usage.cpu_percent),
         stats.usage.cores.to_string(),
         quantity::count(stats.traffic.slow_consumers),
-        monitor::uptime_text(server.time.since(stats.usage.start)),
+        monitor_api::uptime_text(server.time.since(stats.usage.start)),
         quantity::span(Duration::from_nanos(row.rtt_ns)),
     ]
 }

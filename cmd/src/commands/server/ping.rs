@@ -6,8 +6,8 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::Block;
 use client::{ServerAnswer, ServerSelection, ServerSource};
-use monitor::server_subject::ServerRequest;
-use monitor::{NoOptions, OrderedJson};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{NoOptions, OrderedJson};
 use serde::Serialize;
 
 use super::{expect_servers, no_answer, system_error, warn_of_missing_servers};

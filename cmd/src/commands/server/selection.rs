@@ -2,7 +2,7 @@
 
 use cli_base::argument;
 use client::ServerSelection;
-use monitor::ServerFilter;
+use monitor_api::ServerFilter;
 
 /// Flags that narrow the servers; all must hold.
 #[derive(Clone, Debug, Default, clap::Args)]

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use cli_base::waiting::{Attempt, Times, until};
-use monitor::message_trace::TraceEvent;
+use monitor_api::message_trace::TraceEvent;
 
 use crate::commands::trace;
 

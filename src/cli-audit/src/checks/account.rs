@@ -1,6 +1,6 @@
 //! Checks on accounts.
 
-use monitor::OrderedJson;
+use monitor_api::OrderedJson;
 
 use super::{Findings, Outcome, share};
 use crate::AssetChecks;

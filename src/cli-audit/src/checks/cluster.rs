@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cli_base::quantity;
-use monitor::{RemoteGateway, ServerInfo};
+use monitor_api::{RemoteGateway, ServerInfo};
 
 use super::{Findings, Outcome};
 use crate::AssetChecks;
@@ -26,7 +26,7 @@ fn by_cluster<T>(reports: &[(ServerInfo, T)]) -> BTreeMap<&str, Vec<(&str, &T)>>
 #[allow(clippy::cast_precision_loss, reason = "an average needs no more digits")]
 pub(super) fn memory(found: &Deployment, _: AssetChecks, findings: &mut Findings) -> Result<Outcome, String> {
     for (cluster, servers) in by_cluster(found.varz.as_ref()?) {
-        let bytes = |server: &(&str, &monitor::Varz)| server.1.process.memory_bytes;
+        let bytes = |server: &(&str, &monitor_api::Varz)| server.1.process.memory_bytes;
         let average = servers.iter().map(|server| bytes(server) as f64).sum::<f64>() / servers.len() as f64;
         for server in servers.iter().filter(|server| bytes(server) as f64 > average * MEMORY_FACTOR) {
             let used = quantity::bytes(bytes(server));

@@ -1,7 +1,7 @@
 use client::Check;
 use clock::Timestamp;
 use jetstream_api::StreamInfo;
-use monitor::{Gatewayz, Healthz, Jsz, Leafz, MetaClusterInfo, PeerInfo, RemoteGateway, ServerInfo, Varz};
+use monitor_api::{Gatewayz, Healthz, Jsz, Leafz, MetaClusterInfo, PeerInfo, RemoteGateway, ServerInfo, Varz};
 use serde_json::json;
 
 use super::{ALL, Findings, Outcome};
@@ -91,7 +91,7 @@ fn each_problem_is_found_by_its_check() {
         }),
         ("LEAF_001", Outcome::Failure, |found| {
             spoiled(&mut found.leafnodes, |leafz| {
-                leafz.leafs.push(monitor::LeafInfo::default());
+                leafz.leafs.push(monitor_api::LeafInfo::default());
                 leafz.leafs[0].identity.name = "far away".into();
             });
         }),

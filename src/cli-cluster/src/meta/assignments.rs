@@ -5,7 +5,7 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table, View};
 use cli_base::quantity;
 use client::survey::{PeerState, PlacedStream, Survey};
-use monitor::Orphan;
+use monitor_api::Orphan;
 use serde::Serialize;
 
 use crate::system_account::{Cluster, leaderless};

@@ -8,8 +8,8 @@ use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
 use client::survey::{Levels, MetaGroup, MetaPeer, PeerState};
 use client::{ServerSelection, server_rows};
-use monitor::server_subject::ServerRequest;
-use monitor::{JszOptions, NoOptions};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{JszOptions, NoOptions};
 use serde::Serialize;
 
 use crate::system_account::{Cluster, leaderless, system_error};

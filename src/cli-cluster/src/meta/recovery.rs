@@ -4,7 +4,7 @@ use cli_base::change_report::{ChangeReport, Guard};
 use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use client::survey::{MetaGroup, PeerState, PlacedStream, Survey};
-use monitor::JszOptions;
+use monitor_api::JszOptions;
 
 use crate::plan::{Plan, listed};
 use crate::stream::require_nats_rs;

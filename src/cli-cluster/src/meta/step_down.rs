@@ -7,7 +7,7 @@ use cli_base::invocation::Invocation;
 use cli_base::question::Question;
 use client::survey::PeerState;
 use jetstream_api::Placement;
-use monitor::{JszOptions, ServerInfo};
+use monitor_api::{JszOptions, ServerInfo};
 
 use crate::plan::Plan;
 use crate::system_account::Cluster;

@@ -317,7 +317,7 @@ fn start(text: &str) -> Result<Start, String> {
         return Ok(Start::Policy(policy));
     }
     // With a letter, it is an age.
-    if let Ok(seq) = input::count(text)
+    if let Ok(seq) = human_input::count(text)
         && !text.contains(char::is_alphabetic)
     {
         return Ok(Start::Sequence(seq));

@@ -91,7 +91,7 @@ impl Condition {
 
 fn condition(text: &str) -> Result<Condition, String> {
     let wrong = || "exists, gone, leader, current, lag=N, msgs=N, seq=N or consumers=N".to_owned();
-    let number = |value: &str| input::count(value).map_err(|_| wrong());
+    let number = |value: &str| human_input::count(value).map_err(|_| wrong());
     match text.split_once('=') {
         None => match text {
             "exists" => Ok(Condition::Exists),

@@ -1,15 +1,15 @@
-//! Reads the marks and Raft logs of a stopped nats-rs server, without changing them.
+//! Reads the snapshots and Raft logs of a stopped nats-rs server, without changing them.
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use jetstream_api::read_stored_stream;
-use jetstream_cluster::{LastState, LocalFault, LogKey, consumer_meta, unsupported_consumer_meta};
-use jetstream_meta::{MetaFiles, Table};
+use jetstream_meta::{ClusterMetadata, MetaFiles};
+use jetstream_replica::{LastState, LocalFault, LogKey, consumer_meta, unsupported_consumer_meta};
 use raft_group::{EngineLog, EngineSettings, RaftLog};
 use store::format::checksum::Hasher;
-use store::format::mark::Mark;
+use store::format::snapshot::StoreSnapshot;
 use store::{CLUSTER_DIRECTORIES, StoreDirectory};
 use store_inspect::InspectError;
 use store_inspect::asset::Lock;
@@ -32,33 +32,34 @@ pub(super) fn read(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing) ->
     for entry in streams {
         let reader = StreamReader::open(root, entry, keys)?;
         let stored = reader.meta().json().and_then(|json| read_stored_stream(json.to_string().as_bytes()).ok());
-        let record = opened.and_then(|(_, table)| table.find(&entry.account, &entry.name));
+        let record = opened.and_then(|(_, metadata)| metadata.find(&entry.account, &entry.name));
         let record = record.filter(|record| stored.as_ref().is_none_or(|stored| stored.created == record.created));
         let log = opened.zip(record).map(|((log, _), record)| (log as &dyn RaftLog, record.id));
-        let mark = read_or_none(&*root.disk, &directory.mark_path(&entry.account, &entry.name), u64::MAX)?;
+        let snapshot = read_or_none(&*root.disk, &directory.snapshot_path(&entry.account, &entry.name), u64::MAX)?;
         let config = stored.map(|stored| stored.config).unwrap_or_default();
         let is_replicated =
-            record.map_or(directory.is_clustered() && config.num_replicas > 1, |record| !record.is_solo);
-        if mark.is_none() && !is_replicated {
+            record.map_or(directory.is_clustered() && config.num_replicas > 1, |record| !record.is_standalone);
+        if snapshot.is_none() && !is_replicated {
             continue;
         }
         let read = || -> Outcome<Option<ReplicaState>> {
             logs.as_ref().map_err(ToString::to_string)?;
-            let decode =
-                |bytes| -> Outcome<Mark> { Ok(Mark::decode(bytes, &Hasher::named(&entry.name), reader.state_key()?)?) };
-            let mark = mark.as_deref().map(decode).transpose()?;
+            let decode = |bytes| -> Outcome<StoreSnapshot> {
+                Ok(StoreSnapshot::decode(bytes, &Hasher::named(&entry.name), reader.state_key()?)?)
+            };
+            let snapshot = snapshot.as_deref().map(decode).transpose()?;
             let stored_seq = Picture::load(&reader, &mut |_| {})?.totals.last_seq;
-            let last = LastState::read(mark.as_ref(), (config.first_seq, stored_seq), log)?;
+            let last = LastState::read(snapshot.as_ref(), (config.first_seq, stored_seq), log)?;
             // Without either, the files are all that there is.
-            (mark.is_some() || last.has_log).then(|| describe(last)).transpose()
+            (snapshot.is_some() || last.has_log).then(|| describe(last)).transpose()
         };
         if let Some(replica) = read().map_err(|error| error.to_string()).transpose() {
             state.replicas.insert((entry.account.clone(), entry.name.clone()), replica);
         }
     }
-    state.absent = opened.map(|(_, table)| {
+    state.absent = opened.map(|(_, metadata)| {
         let has_files = |account, name| root.disk.exists(&root.stream_dir(account, name)).unwrap_or(false);
-        let absent = table.streams().filter(|record| !has_files(&record.account, record.name()));
+        let absent = metadata.streams().filter(|record| !has_files(&record.account, record.name()));
         absent.map(|record| format!("{} of {}", record.name(), record.account)).collect()
     });
     Ok(state)
@@ -80,8 +81,8 @@ fn describe(last: LastState) -> Outcome<ReplicaState> {
     Ok(state)
 }
 
-/// Opens a copy of the log and reads the table; `None` if the server has no table. Opening repairs and locks the files.
-fn open_copy(root: &StoreRoot, keys: &KeyRing, scratch: &Path) -> Outcome<Option<(EngineLog, Table)>> {
+/// Opens a copy of the log and reads the metadata; `None` if the server has no metadata. Opening repairs and locks the files.
+fn open_copy(root: &StoreRoot, keys: &KeyRing, scratch: &Path) -> Outcome<Option<(EngineLog, ClusterMetadata)>> {
     let keys = match root.log_lock(keys)? {
         Some(Lock::Open(opened)) => keys.as_configured(&opened),
         Some(Lock::Locked) => return Err("no given key opens the Raft log".into()),
@@ -99,8 +100,8 @@ fn open_copy(root: &StoreRoot, keys: &KeyRing, scratch: &Path) -> Outcome<Option
     if let Some(key) = LogKey::open(&*root.disk, &raft, keys.as_ref())? {
         log.set_seal(Box::new(key));
     }
-    let table = MetaFiles { disk: Arc::clone(&root.disk), directory: meta, keys }.last_table(&log)?;
-    Ok(table.map(|table| (log, table)))
+    let metadata = MetaFiles { disk: Arc::clone(&root.disk), directory: meta, keys }.last_metadata(&log)?;
+    Ok(metadata.map(|metadata| (log, metadata)))
 }
 
 /// A temporary directory, which need not exist. It is removed when this is dropped.

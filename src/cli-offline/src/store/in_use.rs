@@ -9,18 +9,18 @@ use cli_base::invocation::Invocation;
 use disk::{DirLock, RealDisk};
 use level::Level;
 use store::CreationJournal;
-use store_holders::Survey;
 use store_inspect::layout::StoreRoot;
+use store_lock::Survey;
 
 /// Looks for users of a store.
 pub(super) fn survey(root: &StoreRoot) -> Survey {
-    store_holders::survey(&root.own_dir(), &root.jetstream)
+    store_lock::survey(&root.own_dir(), &root.jetstream)
 }
 
 /// Refuses a store that a process uses or may use, or that a newer build has written; else holds it until dropped.
 pub(super) fn hold(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock, CommandError> {
     refuse_if_used(root, is_server_stopped)?;
-    let held = store_holders::hold(&root.own_dir(), "nats-rs store")
+    let held = store_lock::hold(&root.own_dir(), "nats-rs store")
         .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
     store::check_level(&root.disk, &root.store_dir, Level::SUPPORTED)
         .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;

@@ -91,7 +91,7 @@ fn view(rows: &[Row]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("All streams are assigned.")];
     }
-    let mut table = Table::new().text("Account").text("Stream");
-    rows.iter().for_each(|row| table.push([row.account.clone(), row.stream.clone()]));
-    vec![Block::Table(table)]
+    let mut metadata = Table::new().text("Account").text("Stream");
+    rows.iter().for_each(|row| metadata.push([row.account.clone(), row.stream.clone()]));
+    vec![Block::Table(metadata)]
 }

@@ -8,8 +8,8 @@ use std::collections::btree_map::Entry;
 use std::time::Duration;
 
 use data_encoding::BASE64;
-use monitor::server_subject::ServerRequest;
-use monitor::{
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{
     Connz, FilteredServer, Gatewayz, OrderedJson, Routez, ServerApiData, ServerApiError, ServerApiResponse, ServerInfo,
     Varz,
 };

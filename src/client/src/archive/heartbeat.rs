@@ -1,6 +1,6 @@
 //! Heartbeats, which archives do not have, from what they have of the same figures.
 
-use monitor::{
+use monitor_api::{
     DataStats, GatewayStat, Gatewayz, RouteInfo, RouteStat, Routez, ServerStats, ServerTopology, ServerTraffic,
     ServerUsage, Varz,
 };

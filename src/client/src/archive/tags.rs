@@ -1,6 +1,6 @@
 //! The tags of a file in an archive, and its path.
 
-use monitor::ServerInfo;
+use monitor_api::ServerInfo;
 use serde::{Deserialize, Serialize};
 
 use super::artifact;

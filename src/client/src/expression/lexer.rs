@@ -101,8 +101,8 @@ fn number(rest: &[char]) -> Option<(Word, usize)> {
 
 /// A size in bytes, or a duration in nanoseconds, as the API has them: `5m` is five minutes, `5M` are five MiB.
 fn with_unit(text: &str) -> Option<Number> {
-    let size = || input::size(text).ok();
-    let span = || u64::try_from(input::duration(text).ok()?.as_nanos()).ok();
+    let size = || human_input::size(text).ok();
+    let span = || u64::try_from(human_input::duration(text).ok()?.as_nanos()).ok();
     let is_small = !text.contains(|c: char| c.is_ascii_uppercase());
     let number = if is_small { span().or_else(size) } else { size().or_else(span) };
     number.map(Number::from)

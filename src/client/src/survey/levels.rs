@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use level::{Level, Upgrade};
-use monitor::MetaClusterInfo;
+use monitor_api::MetaClusterInfo;
 
 /// The format levels of one meta group.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use level::Upgrade;
-use monitor::{MetaClusterInfo, ServerInfo};
+use monitor_api::{MetaClusterInfo, ServerInfo};
 use serde::Serialize;
 
 use super::{Levels, PeerState, Survey, member_name, nanos};

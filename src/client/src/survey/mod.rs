@@ -13,8 +13,8 @@ mod tests;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use monitor::server_subject::ServerRequest;
-use monitor::{Jsz, JszOptions, Raftz, RaftzOptions, ServerInfo};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{Jsz, JszOptions, Raftz, RaftzOptions, ServerInfo};
 use serde::Serialize;
 
 pub use self::levels::Levels;
@@ -141,7 +141,7 @@ impl Survey {
     /// # Errors
     /// As of [`ServerSource::ask`].
     pub async fn take(source: &ServerSource, options: &JszOptions, domain: Option<&str>) -> Result<Self, Error> {
-        let any = ServerSelection::Matching(monitor::ServerFilter::default());
+        let any = ServerSelection::Matching(monitor_api::ServerFilter::default());
         let quick = Self::new(source.ask(ServerRequest::Jsz, options, &any, None).await?);
         if quick.is_empty() || quick.is_conclusive(domain) {
             return Ok(quick);
@@ -173,8 +173,9 @@ impl Survey {
     #[must_use]
     pub fn accounts_with_groups(&self) -> BTreeSet<&str> {
         let accounts = self.servers.iter().flat_map(|(_, jsz)| &jsz.account_details);
-        let has_group =
-            |stream: &monitor::StreamDetail| stream.cluster.as_ref().is_some_and(|it| it.get("raft_group").is_some());
+        let has_group = |stream: &monitor_api::StreamDetail| {
+            stream.cluster.as_ref().is_some_and(|it| it.get("raft_group").is_some())
+        };
         let named = accounts.filter(|account| account.streams.iter().any(has_group)).map(|account| account.id.as_str());
         named.chain([""]).collect()
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jetstream_api::ClusterInfo;
-use monitor::{OrderedJson, StreamAssignment, StreamDetail};
+use monitor_api::{OrderedJson, StreamAssignment, StreamDetail};
 use serde::Serialize;
 
 use super::{PeerState, Survey, member_name};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use monitor::{META_GROUP, RaftGroupInfo, Raftz, ServerInfo};
+use monitor_api::{META_GROUP, RaftGroupInfo, Raftz, ServerInfo};
 use serde::Serialize;
 
 use super::placed_stream::number;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use monitor::ServerInfo;
+use monitor_api::ServerInfo;
 use serde_json::{Value, json};
 
 use super::{PeerState, Survey};

@@ -1,4 +1,4 @@
-//! [`Draft`]: the table as it will be when all decisions of this leader are committed.
+//! [`Draft`]: the metadata as it will be when all decisions of this leader are committed.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -10,8 +10,8 @@ use subject::Sublist;
 
 use super::subjects::Subjects;
 use crate::change::{Change, EntryWriter};
+use crate::metadata::ClusterMetadata;
 use crate::planner::{Context, Planner};
-use crate::table::Table;
 
 /// Changes share an entry up to this size. A larger change has one of its own.
 const ENTRY_BYTES: usize = 1 << 20;
@@ -20,7 +20,7 @@ const ENTRY_BYTES: usize = 1 << 20;
 const CHANGE_BYTES_MAX: usize = 32 << 20;
 
 pub(super) struct Draft {
-    pub(super) table: Table,
+    pub(super) metadata: ClusterMetadata,
     /// About how many groups each server leads.
     pub(super) leads: BTreeMap<ServerId, u64>,
     pub(super) rng: Rng,
@@ -30,8 +30,8 @@ pub(super) struct Draft {
 }
 
 impl Draft {
-    pub(super) fn new(table: Table, rng: Rng) -> Self {
-        Self { table, leads: BTreeMap::new(), rng, subjects: Subjects::default(), entries: VecDeque::new() }
+    pub(super) fn new(metadata: ClusterMetadata, rng: Rng) -> Self {
+        Self { metadata, leads: BTreeMap::new(), rng, subjects: Subjects::default(), entries: VecDeque::new() }
     }
 
     /// Runs a decision that needs the subjects of `account`, and returns its result and changes without adopting them.
@@ -40,25 +40,25 @@ impl Draft {
         context: Context<'_>,
         account: Option<&str>,
         decide: impl FnOnce(&mut Planner<'_>, &Sublist<u64>) -> T,
-    ) -> (T, Table, Vec<Change>) {
+    ) -> (T, ClusterMetadata, Vec<Change>) {
         let none = Sublist::new();
-        let subjects = account.map_or(&none, |account| self.subjects.of(&self.table, account));
-        let mut planner = Planner::new(self.table.clone(), context, &mut self.leads, &mut self.rng);
-        (decide(&mut planner, subjects), planner.table, planner.changes)
+        let subjects = account.map_or(&none, |account| self.subjects.of(&self.metadata, account));
+        let mut planner = Planner::new(self.metadata.clone(), context, &mut self.leads, &mut self.rng);
+        (decide(&mut planner, subjects), planner.metadata, planner.changes)
     }
 
     /// Runs a decision that cannot fail, and adopts it.
     pub(super) fn decide<T>(&mut self, context: Context<'_>, decide: impl FnOnce(&mut Planner<'_>) -> T) -> T {
-        let (result, table, changes) = self.try_out(context, None, |planner, _| decide(planner));
-        if let Err(error) = self.adopt(table, &changes) {
+        let (result, metadata, changes) = self.try_out(context, None, |planner, _| decide(planner));
+        if let Err(error) = self.adopt(metadata, &changes) {
             tracing::warn!("JetStream cluster cannot record a change: {error}");
         }
         result
     }
 
     /// Makes a decision the basis of the next one, and queues its changes for the log.
-    pub(super) fn adopt(&mut self, table: Table, changes: &[Change]) -> Result<(), ApiError> {
-        if let Some(level) = changes.iter().map(Change::level).find(|level| *level > table.level()) {
+    pub(super) fn adopt(&mut self, metadata: ClusterMetadata, changes: &[Change]) -> Result<(), ApiError> {
+        if let Some(level) = changes.iter().map(Change::level).find(|level| *level > metadata.level()) {
             let remedy = "see 'nats-rs meta upgrade'";
             return Err(ErrorCode::ClusterNoPeers.because(format_args!("this needs format level {level}; {remedy}")));
         }
@@ -73,9 +73,9 @@ impl Draft {
             }
         }
         for id in changes.iter().filter_map(Change::stream).collect::<BTreeSet<_>>() {
-            self.subjects.replace(self.table.stream(id).map(|it| &**it), table.stream(id).map(|it| &**it));
+            self.subjects.replace(self.metadata.stream(id).map(|it| &**it), metadata.stream(id).map(|it| &**it));
         }
-        self.table = table;
+        self.metadata = metadata;
         Ok(())
     }
 
@@ -93,10 +93,14 @@ mod tests {
     use crate::change::Head;
 
     #[test]
-    fn a_change_above_the_level_of_the_table_is_not_proposed() {
-        let mut draft = Draft::new(Table::default(), Rng::seeded(0));
+    fn a_change_above_the_level_of_the_metadata_is_not_proposed() {
+        let mut draft = Draft::new(ClusterMetadata::default(), Rng::seeded(0));
         let change = Change::Head(Head { level: Level(2), ..Head::default() }.into());
-        assert!(draft.adopt(Table::default(), &[change]).is_err_and(|error| error.description.contains("level 2")));
+        assert!(
+            draft
+                .adopt(ClusterMetadata::default(), &[change])
+                .is_err_and(|error| error.description.contains("level 2"))
+        );
         draft.propose(|entry| panic!("{entry:?} is proposed"));
     }
 }

@@ -1,8 +1,8 @@
-//! The meta leader for one term. Nothing here outlives the leadership; what must, is in the table.
+//! The meta leader for one term. Nothing here outlives the leadership; what must, is in the metadata.
 
 mod draft;
-mod judges;
 mod offers;
+mod recoveries;
 mod replies;
 mod subjects;
 mod watch;
@@ -17,15 +17,15 @@ use raft_group::{Message, Report, ServerId, StreamId};
 use subject::Sublist;
 
 use self::draft::Draft;
-use self::judges::Judges;
 use self::offers::Offers;
+use self::recoveries::QuorumRecoveries;
 use self::replies::Replies;
 use self::watch::Watch;
-use crate::note::Note;
+use crate::message::MetaMessage;
+use crate::metadata::ClusterMetadata;
 use crate::planner::{Context, Planner, label};
 use crate::record::Phase;
 use crate::request::{Done, Offer, Request, RequestId, StreamReport};
-use crate::table::Table;
 
 /// Requests in progress. More get 10008.
 const REQUESTS_MAX: usize = 65_536;
@@ -33,55 +33,55 @@ const REQUESTS_MAX: usize = 65_536;
 /// How long new streams wait for those that a new server brings along.
 const OFFERS_WAIT_MAX: Duration = Duration::from_secs(30);
 
-/// The interval in which arbiters are called.
-const JUDGE_TICK: Duration = Duration::from_millis(100);
+/// The interval in which quorum recoveries are called.
+const RECOVERY_TICK: Duration = Duration::from_millis(100);
 
 /// What [`Meta`](crate::Meta) does for its leader.
 #[derive(Debug)]
 pub(crate) enum Effect {
     Respond(RequestId, Result<Done, ApiError>),
-    Note(ServerId, Note),
+    Control(ServerId, MetaMessage),
     Query(ServerId, StreamId, Message),
 }
 
-pub(crate) struct Leader {
+pub(crate) struct MetaLeader {
     draft: Draft,
     replies: Replies,
-    judges: Judges,
-    judges_due: Moment,
+    recoveries: QuorumRecoveries,
+    recoveries_due: Moment,
     offers: Offers,
     /// When a request first had to wait for the streams of a new server.
     offers_awaited_at: Option<Moment>,
     watch: Watch,
-    has_server_news: bool,
+    has_server_events: bool,
     effects: VecDeque<Effect>,
 }
 
-impl Leader {
-    /// Begins with a table that has all entries of earlier leaders.
-    pub(crate) fn new(table: Table, now: Moment, rng: Rng) -> Self {
+impl MetaLeader {
+    /// Begins with metadata that has all entries of earlier leaders.
+    pub(crate) fn new(metadata: ClusterMetadata, now: Moment, rng: Rng) -> Self {
         Self {
-            draft: Draft::new(table, rng),
+            draft: Draft::new(metadata, rng),
             replies: Replies::default(),
-            judges: Judges::default(),
-            judges_due: now,
+            recoveries: QuorumRecoveries::default(),
+            recoveries_due: now,
             offers: Offers::default(),
             offers_awaited_at: None,
             watch: Watch::new(now),
-            has_server_news: true,
+            has_server_events: true,
             effects: VecDeque::new(),
         }
     }
 
-    /// Returns the table with all decisions, committed or not.
-    pub(crate) fn draft(&self) -> &Table {
-        &self.draft.table
+    /// Returns the metadata with all decisions, committed or not.
+    pub(crate) fn draft(&self) -> &ClusterMetadata {
+        &self.draft.metadata
     }
 
     /// Frees the records that its decisions have made, if `applied` has them all.
-    pub(crate) fn share_table(&mut self, applied: &Table) {
-        if applied.revision() == self.draft.table.revision() {
-            self.draft.table = applied.clone();
+    pub(crate) fn share_metadata(&mut self, applied: &ClusterMetadata) {
+        if applied.revision() == self.draft.metadata.revision() {
+            self.draft.metadata = applied.clone();
         }
     }
 
@@ -90,32 +90,32 @@ impl Leader {
     }
 
     pub(crate) fn stalled(&self) -> Vec<(StreamId, Vec<ServerId>)> {
-        self.judges.stalled()
+        self.recoveries.stalled()
     }
 
     pub(crate) fn submit(&mut self, context: Context<'_>, id: RequestId, request: &Request) {
         if self.replies.open() >= REQUESTS_MAX || self.awaits_offers(context, request) {
             return self.effects.push_back(Effect::Respond(id, Err(ErrorCode::ClusterNotAvail.error())));
         }
-        let (decided, table, changes) =
+        let (decided, metadata, changes) =
             self.draft.try_out(context, account_of(request), |it, all| plan(it, all, request));
-        let decided = decided.and_then(|decided| self.draft.adopt(table, &changes).map(|()| decided));
+        let decided = decided.and_then(|decided| self.draft.adopt(metadata, &changes).map(|()| decided));
         // An error also waits, because it may rest on a change that is not committed.
-        let (revision, now) = (self.draft.table.revision(), context.turn.now.mono);
+        let (revision, now) = (self.draft.metadata.revision(), context.turn.now.mono);
         let done = match decided {
             Ok(done) => done,
             Err(error) => return self.replies.after_spread(revision, Effect::Respond(id, Err(error))),
         };
         done.plan.risks.iter().for_each(|risk| tracing::warn!("JetStream cluster, on request: {risk}"));
-        for record in done.streams.iter().filter(|record| self.draft.table.stream(record.id).is_none()) {
+        for record in done.streams.iter().filter(|record| self.draft.metadata.stream(record.id).is_none()) {
             self.replies.fail(record.id, revision, &ErrorCode::StreamNotFound.error());
         }
         if matches!(request, Request::RemoveServer(_) | Request::RescueStream { .. }) {
-            self.handle_server_news(now);
+            self.handle_server_events(now);
         }
         let waits = matches!(request, Request::Create(_) | Request::Update(_) | Request::CancelMove { .. });
         let awaited = done.streams.first().cloned().filter(|record| {
-            let is_starting = matches!(record.phase, Phase::Founding { .. }) || self.replies.is_awaited(record.id);
+            let is_starting = matches!(record.phase, Phase::Bootstrapping { .. }) || self.replies.is_awaited(record.id);
             waits && (done.is_changed || is_starting || done.responder.is_none())
         });
         match awaited {
@@ -127,13 +127,13 @@ impl Leader {
     /// Whether a request for a new stream comes too early: it could take the name or a subject of a stream that a server brings along.
     fn awaits_offers(&mut self, context: Context<'_>, request: &Request) -> bool {
         let (Request::Create(new) | Request::Restore(new)) = request else { return false };
-        let (table, now) = (&self.draft.table, context.turn.now.mono);
-        let is_member = |server| table.server(server).is_some() && context.turn.is_live(server);
+        let (metadata, now) = (&self.draft.metadata, context.turn.now.mono);
+        let is_member = |server| metadata.server(server).is_some() && context.turn.is_live(server);
         if !context.peers.iter().any(|(server, hello)| hello.brings_streams && is_member(server)) {
             self.offers_awaited_at = None;
             return false;
         }
-        table.find(&new.account, &new.name).is_none()
+        metadata.find(&new.account, &new.name).is_none()
             && now < *self.offers_awaited_at.get_or_insert(now) + OFFERS_WAIT_MAX
     }
 
@@ -149,60 +149,66 @@ impl Leader {
         reports: Vec<(StreamId, StreamReport)>,
     ) {
         for (stream, report) in reports {
-            let Some(record) = self.draft.table.stream(stream).cloned() else { continue };
-            let is_founder = record.assignment.founder.server == from;
+            let Some(record) = self.draft.metadata.stream(stream).cloned() else { continue };
+            let is_bootstrap_server = record.assignment.bootstrap_server.server == from;
             match report {
-                StreamReport::Placed(placed) => self.draft.decide(context, |it| it.note_placed(&record, placed)),
+                StreamReport::CommittedMembership(reported) => {
+                    self.draft.decide(context, |it| it.record_membership(&record, reported))
+                }
                 StreamReport::Serving { config_version } => {
                     self.replies.handle_serving(&record, from, config_version, context.turn.now.mono);
                 }
-                StreamReport::Restored if is_founder && record.phase == Phase::Restoring => {
+                StreamReport::Restored if is_bootstrap_server && record.phase == Phase::Restoring => {
                     self.draft.decide(context, |planner| planner.finish_restore(&record));
                 }
                 StreamReport::Failed(error) => {
                     let has_not_served = match record.phase {
-                        Phase::Restoring | Phase::Founding { is_empty: true } => true,
-                        Phase::Running => record.is_solo && self.replies.is_new(stream),
-                        Phase::Founding { is_empty: false } | Phase::Closing => false,
+                        Phase::Restoring | Phase::Bootstrapping { is_empty: true } => true,
+                        Phase::Running => record.is_standalone && self.replies.is_new(stream),
+                        Phase::Bootstrapping { is_empty: false } | Phase::Closing => false,
                     };
-                    if is_founder && has_not_served {
+                    if is_bootstrap_server && has_not_served {
                         tracing::warn!("JetStream cluster drops the new stream {}: {error}", label(&record));
                         self.draft.decide(context, |planner| planner.drop_stream(&record));
                     }
-                    if record.is_solo || (is_founder && has_not_served) {
-                        self.replies.fail(stream, self.draft.table.revision(), &error);
+                    if record.is_standalone || (is_bootstrap_server && has_not_served) {
+                        self.replies.fail(stream, self.draft.metadata.revision(), &error);
                     }
                 }
                 StreamReport::Restored => {}
             }
             self.review_waiting(context, stream);
         }
-        self.replies.after_commit(self.draft.table.revision(), Effect::Note(from, Note::Reported { batch }));
+        self.replies
+            .after_commit(self.draft.metadata.revision(), Effect::Control(from, MetaMessage::Reported { batch }));
     }
 
     /// Takes a stream that `from` brings along. It repeats the offer until it has a response.
     pub(crate) fn handle_offer(&mut self, context: Context<'_>, from: ServerId, request: RequestId, offer: &Offer) {
-        if self.draft.table.server(from).is_none_or(|server| server.is_leaving) {
+        if self.draft.metadata.server(from).is_none_or(|server| server.is_leaving) {
             return;
         }
         let check = |planner: &mut Planner<'_>, subjects: &Sublist<u64>| planner.check_offer(from, offer, subjects);
         let checked = self.draft.try_out(context, Some(&offer.account), check).0;
         if checked == Ok(false) {
             let best = self.offers.add(from, offer, context.turn.now.mono);
-            let Some(founder) = best.and_then(|best| context.peers.founder(best, context.turn)) else { return };
-            self.draft.decide(context, |planner| planner.adopt(founder, offer));
+            let Some(bootstrap_server) = best.and_then(|best| context.peers.bootstrap_server(best, context.turn))
+            else {
+                return;
+            };
+            self.draft.decide(context, |planner| planner.adopt(bootstrap_server, offer));
         }
-        let note = Note::Entered { request, error: checked.err() };
-        self.replies.after_spread(self.draft.table.revision(), Effect::Note(from, note));
+        let control = MetaMessage::Adopted { request, error: checked.err() };
+        self.replies.after_spread(self.draft.metadata.revision(), Effect::Control(from, control));
     }
 
-    pub(crate) fn handle_arbiter_report(&mut self, context: Context<'_>, report: (StreamId, ServerId, Report)) {
-        self.judges.handle_report((&mut self.draft, &mut self.replies), context, report);
+    pub(crate) fn handle_recovery_report(&mut self, context: Context<'_>, report: (StreamId, ServerId, Report)) {
+        self.recoveries.handle_report((&mut self.draft, &mut self.replies), context, report);
     }
 
     /// Notes that a server has come, gone or changed.
-    pub(crate) fn handle_server_news(&mut self, now: Moment) {
-        self.has_server_news = true;
+    pub(crate) fn handle_server_events(&mut self, now: Moment) {
+        self.has_server_events = true;
         self.watch.handle_news(now);
     }
 
@@ -210,19 +216,19 @@ impl Leader {
     pub(crate) fn review(&mut self, context: Context<'_>, members: impl FnOnce() -> Option<Vec<ServerId>>) {
         let now = context.turn.now.mono;
         let is_due = now >= self.watch.due;
-        if std::mem::take(&mut self.has_server_news) || is_due {
+        if std::mem::take(&mut self.has_server_events) || is_due {
             self.watch.review_servers(&mut self.draft, context, &mut self.effects);
         }
         if is_due {
             let leaderless = self.watch.review_streams(&mut self.draft, context, members().as_deref());
-            self.judges.set(&leaderless, &mut self.draft, context);
+            self.recoveries.set(&leaderless, &mut self.draft, context);
             self.watch.review_slowly(&mut self.draft, context);
             self.replies.awaited().into_iter().for_each(|stream| self.review_waiting(context, stream));
             self.offers.expire(now);
         }
-        if now >= self.judges_due {
-            self.judges_due = now + JUDGE_TICK;
-            self.judges.handle_deadline(&mut self.draft, &mut self.replies, context);
+        if now >= self.recoveries_due {
+            self.recoveries_due = now + RECOVERY_TICK;
+            self.recoveries.handle_deadline(&mut self.draft, &mut self.replies, context);
         }
     }
 
@@ -239,8 +245,8 @@ impl Leader {
     }
 
     pub(crate) fn next_deadline(&self) -> Moment {
-        let judges = Some(self.judges_due).filter(|_| !self.judges.is_empty());
-        [judges, self.replies.next_deadline()].into_iter().flatten().fold(self.watch.due, Moment::min)
+        let recoveries = Some(self.recoveries_due).filter(|_| !self.recoveries.is_empty());
+        [recoveries, self.replies.next_deadline()].into_iter().flatten().fold(self.watch.due, Moment::min)
     }
 
     /// Ends the leadership, and with it all requests.
@@ -249,9 +255,9 @@ impl Leader {
     }
 
     fn review_waiting(&mut self, context: Context<'_>, stream: StreamId) {
-        let has_replicas = self.draft.table.stream(stream).is_some_and(|record| {
+        let has_replicas = self.draft.metadata.stream(stream).is_some_and(|record| {
             let mut live = record.assignment.voters.iter().filter(|server| context.turn.is_live(**server));
-            record.is_solo || live.all(|server| record.has_placed_voter(*server))
+            record.is_standalone || live.all(|server| record.has_reported_voter(*server))
         });
         self.replies.review(stream, has_replicas, context.turn.now.mono);
     }
@@ -281,8 +287,8 @@ fn plan(planner: &mut Planner<'_>, subjects: &Sublist<u64>, request: &Request) -
         Request::EvacuateServer(request) => planner.evacuate_server(request)?,
         Request::RescueStream { account, stream } => planner.rescue_stream(account, stream)?,
         Request::Upgrade(level) => planner.upgrade(*level)?,
-        // They change no table, and `Meta` handles them.
-        Request::StepDown(_) | Request::RescueMeta | Request::Begin | Request::Adopt(_) => {
+        // They change no metadata, and `Meta` handles them.
+        Request::StepDown(_) | Request::RescueMeta | Request::Bootstrap | Request::Adopt(_) => {
             return Err(ErrorCode::BadRequest.error());
         }
     };

@@ -11,7 +11,7 @@ use raft_group::ServerId;
 use crate::request::Offer;
 
 /// After this time a majority of the replicas is enough, since one of them has every acknowledged message.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Servers repeat their offers. One that is not repeated for this long is forgotten.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
@@ -37,7 +37,7 @@ impl Offers {
         gathering.last = now;
         gathering.last_sequences.insert(from, offer.last_sequence);
         let (offered, all) = (gathering.last_sequences.len(), offer.servers.len());
-        if offered < all && (offered * 2 <= all || now < gathering.first + PATIENCE) {
+        if offered < all && (offered * 2 <= all || now < gathering.first + TIMEOUT) {
             return None;
         }
         let sequences = self.0.remove(&key)?.last_sequences;

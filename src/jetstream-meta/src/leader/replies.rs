@@ -15,7 +15,7 @@ use crate::request::{Done, RequestId};
 /// How long a response waits for servers that have not applied its change.
 const SPREAD_MAX: Duration = Duration::from_millis(500);
 
-/// How long a request waits for its stream to serve. The stream stays in the table after that.
+/// How long a request waits for its stream to serve. The stream stays in the metadata after that.
 const SERVING_MAX: Duration = Duration::from_secs(30);
 
 /// How long the response to a creation waits for replicas on live servers after the stream serves. A client that has
@@ -99,8 +99,8 @@ impl Replies {
         let waiters = self.waiting.get_mut(&record.id).into_iter().flatten();
         for waiter in waiters.filter(|waiter| waiter.config_version <= config_version) {
             (waiter.done.streams, waiter.done.responder) = (vec![record.clone()], Some(server));
-            let patience = if config_version == 1 { REPLICAS_MAX } else { Duration::ZERO };
-            (waiter.is_served, waiter.deadline) = (true, waiter.deadline.min(now + patience));
+            let timeout = if config_version == 1 { REPLICAS_MAX } else { Duration::ZERO };
+            (waiter.is_served, waiter.deadline) = (true, waiter.deadline.min(now + timeout));
         }
     }
 
@@ -150,7 +150,7 @@ impl Replies {
         let spread = spread.filter_map(move |(revision, effect)| match effect {
             effect if revision <= applied => Some(effect),
             Effect::Respond(request, _) => Some(unknown(request)),
-            Effect::Note(..) | Effect::Query(..) => None,
+            Effect::Control(..) | Effect::Query(..) => None,
         });
         spread.chain(self.waiting.into_values().flatten().map(move |waiter| unknown(waiter.request)))
     }

@@ -4,18 +4,18 @@ use std::collections::BTreeMap;
 
 use subject::Sublist;
 
+use crate::metadata::ClusterMetadata;
 use crate::record::StreamRecord;
-use crate::table::Table;
 
 /// The subjects of the accounts that have had a request in this term, with the numbers of their streams.
 #[derive(Default)]
 pub(super) struct Subjects(BTreeMap<String, Sublist<u64>>);
 
 impl Subjects {
-    pub(super) fn of(&mut self, table: &Table, account: &str) -> &Sublist<u64> {
+    pub(super) fn of(&mut self, metadata: &ClusterMetadata, account: &str) -> &Sublist<u64> {
         self.0.entry(account.to_owned()).or_insert_with(|| {
             let mut list = Sublist::new();
-            table.streams_of(account).for_each(|record| insert(&mut list, record));
+            metadata.streams_of(account).for_each(|record| insert(&mut list, record));
             list
         })
     }

@@ -13,7 +13,7 @@ use raft_group::ServerId;
 use super::Effect;
 use super::draft::Draft;
 use crate::change::Change;
-use crate::note::Note;
+use crate::message::MetaMessage;
 use crate::planner::{Context, Planner, label};
 use crate::record::{Phase, StreamRecord};
 
@@ -37,14 +37,14 @@ pub(super) struct Watch {
     pub(super) due: Moment,
     forget_due: Moment,
     /// Servers that are gone, since this leader noticed.
-    gone: BTreeMap<ServerId, Moment>,
+    offline: BTreeMap<ServerId, Moment>,
     /// Why live servers are not admitted.
     pub(super) refused: BTreeMap<ServerId, String>,
 }
 
 impl Watch {
     pub(super) fn new(now: Moment) -> Self {
-        Self { due: now, forget_due: now + FORGET_PAUSE, gone: BTreeMap::new(), refused: BTreeMap::new() }
+        Self { due: now, forget_due: now + FORGET_PAUSE, offline: BTreeMap::new(), refused: BTreeMap::new() }
     }
 
     pub(super) fn handle_news(&mut self, now: Moment) {
@@ -53,22 +53,22 @@ impl Watch {
 
     /// Admits the servers that want to join, and chooses the voters.
     pub(super) fn review_servers(&mut self, draft: &mut Draft, context: Context<'_>, effects: &mut VecDeque<Effect>) {
-        let (cluster, now) = (draft.table.head.cluster, context.turn.now.mono);
-        let is_gone = |server: &ServerId| !context.turn.is_live(*server);
-        let gone = draft.table.servers().map(|server| server.id).filter(is_gone);
-        self.gone = gone.map(|server| (server, self.gone.get(&server).copied().unwrap_or(now))).collect();
+        let (cluster, now) = (draft.metadata.head.cluster, context.turn.now.mono);
+        let is_offline = |server: &ServerId| !context.turn.is_live(*server);
+        let offline = draft.metadata.servers().map(|server| server.id).filter(is_offline);
+        self.offline = offline.map(|server| (server, self.offline.get(&server).copied().unwrap_or(now))).collect();
         let before = std::mem::take(&mut self.refused);
-        let lost = self.gone_for(context.settings.tuning.lost_after, now);
+        let lost = self.offline_for(context.settings.tuning.lost_after, now);
         draft.decide(context, |planner| {
-            for (server, hello) in context.peers.iter().filter(|(server, _)| !is_gone(server)) {
-                if hello.cluster.as_ref().is_none_or(|its| its.id != cluster) || planner.table.has_removed(server) {
+            for (server, hello) in context.peers.iter().filter(|(server, _)| !is_offline(server)) {
+                if hello.cluster.as_ref().is_none_or(|its| its.id != cluster) || planner.metadata.has_removed(server) {
                     continue;
                 }
                 if let Err(reason) = planner.admit_server(server, hello) {
                     if before.get(&server) != Some(&reason) {
                         tracing::error!("JetStream cluster refuses a server: {reason}");
                     }
-                    effects.push_back(Effect::Note(server, Note::Refused(reason.clone())));
+                    effects.push_back(Effect::Control(server, MetaMessage::Refused(reason.clone())));
                     self.refused.insert(server, reason);
                 }
             }
@@ -76,7 +76,7 @@ impl Watch {
         });
     }
 
-    /// Repairs what needs no arbiter, and returns the streams that need one.
+    /// Repairs what needs no quorum recovery, and returns the streams that need one.
     ///
     /// `members`: the servers that the meta group may still depend on.
     pub(super) fn review_streams(
@@ -85,40 +85,46 @@ impl Watch {
         context: Context<'_>,
         members: Option<&[ServerId]>,
     ) -> Vec<Arc<StreamRecord>> {
-        let (table, now) = (draft.table.clone(), context.turn.now.mono);
-        let streams = u32::try_from(table.stream_count()).unwrap_or(u32::MAX);
+        let (metadata, now) = (draft.metadata.clone(), context.turn.now.mono);
+        let streams = u32::try_from(metadata.stream_count()).unwrap_or(u32::MAX);
         self.due = now + PAUSE_PER_STREAM.saturating_mul(streams).clamp(PAUSE_MIN, PAUSE_MAX);
-        let lost = self.gone_for(context.settings.tuning.lost_after, now);
-        let silent = self.gone_for(RESTORE_SILENCE_MAX, now);
-        let mut unneeded: BTreeSet<_> = table.servers().filter(|it| it.is_leaving).map(|server| server.id).collect();
+        let lost = self.offline_for(context.settings.tuning.lost_after, now);
+        let silent = self.offline_for(RESTORE_SILENCE_MAX, now);
+        let mut unneeded: BTreeSet<_> = metadata.servers().filter(|it| it.is_leaving).map(|server| server.id).collect();
         unneeded.retain(|server| members.is_some_and(|members| !members.contains(server)));
         let (mut leads, mut leaderless) = (BTreeMap::new(), Vec::new());
         draft.decide(context, |planner| {
-            for record in table.streams() {
-                unneeded.retain(|server| !record.assignment.holders.contains(server));
-                let leader = if record.is_solo { None } else { context.turn.observations.leader(record.id) };
+            for record in metadata.streams() {
+                unneeded.retain(|server| !record.assignment.servers_with_data.contains(server));
+                let leader = if record.is_standalone { None } else { context.turn.observations.leader(record.id) };
                 leader.into_iter().for_each(|leader| *leads.entry(leader).or_default() += 1);
-                let founder = record.assignment.founder;
+                let bootstrap_server = record.assignment.bootstrap_server;
                 match record.phase {
                     Phase::Restoring => {
-                        let has_restarted =
-                            context.peers.hello(founder.server).is_some_and(|it| it.boot != founder.boot);
-                        if has_restarted || silent.contains(&founder.server) || table.server(founder.server).is_none() {
+                        let has_restarted = context
+                            .peers
+                            .hello(bootstrap_server.server)
+                            .is_some_and(|it| it.incarnation != bootstrap_server.incarnation);
+                        if has_restarted
+                            || silent.contains(&bootstrap_server.server)
+                            || metadata.server(bootstrap_server.server).is_none()
+                        {
                             tracing::warn!("JetStream cluster abandons the restore of stream {}", label(record));
                             planner.drop_stream(record);
                         }
                     }
-                    Phase::Founding { is_empty } if leader.is_none() && planner.replace_founder(record, is_empty) => {}
+                    Phase::Bootstrapping { is_empty }
+                        if leader.is_none() && planner.replace_bootstrap_server(record, is_empty) => {}
                     Phase::Closing => leaderless.push(record.clone()),
-                    _ if leader.is_none() && !record.is_solo => leaderless.push(record.clone()),
-                    Phase::Founding { .. } => {}
+                    _ if leader.is_none() && !record.is_standalone => leaderless.push(record.clone()),
+                    Phase::Bootstrapping { .. } => {}
                     Phase::Running if record.assignment.voters.len() < record.replicas() => planner.refill(record),
-                    Phase::Running if lost.is_empty() || record.is_solo || record.assignment.is_complete() => {}
+                    Phase::Running if lost.is_empty() || record.is_standalone || record.assignment.is_complete() => {}
                     Phase::Running => planner.evict_lost(record, &lost),
                 }
             }
             for server in unneeded {
-                tracing::info!("JetStream cluster has removed server {}", table.name_of(server));
+                tracing::info!("JetStream cluster has removed server {}", metadata.name_of(server));
                 planner.change(Change::DropServer { server, is_removed: true });
             }
         });
@@ -134,17 +140,18 @@ impl Watch {
         }
         self.forget_due = now.mono + FORGET_PAUSE;
         draft.decide(context, |planner: &mut Planner<'_>| {
-            let table = planner.table.clone();
-            let surplus = table.all_dropped().len().saturating_sub(DROPPED_MAX);
+            let metadata = planner.metadata.clone();
+            let surplus = metadata.all_dropped().len().saturating_sub(DROPPED_MAX);
             // They are ordered by creation, so an expired one may wait for a stream that was deleted after it.
             let is_old = |at: usize, time| at < surplus || now.wall.since(time) > DROPPED_AGE_MAX;
-            for (_, dropped) in table.all_dropped().enumerate().take_while(|(at, dropped)| is_old(*at, dropped.time)) {
+            for (_, dropped) in metadata.all_dropped().enumerate().take_while(|(at, dropped)| is_old(*at, dropped.time))
+            {
                 planner.change(Change::Forget(dropped.id));
             }
         });
     }
 
-    fn gone_for(&self, span: Duration, now: Moment) -> Vec<ServerId> {
-        self.gone.iter().filter(|(_, since)| now >= **since + span).map(|(server, _)| *server).collect()
+    fn offline_for(&self, span: Duration, now: Moment) -> Vec<ServerId> {
+        self.offline.iter().filter(|(_, since)| now >= **since + span).map(|(server, _)| *server).collect()
     }
 }

@@ -1,7 +1,7 @@
 //! [`Meta`]: the part of one server in the meta group.
 
-mod belonging;
-mod founding;
+mod bootstrap;
+mod discovery;
 mod outbox;
 mod replica;
 mod requests;
@@ -15,32 +15,32 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Rng};
 use raft_group::{
-    HostEffect, HostInput, Lane, LogPoint, Mark, Member, Message, Output, Participant, Refusal, Report, Retention,
-    Role, ServerChange, ServerId, Settings, Soundness, StoredLog, StreamId,
+    HostEffect, HostInput, Lane, LocalPeer, LogPoint, LogTrust, Member, Message, Output, RaftSnapshot, Refusal, Report,
+    Retention, Role, ServerChange, ServerId, Settings, StoredLog, StreamId,
 };
 
-use self::belonging::Belonging;
+use self::discovery::Discovery;
 use self::outbox::Outbox;
-use self::replica::Replica;
+use self::replica::MetaReplica;
 use self::transfers::Transfers;
 use crate::codec::encode;
 use crate::error::Error;
-use crate::leader::{Effect, Leader};
-use crate::mark::{MarkWritten, MetaFiles};
-use crate::note::{Hello, Note};
-use crate::output::{MetaOutput, MetaStatus, Standing};
+use crate::leader::{Effect, MetaLeader};
+use crate::message::{Hello, MetaMessage};
+use crate::metadata::ClusterMetadata;
+use crate::output::{MemberState, MetaOutput, MetaStatus};
 use crate::planner::Context;
 use crate::record::ClusterId;
 use crate::request::{Done, Offer, StreamReport};
-use crate::settings::{MetaSettings, MetaTurn, Routes};
-use crate::table::Table;
+use crate::settings::{MetaContext, MetaSettings, Routes};
+use crate::snapshot::{MetaFiles, SnapshotWritten};
 
 /// The intervals in which notes without a response are repeated: until this server has a leader, and afterwards.
 const TICK_UNSETTLED: Duration = Duration::from_millis(100);
 const TICK: Duration = Duration::from_secs(1);
 
 /// After this time without a change, an empty entry takes the commit index to all logs. A server that then restarts
-/// knows that its table is current, and runs its streams without a meta leader.
+/// knows that its metadata is current, and runs its streams without a meta leader.
 const SEAL_DELAY: Duration = Duration::from_millis(100);
 
 /// The replica of the meta group on one server.
@@ -48,12 +48,12 @@ const SEAL_DELAY: Duration = Duration::from_millis(100);
 /// Inputs take effect in [`Self::poll_output`], which the caller drains after each batch of them.
 pub struct Meta {
     settings: MetaSettings,
-    replica: Replica,
-    belonging: Belonging,
-    leader: Option<Leader>,
+    replica: MetaReplica,
+    discovery: Discovery,
+    leader: Option<MetaLeader>,
     outbox: Outbox,
     transfers: Transfers,
-    /// Members that wait for a transfer of the table.
+    /// Members that wait for a transfer of the metadata.
     behind: Vec<Member>,
     /// Where the log ends, while no leader is known.
     end: Option<LogPoint>,
@@ -62,7 +62,7 @@ pub struct Meta {
     seal_due: Option<Moment>,
     rng: Rng,
     /// Notes from this server to itself.
-    own_notes: VecDeque<Note>,
+    own_controls: VecDeque<MetaMessage>,
     outputs: VecDeque<MetaOutput>,
 }
 
@@ -76,38 +76,38 @@ struct Shown {
     /// The leader to which a revision was reported.
     applied: Option<(ServerId, u64)>,
     /// Why this server takes no part.
-    obstacle: Option<Standing>,
+    obstacle: Option<MemberState>,
 }
 
 impl fmt::Debug for Meta {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.debug_struct("Meta").field("table", &self.replica.table).finish_non_exhaustive()
+        out.debug_struct("Meta").field("table", &self.replica.metadata).finish_non_exhaustive()
     }
 }
 
 impl Meta {
-    /// Reads the mark and resumes the log. `logs` are those of [`StreamId::META`].
+    /// Reads the snapshot and resumes the log. `logs` are those of [`StreamId::META`].
     ///
     /// The caller waits for [`Liveness::has_heard`](raft_group::Liveness::has_heard) first.
     ///
     /// # Errors
-    /// The mark cannot be read, or needs another key or version. A damaged mark is no error: it is fetched again.
+    /// The snapshot cannot be read, or needs another key or version. A damaged snapshot is no error: it is fetched again.
     pub fn open(
         settings: MetaSettings,
         files: MetaFiles,
         raft: &Settings,
-        soundness: &Soundness,
+        log_trust: &LogTrust,
         logs: Vec<StoredLog>,
         rng: &mut Rng,
     ) -> Result<Self, Error> {
-        let replica = Replica::open((files, settings.tuning.level), raft, soundness, logs, rng)?;
-        let mut belonging = Belonging::default();
-        belonging.head = replica.table.cluster_id().map(|_| (*replica.table.head).clone());
-        belonging.has_table = belonging.head.is_some();
+        let replica = MetaReplica::open((files, settings.tuning.level), raft, log_trust, logs, rng)?;
+        let mut discovery = Discovery::default();
+        discovery.head = replica.metadata.cluster_id().map(|_| (*replica.metadata.head).clone());
+        discovery.has_metadata = discovery.head.is_some();
         let mut meta = Self {
             settings,
             replica,
-            belonging,
+            discovery,
             leader: None,
             outbox: Outbox::new(rng.next_u64()),
             transfers: Transfers::default(),
@@ -117,77 +117,81 @@ impl Meta {
             tick_due: Moment::default(),
             seal_due: None,
             rng: Rng::seeded(rng.next_u64()),
-            own_notes: VecDeque::new(),
+            own_controls: VecDeque::new(),
             outputs: VecDeque::new(),
         };
-        meta.replica.follow(&meta.belonging);
+        meta.replica.follow(&meta.discovery);
         Ok(meta)
     }
 
     /// Returns the cluster that this server belongs to or joins.
     #[must_use]
     pub fn cluster_id(&self) -> Option<ClusterId> {
-        self.belonging.head.as_ref().map(|head| head.cluster)
+        self.discovery.head.as_ref().map(|head| head.cluster)
     }
 
-    /// Returns the applied table, for looking only: it may be older than in the last run.
+    /// Returns the applied metadata, for looking only: it may be older than in the last run.
     #[must_use]
-    pub fn table(&self) -> &Table {
-        &self.replica.table
+    pub fn metadata(&self) -> &ClusterMetadata {
+        &self.replica.metadata
     }
 
-    /// Returns the participant, unless this server has left the meta group.
+    /// Returns the local peer, unless this server has left the meta group.
     #[must_use]
-    pub fn participant(&self) -> Option<&Participant> {
-        self.replica.participant.as_ref()
+    pub fn local_peer(&self) -> Option<&LocalPeer> {
+        self.replica.local_peer.as_ref()
     }
 
     /// Describes the meta group.
     #[must_use]
-    pub fn status(&self, turn: MetaTurn<'_>) -> MetaStatus {
-        let standing = match &self.shown.obstacle {
+    pub fn status(&self, turn: MetaContext<'_>) -> MetaStatus {
+        let member_state = match &self.shown.obstacle {
             Some(obstacle) => obstacle.clone(),
-            None if self.belonging.head.is_none() => Standing::Waiting(self.belonging.missing()),
-            None if !self.replica.is_member() => Standing::Joining,
-            None if self.shown.leader.is_none() => Standing::Leaderless,
-            None if !self.shown.is_current => Standing::CatchingUp,
-            None => Standing::Current,
+            None if self.discovery.head.is_none() => MemberState::Waiting(self.discovery.missing()),
+            None if !self.replica.is_member() => MemberState::Joining,
+            None if self.shown.leader.is_none() => MemberState::Leaderless,
+            None if !self.shown.is_current => MemberState::CatchingUp,
+            None => MemberState::Current,
         };
         MetaStatus {
-            standing,
+            member_state,
             leader: self.shown.leader,
             group: self.replica.group().map(|group| group.status(turn.raft())),
-            refused: self.belonging.refused().chain(self.leader.iter().flat_map(Leader::refused).cloned()).collect(),
-            stalled: self.leader.as_ref().map(Leader::stalled).unwrap_or_default(),
+            refused: self
+                .discovery
+                .refused()
+                .chain(self.leader.iter().flat_map(MetaLeader::refused).cloned())
+                .collect(),
+            stalled: self.leader.as_ref().map(MetaLeader::stalled).unwrap_or_default(),
         }
     }
 
-    /// Takes an input for [`StreamId::META`], or one for all participants.
-    pub fn handle_host(&mut self, turn: MetaTurn<'_>, input: HostInput) {
-        let Some(participant) = &mut self.replica.participant else { return };
+    /// Takes an input for [`StreamId::META`], or one for all local peers.
+    pub fn handle_host(&mut self, turn: MetaContext<'_>, input: HostInput) {
+        let Some(local_peer) = &mut self.replica.local_peer else { return };
         match input {
-            // No arbiter judges the meta group.
+            // No quorum recovery judges the meta group.
             HostInput::Message(_, Message::Query { .. }) => {}
-            HostInput::Message(from, message) => participant.handle_message(turn.raft(), from, message),
-            HostInput::Note(from, bytes) => match Note::decode(&bytes) {
-                Ok(note) => self.handle_note(turn, from, note),
+            HostInput::Message(from, message) => local_peer.handle_message(turn.raft(), from, message),
+            HostInput::Control(from, bytes) => match MetaMessage::decode(&bytes) {
+                Ok(control) => self.handle_control(turn, from, control),
                 Err(error) => tracing::debug!("JetStream cluster ignores a message of server {from}: {error}"),
             },
-            HostInput::Leaders(from, leaders) => participant.handle_leaders(from, &leaders),
+            HostInput::Leaders(from, leaders) => local_peer.handle_leaders(from, &leaders),
             HostInput::Server(change) => {
-                participant.handle_server(change);
+                local_peer.handle_server(change);
                 self.handle_server(turn, change);
             }
-            HostInput::Written(peer, number) => participant.handle_written(peer, number),
-            HostInput::Read(read, entries) => participant.handle_read(&read, entries),
-            HostInput::MarkWanted => self.replica.want_mark(),
-            HostInput::EarlierLogsInDoubt => participant.handle_earlier_logs_in_doubt(),
+            HostInput::Written(peer, number) => local_peer.handle_written(peer, number),
+            HostInput::Read(read, entries) => local_peer.handle_read(&read, entries),
+            HostInput::SnapshotWanted => self.replica.want_snapshot(),
+            HostInput::EarlierLogsUntrusted => local_peer.handle_earlier_logs_untrusted(),
             HostInput::StepDown => {
-                let is_willing = |server| !turn.servers.is_reluctant(server);
+                let is_willing = |server| !turn.servers.avoids_leadership(server);
                 // Without a successor it continues to lead.
-                let _ = participant.group_mut().map(|group| group.transfer_leadership(turn.raft(), is_willing));
+                let _ = local_peer.group_mut().map(|group| group.transfer_leadership(turn.raft(), is_willing));
             }
-            HostInput::LogFailed => self.leave(Standing::Failed("the Raft log cannot be written".to_owned())),
+            HostInput::LogFailed => self.leave(MemberState::Failed("the Raft log cannot be written".to_owned())),
         }
     }
 
@@ -198,14 +202,14 @@ impl Meta {
 
     /// Takes the state of the connections: after [`Self::open`], and whenever it changes.
     pub fn handle_routes(&mut self, routes: Routes) {
-        self.belonging.handle_routes(routes, self.replica.own.server);
+        self.discovery.handle_routes(routes, self.replica.own.server);
     }
 
     /// Takes the response of a stream's replica to a [`MetaOutput::Query`].
-    pub fn handle_arbiter_report(&mut self, turn: MetaTurn<'_>, stream: StreamId, from: ServerId, report: Report) {
-        let context = Context { settings: &self.settings, peers: &self.belonging.peers, turn };
+    pub fn handle_recovery_report(&mut self, turn: MetaContext<'_>, stream: StreamId, from: ServerId, report: Report) {
+        let context = Context { settings: &self.settings, peers: &self.discovery.peers, turn };
         if let Some(leader) = &mut self.leader {
-            leader.handle_arbiter_report(context, (stream, from, report));
+            leader.handle_recovery_report(context, (stream, from, report));
         }
     }
 
@@ -214,35 +218,35 @@ impl Meta {
         self.outbox.add_report(stream, report);
     }
 
-    /// Takes the result of a [`MetaOutput::WriteMark`].
-    pub fn handle_mark_written(&mut self, written: MarkWritten) {
-        if let Err(error) = self.replica.finish_mark(written) {
+    /// Takes the result of a [`MetaOutput::WriteSnapshot`].
+    pub fn handle_snapshot_written(&mut self, written: SnapshotWritten) {
+        if let Err(error) = self.replica.finish_snapshot(written) {
             tracing::warn!("JetStream cluster cannot write its metadata, and keeps the log: {error}");
-            self.replica.postpone_marks();
+            self.replica.postpone_snapshots();
         }
     }
 
-    /// Writes a mark at a clean stop, and ends all requests. The caller drains the outputs once more.
+    /// Writes a snapshot at a clean stop, and ends all requests. The caller drains the outputs once more.
     pub fn stop(&mut self) {
-        if let Err(error) = self.replica.write_mark() {
+        if let Err(error) = self.replica.write_snapshot() {
             tracing::warn!("JetStream cluster cannot write its metadata, and keeps the log: {error}");
         }
-        self.end_participant(Standing::Failed("the server stops".to_owned()));
+        self.end_local_peer(MemberState::Failed("the server stops".to_owned()));
     }
 
     /// Returns when [`Self::poll_output`] must be called without an input.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Moment> {
-        let participant = self.replica.participant.as_ref()?.next_deadline();
-        let leader = self.leader.as_ref().map(Leader::next_deadline);
-        [participant, leader, self.outbox.next_deadline(), self.seal_due, Some(self.tick_due)]
+        let local_peer = self.replica.local_peer.as_ref()?.next_deadline();
+        let leader = self.leader.as_ref().map(MetaLeader::next_deadline);
+        [local_peer, leader, self.outbox.next_deadline(), self.seal_due, Some(self.tick_due)]
             .into_iter()
             .flatten()
             .min()
     }
 
     /// Returns the next effect of the inputs and of the time.
-    pub fn poll_output(&mut self, turn: MetaTurn<'_>) -> Option<MetaOutput> {
+    pub fn poll_output(&mut self, turn: MetaContext<'_>) -> Option<MetaOutput> {
         let mut is_reviewed = false;
         loop {
             if let Some(output) = self.outputs.pop_front() {
@@ -250,18 +254,18 @@ impl Meta {
             }
             if let (Some(leader), Some(group)) = (&mut self.leader, self.replica.group_mut()) {
                 // Every server acts on a change, so none should wait for the next entry to learn of the commit.
-                leader.propose(|entry| group.propose(entry).inspect(|_| group.hasten_commit()).is_ok());
+                leader.propose(|entry| group.propose(entry).inspect(|_| group.request_commit()).is_ok());
             }
-            let output = self.replica.participant.as_mut()?.poll_output(turn.raft());
+            let output = self.replica.local_peer.as_mut()?.poll_output(turn.raft());
             let was_reviewed = std::mem::take(&mut is_reviewed);
             if let Some(output) = output {
                 if let Err(error) = self.perform(turn, output) {
-                    self.leave(Standing::Failed(error.to_string()));
+                    self.leave(MemberState::Failed(error.to_string()));
                 }
-            } else if !self.own_notes.is_empty() {
-                std::mem::take(&mut self.own_notes)
+            } else if !self.own_controls.is_empty() {
+                std::mem::take(&mut self.own_controls)
                     .into_iter()
-                    .for_each(|note| self.handle_note(turn, turn.own(), note));
+                    .for_each(|control| self.handle_control(turn, turn.own(), control));
             } else if was_reviewed {
                 return None;
             } else {
@@ -271,65 +275,65 @@ impl Meta {
         }
     }
 
-    fn handle_server(&mut self, turn: MetaTurn<'_>, change: ServerChange) {
+    fn handle_server(&mut self, turn: MetaContext<'_>, change: ServerChange) {
         match change {
             ServerChange::Congested(_) => return,
-            ServerChange::Gone(server) => self.transfers.abandon(|other| other == server),
+            ServerChange::Offline(server) => self.transfers.abandon(|other| other == server),
             ServerChange::Restarted(server) => {
                 self.transfers.abandon(|other| other == server);
-                self.belonging.handle_restarted(server);
+                self.discovery.handle_restarted(server);
             }
             ServerChange::Connected(server) => {
-                self.transfers.hurry(server);
-                self.belonging.handle_connected(server);
+                self.transfers.propose_now(server);
+                self.discovery.handle_connected(server);
                 self.shown.applied = None;
             }
         }
-        self.leader.iter_mut().for_each(|leader| leader.handle_server_news(turn.now.mono));
+        self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
     }
 
-    fn handle_note(&mut self, turn: MetaTurn<'_>, from: ServerId, note: Note) {
-        let its = self.belonging.peers.hello(from).and_then(|hello| hello.cluster.as_ref()).map(|cluster| cluster.id);
+    fn handle_control(&mut self, turn: MetaContext<'_>, from: ServerId, control: MetaMessage) {
+        let its = self.discovery.peers.hello(from).and_then(|hello| hello.cluster.as_ref()).map(|cluster| cluster.id);
         let is_foreign = its.is_some_and(|its| Some(its) != self.cluster_id());
-        let context = Context { settings: &self.settings, peers: &self.belonging.peers, turn };
-        match note {
-            Note::Hello { hello, is_request } => {
-                if self.belonging.handle_hello(from, hello, is_request, &self.settings.server.domain) {
-                    self.leader.iter_mut().for_each(|leader| leader.handle_server_news(turn.now.mono));
+        let context = Context { settings: &self.settings, peers: &self.discovery.peers, turn };
+        match control {
+            MetaMessage::Hello { hello, is_request } => {
+                if self.discovery.handle_hello(from, hello, is_request, &self.settings.server.domain) {
+                    self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
                     self.shown.applied = None;
                     self.dismiss_removed();
                 }
             }
-            Note::MayBegin { round } => {
-                if self.belonging.agree(from, turn) {
-                    self.send(from, Note::Agreed { round });
+            MetaMessage::MayBootstrap { round } => {
+                if self.discovery.agree(from, turn) {
+                    self.send(from, MetaMessage::Agreed { round });
                 }
             }
-            Note::Agreed { round } => self.belonging.handle_agreed(from, round),
+            MetaMessage::Agreed { round } => self.discovery.handle_agreed(from, round),
             _ if is_foreign => {}
-            Note::Rescue(cluster) => self.rescue(turn, cluster),
-            Note::Refused(reason) if !self.replica.is_member() => {
-                let obstacle = Some(Standing::Refused(reason));
+            MetaMessage::Rescue(cluster) => self.rescue(turn, cluster),
+            MetaMessage::Refused(reason) if !self.replica.is_member() => {
+                let obstacle = Some(MemberState::Refused(reason));
                 if let Some(obstacle) = obstacle.as_ref().filter(|_| self.shown.obstacle != obstacle) {
                     tracing::error!("{obstacle}");
                 }
                 self.shown.obstacle = obstacle;
             }
-            Note::Removed(cluster) if Some(cluster) == self.cluster_id() => self.leave(Standing::Removed),
-            Note::Refused(_) | Note::Removed(_) => {}
-            Note::Applied(revision) => self.belonging.peers.set_applied(from, revision),
-            Note::Reports { batch, reports } => {
+            MetaMessage::Removed(cluster) if Some(cluster) == self.cluster_id() => self.leave(MemberState::Removed),
+            MetaMessage::Refused(_) | MetaMessage::Removed(_) => {}
+            MetaMessage::Applied(revision) => self.discovery.peers.set_applied(from, revision),
+            MetaMessage::Reports { batch, reports } => {
                 if let Some(leader) = &mut self.leader {
                     leader.handle_reports(context, from, batch, reports);
                 }
             }
-            Note::Reported { batch } => self.outbox.handle_reported(batch),
-            Note::Offer { request, offer } => {
+            MetaMessage::Reported { batch } => self.outbox.handle_reported(batch),
+            MetaMessage::Offer { request, offer } => {
                 self.leader.iter_mut().for_each(|leader| leader.handle_offer(context, from, request, &offer));
             }
-            Note::Entered { request, error } => {
-                let record = |offer: &Offer| self.replica.table.find(&offer.account, &offer.config.name).cloned();
-                let is_shown = self.shown.revision == Some(self.replica.table.revision());
+            MetaMessage::Adopted { request, error } => {
+                let record = |offer: &Offer| self.replica.metadata.find(&offer.account, &offer.config.name).cloned();
+                let is_shown = self.shown.revision == Some(self.replica.metadata.revision());
                 let is_settled = |offer: &Offer| error.is_some() || (is_shown && record(offer).is_some());
                 if let Some(offer) = self.outbox.take_offer(request, is_settled) {
                     let done =
@@ -337,35 +341,43 @@ impl Meta {
                     self.outputs.push_back(MetaOutput::Response(request, error.map_or(Ok(done), Err)));
                 }
             }
-            Note::Piece { transfer, number, entry, mark } => self.handle_piece(from, (transfer, number), &entry, mark),
-            Note::Received { transfer, number } => {
+            MetaMessage::Piece { transfer, number, entry, snapshot } => {
+                self.handle_piece(from, (transfer, number), &entry, snapshot)
+            }
+            MetaMessage::Received { transfer, number } => {
                 self.transfers.handle_received(from, transfer, number, self.settings.tuning.piece_bytes);
             }
         }
     }
 
-    fn handle_piece(&mut self, from: ServerId, (transfer, number): (u64, u64), entry: &[u8], mark: Option<Mark>) {
-        match self.transfers.handle_piece((transfer, number), entry, mark, self.settings.tuning.level) {
+    fn handle_piece(
+        &mut self,
+        from: ServerId,
+        (transfer, number): (u64, u64),
+        entry: &[u8],
+        snapshot: Option<RaftSnapshot>,
+    ) {
+        match self.transfers.handle_piece((transfer, number), entry, snapshot, self.settings.tuning.level) {
             Ok(true) => {
-                if let (Some(group), Some(mark)) = (self.replica.group_mut(), self.transfers.fetched()) {
-                    group.handle_mark_fetched(mark.clone());
+                if let (Some(group), Some(snapshot)) = (self.replica.group_mut(), self.transfers.fetched()) {
+                    group.handle_snapshot_fetched(snapshot.clone());
                 }
-                self.send(from, Note::Received { transfer, number });
+                self.send(from, MetaMessage::Received { transfer, number });
             }
             Ok(false) => {}
-            Err(error) => self.leave(Standing::Failed(Error::from(error).to_string())),
+            Err(error) => self.leave(MemberState::Failed(Error::from(error).to_string())),
         }
     }
 
-    fn perform(&mut self, turn: MetaTurn<'_>, output: Output) -> Result<(), Error> {
+    fn perform(&mut self, turn: MetaContext<'_>, output: Output) -> Result<(), Error> {
         let effect = match output {
             Output::Send(to, message) => Some(HostEffect::Send(to, message)),
             Output::Log(change) => Some(HostEffect::Log(change)),
             Output::Read(read) => Some(HostEffect::Read(read)),
             Output::Announce(leadership) => Some(HostEffect::Announce(leadership)),
-            Output::Record(fact) => Some(HostEffect::Record(fact)),
+            Output::Record(trust_record) => Some(HostEffect::Record(trust_record)),
             Output::Report(_, report) => {
-                let log = report.log.filter(|log| log.group == self.replica.table.head.group);
+                let log = report.log.filter(|log| log.group == self.replica.metadata.head.group);
                 self.end = Some(log.map(|log| log.end).unwrap_or_default());
                 None
             }
@@ -376,7 +388,7 @@ impl Meta {
             }
             Output::Serving(true) => {
                 let rng = Rng::seeded(self.rng.next_u64());
-                self.leader = Some(Leader::new(self.replica.table.clone(), turn.now.mono, rng));
+                self.leader = Some(MetaLeader::new(self.replica.metadata.clone(), turn.now.mono, rng));
                 self.seal_due = Some(turn.now.mono + SEAL_DELAY);
                 None
             }
@@ -384,29 +396,36 @@ impl Meta {
                 self.resign();
                 None
             }
-            Output::Placed(placed) => {
-                self.replica.placed = Some(placed);
-                self.leader.iter_mut().for_each(|leader| leader.handle_server_news(turn.now.mono));
+            Output::CommittedMembership(reported) => {
+                self.replica.reported = Some(reported);
+                self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
                 None
             }
-            Output::SendMark { to, .. } => {
+            Output::SendSnapshot { to, .. } => {
                 self.behind.push(to);
                 None
             }
-            Output::InstallMark(mark) => {
-                let table =
-                    self.transfers.take_fetched(&mark).expect("the group installs only the mark that it was given");
-                self.replica.install(mark, table)?;
-                self.belonging.has_table = true;
+            Output::InstallSnapshot(snapshot) => {
+                let metadata = self
+                    .transfers
+                    .take_fetched(&snapshot)
+                    .expect("the group installs only the snapshot that it was given");
+                self.replica.install(snapshot, metadata)?;
+                self.discovery.has_metadata = true;
                 None
             }
-            Output::MakeMark(mark) => {
-                let head = self.belonging.head.clone().expect("a group is begun for a cluster");
-                let old = if head.former.is_empty() { Table::default() } else { self.replica.table.clone() };
-                self.replica.install(mark.clone(), founding::first_table(&old, head, &self.belonging.peers, turn))?;
-                self.belonging.has_table = true;
-                self.replica.follow(&self.belonging);
-                self.replica.participant.iter_mut().for_each(|it| it.handle_mark_durable(&mark, Retention::Nothing));
+            Output::TakeSnapshot(snapshot) => {
+                let head = self.discovery.head.clone().expect("a group is bootstrapped for a cluster");
+                let old =
+                    if head.former.is_empty() { ClusterMetadata::default() } else { self.replica.metadata.clone() };
+                self.replica
+                    .install(snapshot.clone(), bootstrap::first_metadata(&old, head, &self.discovery.peers, turn))?;
+                self.discovery.has_metadata = true;
+                self.replica.follow(&self.discovery);
+                self.replica
+                    .local_peer
+                    .iter_mut()
+                    .for_each(|it| it.handle_snapshot_durable(&snapshot, Retention::Nothing));
                 None
             }
             // It requests no reads, and its assignment always wants this server.
@@ -416,50 +435,51 @@ impl Meta {
         Ok(())
     }
 
-    /// Does what the state and the time call for. The participant has no output left.
-    fn review(&mut self, turn: MetaTurn<'_>) {
+    /// Does what the state and the time call for. The local peer has no output left.
+    fn review(&mut self, turn: MetaContext<'_>) {
         let now = turn.now.mono;
         let is_tick = now >= self.tick_due;
         let raft_leader = self.replica.group().and_then(|group| group.status(turn.raft()).leader);
         let pause = if raft_leader.is_some() && self.shown.is_current { TICK } else { TICK_UNSETTLED };
         self.tick_due = if is_tick { now + pause } else { self.tick_due.min(now + pause) };
-        if self.belonging.has_table && self.replica.table.has_removed(turn.own()) {
-            return self.leave(Standing::Removed);
+        if self.discovery.has_metadata && self.replica.metadata.has_removed(turn.own()) {
+            return self.leave(MemberState::Removed);
         }
-        self.show_table(raft_leader);
+        self.show_metadata(raft_leader);
         self.review_transfers(turn);
         self.review_leader(turn);
         self.show_leader(turn, raft_leader);
-        for note in self.outbox.take_due(raft_leader.filter(|_| self.shown.is_current), now) {
-            raft_leader.into_iter().for_each(|leader| self.send(leader, note.clone()));
+        for control in self.outbox.take_due(raft_leader.filter(|_| self.shown.is_current), now) {
+            raft_leader.into_iter().for_each(|leader| self.send(leader, control.clone()));
         }
         if is_tick {
             self.dismiss_removed();
         }
-        self.outputs
-            .extend(self.replica.start_mark(self.settings.tuning.mark_bytes, is_tick).map(MetaOutput::WriteMark));
-        self.review_belonging(turn, raft_leader.is_some(), is_tick);
+        self.outputs.extend(
+            self.replica.start_snapshot(self.settings.tuning.snapshot_bytes, is_tick).map(MetaOutput::WriteSnapshot),
+        );
+        self.review_discovery(turn, raft_leader.is_some(), is_tick);
     }
 
-    fn show_table(&mut self, leader: Option<ServerId>) {
-        self.shown.is_current = self.belonging.has_table && self.replica.check_current();
+    fn show_metadata(&mut self, leader: Option<ServerId>) {
+        self.shown.is_current = self.discovery.has_metadata && self.replica.check_current();
         if !self.shown.is_current {
             return;
         }
         self.shown.obstacle = None;
-        let revision = self.replica.table.revision();
+        let revision = self.replica.metadata.revision();
         if self.shown.revision.replace(revision) != Some(revision) {
-            let (table, changed) = (Arc::new(self.replica.table.clone()), self.replica.take_changed());
-            self.outputs.push_back(MetaOutput::Table { table, changed });
+            let (metadata, changed) = (Arc::new(self.replica.metadata.clone()), self.replica.take_changed());
+            self.outputs.push_back(MetaOutput::ClusterMetadata { metadata, changed });
         }
         if let Some(leader) = leader.filter(|leader| *leader != self.replica.own.server)
             && self.shown.applied.replace((leader, revision)) != Some((leader, revision))
         {
-            self.send(leader, Note::Applied(revision));
+            self.send(leader, MetaMessage::Applied(revision));
         }
     }
 
-    fn show_leader(&mut self, turn: MetaTurn<'_>, leader: Option<ServerId>) {
+    fn show_leader(&mut self, turn: MetaContext<'_>, leader: Option<ServerId>) {
         let leader = leader.filter(|leader| *leader != turn.own() || self.is_accepting(turn));
         if std::mem::replace(&mut self.shown.leader, leader) != leader {
             self.outputs.push_back(MetaOutput::Leader(leader));
@@ -467,40 +487,45 @@ impl Meta {
     }
 
     /// Whether this server leads and takes requests. A new cluster takes none before a majority of its servers vote.
-    fn is_accepting(&self, turn: MetaTurn<'_>) -> bool {
-        let (Some(group), Some(_), table) = (self.replica.group(), &self.leader, &self.replica.table) else {
+    fn is_accepting(&self, turn: MetaContext<'_>) -> bool {
+        let (Some(group), Some(_), metadata) = (self.replica.group(), &self.leader, &self.replica.metadata) else {
             return false;
         };
         let votes = |server| group.membership().members.iter().any(|it| it.server == server && it.role == Role::Voter);
-        let voters = || table.servers().filter(|server| server.is_voter);
+        let voters = || metadata.servers().filter(|server| server.is_voter);
         let is_established = self.shown.leader == Some(turn.own())
-            || table.stream_count() > 0
+            || metadata.stream_count() > 0
             || voters().filter(|server| votes(server.id)).count() * 2 > voters().count();
         is_established
             && self.shown.is_current
             && matches!(group.check_accepting(turn.raft()), Ok(()) | Err(Refusal::Busy))
     }
 
-    fn review_transfers(&mut self, turn: MetaTurn<'_>) {
-        // The applied table is committed, so it need not be durable here. The receiver makes it so.
-        if let Some(mark) = self.replica.group().filter(|_| !self.behind.is_empty()).and_then(|group| group.mark()) {
+    fn review_transfers(&mut self, turn: MetaContext<'_>) {
+        // The applied metadata is committed, so it need not be durable here. The receiver makes it so.
+        if let Some(snapshot) =
+            self.replica.group().filter(|_| !self.behind.is_empty()).and_then(|group| group.snapshot())
+        {
             for to in std::mem::take(&mut self.behind) {
-                let content = (mark.clone(), self.replica.table.clone());
+                let content = (snapshot.clone(), self.replica.metadata.clone());
                 self.transfers.start(to, self.rng.next_u64(), content, self.settings.tuning.piece_bytes);
             }
         }
-        self.transfers.take_due(turn.now.mono).into_iter().for_each(|(to, note)| self.send(to, note));
-        for (peer, mark) in self.transfers.take_ended() {
-            self.replica.group_mut().into_iter().for_each(|it| it.handle_mark_sent(turn.raft(), peer, mark.clone()));
+        self.transfers.take_due(turn.now.mono).into_iter().for_each(|(to, control)| self.send(to, control));
+        for (peer, snapshot) in self.transfers.take_ended() {
+            self.replica
+                .group_mut()
+                .into_iter()
+                .for_each(|it| it.handle_snapshot_sent(turn.raft(), peer, snapshot.clone()));
         }
     }
 
-    fn review_leader(&mut self, turn: MetaTurn<'_>) {
+    fn review_leader(&mut self, turn: MetaContext<'_>) {
         let Some(leader) = &mut self.leader else { return };
-        let context = Context { settings: &self.settings, peers: &self.belonging.peers, turn };
-        leader.share_table(&self.replica.table);
+        let context = Context { settings: &self.settings, peers: &self.discovery.peers, turn };
+        leader.share_metadata(&self.replica.metadata);
         leader.review(context, || self.replica.settled_members());
-        let effects = leader.take_effects(context, self.replica.table.revision());
+        let effects = leader.take_effects(context, self.replica.metadata.revision());
         let is_seal_due = self.seal_due.take_if(|due| turn.now.mono >= *due).is_some();
         if let Some(group) = self.replica.group_mut().filter(|group| is_seal_due && group.entries_in_flight() == 0) {
             // After a refusal, the next leader does it.
@@ -509,75 +534,75 @@ impl Meta {
         effects.into_iter().for_each(|effect| self.perform_effect(effect));
     }
 
-    fn review_belonging(&mut self, turn: MetaTurn<'_>, has_leader: bool, is_tick: bool) {
-        let table = self.leader.as_ref().map_or(&self.replica.table, Leader::draft);
-        let has_streams = table.stream_count() > 0;
-        let is_provisional = self.belonging.has_table
+    fn review_discovery(&mut self, turn: MetaContext<'_>, has_leader: bool, is_tick: bool) {
+        let metadata = self.leader.as_ref().map_or(&self.replica.metadata, MetaLeader::draft);
+        let has_streams = metadata.stream_count() > 0;
+        let is_provisional = self.discovery.has_metadata
             && self.shown.is_current
             && !has_streams
-            && table.servers().count() == 1
+            && metadata.servers().count() == 1
             && !self.outbox.has_offers();
-        let is_changed = self.belonging.choose_cluster(turn, is_provisional, has_streams);
-        if has_leader || !self.belonging.has_table {
+        let is_changed = self.discovery.choose_cluster(turn, is_provisional, has_streams);
+        if has_leader || !self.discovery.has_metadata {
             self.end = None;
-        } else if let Some(participant) = self.replica.participant.as_mut().filter(|_| is_tick) {
-            let query = Message::Query { group: self.replica.table.head.group, round: 0, closes: false };
-            participant.handle_message(turn.raft(), turn.own(), query);
+        } else if let Some(local_peer) = self.replica.local_peer.as_mut().filter(|_| is_tick) {
+            let query = Message::Query { group: self.replica.metadata.head.group, round: 0, closes: false };
+            local_peer.handle_message(turn.raft(), turn.own(), query);
         }
         let hello = Hello {
             info: self.settings.server.clone(),
             level: self.settings.tuning.level,
-            boot: self.replica.own.boot,
-            cluster: self.belonging.affiliation(is_provisional && !is_changed),
+            incarnation: self.replica.own.incarnation,
+            cluster: self.discovery.cluster_identity(is_provisional && !is_changed),
             is_current: self.shown.is_current && !is_changed,
-            is_forced: self.belonging.is_forced(turn.now.mono),
+            is_forced: self.discovery.is_forced(turn.now.mono),
             end: self.end,
             brings_streams: turn.observations.brings_streams(),
         };
-        let (mut notes, is_news) = self.belonging.greet(turn.own(), hello, is_tick);
+        let (mut controls, is_news) = self.discovery.greet(turn.own(), hello, is_tick);
         if is_news {
-            self.leader.iter_mut().for_each(|leader| leader.handle_server_news(turn.now.mono));
+            self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
         }
-        if self.belonging.may_begin(turn, is_tick, &mut self.rng, &mut notes) {
+        if self.discovery.may_bootstrap(turn, is_tick, &mut self.rng, &mut controls) {
             tracing::info!("JetStream cluster begins on this server");
-            self.begin(Vec::new());
+            self.bootstrap(Vec::new());
         }
-        if std::mem::replace(&mut self.shown.cluster, self.belonging.head.as_ref().map(|it| it.cluster))
+        if std::mem::replace(&mut self.shown.cluster, self.discovery.head.as_ref().map(|it| it.cluster))
             != self.cluster_id()
         {
             self.shown.revision = None;
             self.outputs.push_back(MetaOutput::Cluster(self.cluster_id()));
         }
-        notes.into_iter().for_each(|(to, note)| self.send(to, note));
-        self.replica.follow(&self.belonging);
+        controls.into_iter().for_each(|(to, control)| self.send(to, control));
+        self.replica.follow(&self.discovery);
     }
 
     /// Tells connected servers that they were removed, since the log no longer reaches them.
     fn dismiss_removed(&mut self) {
-        let table = &self.replica.table;
+        let metadata = &self.replica.metadata;
         let removed: Vec<_> =
-            self.belonging.peers.iter().map(|(it, _)| it).filter(|it| table.has_removed(*it)).collect();
-        let cluster = table.head.cluster;
-        removed.into_iter().for_each(|server| self.send(server, Note::Removed(cluster)));
+            self.discovery.peers.iter().map(|(it, _)| it).filter(|it| metadata.has_removed(*it)).collect();
+        let cluster = metadata.head.cluster;
+        removed.into_iter().for_each(|server| self.send(server, MetaMessage::Removed(cluster)));
     }
 
     fn perform_effect(&mut self, effect: Effect) {
         match effect {
             Effect::Respond(request, result) => self.outputs.push_back(MetaOutput::Response(request, result)),
-            Effect::Note(to, note) => self.send(to, note),
+            Effect::Control(to, control) => self.send(to, control),
             Effect::Query(to, stream, query) => self.outputs.push_back(MetaOutput::Query(to, stream, query)),
         }
     }
 
-    fn send(&mut self, to: ServerId, note: Note) {
+    fn send(&mut self, to: ServerId, control: MetaMessage) {
         if to == self.replica.own.server {
-            return self.own_notes.push_back(note);
+            return self.own_controls.push_back(control);
         }
-        if note.level() > self.replica.table.level() {
-            return tracing::error!("JetStream cluster does not send a note of format level {}", note.level());
+        if control.level() > self.replica.metadata.level() {
+            return tracing::error!("JetStream cluster does not send a message of format level {}", control.level());
         }
-        let lane = if matches!(note, Note::Piece { .. }) { Lane::Bulk } else { Lane::Log };
-        self.outputs.push_back(MetaOutput::Host(HostEffect::Note(to, lane, encode(&note).into())));
+        let lane = if matches!(control, MetaMessage::Piece { .. }) { Lane::Bulk } else { Lane::Log };
+        self.outputs.push_back(MetaOutput::Host(HostEffect::Control(to, lane, encode(&control).into())));
     }
 
     fn resign(&mut self) {
@@ -589,18 +614,18 @@ impl Meta {
         effects.collect::<Vec<_>>().into_iter().for_each(|effect| self.perform_effect(effect));
     }
 
-    /// Takes no further part in this run. The log and the mark stay.
-    fn leave(&mut self, obstacle: Standing) {
-        if self.replica.participant.is_some() {
+    /// Takes no further part in this run. The log and the snapshot stay.
+    fn leave(&mut self, obstacle: MemberState) {
+        if self.replica.local_peer.is_some() {
             tracing::error!("{obstacle}");
-            let is_removed = obstacle == Standing::Removed;
-            self.end_participant(obstacle);
+            let is_removed = obstacle == MemberState::Removed;
+            self.end_local_peer(obstacle);
             self.outputs.extend(is_removed.then_some(MetaOutput::Removed));
         }
     }
 
-    fn end_participant(&mut self, obstacle: Standing) {
-        for output in self.replica.participant.take().into_iter().flat_map(Participant::end) {
+    fn end_local_peer(&mut self, obstacle: MemberState) {
+        for output in self.replica.local_peer.take().into_iter().flat_map(LocalPeer::end) {
             if let Output::Announce(leadership) = output {
                 self.outputs.push_back(MetaOutput::Host(HostEffect::Announce(leadership)));
             }

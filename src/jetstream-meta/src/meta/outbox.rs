@@ -7,13 +7,13 @@ use std::time::Duration;
 use clock::Moment;
 use raft_group::{ServerId, StreamId};
 
-use crate::note::Note;
+use crate::message::MetaMessage;
 use crate::request::{Offer, RequestId, StreamReport};
 
 const REPORTS_PAUSE: Duration = Duration::from_millis(250);
 const OFFERS_PAUSE: Duration = Duration::from_secs(1);
 
-/// Reports in one note.
+/// Reports in one control message.
 const BATCH_MAX: usize = 4096;
 
 /// It holds the latest report of each kind for each stream, and the offers that have no response.
@@ -38,7 +38,7 @@ impl Outbox {
     pub(super) fn add_report(&mut self, stream: StreamId, report: StreamReport) {
         let kind = match report {
             StreamReport::Restored => 0,
-            StreamReport::Placed(_) => 1,
+            StreamReport::CommittedMembership(_) => 1,
             StreamReport::Serving { .. } => 2,
             StreamReport::Failed(_) => 3,
         };
@@ -74,13 +74,13 @@ impl Outbox {
     }
 
     /// Returns the notes that are due for `leader`.
-    pub(super) fn take_due(&mut self, leader: Option<ServerId>, now: Moment) -> Vec<Note> {
+    pub(super) fn take_due(&mut self, leader: Option<ServerId>, now: Moment) -> Vec<MetaMessage> {
         if std::mem::replace(&mut self.leader, leader) != leader {
             (self.reports_due, self.offers_due) = (now, now);
         }
-        let mut notes = Vec::new();
+        let mut controls = Vec::new();
         if leader.is_none() {
-            return notes;
+            return controls;
         }
         if self.in_flight.is_empty() && !self.reports.is_empty() {
             let reports = std::iter::from_fn(|| self.reports.pop_first()).take(BATCH_MAX);
@@ -89,15 +89,15 @@ impl Outbox {
         }
         if !self.in_flight.is_empty() && now >= self.reports_due {
             self.reports_due = now + REPORTS_PAUSE;
-            notes.push(Note::Reports { batch: self.batch, reports: self.in_flight.clone() });
+            controls.push(MetaMessage::Reports { batch: self.batch, reports: self.in_flight.clone() });
         }
         let mut due = std::mem::take(&mut self.new_offers);
         if now >= self.offers_due {
             (self.offers_due, due) = (now + OFFERS_PAUSE, self.offers.keys().copied().collect());
         }
-        let to_note = |request| Some(Note::Offer { request, offer: self.offers.get(&request)?.clone() });
-        notes.extend(due.into_iter().filter_map(to_note));
-        notes
+        let to_control = |request| Some(MetaMessage::Offer { request, offer: self.offers.get(&request)?.clone() });
+        controls.extend(due.into_iter().filter_map(to_control));
+        controls
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {

@@ -5,22 +5,22 @@ use jetstream_api::{ApiError, ErrorCode, Placement};
 use level::Level;
 use raft_group::{LogPoint, Refusal, Role, ServerId};
 
-use super::{Meta, founding};
+use super::{Meta, bootstrap};
 use crate::change::Head;
-use crate::note::Note;
+use crate::message::MetaMessage;
 use crate::output::MetaOutput;
 use crate::planner::Context;
 use crate::record::ClusterId;
 use crate::request::{Done, Request, RequestId};
-use crate::settings::MetaTurn;
+use crate::settings::MetaContext;
 
 /// The IDs of earlier clusters that a rescued one remembers.
 const FORMER_MAX: usize = 16;
 
 impl Meta {
     /// Takes a request. It gets exactly one [`MetaOutput::Response`]; with 10008, its outcome is unknown.
-    pub fn submit(&mut self, turn: MetaTurn<'_>, id: RequestId, request: Request) {
-        let result = if self.replica.participant.is_none() {
+    pub fn submit(&mut self, turn: MetaContext<'_>, id: RequestId, request: Request) {
+        let result = if self.replica.local_peer.is_none() {
             Err(unavailable())
         } else if let Request::Adopt(offer) = request {
             return self.outbox.add_offer(id, *offer);
@@ -28,7 +28,7 @@ impl Meta {
             result
         } else if let Some(leader) = self.leader.as_mut().filter(|_| self.shown.leader == Some(turn.own())) {
             return leader.submit(
-                Context { settings: &self.settings, peers: &self.belonging.peers, turn },
+                Context { settings: &self.settings, peers: &self.discovery.peers, turn },
                 id,
                 &request,
             );
@@ -42,53 +42,58 @@ impl Meta {
     ///
     /// # Errors
     /// What the request would get.
-    pub fn preview(&mut self, turn: MetaTurn<'_>, request: Request) -> Result<Done, ApiError> {
+    pub fn preview(&mut self, turn: MetaContext<'_>, request: Request) -> Result<Done, ApiError> {
         if let Some(result) = self.handle_own(turn, &request, true) {
             return result;
         }
         let leader = self.leader.as_mut().filter(|_| self.shown.leader == Some(turn.own())).ok_or_else(unavailable)?;
-        leader.preview(Context { settings: &self.settings, peers: &self.belonging.peers, turn }, &request)
+        leader.preview(Context { settings: &self.settings, peers: &self.discovery.peers, turn }, &request)
     }
 
-    /// Begins a new meta group from this server's table, if that is still one of `cluster` and has no leader.
-    pub(super) fn rescue(&mut self, turn: MetaTurn<'_>, cluster: ClusterId) {
-        let old = self.belonging.head.as_ref().filter(|head| head.cluster == cluster && self.belonging.has_table);
+    /// Begins a new meta group from this server's metadata, if that is still one of `cluster` and has no leader.
+    pub(super) fn rescue(&mut self, turn: MetaContext<'_>, cluster: ClusterId) {
+        let old = self.discovery.head.as_ref().filter(|head| head.cluster == cluster && self.discovery.has_metadata);
         let Some(old) = old.filter(|_| self.end.is_some()) else { return };
-        tracing::warn!("JetStream cluster {cluster} is rescued: the meta group begins again from this server");
+        tracing::warn!("JetStream cluster {cluster} is rescued: the meta group is bootstrapped again from this server");
         let former = [cluster].into_iter().chain(old.former.iter().copied()).take(FORMER_MAX).collect();
-        self.belonging.note_rescue(turn.now.mono);
-        self.begin(former);
+        self.discovery.record_rescue(turn.now.mono);
+        self.bootstrap(former);
     }
 
-    /// Begins a meta group. Its table is made when the participant asks for the first mark.
-    pub(super) fn begin(&mut self, former: Vec<ClusterId>) {
-        let group = founding::new_group(&self.replica.table, &mut self.rng);
+    /// Begins a meta group. Its metadata is made when the local peer asks for the first snapshot.
+    pub(super) fn bootstrap(&mut self, former: Vec<ClusterId>) {
+        let group = bootstrap::new_group(&self.replica.metadata, &mut self.rng);
         let head = Head { cluster: ClusterId(self.rng.next_u64()), group, former, level: Level::FIRST };
-        (self.belonging.head, self.belonging.has_table) = (Some(head), false);
-        self.replica.begin(group);
-        self.replica.follow(&self.belonging);
+        (self.discovery.head, self.discovery.has_metadata) = (Some(head), false);
+        self.replica.bootstrap(group);
+        self.replica.follow(&self.discovery);
     }
 
     /// Handles a request about the meta group itself; returns `None` for any other.
-    fn handle_own(&mut self, turn: MetaTurn<'_>, request: &Request, is_dry: bool) -> Option<Result<Done, ApiError>> {
+    fn handle_own(&mut self, turn: MetaContext<'_>, request: &Request, is_dry: bool) -> Option<Result<Done, ApiError>> {
         if let Request::StepDown(placement) = request {
             Some(self.step_down(turn, placement.as_ref(), is_dry))
         } else if matches!(request, Request::RescueMeta) {
             Some(self.request_rescue(turn, is_dry))
         } else {
-            matches!(request, Request::Begin).then(|| self.request_beginning(turn, is_dry))
+            matches!(request, Request::Bootstrap).then(|| self.request_bootstrap(turn, is_dry))
         }
     }
 
-    fn step_down(&mut self, turn: MetaTurn<'_>, placement: Option<&Placement>, is_dry: bool) -> Result<Done, ApiError> {
+    fn step_down(
+        &mut self,
+        turn: MetaContext<'_>,
+        placement: Option<&Placement>,
+        is_dry: bool,
+    ) -> Result<Done, ApiError> {
         let group = self.replica.group().filter(|_| self.shown.leader == Some(turn.own())).ok_or_else(unavailable)?;
         let members = &group.membership().members;
         let votes = |server| members.iter().any(|member| member.server == server && member.role == Role::Voter);
         let servers: Vec<_> = members.iter().map(|member| member.server).collect();
         let mut successors =
-            self.replica.table.successors(&servers, turn.own(), placement, |it| turn.is_live(it) && votes(it))?;
-        if successors.iter().any(|server| !turn.servers.is_reluctant(*server)) {
-            successors.retain(|server| !turn.servers.is_reluctant(*server));
+            self.replica.metadata.successors(&servers, turn.own(), placement, |it| turn.is_live(it) && votes(it))?;
+        if successors.iter().any(|server| !turn.servers.avoids_leadership(*server)) {
+            successors.retain(|server| !turn.servers.avoids_leadership(*server));
         }
         let successor = match self.replica.group_mut().filter(|_| !is_dry) {
             Some(group) => group.transfer_leadership(turn.raft(), |server| successors.contains(&server)),
@@ -101,47 +106,49 @@ impl Meta {
         }
     }
 
-    fn request_beginning(&mut self, turn: MetaTurn<'_>, is_dry: bool) -> Result<Done, ApiError> {
+    fn request_bootstrap(&mut self, turn: MetaContext<'_>, is_dry: bool) -> Result<Done, ApiError> {
         // The request reaches all servers, and the first ones may have begun already.
-        let is_requested = self.belonging.peers.iter().any(|(_, hello)| hello.is_forced);
-        if self.belonging.tables().next().is_some() && !is_requested {
+        let is_requested = self.discovery.peers.iter().any(|(_, hello)| hello.is_forced);
+        if self.discovery.metadata_versions().next().is_some() && !is_requested {
             return Err(ErrorCode::ClusterRescue.because("a connected server has a cluster already"));
         }
-        let mut names: Vec<_> = self.belonging.peers.iter().map(|(_, hello)| hello.info.name.as_str()).collect();
+        let mut names: Vec<_> = self.discovery.peers.iter().map(|(_, hello)| hello.info.name.as_str()).collect();
         names.sort_unstable();
         let notes = vec![format!("a new cluster begins with {}", names.join(", "))];
-        let missing = self.belonging.missing();
+        let missing = self.discovery.missing();
         let risk = |route| format!("if the server at {route} has a cluster, it cannot join this one");
         let plan = Plan { risks: missing.iter().map(risk).collect(), missing, notes, ..Plan::default() };
         if !is_dry {
-            self.belonging.force(turn.now.mono);
+            self.discovery.force(turn.now.mono);
         }
         Ok(Done { is_changed: true, plan, ..Done::default() })
     }
 
-    fn request_rescue(&mut self, turn: MetaTurn<'_>, is_dry: bool) -> Result<Done, ApiError> {
-        if self.belonging.is_just_rescued(turn.now.mono) && !is_dry {
+    fn request_rescue(&mut self, turn: MetaContext<'_>, is_dry: bool) -> Result<Done, ApiError> {
+        if self.discovery.is_just_rescued(turn.now.mono) && !is_dry {
             return Ok(Done::default());
         }
         let refuse = |reason| ErrorCode::ClusterRescue.because(reason);
-        let cluster = self.belonging.head.as_ref().map(|head| head.cluster);
+        let cluster = self.discovery.head.as_ref().map(|head| head.cluster);
         let mut candidates: Vec<(LogPoint, ServerId)> = Vec::new();
         for (server, _) in
-            self.belonging.tables().filter(|(server, it)| Some(it.id) == cluster && turn.is_live(*server))
+            self.discovery.metadata_versions().filter(|(server, it)| Some(it.id) == cluster && turn.is_live(*server))
         {
-            let end = self.belonging.peers.hello(server).and_then(|hello| hello.end);
+            let end = self.discovery.peers.hello(server).and_then(|hello| hello.end);
             candidates.push((end.ok_or_else(|| refuse("the meta group has a leader"))?, server));
         }
-        let (Some(cluster), Some((_, founder))) = (cluster, candidates.iter().max().copied()) else {
+        let (Some(cluster), Some((_, bootstrap_server))) = (cluster, candidates.iter().max().copied()) else {
             return Err(refuse("no connected server has the cluster's metadata"));
         };
-        let name = |server| self.belonging.peers.hello(server).map(|hello| hello.info.name.clone());
+        let name = |server| self.discovery.peers.hello(server).map(|hello| hello.info.name.clone());
         let present: Vec<_> =
-            self.belonging.peers.iter().filter_map(|(it, _)| name(it).filter(|_| turn.is_live(it))).collect();
-        let names = self.replica.table.servers().map(|server| server.info.name.clone());
+            self.discovery.peers.iter().filter_map(|(it, _)| name(it).filter(|_| turn.is_live(it))).collect();
+        let names = self.replica.metadata.servers().map(|server| server.info.name.clone());
         let missing: Vec<_> = names.filter(|name| !present.contains(name)).collect();
-        let notes =
-            vec![format!("the meta group begins again from the metadata on {}", name(founder).unwrap_or_default())];
+        let notes = vec![format!(
+            "the meta group begins again from the metadata on {}",
+            name(bootstrap_server).unwrap_or_default()
+        )];
         let risks = vec![
             "the latest changes to streams are undone if only lost servers stored them; the files of streams that are \
              then unknown are kept as orphans"
@@ -151,10 +158,10 @@ impl Meta {
                 .to_owned(),
         ];
         if !is_dry {
-            self.send(founder, Note::Rescue(cluster));
+            self.send(bootstrap_server, MetaMessage::Rescue(cluster));
         }
         Ok(Done {
-            responder: Some(founder),
+            responder: Some(bootstrap_server),
             is_changed: true,
             plan: Plan { missing, notes, risks, steps: vec![] },
             streams: vec![],

@@ -1,6 +1,6 @@
-//! [`Transfers`]: sends the table to servers that the log cannot bring up to date, and receives it.
+//! [`Transfers`]: sends the metadata to servers that the log cannot bring up to date, and receives it.
 //!
-//! The leader sends a clone of its table in pieces, each after the one before has arrived. So no step takes long, and
+//! The leader sends a clone of its metadata in pieces, each after the one before has arrived. So no step takes long, and
 //! one piece is in transit for each server.
 
 use std::collections::BTreeMap;
@@ -9,32 +9,32 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::Moment;
 use level::Level;
-use raft_group::{Mark, Member, PeerId, ServerId};
+use raft_group::{Member, PeerId, RaftSnapshot, ServerId};
 
 use crate::change::{Change, EntryWriter, decode_entry};
 use crate::codec::Decoded;
-use crate::note::Note;
-use crate::table::{Position, Table};
+use crate::message::MetaMessage;
+use crate::metadata::{ClusterMetadata, Position};
 
 /// A piece is sent again after this time.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 const ATTEMPTS_MAX: u32 = 5;
 
 #[derive(Default)]
 pub(super) struct Transfers {
     outgoing: BTreeMap<ServerId, Outgoing>,
     incoming: Option<Incoming>,
-    /// The table that has arrived completely, until Raft installs it.
-    fetched: Option<(Mark, Table)>,
-    /// The receivers whose transfers have ended, with the mark if it has arrived.
-    ended: Vec<(PeerId, Option<Mark>)>,
+    /// The metadata that has arrived completely, until Raft installs it.
+    fetched: Option<(RaftSnapshot, ClusterMetadata)>,
+    /// The receivers whose transfers have ended, with the snapshot if it has arrived.
+    ended: Vec<(PeerId, Option<RaftSnapshot>)>,
 }
 
 struct Outgoing {
     peer: PeerId,
     transfer: u64,
-    mark: Mark,
-    table: Table,
+    snapshot: RaftSnapshot,
+    metadata: ClusterMetadata,
     /// Where the next piece begins; `None` if the current one is the last.
     position: Option<Position>,
     /// The current piece.
@@ -48,15 +48,21 @@ struct Incoming {
     transfer: u64,
     /// The number of pieces that it has.
     pieces: u64,
-    table: Table,
+    metadata: ClusterMetadata,
 }
 
 impl Transfers {
-    pub(super) fn start(&mut self, to: Member, transfer: u64, (mark, table): (Mark, Table), piece_bytes: usize) {
+    pub(super) fn start(
+        &mut self,
+        to: Member,
+        transfer: u64,
+        (snapshot, metadata): (RaftSnapshot, ClusterMetadata),
+        piece_bytes: usize,
+    ) {
         self.abandon(|server| server == to.server);
         let (position, entry, due) = (Some(Position::Start), Bytes::new(), Moment::default());
         let mut outgoing =
-            Outgoing { peer: to.peer, transfer, mark, table, position, number: 0, entry, attempts: 0, due };
+            Outgoing { peer: to.peer, transfer, snapshot, metadata, position, number: 0, entry, attempts: 0, due };
         outgoing.next_piece(piece_bytes);
         self.outgoing.insert(to.server, outgoing);
     }
@@ -67,7 +73,7 @@ impl Transfers {
     }
 
     /// Sends the current piece again at once, because a connection has changed.
-    pub(super) fn hurry(&mut self, server: ServerId) {
+    pub(super) fn propose_now(&mut self, server: ServerId) {
         self.outgoing.get_mut(&server).into_iter().for_each(|outgoing| outgoing.due = Moment::default());
     }
 
@@ -79,27 +85,27 @@ impl Transfers {
         if outgoing.position.is_some() {
             outgoing.next_piece(piece_bytes);
         } else {
-            self.ended.extend(self.outgoing.remove(&from).map(|done| (done.peer, Some(done.mark))));
+            self.ended.extend(self.outgoing.remove(&from).map(|done| (done.peer, Some(done.snapshot))));
         }
     }
 
     /// Returns the pieces that are due.
-    pub(super) fn take_due(&mut self, now: Moment) -> Vec<(ServerId, Note)> {
+    pub(super) fn take_due(&mut self, now: Moment) -> Vec<(ServerId, MetaMessage)> {
         let failed = self.outgoing.extract_if(.., |_, it| now >= it.due && it.attempts >= ATTEMPTS_MAX);
         self.ended.extend(failed.map(|(_, outgoing)| (outgoing.peer, None)));
-        let mut notes = Vec::new();
+        let mut controls = Vec::new();
         for (server, it) in self.outgoing.iter_mut().filter(|(_, it)| now >= it.due) {
-            (it.attempts, it.due) = (it.attempts + 1, now + PATIENCE);
-            let mark = it.position.is_none().then(|| it.mark.clone());
-            notes.push((
+            (it.attempts, it.due) = (it.attempts + 1, now + TIMEOUT);
+            let snapshot = it.position.is_none().then(|| it.snapshot.clone());
+            controls.push((
                 *server,
-                Note::Piece { transfer: it.transfer, number: it.number, entry: it.entry.clone(), mark },
+                MetaMessage::Piece { transfer: it.transfer, number: it.number, entry: it.entry.clone(), snapshot },
             ));
         }
-        notes
+        controls
     }
 
-    pub(super) fn take_ended(&mut self) -> Vec<(PeerId, Option<Mark>)> {
+    pub(super) fn take_ended(&mut self) -> Vec<(PeerId, Option<RaftSnapshot>)> {
         std::mem::take(&mut self.ended)
     }
 
@@ -108,29 +114,29 @@ impl Transfers {
         &mut self,
         (transfer, number): (u64, u64),
         entry: &[u8],
-        mark: Option<Mark>,
+        snapshot: Option<RaftSnapshot>,
         supported: Level,
     ) -> Decoded<bool> {
         if number == 1 && self.incoming.as_ref().is_none_or(|incoming| incoming.transfer != transfer) {
-            self.incoming = Some(Incoming { transfer, pieces: 0, table: Table::default() });
+            self.incoming = Some(Incoming { transfer, pieces: 0, metadata: ClusterMetadata::default() });
         }
         let Some(incoming) = self.incoming.as_mut().filter(|it| it.transfer == transfer) else { return Ok(false) };
         if number == incoming.pieces + 1 {
-            decode_entry(entry, supported)?.into_iter().for_each(|change| incoming.table.apply(change));
+            decode_entry(entry, supported)?.into_iter().for_each(|change| incoming.metadata.apply(change));
             incoming.pieces = number;
-            if let Some(mark) = mark {
-                self.fetched = Some((mark, std::mem::take(&mut incoming.table)));
+            if let Some(snapshot) = snapshot {
+                self.fetched = Some((snapshot, std::mem::take(&mut incoming.metadata)));
             }
         }
         Ok(number <= incoming.pieces)
     }
 
-    pub(super) fn fetched(&self) -> Option<&Mark> {
-        self.fetched.as_ref().map(|(mark, _)| mark)
+    pub(super) fn fetched(&self) -> Option<&RaftSnapshot> {
+        self.fetched.as_ref().map(|(snapshot, _)| snapshot)
     }
 
-    pub(super) fn take_fetched(&mut self, mark: &Mark) -> Option<Table> {
-        self.fetched.take_if(|(fetched, _)| fetched == mark).map(|(_, table)| table)
+    pub(super) fn take_fetched(&mut self, snapshot: &RaftSnapshot) -> Option<ClusterMetadata> {
+        self.fetched.take_if(|(fetched, _)| fetched == snapshot).map(|(_, metadata)| metadata)
     }
 }
 
@@ -138,7 +144,7 @@ impl Outgoing {
     fn next_piece(&mut self, piece_bytes: usize) {
         let mut entry = EntryWriter::of(None::<Change>);
         let start = self.position.take();
-        for (position, change) in start.into_iter().flat_map(|start| self.table.changes_after(start)) {
+        for (position, change) in start.into_iter().flat_map(|start| self.metadata.changes_after(start)) {
             entry.push(&change);
             if entry.bytes().len() >= piece_bytes {
                 self.position = Some(position);
@@ -146,7 +152,7 @@ impl Outgoing {
             }
         }
         if self.position.is_none() {
-            self.table.last_changes().for_each(|change| entry.push(&change));
+            self.metadata.last_changes().for_each(|change| entry.push(&change));
         }
         let entry = Bytes::copy_from_slice(entry.bytes());
         (self.number, self.entry, self.attempts, self.due) = (self.number + 1, entry, 0, Moment::default());

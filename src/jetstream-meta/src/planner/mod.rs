@@ -1,4 +1,4 @@
-//! The meta leader's decisions. Each one changes a copy of the table, which the leader adopts or, for a dry run or
+//! The meta leader's decisions. Each one changes a copy of the metadata, which the leader adopts or, for a dry run or
 //! after an error, discards.
 
 mod moves;
@@ -12,28 +12,28 @@ use std::sync::Arc;
 use clock::Rng;
 use jetstream_api::plan::{Plan, PlanStep};
 use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
-use raft_group::{Founder, GroupId, ServerId, StreamId};
+use raft_group::{BootstrapServer, GroupId, ServerId, StreamId};
 
 pub(crate) use self::servers::VOTERS_MAX;
-use crate::change::{Change, Place};
+use crate::change::{Change, MembershipChange};
+use crate::metadata::ClusterMetadata;
 use crate::peers::Peers;
 use crate::record::{Dropped, StreamRecord, replicas_of};
 use crate::request::Done;
-use crate::settings::{MetaSettings, MetaTurn};
-use crate::table::Table;
+use crate::settings::{MetaContext, MetaSettings};
 
-/// What the leader knows besides the table.
+/// What the leader knows besides the metadata.
 #[derive(Clone, Copy)]
 pub(crate) struct Context<'a> {
     pub(crate) settings: &'a MetaSettings,
     pub(crate) peers: &'a Peers,
-    pub(crate) turn: MetaTurn<'a>,
+    pub(crate) turn: MetaContext<'a>,
 }
 
 /// One decision in the making.
 pub(crate) struct Planner<'a> {
-    /// The table with all earlier decisions and with `changes`.
-    pub(crate) table: Table,
+    /// The metadata with all earlier decisions and with `changes`.
+    pub(crate) metadata: ClusterMetadata,
     pub(crate) changes: Vec<Change>,
     pub(crate) plan: Plan,
     /// About how many groups each server leads.
@@ -44,25 +44,27 @@ pub(crate) struct Planner<'a> {
 
 impl<'a> Planner<'a> {
     pub(crate) fn new(
-        table: Table,
+        metadata: ClusterMetadata,
         context: Context<'a>,
         leads: &'a mut BTreeMap<ServerId, u64>,
         rng: &'a mut Rng,
     ) -> Self {
-        Self { table, changes: Vec::new(), plan: Plan::default(), leads, context, rng }
+        Self { metadata, changes: Vec::new(), plan: Plan::default(), leads, context, rng }
     }
 
     pub(crate) fn change(&mut self, change: Change) {
-        self.table.apply(change.clone());
+        self.metadata.apply(change.clone());
         self.changes.push(change);
     }
 
     /// Enters a record, without its configuration if that is unchanged.
     pub(crate) fn put(&mut self, record: StreamRecord) -> Arc<StreamRecord> {
         let shared = Arc::new(record.clone());
-        match self.table.stream(record.id) {
+        match self.metadata.stream(record.id) {
             Some(old) if **old == record => {}
-            Some(old) if old.config_version == record.config_version => self.change(Change::Place(Place::of(record))),
+            Some(old) if old.config_version == record.config_version => {
+                self.change(Change::MembershipChange(MembershipChange::of(record)))
+            }
             Some(_) | None => self.change(Change::PutStream(shared.clone())),
         }
         shared
@@ -71,7 +73,7 @@ impl<'a> Planner<'a> {
     pub(crate) fn drop_stream(&mut self, record: &StreamRecord) {
         let (id, account, name) = (record.id, record.account.clone(), record.name().to_owned());
         let time = self.context.turn.now.wall;
-        let only_on = record.assignment.forgotten.is_some().then(|| record.assignment.holders.clone());
+        let only_on = record.assignment.forgotten.is_some().then(|| record.assignment.servers_with_data.clone());
         self.change(Change::DropStream(Arc::new(Dropped {
             id,
             account,
@@ -89,7 +91,7 @@ impl<'a> Planner<'a> {
     }
 
     fn find(&self, account: &str, name: &str) -> Result<Arc<StreamRecord>, ApiError> {
-        self.table.find(account, name).cloned().ok_or_else(|| ErrorCode::StreamNotFound.error())
+        self.metadata.find(account, name).cloned().ok_or_else(|| ErrorCode::StreamNotFound.error())
     }
 
     fn is_live(&self, server: ServerId) -> bool {
@@ -102,12 +104,12 @@ impl<'a> Planner<'a> {
     }
 
     /// Returns the current run of a live server.
-    fn run_of(&self, server: ServerId) -> Option<Founder> {
-        self.context.peers.founder(server, self.context.turn)
+    fn incarnation_of(&self, server: ServerId) -> Option<BootstrapServer> {
+        self.context.peers.bootstrap_server(server, self.context.turn)
     }
 
     fn leader_of(&self, record: &StreamRecord) -> Option<ServerId> {
-        match record.solo_server() {
+        match record.standalone_server() {
             Some(server) => self.is_live(server).then_some(server),
             None => self.context.turn.observations.leader(record.id),
         }
@@ -115,7 +117,7 @@ impl<'a> Planner<'a> {
 
     /// Returns a number that no stream or group has. The caller enters it before it asks again.
     fn next_group(&self) -> GroupId {
-        GroupId(self.table.last_number().saturating_add(1))
+        GroupId(self.metadata.last_number().saturating_add(1))
     }
 
     fn next_stream(&self) -> StreamId {
@@ -128,7 +130,7 @@ impl<'a> Planner<'a> {
     }
 
     fn names(&self, servers: &[ServerId]) -> Vec<String> {
-        servers.iter().map(|server| self.table.name_of(*server)).collect()
+        servers.iter().map(|server| self.metadata.name_of(*server)).collect()
     }
 
     fn add_step(&mut self, record: &StreamRecord, from: &[ServerId], to: &[ServerId], note: &str) {

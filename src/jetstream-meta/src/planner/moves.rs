@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use jetstream_api::request::StreamMoveRequest;
 use jetstream_api::{ApiError, ErrorCode};
-use raft_group::{Member, Membership, Placed, Role, ServerId};
+use raft_group::{CommittedMembership, Member, Membership, Role, ServerId};
 
 use super::placement::{Reasons, Wanted};
 use super::streams::started;
@@ -40,12 +40,16 @@ impl Planner<'_> {
         }
         let mut voters = old.assignment.voters.clone();
         if record.replicas() > voters.len() {
-            let wanted =
-                Wanted { kept: &voters, current: &old.assignment.holders, stored_bytes, ..Wanted::new(&record.config) };
+            let wanted = Wanted {
+                kept: &voters,
+                current: &old.assignment.servers_with_data,
+                stored_bytes,
+                ..Wanted::new(&record.config)
+            };
             voters = self.select(wanted, &old.cluster)?;
         } else {
             let leader = self.leader_of(old);
-            voters.sort_by_key(|it| (Some(*it) != leader, !self.is_live(*it), !old.has_placed_voter(*it)));
+            voters.sort_by_key(|it| (Some(*it) != leader, !self.is_live(*it), !old.has_reported_voter(*it)));
             voters.truncate(record.replicas());
         }
         self.reassign(old, record, voters, Some(false))
@@ -63,7 +67,7 @@ impl Planner<'_> {
             return Err(ErrorCode::BadRequest.error());
         }
         let old = self.find(account, name)?;
-        let server = self.table.server_named(peer).map(|server| server.id).filter(|server| old.involves(*server));
+        let server = self.metadata.server_named(peer).map(|server| server.id).filter(|server| old.involves(*server));
         let server = server.ok_or_else(|| ErrorCode::ClusterPeerNotMember.error())?;
         self.check_reachable(&old)?;
         let voters = self.substitute(&old, &[server]).map_err(|_| ErrorCode::PeerRemap.error())?;
@@ -89,7 +93,7 @@ impl Planner<'_> {
             0
         } else {
             let fits = |wanted: &str, its: &str| wanted.is_empty() || wanted == its;
-            let server = self.table.server_named(&request.server);
+            let server = self.metadata.server_named(&request.server);
             let server =
                 server.filter(|it| fits(&request.cluster, &it.info.cluster) && fits(&request.domain, &it.info.domain));
             let server = server.ok_or_else(|| ErrorCode::ClusterServerNotMember.error())?.id;
@@ -120,7 +124,7 @@ impl Planner<'_> {
         let old = self.find(account, name)?;
         old.check_supported()?;
         let origin = old.origin.clone().ok_or_else(|| ErrorCode::StreamReconfigureNotInProgress.error())?;
-        let is_member = |server: &ServerId| self.table.server(*server).is_some_and(|it| !it.is_leaving);
+        let is_member = |server: &ServerId| self.metadata.server(*server).is_some_and(|it| !it.is_leaving);
         let voters: Vec<_> = origin.servers.iter().copied().filter(is_member).collect();
         if voters.is_empty() {
             return Err(ErrorCode::ClusterNoPeers.because("the servers that the stream came from were removed"));
@@ -137,7 +141,8 @@ impl Planner<'_> {
     /// Gives up the servers that a stream without a leader waits for.
     pub(crate) fn rescue_stream(&mut self, account: &str, name: &str) -> Result<Done, ApiError> {
         let old = self.find(account, name)?;
-        let missing: Vec<_> = old.assignment.holders.iter().copied().filter(|it| self.is_disconnected(*it)).collect();
+        let missing: Vec<_> =
+            old.assignment.servers_with_data.iter().copied().filter(|it| self.is_disconnected(*it)).collect();
         if self.leader_of(&old).is_some() || old.phase == Phase::Restoring {
             return Err(ErrorCode::ClusterRescue.because("the stream has a leader"));
         }
@@ -155,13 +160,14 @@ impl Planner<'_> {
     /// Takes servers whose disks count as lost out of a stream, and finds others as far as there are any.
     pub(super) fn give_up(&mut self, old: &StreamRecord, lost: &[ServerId]) -> Result<Arc<StreamRecord>, ApiError> {
         let assignment = &old.assignment;
-        let left: Vec<_> = assignment.holders.iter().copied().filter(|it| !lost.contains(it)).collect();
+        let left: Vec<_> = assignment.servers_with_data.iter().copied().filter(|it| !lost.contains(it)).collect();
         let mut kept: Vec<_> = assignment.voters.iter().copied().filter(|it| !lost.contains(it)).collect();
         if kept.is_empty() {
             kept.extend(left.iter().take(old.replicas()));
         }
-        // The group begins again only when its servers have responded, so no new one may be missing.
-        let absent = self.table.servers().map(|it| it.id).filter(|it| !left.contains(it) && self.is_disconnected(*it));
+        // The group is bootstrapped again only when its servers have responded, so no new one may be missing.
+        let absent =
+            self.metadata.servers().map(|it| it.id).filter(|it| !left.contains(it) && self.is_disconnected(*it));
         let excluded: Vec<_> = absent.chain(lost.iter().copied()).collect();
         let wanted = Wanted { kept: &kept, current: &left, excluded: &excluded, ..Wanted::new(&old.config) };
         let voters = match self.select_most(wanted, &old.cluster) {
@@ -169,34 +175,36 @@ impl Planner<'_> {
             None if kept.is_empty() => self.select(Wanted { count: 1, ..wanted }, &old.cluster)?,
             None => kept,
         };
-        self.add_step(old, &assignment.holders, &voters, shortage(old, &voters));
+        self.add_step(old, &assignment.servers_with_data, &voters, shortage(old, &voters));
         let (mut record, names) = (old.clone(), self.names(lost).join(", "));
         if left.is_empty() {
             self.plan
                 .risks
                 .push(format!("stream {} has no replica but on {names}, and begins again empty", label(old)));
-            let founder = self.choose_founder(&voters).expect("placement has found a majority online");
+            let bootstrap_server =
+                self.choose_bootstrap_server(&voters).expect("placement has found a majority online");
             // It is another stream, so that the files on a server that does return are kept as orphans.
             self.change(Change::Forget(old.id));
-            let record = self.new_record(&old.account, (*old.config).clone(), old.cluster.clone(), founder, voters);
+            let record =
+                self.new_record(&old.account, (*old.config).clone(), old.cluster.clone(), bootstrap_server, voters);
             let record = StreamRecord { unsupported: old.unsupported.clone(), ..record };
             return Ok(self.put(started(record, true)));
         }
-        let placed = assignment.placed.as_ref().map(|placed| &placed.membership);
+        let reported = assignment.reported.as_ref().map(|reported| &reported.membership);
         let is_left = |member: &Member| member.role == Role::Voter && left.contains(&member.server);
-        if placed.is_some_and(|placed| !placed.members.iter().any(is_left)) {
+        if reported.is_some_and(|reported| !reported.members.iter().any(is_left)) {
             self.plan.risks.push(format!(
                 "stream {} has no complete replica but on {names}, and may lose all messages",
                 label(old)
             ));
-        } else if placed.is_some_and(|placed| !placed.has_quorum(|member| !lost.contains(&member.server))) {
+        } else if reported.is_some_and(|reported| !reported.has_quorum(|member| !lost.contains(&member.server))) {
             self.plan
                 .risks
                 .push(format!("stream {} loses the latest messages if only {names} stored them", label(old)));
         }
         let assignment = Arc::make_mut(&mut record.assignment);
         assignment.reassign(voters, Vec::new());
-        assignment.holders.retain(|server| !lost.contains(server));
+        assignment.servers_with_data.retain(|server| !lost.contains(server));
         lost.iter().for_each(|server| evict(&mut record, *server));
         Ok(self.put(record))
     }
@@ -204,7 +212,7 @@ impl Planner<'_> {
     /// Adds replicas to a stream that has fewer than configured, if servers qualify now.
     pub(crate) fn refill(&mut self, old: &StreamRecord) {
         let kept = &old.assignment.voters;
-        let away: Vec<_> = self.table.servers().map(|server| server.id).filter(|it| !self.is_live(*it)).collect();
+        let away: Vec<_> = self.metadata.servers().map(|server| server.id).filter(|it| !self.is_live(*it)).collect();
         let wanted = Wanted { kept, excluded: &away, ..Wanted::new(&old.config) };
         let mut record = old.clone();
         if let Some(voters) = self.select_most(wanted, &old.cluster)
@@ -229,7 +237,7 @@ impl Planner<'_> {
         self.select(wanted, &record.cluster)
     }
 
-    /// Makes `voters` the desired servers of `record`, which follows `old`. A solo stream gets a group.
+    /// Makes `voters` the desired servers of `record`, which follows `old`. A standalone stream gets a group.
     ///
     /// With `is_move`, the change can be cancelled, and it is a move or a scaling.
     pub(super) fn reassign(
@@ -245,16 +253,16 @@ impl Planner<'_> {
         self.add_step(old, before, &voters, if away.is_empty() { shortage(record, &voters) } else { &waits });
         // A group that is down to one voter still needs a report of its members before it ends.
         let is_same = voters.len() == before.len() && voters.iter().all(|server| before.contains(server));
-        if is_same && (old.is_solo || record.replicas() == old.replicas()) {
+        if is_same && (old.is_standalone || record.replicas() == old.replicas()) {
             return Ok(());
         }
-        if let Some(server) = old.solo_server() {
-            let founder = self.run_of(server).ok_or_else(|| ErrorCode::StreamOffline.error())?;
+        if let Some(server) = old.standalone_server() {
+            let bootstrap_server = self.incarnation_of(server).ok_or_else(|| ErrorCode::StreamOffline.error())?;
             let (group, assignment) = (self.next_group(), Arc::make_mut(&mut record.assignment));
-            assignment.begin_again(&old.assignment, group, founder);
+            assignment.rebootstrap(&old.assignment, group, bootstrap_server);
             // It has acknowledged messages alone, and continues to do so while the others join.
-            assignment.apply_placed(Placed { group, membership: Membership::founding(group, server) });
-            (record.is_solo, record.group_name) = (false, self.group_name(&record.config));
+            assignment.apply_reported(CommittedMembership { group, membership: Membership::initial(group, server) });
+            (record.is_standalone, record.group_name) = (false, self.group_name(&record.config));
         }
         Arc::make_mut(&mut record.assignment).reassign(voters, Vec::new());
         if let (None, Some(is_move)) = (&old.origin, is_move) {
@@ -275,7 +283,7 @@ impl Planner<'_> {
 
 /// Lets the voter on a server that is no longer desired leave without waiting for a successor.
 fn evict(record: &mut StreamRecord, server: ServerId) {
-    if !record.is_solo && !record.assignment.wants(server) && !record.assignment.evicted.contains(&server) {
+    if !record.is_standalone && !record.assignment.wants(server) && !record.assignment.evicted.contains(&server) {
         let assignment = Arc::make_mut(&mut record.assignment);
         assignment.evicted.push(server);
         assignment.version = assignment.version.saturating_add(1);

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use clock::Rng;
 use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
-use raft_group::{Founder, ServerId};
+use raft_group::{BootstrapServer, ServerId};
 
 use super::Planner;
 use crate::record::{ServerRecord, replicas_of};
@@ -112,19 +112,20 @@ impl Planner<'_> {
     }
 
     pub(super) fn clusters_beside(&self, cluster: &str) -> BTreeSet<String> {
-        self.table.servers().map(|server| server.info.cluster.clone()).filter(|other| other != cluster).collect()
+        self.metadata.servers().map(|server| server.info.cluster.clone()).filter(|other| other != cluster).collect()
     }
 
     /// Returns the kept servers, followed by the chosen ones. A minority may be offline, and joins when it returns.
     pub(super) fn try_select(&self, wanted: Wanted<'_>, cluster: &str, reasons: &mut Reasons) -> Option<Vec<ServerId>> {
         let mut candidates = Vec::new();
-        for server in self.table.servers().filter(|it| it.info.cluster == cluster && !it.is_leaving) {
+        for server in self.metadata.servers().filter(|it| it.info.cluster == cluster && !it.is_leaving) {
             if wanted.kept.contains(&server.id) || wanted.excluded.contains(&server.id) {
                 continue;
             }
             if let Some(room) = self.check_server(server, wanted, reasons) {
-                let load = self.table.load(server.id);
-                let (is_new, is_away) = (!wanted.current.contains(&server.id), self.run_of(server.id).is_none());
+                let load = self.metadata.load(server.id);
+                let (is_new, is_away) =
+                    (!wanted.current.contains(&server.id), self.incarnation_of(server.id).is_none());
                 // Free space differs a little between any two servers, so it alone would put all R1 streams on one.
                 let count = if wanted.count > 1 { load.groups } else { load.streams };
                 let rank = (is_away, is_new, !self.is_willing(server.id), count, Reverse(room), load.streams);
@@ -139,7 +140,8 @@ impl Planner<'_> {
         let is_unique_asked =
             !prefix.is_empty() && !wanted.all_tags().any(|tag| tag.trim_start_matches('!').starts_with(prefix));
         let unique_tag = |server: &ServerRecord| server.info.tags.iter().find(|tag| tag.starts_with(prefix)).cloned();
-        let mut taken: BTreeSet<_> = wanted.kept.iter().filter_map(|it| unique_tag(self.table.server(*it)?)).collect();
+        let mut taken: BTreeSet<_> =
+            wanted.kept.iter().filter_map(|it| unique_tag(self.metadata.server(*it)?)).collect();
         let mut chosen = wanted.kept.to_vec();
         for (_, _, server) in candidates {
             if is_unique_asked && !unique_tag(server).is_some_and(|tag| taken.insert(tag)) {
@@ -151,7 +153,7 @@ impl Planner<'_> {
         if chosen.len() < wanted.count {
             return None;
         }
-        let online = chosen.iter().filter(|it| wanted.kept.contains(it) || self.run_of(**it).is_some()).count();
+        let online = chosen.iter().filter(|it| wanted.kept.contains(it) || self.incarnation_of(**it).is_some()).count();
         if online * 2 <= wanted.count {
             reasons.plain.insert(Reason::Offline);
             return None;
@@ -160,16 +162,17 @@ impl Planner<'_> {
     }
 
     /// Chooses the live server that begins a new group, and so leads it first.
-    pub(super) fn choose_founder(&mut self, servers: &[ServerId]) -> Option<Founder> {
-        let rank = |it: &Founder| (!self.is_willing(it.server), self.leads.get(&it.server).copied().unwrap_or(0));
-        let founder = servers.iter().filter_map(|server| self.run_of(*server)).min_by_key(rank)?;
-        *self.leads.entry(founder.server).or_default() += u64::from(servers.len() > 1);
-        Some(founder)
+    pub(super) fn choose_bootstrap_server(&mut self, servers: &[ServerId]) -> Option<BootstrapServer> {
+        let rank =
+            |it: &BootstrapServer| (!self.is_willing(it.server), self.leads.get(&it.server).copied().unwrap_or(0));
+        let bootstrap_server = servers.iter().filter_map(|server| self.incarnation_of(*server)).min_by_key(rank)?;
+        *self.leads.entry(bootstrap_server.server).or_default() += u64::from(servers.len() > 1);
+        Some(bootstrap_server)
     }
 
     /// Returns the bytes that a server has neither used nor reserved.
     pub(super) fn room(&self, server: &ServerRecord, storage: StorageType) -> u64 {
-        let (load, used) = (self.table.load(server.id), self.context.turn.observations.figures(server.id));
+        let (load, used) = (self.metadata.load(server.id), self.context.turn.observations.stats(server.id));
         match storage {
             StorageType::Memory => {
                 server.info.memory_bytes_max.saturating_sub(load.memory_bytes.max(used.memory_bytes))
@@ -178,10 +181,10 @@ impl Planner<'_> {
         }
     }
 
-    /// Whether a server follows the table, does not drain, and has a good disk and clock.
+    /// Whether a server follows the metadata, does not drain, and has a good disk and clock.
     pub(super) fn is_willing(&self, server: ServerId) -> bool {
         self.context.peers.hello(server).is_some_and(|hello| hello.is_current)
-            && !self.context.turn.servers.is_reluctant(server)
+            && !self.context.turn.servers.avoids_leadership(server)
     }
 
     /// Returns the room on a server that qualifies.
@@ -203,7 +206,7 @@ impl Planner<'_> {
             return Some(room);
         } else if wanted.config.bytes_max().unwrap_or(wanted.stored_bytes) > room {
             Reason::NoRoom
-        } else if groups_max > 0 && self.table.load(server.id).groups >= groups_max {
+        } else if groups_max > 0 && self.metadata.load(server.id).groups >= groups_max {
             Reason::TooManyGroups
         } else {
             return Some(room);

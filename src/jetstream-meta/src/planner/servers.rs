@@ -9,7 +9,7 @@ use raft_group::ServerId;
 
 use super::{Planner, label};
 use crate::change::{Change, Head};
-use crate::note::Hello;
+use crate::message::Hello;
 use crate::record::{Phase, ServerRecord, StreamRecord};
 use crate::request::Done;
 
@@ -23,17 +23,17 @@ impl Planner<'_> {
     /// Why it cannot join.
     pub(crate) fn admit_server(&mut self, id: ServerId, hello: &Hello) -> Result<(), String> {
         let name = &hello.info.name;
-        if hello.level < self.table.head.level {
-            let (its, level) = (hello.level, self.table.level());
+        if hello.level < self.metadata.head.level {
+            let (its, level) = (hello.level, self.metadata.level());
             return Err(format!(
                 "server {name} supports format level {its}, and the cluster has level {level}; use a newer build"
             ));
         }
-        let namesake = self.table.servers().find(|other| other.id != id && other.info.name == *name).cloned();
+        let namesake = self.metadata.servers().find(|other| other.id != id && other.info.name == *name).cloned();
         if namesake.as_ref().is_some_and(|other| self.is_live(other.id)) {
             return Err(format!("another server has the name {name}"));
         }
-        let known = self.table.server(id);
+        let known = self.metadata.server(id);
         let (is_voter, is_leaving) =
             known.or(namesake.as_ref()).map_or((false, false), |it| (it.is_voter, it.is_leaving));
         let record = ServerRecord { id, info: hello.info.clone(), level: hello.level, is_voter, is_leaving };
@@ -43,7 +43,7 @@ impl Planner<'_> {
         }
         for record in if was_renamed { self.streams_on(id) } else { Vec::new() } {
             let is_there =
-                |voter: &ServerId| self.table.server(*voter).is_some_and(|it| it.info.cluster == hello.info.cluster);
+                |voter: &ServerId| self.metadata.server(*voter).is_some_and(|it| it.info.cluster == hello.info.cluster);
             if record.assignment.voters.iter().all(is_there) {
                 self.put(StreamRecord { cluster: hello.info.cluster.as_str().into(), ..(*record).clone() });
             }
@@ -61,8 +61,8 @@ impl Planner<'_> {
     /// Fills the places of voters, and replaces those that are `lost`.
     pub(crate) fn review_servers(&mut self, lost: &[ServerId]) {
         loop {
-            let voters: Vec<_> = self.table.servers().filter(|server| server.is_voter).collect();
-            let learners = self.table.servers().filter(|it| !it.is_voter && !it.is_leaving && self.is_live(it.id));
+            let voters: Vec<_> = self.metadata.servers().filter(|server| server.is_voter).collect();
+            let learners = self.metadata.servers().filter(|it| !it.is_voter && !it.is_leaving && self.is_live(it.id));
             // The voters of a supercluster are spread over its clusters.
             let neighbours =
                 |it: &&ServerRecord| voters.iter().filter(|voter| voter.info.cluster == it.info.cluster).count();
@@ -77,16 +77,16 @@ impl Planner<'_> {
 
     /// `META.UPGRADE`. A server that is offline counts with the level that it had when it was last connected.
     pub(crate) fn upgrade(&mut self, level: Level) -> Result<Done, ApiError> {
-        // A server that has just returned with an older build is not in the table with its level yet.
+        // A server that has just returned with an older build is not in the metadata with its level yet.
         let supported =
             |it: &ServerRecord| self.context.peers.hello(it.id).map_or(it.level, |now| now.level.min(it.level));
-        let members: Vec<_> = self.table.servers().map(|it| (it.info.name.as_str(), supported(it))).collect();
-        match Upgrade::to(level, self.table.level(), &members) {
+        let members: Vec<_> = self.metadata.servers().map(|it| (it.info.name.as_str(), supported(it))).collect();
+        match Upgrade::to(level, self.metadata.level(), &members) {
             Upgrade::Possible(level) => {
                 self.plan
                     .risks
                     .push(format!("the format level rises to {level}; builds without it can no longer be used"));
-                self.change(Change::Head(Arc::new(Head { level, ..(*self.table.head).clone() })));
+                self.change(Change::Head(Arc::new(Head { level, ..(*self.metadata.head).clone() })));
             }
             Upgrade::Unneeded(current) if current == level => {}
             refused @ (Upgrade::Unneeded(_) | Upgrade::Blocked(..)) => {
@@ -121,7 +121,7 @@ impl Planner<'_> {
     pub(crate) fn remove_server(&mut self, request: &ServerRemoveRequest) -> Result<Done, ApiError> {
         let server = self.find_server(request)?.clone();
         let (id, name) = (server.id, server.info.name.clone());
-        let voters: Vec<_> = self.table.servers().filter(|it| it.is_voter && it.id != id).map(|it| it.id).collect();
+        let voters: Vec<_> = self.metadata.servers().filter(|it| it.is_voter && it.id != id).map(|it| it.id).collect();
         if voters.iter().filter(|voter| self.is_live(**voter)).count() * 2 <= voters.len() {
             return Err(ErrorCode::ClusterNoPeers.because(format_args!("the meta group has no quorum without {name}")));
         }
@@ -161,23 +161,27 @@ impl Planner<'_> {
                 server.peer_id() == request.peer_id
             }
         };
-        self.table.servers().find(is_named).ok_or_else(|| ErrorCode::ClusterServerNotMember.error())
+        self.metadata.servers().find(is_named).ok_or_else(|| ErrorCode::ClusterServerNotMember.error())
     }
 
     fn streams_on(&self, server: ServerId) -> Vec<Arc<StreamRecord>> {
-        self.table.streams().filter(|record| record.assignment.holders.contains(&server)).cloned().collect()
+        self.metadata
+            .streams()
+            .filter(|record| record.assignment.servers_with_data.contains(&server))
+            .cloned()
+            .collect()
     }
 
     fn replace_server(&mut self, old: &StreamRecord, lost: ServerId, new: ServerId) {
         let mut record = old.clone();
         let assignment = Arc::make_mut(&mut record.assignment);
-        if old.is_solo {
-            (assignment.voters, assignment.holders) = (vec![new], vec![new]);
+        if old.is_standalone {
+            (assignment.voters, assignment.servers_with_data) = (vec![new], vec![new]);
         } else {
             assignment.replace_server(lost, new);
-            // If only the server's ID was lost, it still has the store, which the arbiter must know of.
-            if !assignment.holders.contains(&new) {
-                assignment.holders.push(new);
+            // If only the server's ID was lost, it still has the store, which the quorum recovery must know of.
+            if !assignment.servers_with_data.contains(&new) {
+                assignment.servers_with_data.push(new);
             }
         }
         if let Some(origin) = &mut record.origin {

@@ -4,19 +4,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
-use raft_group::{Assignment, Founder, Placed, ServerId};
+use raft_group::{Assignment, BootstrapServer, CommittedMembership, ServerId};
 use subject::{MatchResult, Sublist};
 
 use super::placement::Wanted;
 use super::{Planner, label};
 use crate::admission::{AccountStreams, Admission, Admitted, Totals};
+use crate::metadata::ClusterMetadata;
 use crate::record::{Phase, StreamRecord};
 use crate::request::{Done, Offer, StreamRequest};
-use crate::table::Table;
 
-/// The streams of one account in the table.
+/// The streams of one account in the metadata.
 struct Listed<'a> {
-    table: &'a Table,
+    metadata: &'a ClusterMetadata,
     account: &'a str,
     /// Their subjects, with the numbers of the streams.
     subjects: &'a Sublist<u64>,
@@ -24,15 +24,15 @@ struct Listed<'a> {
 
 impl AccountStreams for Listed<'_> {
     fn find(&self, name: &str) -> Option<&StreamConfig> {
-        self.table.find(self.account, name).map(|record| &*record.config)
+        self.metadata.find(self.account, name).map(|record| &*record.config)
     }
 
     fn totals_beside(&self, name: &str, tier: Option<i64>) -> Totals {
-        self.table.totals_beside(self.account, name, tier)
+        self.metadata.totals_beside(self.account, name, tier)
     }
 
     fn overlaps(&self, name: &str, subjects: &[String]) -> bool {
-        let own = self.table.find(self.account, name).map(|record| record.id.0);
+        let own = self.metadata.find(self.account, name).map(|record| record.id.0);
         let mut found = MatchResult::new();
         subjects.iter().any(|subject| {
             self.subjects.reverse_match(subject, &mut found);
@@ -41,7 +41,7 @@ impl AccountStreams for Listed<'_> {
     }
 
     fn check_online(&self, name: &str) -> Result<(), ApiError> {
-        self.table.find(self.account, name).map_or(Ok(()), |record| record.check_supported())
+        self.metadata.find(self.account, name).map_or(Ok(()), |record| record.check_supported())
     }
 
     fn server_room(&self, _: StorageType) -> Option<u64> {
@@ -70,7 +70,7 @@ impl Planner<'_> {
         let config = self.admit(request, subjects, |it| it.restore(&request.body.config, &request.name))?;
         let record = self.place_new(request, config)?;
         let record = self.put(record);
-        Ok(Done { responder: Some(record.assignment.founder.server), ..self.done(vec![record]) })
+        Ok(Done { responder: Some(record.assignment.bootstrap_server.server), ..self.done(vec![record]) })
     }
 
     pub(crate) fn update(&mut self, request: &StreamRequest, subjects: &Sublist<u64>) -> Result<Done, ApiError> {
@@ -102,7 +102,7 @@ impl Planner<'_> {
     }
 
     pub(crate) fn purge_account(&mut self, account: &str) -> Done {
-        let records: Vec<_> = self.table.streams_of(account).cloned().collect();
+        let records: Vec<_> = self.metadata.streams_of(account).cloned().collect();
         for record in &records {
             self.drop_stream(record);
             self.add_step(record, &record.assignment.voters, &[], "");
@@ -118,84 +118,86 @@ impl Planner<'_> {
         subjects: &Sublist<u64>,
     ) -> Result<bool, ApiError> {
         let (account, config) = (offer.account.as_str(), &offer.config);
-        match self.table.find(account, &config.name) {
+        match self.metadata.find(account, &config.name) {
             Some(record) if record.created == offer.created && record.involves(server) => Ok(true),
             Some(_) => Err(ErrorCode::StreamNameExist.error()),
-            None if self.table.find_dropped(account, &config.name, offer.created).is_some() => {
+            None if self.metadata.find_dropped(account, &config.name, offer.created).is_some() => {
                 Err(ErrorCode::StreamNotFound.error())
             }
-            None if (Listed { table: &self.table, account, subjects }).overlaps(&config.name, &config.subjects) => {
+            None if (Listed { metadata: &self.metadata, account, subjects })
+                .overlaps(&config.name, &config.subjects) =>
+            {
                 Err(ErrorCode::StreamSubjectOverlap.error())
             }
             None => Ok(false),
         }
     }
 
-    /// Enters a stream whose best store is on `founder`. Missing replicas are added later, as for any stream.
-    pub(crate) fn adopt(&mut self, founder: Founder, offer: &Offer) {
-        let mut voters = vec![founder.server];
-        for server in offer.servers.iter().filter_map(|name| self.table.server_named(name)) {
+    /// Enters a stream whose best store is on `bootstrap_server`. Missing replicas are added later, as for any stream.
+    pub(crate) fn adopt(&mut self, bootstrap_server: BootstrapServer, offer: &Offer) {
+        let mut voters = vec![bootstrap_server.server];
+        for server in offer.servers.iter().filter_map(|name| self.metadata.server_named(name)) {
             if !voters.contains(&server.id) && voters.len() < crate::record::replicas_of(&offer.config) {
                 voters.push(server.id);
             }
         }
-        let cluster = self.table.server(founder.server).map_or("", |server| &server.info.cluster).into();
-        let record = self.new_record(&offer.account, offer.config.clone(), cluster, founder, voters);
+        let cluster = self.metadata.server(bootstrap_server.server).map_or("", |server| &server.info.cluster).into();
+        let record = self.new_record(&offer.account, offer.config.clone(), cluster, bootstrap_server, voters);
         tracing::info!(
             "JetStream cluster adopts stream {} from {}",
             label(&record),
-            self.table.name_of(founder.server)
+            self.metadata.name_of(bootstrap_server.server)
         );
         self.put(started(StreamRecord { created: offer.created, ..record }, false));
     }
 
-    /// Starts a stream whose backup is in place on its founder.
+    /// Starts a stream whose backup is in place on its bootstrap server.
     pub(crate) fn finish_restore(&mut self, record: &StreamRecord) {
         self.put(started(record.clone(), false));
     }
 
     /// Enters the members of a group. A stream that is down to its one desired replica continues without the group.
-    pub(crate) fn note_placed(&mut self, record: &StreamRecord, placed: Placed) {
+    pub(crate) fn record_membership(&mut self, record: &StreamRecord, reported: CommittedMembership) {
         let mut record = record.clone();
-        if record.is_solo
+        if record.is_standalone
             || record.phase == Phase::Restoring
-            || !Arc::make_mut(&mut record.assignment).apply_placed(placed)
+            || !Arc::make_mut(&mut record.assignment).apply_reported(reported)
         {
             return;
         }
-        if matches!(record.phase, Phase::Founding { .. }) {
+        if matches!(record.phase, Phase::Bootstrapping { .. }) {
             record.phase = Phase::Running;
         }
         if record.assignment.is_complete() {
             record.origin = None;
             if record.replicas() == 1 && record.assignment.voters.len() == 1 {
-                (record.is_solo, record.phase) = (true, Phase::Running);
+                (record.is_standalone, record.phase) = (true, Phase::Running);
             }
         }
         self.put(record);
     }
 
     /// Replaces the group of a stream.
-    pub(crate) fn begin_again(&mut self, record: &StreamRecord, founder: Founder) {
+    pub(crate) fn rebootstrap(&mut self, record: &StreamRecord, bootstrap_server: BootstrapServer) {
         let mut next = record.clone();
-        Arc::make_mut(&mut next.assignment).begin_again(&record.assignment, self.next_group(), founder);
+        Arc::make_mut(&mut next.assignment).rebootstrap(&record.assignment, self.next_group(), bootstrap_server);
         if next.phase == Phase::Closing {
             next.phase = Phase::Running;
         }
         self.put(next);
     }
 
-    /// Gives a group that was never placed another founder if its own has restarted, or is gone and had no content.
+    /// Gives a group that was never placed another bootstrap server if its own has restarted, or is gone and had no content.
     ///
-    /// Nothing was acknowledged, so no arbiter is needed. Returns whether it did.
-    pub(crate) fn replace_founder(&mut self, record: &StreamRecord, is_empty: bool) -> bool {
-        let old = record.assignment.founder;
-        let founder = match self.run_of(old.server) {
+    /// Nothing was acknowledged, so no quorum recovery is needed. Returns whether it did.
+    pub(crate) fn replace_bootstrap_server(&mut self, record: &StreamRecord, is_empty: bool) -> bool {
+        let old = record.assignment.bootstrap_server;
+        let bootstrap_server = match self.incarnation_of(old.server) {
             Some(run) => Some(run).filter(|run| *run != old),
-            None if is_empty && !self.is_live(old.server) => self.choose_founder(&record.assignment.voters),
+            None if is_empty && !self.is_live(old.server) => self.choose_bootstrap_server(&record.assignment.voters),
             None => None,
         };
-        founder.inspect(|founder| self.begin_again(record, *founder)).is_some()
+        bootstrap_server.inspect(|bootstrap_server| self.rebootstrap(record, *bootstrap_server)).is_some()
     }
 
     /// Checks that a server of the stream is live, and that this version knows all its settings.
@@ -204,7 +206,7 @@ impl Planner<'_> {
             return Err(ErrorCode::StreamNotFound.error());
         }
         record.check_supported()?;
-        let is_reachable = record.assignment.holders.iter().any(|server| self.is_live(*server));
+        let is_reachable = record.assignment.servers_with_data.iter().any(|server| self.is_live(*server));
         if is_reachable { Ok(()) } else { Err(ErrorCode::StreamOffline.error()) }
     }
 
@@ -212,7 +214,10 @@ impl Planner<'_> {
     fn check_growth(&self, old: &StreamRecord, new: &StreamRecord) -> Result<(), ApiError> {
         let more = new.config.bytes_max().unwrap_or(0).saturating_sub(old.config.bytes_max().unwrap_or(0));
         let staying = new.assignment.voters.iter().filter(|server| old.assignment.voters.contains(server));
-        if staying.filter_map(|it| self.table.server(*it)).all(|server| more <= self.room(server, new.config.storage)) {
+        if staying
+            .filter_map(|it| self.metadata.server(*it))
+            .all(|server| more <= self.room(server, new.config.storage))
+        {
             return Ok(());
         }
         Err(match new.config.storage {
@@ -222,17 +227,17 @@ impl Planner<'_> {
     }
 
     fn admit<T>(&self, request: &StreamRequest, subjects: &Sublist<u64>, decide: impl FnOnce(Admission<'_>) -> T) -> T {
-        let streams = Listed { table: &self.table, account: &request.account, subjects };
+        let streams = Listed { metadata: &self.metadata, account: &request.account, subjects };
         decide(Admission { streams: &streams, policy: &request.policy, server: self.context.settings.limits })
     }
 
     fn place_new(&mut self, request: &StreamRequest, config: StreamConfig) -> Result<StreamRecord, ApiError> {
         let wanted = Wanted { stored_bytes: request.stored_bytes, ..Wanted::new(&config) };
         let (cluster, voters) = self.select_anywhere(wanted, &request.client_cluster)?;
-        let founder = self.choose_founder(&voters).expect("placement has found a majority online");
-        let mut record = self.new_record(&request.account, config, cluster, founder, voters);
+        let bootstrap_server = self.choose_bootstrap_server(&voters).expect("placement has found a majority online");
+        let mut record = self.new_record(&request.account, config, cluster, bootstrap_server, voters);
         // Servers recognise the files of a deleted stream by this time.
-        while self.table.find_dropped(&request.account, &request.name, record.created).is_some() {
+        while self.metadata.find_dropped(&request.account, &request.name, record.created).is_some() {
             record.created = record.created + Duration::from_nanos(1);
         }
         self.add_step(&record, &[], &record.assignment.voters, "");
@@ -244,7 +249,7 @@ impl Planner<'_> {
         account: &str,
         config: StreamConfig,
         cluster: Arc<str>,
-        founder: Founder,
+        bootstrap_server: BootstrapServer,
         voters: Vec<ServerId>,
     ) -> StreamRecord {
         let id = self.next_stream();
@@ -257,8 +262,8 @@ impl Planner<'_> {
             unsupported: None,
             config_version: 1,
             cluster,
-            is_solo: voters.len() == 1,
-            assignment: Arc::new(Assignment::new(id, self.next_group(), founder, voters)),
+            is_standalone: voters.len() == 1,
+            assignment: Arc::new(Assignment::new(id, self.next_group(), bootstrap_server, voters)),
             phase: Phase::Restoring,
             origin: None,
         }
@@ -267,5 +272,8 @@ impl Planner<'_> {
 
 /// Returns the record in the phase in which its servers start it.
 pub(super) fn started(record: StreamRecord, is_empty: bool) -> StreamRecord {
-    StreamRecord { phase: if record.is_solo { Phase::Running } else { Phase::Founding { is_empty } }, ..record }
+    StreamRecord {
+        phase: if record.is_standalone { Phase::Running } else { Phase::Bootstrapping { is_empty } },
+        ..record
+    }
 }

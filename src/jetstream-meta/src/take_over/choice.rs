@@ -107,14 +107,15 @@ impl Inventories {
         let listed =
             self.known.iter().filter_map(|(id, known)| Some((*id, known, known.inventory.stream(account, name)?)));
         let listed: Vec<_> = listed.filter(|(_, _, stream)| stream.assigned.is_same_asset(assigned)).collect();
-        let holders = || listed.iter().filter(|(_, _, stream)| stream.files.is_some() || assigned.is_volatile);
-        if !assigned.is_volatile && !self.has_enough(assigned, holders().map(|(_, known, _)| *known)) {
+        let servers_with_data =
+            || listed.iter().filter(|(_, _, stream)| stream.files.is_some() || assigned.is_volatile);
+        if !assigned.is_volatile && !self.has_enough(assigned, servers_with_data().map(|(_, known, _)| *known)) {
             return Some(Choice::Wait(format!(
                 "most of its {} replicas are missing; start their servers, or adopt this one and lose what only they have",
                 assigned.peers.len()
             )));
         }
-        let (best, known, _) = holders().max_by_key(|(id, known, stream)| {
+        let (best, known, _) = servers_with_data().max_by_key(|(id, known, stream)| {
             let files = stream.files.unwrap_or_default();
             let end = comparable(files.end, &stream.assigned, assigned);
             (self.is_peer(known, assigned), files.last_seq, end, Reverse(files.messages), known.inventory.end, *id)
@@ -155,15 +156,17 @@ impl Inventories {
     ) -> (ChosenConsumer<'a>, bool) {
         let (name, assigned) = (latest.name.as_str(), &latest.assigned);
         let same = |stream: &ListedStream| stream.consumer(name).is_some_and(|it| it.assigned.is_same_asset(assigned));
-        let holders = listed.iter().filter(|(_, _, stream)| same(stream)).filter_map(|(id, known, stream)| {
-            let consumer = stream.consumer(name)?;
-            let files = consumer.files.as_ref()?;
-            let state = files.state.as_deref().and_then(|it| ConsumerState::decode_exact(&mut Cursor::new(it)).ok());
-            Some((*id, *known, comparable(files.end, &consumer.assigned, assigned), state))
-        });
-        let holders: Vec<_> = holders.collect();
-        let has_enough = self.has_enough(assigned, holders.iter().map(|(_, known, ..)| *known));
-        let best = holders.into_iter().max_by_key(|(id, known, end, state)| {
+        let servers_with_data =
+            listed.iter().filter(|(_, _, stream)| same(stream)).filter_map(|(id, known, stream)| {
+                let consumer = stream.consumer(name)?;
+                let files = consumer.files.as_ref()?;
+                let state =
+                    files.state.as_deref().and_then(|it| ConsumerState::decode_exact(&mut Cursor::new(it)).ok());
+                Some((*id, *known, comparable(files.end, &consumer.assigned, assigned), state))
+            });
+        let servers_with_data: Vec<_> = servers_with_data.collect();
+        let has_enough = self.has_enough(assigned, servers_with_data.iter().map(|(_, known, ..)| *known));
+        let best = servers_with_data.into_iter().max_by_key(|(id, known, end, state)| {
             let progress = state
                 .as_ref()
                 .map(|it| (it.delivered.stream_seq, it.delivered.consumer_seq, Reverse(it.pending.len())));
@@ -184,10 +187,10 @@ impl Inventories {
         assigned.peers.contains(&known.peer) || !known.inventory.servers.contains(&known.peer)
     }
 
-    /// Whether one of `holders` has all that was acknowledged: they are a majority, or no server of the assignment is missing.
-    fn has_enough<'a>(&self, assigned: &Assigned, holders: impl Iterator<Item = &'a Known>) -> bool {
+    /// Whether one of `servers_with_data` has all that was acknowledged: they are a majority, or no server of the assignment is missing.
+    fn has_enough<'a>(&self, assigned: &Assigned, servers_with_data: impl Iterator<Item = &'a Known>) -> bool {
         let (peers, is_peer) = (assigned.peers.len(), |known: &&Known| self.is_peer(known, assigned));
-        holders.filter(is_peer).count() * 2 > peers
+        servers_with_data.filter(is_peer).count() * 2 > peers
             || self.known.values().filter(is_peer).count() >= peers
             || self.is_complete()
     }

@@ -24,7 +24,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 
 /// What two servers send each other. Any note may be lost. Earlier versions ignore these, because they are not JSON.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum InventoryNote {
+pub enum InventoryMessage {
     /// Requests the part of the receiver's inventory that begins at this offset.
     Want(u64),
     /// The response.
@@ -38,12 +38,12 @@ pub enum InventoryNote {
     },
 }
 
-variants! { InventoryNote:
+variants! { InventoryMessage:
     1 => Want(offset),
     2 => Part { offset, total, bytes },
 }
 
-impl InventoryNote {
+impl InventoryMessage {
     /// Returns its bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
@@ -70,8 +70,8 @@ enum Fetch {
 
 impl Fetches {
     /// Returns the requests that are due for the connected servers.
-    pub fn take_due(&mut self, connected: &[ServerId], now: Moment) -> Vec<(ServerId, InventoryNote)> {
-        let mut notes = Vec::new();
+    pub fn take_due(&mut self, connected: &[ServerId], now: Moment) -> Vec<(ServerId, InventoryMessage)> {
+        let mut controls = Vec::new();
         for server in connected {
             let fetch =
                 self.0.entry(*server).or_insert(Fetch::Running { bytes: Vec::new(), due: now, progress_at: now });
@@ -79,20 +79,20 @@ impl Fetches {
                 && *due <= now
             {
                 *due = now + REPEAT_PAUSE;
-                notes.push((*server, InventoryNote::Want(bytes.len() as u64)));
+                controls.push((*server, InventoryMessage::Want(bytes.len() as u64)));
             }
         }
-        notes
+        controls
     }
 
-    /// Takes the fields of an [`InventoryNote::Part`], and returns the request for the next part.
+    /// Takes the fields of an [`InventoryMessage::Part`], and returns the request for the next part.
     pub fn handle_part(
         &mut self,
         from: ServerId,
         (offset, total): (u64, u64),
         part: &[u8],
         now: Moment,
-    ) -> Option<InventoryNote> {
+    ) -> Option<InventoryMessage> {
         let fetch = self.0.get_mut(&from)?;
         let Fetch::Running { bytes, due, progress_at } = fetch else { return None };
         if offset != bytes.len() as u64 {
@@ -104,7 +104,7 @@ impl Fetches {
             return None;
         }
         (*due, *progress_at) = (now + REPEAT_PAUSE, now);
-        Some(InventoryNote::Want(bytes.len() as u64))
+        Some(InventoryMessage::Want(bytes.len() as u64))
     }
 
     /// Returns the inventories that have arrived since the last call. That of a server without one is empty.

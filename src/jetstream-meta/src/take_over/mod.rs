@@ -5,7 +5,7 @@
 //! the same choices from them ([`Inventories`]). The server with the best store of a stream writes the best state of each consumer
 //! into it, and only then offers it to the meta leader. The others wait, and become its replicas.
 //!
-//! Nothing is agreed on before that offer, and the inventories never change. So a server that restarts simply begins again.
+//! Nothing is agreed on before that offer, and the inventories never change. So a server that restarts simply is bootstrapped again.
 
 mod choice;
 mod fetches;
@@ -13,4 +13,4 @@ mod fetches;
 mod tests;
 
 pub use choice::{Beginning, Choice, ChosenConsumer, Inventories};
-pub use fetches::{Fetches, InventoryNote, PART_BYTES_MAX};
+pub use fetches::{Fetches, InventoryMessage, PART_BYTES_MAX};

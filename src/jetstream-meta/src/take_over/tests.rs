@@ -6,7 +6,7 @@ use raft_group::ServerId;
 use store::format::consumer::{ConsumerState, SequencePair};
 use store::format::inventory::{Assigned, ConsumerFiles, Inventory, ListedConsumer, ListedStream, LogEnd, StreamFiles};
 
-use super::{Beginning, Choice, Fetches, Inventories, InventoryNote};
+use super::{Beginning, Choice, Fetches, Inventories, InventoryMessage};
 
 const ALL: &[u64] = &[0, 1, 2];
 
@@ -123,15 +123,15 @@ fn each_consumer_continues_from_its_own_best_replica() {
 fn an_inventory_arrives_in_parts_although_notes_are_lost_and_repeated() {
     let (mut fetches, server, now) = (Fetches::default(), ServerId(1), Moment::default());
     let later = |seconds| now + Duration::from_secs(seconds);
-    assert_eq!(fetches.take_due(&[server], now), [(server, InventoryNote::Want(0))]);
-    assert_eq!(fetches.handle_part(server, (0, 5), b"abc", now), Some(InventoryNote::Want(3)));
+    assert_eq!(fetches.take_due(&[server], now), [(server, InventoryMessage::Want(0))]);
+    assert_eq!(fetches.handle_part(server, (0, 5), b"abc", now), Some(InventoryMessage::Want(3)));
     assert_eq!(fetches.handle_part(server, (0, 5), b"abc", now), None);
     assert!(fetches.take_due(&[server], now).is_empty());
-    assert_eq!(fetches.take_due(&[server], later(1)), [(server, InventoryNote::Want(3))]);
+    assert_eq!(fetches.take_due(&[server], later(1)), [(server, InventoryMessage::Want(3))]);
     assert!(fetches.is_waiting(&[server], later(29)) && !fetches.is_waiting(&[server], later(30)));
     assert_eq!(fetches.handle_part(server, (3, 5), b"de", now), None);
     assert_eq!(fetches.take_complete(), [(server, b"abcde".to_vec())]);
     assert!(!fetches.is_waiting(&[server], now) && fetches.take_due(&[server], later(9)).is_empty());
-    let part = InventoryNote::Part { offset: 3, total: 5, bytes: "de".into() };
-    assert_eq!((part.encode(), InventoryNote::decode(b"{}")), (vec![2, 3, 5, 2, b'd', b'e'], None));
+    let part = InventoryMessage::Part { offset: 3, total: 5, bytes: "de".into() };
+    assert_eq!((part.encode(), InventoryMessage::decode(b"{}")), (vec![2, 3, 5, 2, b'd', b'e'], None));
 }

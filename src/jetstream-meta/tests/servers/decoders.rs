@@ -10,10 +10,10 @@ use crate::moves::named;
 use crate::network::{ACCOUNT, Network, config};
 use crate::streams::tagged;
 
-/// Returns notes, entries and the content of a mark, in the order of [`reencode`].
+/// Returns notes, entries and the content of a snapshot, in the order of [`reencode`].
 fn samples() -> [Vec<Vec<u8>>; 3] {
     let mut network = Network::new(4, 1);
-    network.servers.iter_mut().for_each(|server| server.settings.tuning.mark_bytes = u64::MAX);
+    network.servers.iter_mut().for_each(|server| server.settings.tuning.snapshot_bytes = u64::MAX);
     let mut network = network.started();
     network.create(tagged("S", 1, &["!x"])).unwrap();
     network.update(tagged("S", 3, &["!x"])).unwrap();
@@ -29,10 +29,10 @@ fn samples() -> [Vec<Vec<u8>>; 3] {
         Payload::Data(data) => Some(data.to_vec()).filter(|data| !data.is_empty()),
         Payload::Membership(_) => None,
     });
-    let mark = files.disk.contents(Path::new("/meta/mark")).unwrap();
-    let mut notes = BTreeMap::new();
-    network.notes.iter().for_each(|note| _ = notes.insert(note[0], note.to_vec()));
-    [notes.into_values().collect(), entries.collect(), vec![mark[1..mark.len() - 4].to_vec()]]
+    let snapshot = files.disk.contents(Path::new("/meta/mark")).unwrap();
+    let mut controls = BTreeMap::new();
+    network.controls.iter().for_each(|control| _ = controls.insert(control[0], control.to_vec()));
+    [controls.into_values().collect(), entries.collect(), vec![snapshot[1..snapshot.len() - 4].to_vec()]]
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use jetstream_meta::{Observations, Request, StoredStream, Verdict};
+use jetstream_meta::{FileAction, Observations, Request, StoredStream};
 
 use crate::moves::named;
 use crate::network::{ACCOUNT, Network, code, config, stream_request};
@@ -29,12 +29,12 @@ fn a_server_with_an_empty_disk_takes_the_place_of_its_name() {
     for at in 0..3 {
         let load = {
             let id = network.process(at).id();
-            network.table().load(id)
+            network.metadata().load(id)
         };
         network.replace(at);
         network.settle();
-        let (id, table) = (network.process(at).id(), network.table());
-        assert_eq!((table.servers().count(), table.load(id)), (3, load));
+        let (id, metadata) = (network.process(at).id(), network.metadata());
+        assert_eq!((metadata.servers().count(), metadata.load(id)), (3, load));
     }
 }
 
@@ -46,7 +46,7 @@ fn a_stream_that_has_lost_two_of_three_disks_begins_again_on_the_third() {
     network.replace(2);
     network.settle();
     let assignment = network.record("S").assignment.clone();
-    assert!(assignment.group > group && assignment.founder.server == network.process(1).id());
+    assert!(assignment.group > group && assignment.bootstrap_server.server == network.process(1).id());
 }
 
 #[test]
@@ -67,10 +67,10 @@ fn a_stream_without_a_quorum_waits_for_its_servers_until_it_is_rescued() {
 
     network.request(rescue("S")).unwrap();
     network.settle();
-    assert_eq!((network.placed("S"), network.stream_leader("S")), (vec![2], Some(2)));
+    assert_eq!((network.reported("S"), network.stream_leader("S")), (vec![2], Some(2)));
     network.start(0);
     network.start(1);
-    network.until("three replicas", |it| it.placed("S").len() == 3);
+    network.until("three replicas", |it| it.reported("S").len() == 3);
     network.settle();
 }
 
@@ -80,54 +80,54 @@ fn a_dead_server_is_removed_and_its_streams_get_other_servers() {
     network.create(config("ONE", 1)).unwrap();
     (0..4).for_each(|number| _ = network.create(config(&format!("S{number}"), 3)).unwrap());
     network.settle();
-    let (dead, old) = (network.placed("ONE")[0], network.record("ONE"));
+    let (dead, old) = (network.reported("ONE")[0], network.record("ONE"));
     network.kill(dead);
     network.pass(SECOND);
     let plan = network.request(Request::RemoveServer(named(dead))).unwrap().plan;
     assert!(plan.risks.len() == 1 && plan.risks[0].contains("'A > ONE'"), "{plan:?}");
-    network.until("three servers", |it| it.table().servers().count() == 3);
+    network.until("three servers", |it| it.metadata().servers().count() == 3);
     network.settle();
-    let table = network.table();
-    assert!(table.streams().all(|it| it.assignment.voters.len() as i64 == it.config.num_replicas));
-    assert!(table.stream(old.id).is_none() && table.dropped(old.id).is_none(), "its files would be orphans");
+    let metadata = network.metadata();
+    assert!(metadata.streams().all(|it| it.assignment.voters.len() as i64 == it.config.num_replicas));
+    assert!(metadata.stream(old.id).is_none() && metadata.dropped(old.id).is_none(), "its files would be orphans");
     network.update(config("ONE", 1)).unwrap();
 }
 
 #[test]
-fn a_founder_that_dies_at_any_step_is_replaced() {
+fn a_bootstrap_server_that_dies_at_any_step_is_replaced() {
     for steps in (1..30).step_by(3) {
         let mut network = Network::running(3, steps);
         network.create(config("OTHER", 3)).unwrap();
         let request = network.submit(Request::Create(stream_request(config("S", 3))));
-        network.until("the record", |it| it.table().find(ACCOUNT, "S").is_some());
-        let founder = network.record("S").assignment.founder.server;
-        let founder = network.slot(founder).unwrap();
+        network.until("the record", |it| it.metadata().find(ACCOUNT, "S").is_some());
+        let bootstrap_server = network.record("S").assignment.bootstrap_server.server;
+        let bootstrap_server = network.slot(bootstrap_server).unwrap();
         (1..steps).for_each(|_| network.step());
-        let is_leader = network.try_leader() == Some(founder);
-        network.kill(founder);
+        let is_leader = network.try_leader() == Some(bootstrap_server);
+        network.kill(bootstrap_server);
         if steps % 2 == 0 {
-            network.start(founder);
+            network.start(bootstrap_server);
         }
         if !is_leader {
             network.response(request).unwrap();
         }
         if steps % 2 == 1 {
             network.until("a leader", |it| it.stream_leader("S").is_some());
-            network.start(founder);
+            network.start(bootstrap_server);
         }
         network.settle();
     }
 }
 
 #[test]
-fn the_meta_group_is_rescued_from_its_most_recent_table() {
+fn the_meta_group_is_rescued_from_its_most_recent_metadata() {
     let mut network = Network::running(5, 5);
     network.create(config("OLD", 5)).unwrap();
     assert_eq!(code(network.request(Request::RescueMeta)), 10224);
     network.kill(0);
     network.create(config("NEW", 3)).unwrap();
     network.settle();
-    let cluster = network.table().cluster_id();
+    let cluster = network.metadata().cluster_id();
     (1..4).for_each(|at| network.kill(at));
     network.start(0);
     network.replace(1);
@@ -139,14 +139,14 @@ fn the_meta_group_is_rescued_from_its_most_recent_table() {
         assert_eq!(network.response(request).unwrap().responder, Some(network.process(4).id()));
     }
     network.create(config("AFTER", 3)).unwrap();
-    assert_ne!(network.table().cluster_id(), cluster);
+    assert_ne!(network.metadata().cluster_id(), cluster);
     network.start(2);
     network.start(3);
     network.settle();
-    assert_eq!((network.table().stream_count(), network.table().servers().count()), (3, 5));
+    assert_eq!((network.metadata().stream_count(), network.metadata().servers().count()), (3, 5));
 }
 
-/// Changes `S` while the servers `stale` are down, and rescues the meta group from their table. Then all servers run.
+/// Changes `S` while the servers `stale` are down, and rescues the meta group from their metadata. Then all servers run.
 fn undo_by_rescue(network: &mut Network, stale: &[usize], change: impl FnOnce(&mut Network)) {
     network.pass(SECOND);
     stale.iter().for_each(|at| network.kill(*at));
@@ -166,13 +166,13 @@ fn undo_by_rescue(network: &mut Network, stale: &[usize], change: impl FnOnce(&m
 }
 
 #[test]
-fn replicas_that_a_rescued_table_does_not_know_are_never_deleted_or_overwritten() {
+fn replicas_that_a_rescued_metadata_does_not_know_are_never_deleted_or_overwritten() {
     let mut network = with_tags(&[&["a"], &["a"], &["a"], &["b"], &["b"], &["b"], &[]], 6).started();
     network.create(tagged("S", 3, &["a"])).unwrap();
     network.settle();
     let old = network.record("S");
     undo_by_rescue(&mut network, &[6], |it| _ = it.update(tagged("S", 3, &["b"])).unwrap());
-    assert_eq!(network.placed("S"), [0, 1, 2]);
+    assert_eq!(network.reported("S"), [0, 1, 2]);
     assert!(network.record("S").assignment.group > old.assignment.group, "it has begun again, empty");
     let stores = |it: &Network| (0..7).filter(|at| it.servers[*at].files.holds(old.id)).collect::<Vec<_>>();
     let newer: Vec<_> = stores(&network).into_iter().filter(|at| *at > 2).collect();
@@ -186,7 +186,7 @@ fn replicas_that_a_rescued_table_does_not_know_are_never_deleted_or_overwritten(
     network.pass(SECOND * 2);
     network.request(Request::EvacuatePeer { account: ACCOUNT.into(), stream: "S".into(), peer: "n0".into() }).unwrap();
     network.settle();
-    assert_eq!(network.placed("S"), [1, 2, 3]);
+    assert_eq!(network.reported("S"), [1, 2, 3]);
     assert_eq!(network.servers[3].files.set_aside, [old.id]);
     assert!(!stores(&network).contains(&0), "a replica of the new group is deleted as usual");
     network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into() }).unwrap();
@@ -195,11 +195,11 @@ fn replicas_that_a_rescued_table_does_not_know_are_never_deleted_or_overwritten(
 }
 
 #[test]
-fn a_stream_that_ran_alone_is_not_overwritten_by_the_replica_of_a_rescued_table() {
+fn a_stream_that_ran_alone_is_not_overwritten_by_the_replica_of_a_rescued_metadata() {
     let mut network = with_stream(7);
     let (id, leader) = (network.record("S").id, network.stream_leader("S").unwrap());
     undo_by_rescue(&mut network, &[(leader + 1) % 3], |it| _ = it.update(tagged("S", 1, &["a"])).unwrap());
-    assert_eq!(network.placed("S"), [0, 1, 2]);
+    assert_eq!(network.reported("S"), [0, 1, 2]);
     assert_eq!(network.servers[leader].files.set_aside, [id]);
 }
 
@@ -217,7 +217,7 @@ fn random_requests_and_faults_end_with_all_streams_in_place() {
     let seeds = std::env::var("META_SEEDS").map_or(6, |text| text.parse().expect("a number"));
     for seed in 0..seeds {
         let mut network = Network::running(5, seed);
-        network.note_loss = 20;
+        network.record_loss = 20;
         for _ in 0..60 {
             let (at, number) = (network.rng.below(5) as usize, network.rng.below(4));
             let (account, stream, peer) = (ACCOUNT.to_owned(), format!("S{number}"), format!("n{at}"));
@@ -250,13 +250,13 @@ fn random_requests_and_faults_end_with_all_streams_in_place() {
             (0..network.rng.below(steps)).for_each(|_| network.step());
         }
         heal(&mut network);
-        network.note_loss = 0;
+        network.record_loss = 0;
         network.pass(SECOND);
         network.settle();
-        for record in network.table().streams() {
+        for record in network.metadata().streams() {
             assert_eq!(record.assignment.voters.len() as i64, record.config.num_replicas);
-            assert_eq!(record.is_solo, record.config.num_replicas == 1);
-            assert_eq!(network.shared.leaders.leader(record.id).is_none(), record.is_solo);
+            assert_eq!(record.is_standalone, record.config.num_replicas == 1);
+            assert_eq!(network.shared.leaders.leader(record.id).is_none(), record.is_standalone);
         }
     }
 }
@@ -271,14 +271,14 @@ fn heal(network: &mut Network) {
 }
 
 #[test]
-fn the_last_replica_continues_from_its_log_although_a_power_failure_took_its_metadata_and_its_first_mark() {
+fn the_last_replica_continues_from_its_log_although_a_power_failure_took_its_metadata_and_its_first_snapshot() {
     let mut network = with_stream(9);
     network.update(tagged("S", 1, &["a"])).unwrap();
     network.settle();
-    let (table, server) = (network.table(), network.record("S").solo_server().expect("it has one replica"));
+    let (metadata, server) = (network.metadata(), network.record("S").standalone_server().expect("it has one replica"));
     let (account, name, meta) = (ACCOUNT.to_owned(), "S".to_owned(), Err("meta.inf is missing".to_owned()));
     let files =
-        StoredStream { account, name, meta, unsupported: None, has_mark: false, adoption: None, orphaned: None };
-    assert_eq!(files.judge(&table, server, true), Verdict::Follow);
-    assert!(matches!(files.judge(&table, server, false), Verdict::Offline(_)));
+        StoredStream { account, name, meta, unsupported: None, has_snapshot: false, adoption: None, orphaned: None };
+    assert_eq!(files.decide(&metadata, server, true), FileAction::Follow);
+    assert!(matches!(files.decide(&metadata, server, false), FileAction::Offline(_)));
 }

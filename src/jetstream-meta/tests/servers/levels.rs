@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use jetstream_meta::{Error, Request, Standing};
+use jetstream_meta::{Error, MemberState, Request};
 use level::Level;
 use raft_group::{Payload, RaftLog, StreamId};
 
@@ -16,7 +16,7 @@ const SECOND: Duration = Duration::from_secs(1);
 fn with_levels(levels: &[u8], seed: u64) -> Network {
     let mut network = Network::new(levels.len(), seed);
     for (server, level) in network.servers.iter_mut().zip(levels) {
-        (server.settings.tuning.level, server.settings.tuning.mark_bytes) = (Level(*level), u64::MAX);
+        (server.settings.tuning.level, server.settings.tuning.snapshot_bytes) = (Level(*level), u64::MAX);
     }
     network
 }
@@ -32,7 +32,7 @@ fn restart_with(network: &mut Network, at: usize, level: u8) {
     install(network, at, level);
     network.start(at);
     let id = network.process(at).id();
-    network.until("its level in the table", |it| it.table().server(id).unwrap().level == Level(level));
+    network.until("its level in the table", |it| it.metadata().server(id).unwrap().level == Level(level));
     network.settle();
 }
 
@@ -54,8 +54,8 @@ fn entry_levels(network: &Network, at: usize) -> Vec<u8> {
 #[test]
 fn a_new_cluster_begins_at_the_highest_level_that_all_its_founders_support() {
     for (seed, (levels, expected)) in (0..).zip([([3, 2, 3], 2), ([2, 2, 1], 1), ([1, 2, 2], 1), ([3, 3, 3], 3)]) {
-        let table = with_levels(&levels, seed).started().table();
-        assert_eq!((table.level(), table.servers().count()), (Level(expected), 3), "{levels:?}");
+        let metadata = with_levels(&levels, seed).started().metadata();
+        assert_eq!((metadata.level(), metadata.servers().count()), (Level(expected), 3), "{levels:?}");
     }
 }
 
@@ -66,7 +66,7 @@ fn newer_servers_write_the_old_level_and_can_go_back_until_the_upgrade() {
         restart_with(&mut network, number % 3, level);
         network.create(config(&format!("S{number}"), 3)).unwrap();
         network.pass(SECOND * 3);
-        assert_eq!(network.table().level(), Level::FIRST);
+        assert_eq!(network.metadata().level(), Level::FIRST);
     }
     assert!((0..3).flat_map(|at| entry_levels(&network, at)).all(|level| level == 1));
 }
@@ -88,7 +88,7 @@ fn an_upgrade_needs_every_member_and_then_locks_older_builds_out() {
     network.pass(SECOND * 2);
     assert!(refusal(&mut network, 3).starts_with("format level 3 needs"));
     assert!(network.preview(Request::Upgrade(Level(2))).unwrap().is_changed);
-    assert_eq!(network.table().level(), Level::FIRST);
+    assert_eq!(network.metadata().level(), Level::FIRST);
 
     assert!(network.request(Request::Upgrade(Level(2))).unwrap().is_changed);
     assert!(!network.request(Request::Upgrade(Level(2))).unwrap().is_changed);
@@ -100,13 +100,18 @@ fn an_upgrade_needs_every_member_and_then_locks_older_builds_out() {
 
     // A new server with an older build, and one that went back while it was offline.
     network.start(4);
-    network
-        .until("the refusal", |it| matches!(it.status(4).standing, Standing::Refused(why) if why.contains("level 2")));
-    assert_eq!(network.table().servers().count(), 4);
+    network.until(
+        "the refusal",
+        |it| matches!(it.status(4).member_state, MemberState::Refused(why) if why.contains("level 2")),
+    );
+    assert_eq!(network.metadata().servers().count(), 4);
     network.kill(4);
     network.servers[3].settings.tuning.level = Level(1);
     network.start(3);
-    network.until("n3 to stop", |it| matches!(it.status(3).standing, Standing::Failed(why) if why.contains("newer")));
+    network.until(
+        "n3 to stop",
+        |it| matches!(it.status(3).member_state, MemberState::Failed(why) if why.contains("newer")),
+    );
     network.kill(3);
     network.servers[3].settings.tuning.level = Level(2);
     network.start(3);
@@ -114,10 +119,10 @@ fn an_upgrade_needs_every_member_and_then_locks_older_builds_out() {
 
     install(&mut network, 0, 1);
     let server = &network.servers[0];
-    let mark = server.files.disk.contents(Path::new("/meta/mark"));
+    let snapshot = server.files.disk.contents(Path::new("/meta/mark"));
     let started = Process::start(server.settings.clone(), &server.files, network.shared.now, &mut network.rng);
     assert!(matches!(started, Err(Error::Format(error)) if error.is_newer()));
-    assert_eq!(server.files.disk.contents(Path::new("/meta/mark")), mark);
+    assert_eq!(server.files.disk.contents(Path::new("/meta/mark")), snapshot);
 }
 
 #[test]
@@ -132,8 +137,8 @@ fn a_rescue_keeps_the_level_and_admits_no_older_server() {
         let request = network.submit_at(0, Request::RescueMeta);
         network.response(request).unwrap();
         network.pass(SECOND * 5);
-        let (table, new) = (network.table(), network.process(1).id());
-        assert_eq!((table.level(), table.server(new).is_some()), (Level(level), others >= level));
+        let (metadata, new) = (network.metadata(), network.process(1).id());
+        assert_eq!((metadata.level(), metadata.server(new).is_some()), (Level(level), others >= level));
         if others < level {
             assert_eq!(code(network.request(Request::Upgrade(Level(level)))), 0);
         }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use jetstream_api::request::{ServerRemoveRequest, StreamMoveRequest};
 use jetstream_api::{Placement, StreamConfig};
-use jetstream_meta::{Request, Standing};
+use jetstream_meta::{MemberState, Request};
 
 use crate::network::{ACCOUNT, Network, code, config, stream_request};
 use crate::streams::{tagged, with_tags};
@@ -28,19 +28,19 @@ fn holding(network: &mut Network, name: &str) -> Vec<usize> {
 fn a_stream_is_scaled_up_and_down_and_keeps_its_leader() {
     let mut network = Network::running(5, 1);
     network.create(config("S", 1)).unwrap();
-    let first = network.placed("S")[0];
+    let first = network.reported("S")[0];
     for replicas in [3, 5, 3, 1, 3, 1] {
         network.update(config("S", replicas)).unwrap();
         let servers = holding(&mut network, "S");
         assert!(servers.len() == replicas as usize && servers.contains(&first), "R{replicas}: {servers:?}");
         let record = network.record("S");
-        assert_eq!((record.is_solo, record.origin.is_some()), (replicas == 1, false));
+        assert_eq!((record.is_standalone, record.origin.is_some()), (replicas == 1, false));
     }
     // Each update replaces the desired replicas of the one before.
     let requests = [5, 1, 3, 1].map(|replicas| network.submit(Request::Update(stream_request(config("S", replicas)))));
     requests.into_iter().for_each(|request| _ = network.response(request).unwrap());
     assert_eq!(holding(&mut network, "S"), [first]);
-    assert!(network.record("S").is_solo);
+    assert!(network.record("S").is_standalone);
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn a_new_placement_moves_only_the_replicas_that_do_not_qualify() {
     network.create(tagged("ONE", 1, &["a"])).unwrap();
     network.update(tagged("ONE", 1, &["c"])).unwrap();
     assert_eq!(holding(&mut network, "ONE"), [5]);
-    assert!(network.record("ONE").is_solo);
+    assert!(network.record("ONE").is_standalone);
 }
 
 #[test]
@@ -86,10 +86,13 @@ fn a_peer_is_removed_only_if_another_server_takes_its_place() {
     assert_eq!(code(network.request(remove("S", "other".into()))), 10040);
     let leader = network.stream_leader("S").unwrap();
     let request = remove("S", jetstream_api::short_hash(&format!("n{leader}")));
-    let before = network.table().revision();
+    let before = network.metadata().revision();
     let plan = network.preview(request.clone()).unwrap().plan;
     network.pass(Duration::from_secs(1));
-    assert!(network.table().revision() == before || network.placed("S").contains(&leader), "a dry run changes nothing");
+    assert!(
+        network.metadata().revision() == before || network.reported("S").contains(&leader),
+        "a dry run changes nothing"
+    );
     assert_eq!(network.request(request).unwrap().plan, plan);
     assert_eq!(holding(&mut network, "S"), (0..4).filter(|at| *at != leader).collect::<Vec<_>>());
 }
@@ -100,7 +103,7 @@ fn streams_move_between_the_clusters_of_a_supercluster() {
     network.servers[3..].iter_mut().for_each(|server| server.settings.server.cluster = "D".to_owned());
     let mut network = network.started();
     network.create(config("S", 3)).unwrap();
-    assert_eq!(network.placed("S"), [0, 1, 2]);
+    assert_eq!(network.reported("S"), [0, 1, 2]);
     let request = StreamMoveRequest { server: "n1".to_owned(), ..StreamMoveRequest::default() };
     network.request(Request::Move { account: ACCOUNT.into(), stream: "S".into(), request }).unwrap();
     assert_eq!(holding(&mut network, "S"), [3, 4, 5]);
@@ -136,14 +139,14 @@ fn a_cluster_shrinks_to_one_server_and_grows_again() {
         network.settle();
     }
     let last = network.leader();
-    let (table, id) = (network.table(), network.process(last).id());
-    assert_eq!((table.servers().count(), table.load(id).streams), (1, 4));
+    let (metadata, id) = (network.metadata(), network.process(last).id());
+    assert_eq!((metadata.servers().count(), metadata.load(id).streams), (1, 4));
     assert_eq!(code(network.request(Request::RemoveServer(named(last)))), 10005);
 
     network.kill(removed);
     [removed, 3, 4].into_iter().for_each(|at| network.start(at));
-    network.until("three replicas", |it| it.placed("R3").len() == 3);
-    assert_eq!(network.status(removed).standing, Standing::Removed);
+    network.until("three replicas", |it| it.reported("R3").len() == 3);
+    assert_eq!(network.status(removed).member_state, MemberState::Removed);
     assert_eq!(holding(&mut network, "R3"), [last, 3, 4]);
 }
 
@@ -170,7 +173,7 @@ fn streams_follow_a_new_name_of_their_cluster() {
         network.servers[at].settings.server.cluster = "D".to_owned();
         network.start(at);
     }
-    network.until("the name", |it| it.table().servers().all(|server| server.info.cluster == "D"));
+    network.until("the name", |it| it.metadata().servers().all(|server| server.info.cluster == "D"));
     network.update(config("S", 3)).unwrap();
     assert_eq!(holding(&mut network, "S"), [0, 1, 2]);
 }

@@ -8,8 +8,8 @@ use clock::{Rng, Timestamp};
 use jetstream_api::request::StreamConfigRequest;
 use jetstream_api::{ApiError, StreamConfig};
 use jetstream_meta::{
-    Done, MetaSettings, MetaStatus, Observations, Request, RequestId, Routes, ServerInfo, Standing, StreamRecord,
-    StreamRequest, Table, Tuning,
+    ClusterMetadata, Done, MemberState, MetaSettings, MetaStatus, Observations, Request, RequestId, Routes, ServerInfo,
+    StreamRecord, StreamRequest, Tuning,
 };
 use raft_group::{HostInput, Leaders, ServerChange, ServerId, StreamId};
 
@@ -33,9 +33,9 @@ pub(crate) struct Network {
     pub(crate) servers: Vec<Server>,
     pub(crate) shared: Shared,
     /// One in this many notes of the meta group is lost; none if 0.
-    pub(crate) note_loss: u64,
+    pub(crate) record_loss: u64,
     /// Notes of the meta group, for the tests of the decoders.
-    pub(crate) notes: Vec<Bytes>,
+    pub(crate) controls: Vec<Bytes>,
     pub(crate) rng: Rng,
     requests: u64,
 }
@@ -49,7 +49,7 @@ impl Network {
                 ServerInfo { name, cluster, memory_bytes_max: 1000, file_bytes_max: 1000, ..Default::default() };
             let tuning = Tuning {
                 lost_after: Duration::from_secs(20),
-                mark_bytes: 4000,
+                snapshot_bytes: 4000,
                 piece_bytes: 1000,
                 ..Tuning::default()
             };
@@ -68,7 +68,7 @@ impl Network {
         let mut shared = Shared::default();
         shared.now.wall = Timestamp::from_nanos(1_800_000_000_000_000_000);
         let servers = (0..count).map(server).collect();
-        Self { servers, shared, note_loss: 0, notes: Vec::new(), rng: Rng::seeded(seed), requests: 0 }
+        Self { servers, shared, record_loss: 0, controls: Vec::new(), rng: Rng::seeded(seed), requests: 0 }
     }
 
     /// Returns a cluster in which all servers are current.
@@ -109,7 +109,11 @@ impl Network {
     }
 
     pub(crate) fn status(&mut self, at: usize) -> MetaStatus {
-        self.servers[at].process.as_mut().expect("the server runs").with(&self.shared, |meta, turn| meta.status(turn))
+        self.servers[at]
+            .process
+            .as_mut()
+            .expect("the server runs")
+            .with(&self.shared, |meta, context| meta.status(context))
     }
 
     pub(crate) fn live(&self) -> Vec<usize> {
@@ -131,19 +135,20 @@ impl Network {
         self.try_leader().expect("it was found")
     }
 
-    pub(crate) fn table(&mut self) -> Arc<Table> {
+    pub(crate) fn metadata(&mut self) -> Arc<ClusterMetadata> {
         let leader = self.leader();
-        self.process(leader).table.clone().expect("a leader is current")
+        self.process(leader).metadata.clone().expect("a leader is current")
     }
 
     pub(crate) fn record(&mut self, name: &str) -> Arc<StreamRecord> {
-        self.table().find(ACCOUNT, name).expect("the stream exists").clone()
+        self.metadata().find(ACCOUNT, name).expect("the stream exists").clone()
     }
 
     /// Returns the numbers of the servers that should have a stream, in order.
-    pub(crate) fn placed(&mut self, name: &str) -> Vec<usize> {
-        let (table, record) = (self.table(), self.record(name));
-        let number = |id: &ServerId| table.server(*id).expect("it is listed").info.name[1..].parse().expect("a number");
+    pub(crate) fn reported(&mut self, name: &str) -> Vec<usize> {
+        let (metadata, record) = (self.metadata(), self.record(name));
+        let number =
+            |id: &ServerId| metadata.server(*id).expect("it is listed").info.name[1..].parse().expect("a number");
         let mut numbers: Vec<usize> = record.assignment.voters.iter().map(number).collect();
         numbers.sort_unstable();
         numbers
@@ -154,34 +159,37 @@ impl Network {
         self.slot(self.shared.leaders.leader(id)?)
     }
 
-    /// Waits until all running servers follow the same table, and that has all replicas in place.
+    /// Waits until all running servers follow the same metadata, and that has all replicas in place.
     pub(crate) fn settle(&mut self) {
         self.until("all servers to be current and all streams in place", |it| {
-            let Some(table) = it.try_leader().and_then(|leader| it.process(leader).table.clone()) else { return false };
-            let is_in_place = |record: &Arc<StreamRecord>| {
-                record.is_solo || (record.assignment.is_complete() && it.shared.leaders.leader(record.id).is_some())
+            let Some(metadata) = it.try_leader().and_then(|leader| it.process(leader).metadata.clone()) else {
+                return false;
             };
-            table.streams().all(is_in_place)
+            let is_in_place = |record: &Arc<StreamRecord>| {
+                record.is_standalone
+                    || (record.assignment.is_complete() && it.shared.leaders.leader(record.id).is_some())
+            };
+            metadata.streams().all(is_in_place)
                 && it.live().into_iter().all(|at| {
                     let status = it.status(at);
                     let is_joint = status.group.iter().flat_map(|group| &group.members).any(|it| {
-                        table.server(it.member.server).is_some_and(|server| server.is_voter && it.is_reachable)
+                        metadata.server(it.member.server).is_some_and(|server| server.is_voter && it.is_reachable)
                             && it.member.role != raft_group::Role::Voter
                     });
-                    let revision = it.process(at).table.as_ref().map(|own| own.revision());
-                    status.standing == Standing::Current && !is_joint && revision == Some(table.revision())
+                    let revision = it.process(at).metadata.as_ref().map(|own| own.revision());
+                    status.member_state == MemberState::Current && !is_joint && revision == Some(metadata.revision())
                 })
         });
-        let table = self.table();
+        let metadata = self.metadata();
         for at in self.live() {
-            assert!(self.process(at).table.as_ref() == Some(&table), "n{at} has another table");
+            assert!(self.process(at).metadata.as_ref() == Some(&metadata), "n{at} has another table");
         }
     }
 
     pub(crate) fn submit_at(&mut self, at: usize, request: Request) -> RequestId {
         self.requests += 1;
         let (id, process) = (RequestId(self.requests), self.servers[at].process.as_mut().expect("the server runs"));
-        process.with(&self.shared, |meta, turn| meta.submit(turn, id, request));
+        process.with(&self.shared, |meta, context| meta.submit(context, id, request));
         id
     }
 
@@ -202,7 +210,11 @@ impl Network {
 
     pub(crate) fn preview(&mut self, request: Request) -> Result<Done, ApiError> {
         let leader = self.leader();
-        self.servers[leader].process.as_mut().expect("it runs").with(&self.shared, |it, turn| it.preview(turn, request))
+        self.servers[leader]
+            .process
+            .as_mut()
+            .expect("it runs")
+            .with(&self.shared, |it, context| it.preview(context, request))
     }
 
     pub(crate) fn create(&mut self, config: StreamConfig) -> Result<Done, ApiError> {
@@ -218,10 +230,10 @@ impl Network {
         let end = self.shared.now.mono + Duration::from_secs(60);
         while !holds(self) {
             if self.shared.now.mono > end {
-                let standings: Vec<_> = self.live().into_iter().map(|at| (at, self.status(at).standing)).collect();
-                let table = self.try_leader().and_then(|leader| self.process(leader).table.clone());
+                let standings: Vec<_> = self.live().into_iter().map(|at| (at, self.status(at).member_state)).collect();
+                let metadata = self.try_leader().and_then(|leader| self.process(leader).metadata.clone());
                 let records: Vec<_> =
-                    table.iter().flat_map(|it| it.streams()).map(|it| (it.phase, &it.assignment)).collect();
+                    metadata.iter().flat_map(|it| it.streams()).map(|it| (it.phase, &it.assignment)).collect();
                 panic!("waited in vain for {what}:\n{standings:?}\n{:?}", &records[..records.len().min(5)]);
             }
             self.step();
@@ -251,9 +263,9 @@ impl Network {
         for (from, to, packet) in std::mem::take(&mut self.shared.packets) {
             let Some(server) = self.slot(to).map(|at| &mut self.servers[at]) else { continue };
             let mut is_lost = from != to && server.linked.iter().all(|(other, _)| *other != from);
-            if let Packet::Input(_, HostInput::Note(_, note)) = &packet {
-                self.notes.push(note.clone());
-                is_lost |= self.note_loss > 0 && self.rng.below(self.note_loss) == 0;
+            if let Packet::Input(_, HostInput::Control(_, control)) = &packet {
+                self.controls.push(control.clone());
+                is_lost |= self.record_loss > 0 && self.rng.below(self.record_loss) == 0;
             }
             if let Some(process) = server.process.as_mut().filter(|_| !is_lost) {
                 process.receive(&self.shared, from, packet);
@@ -264,7 +276,7 @@ impl Network {
         }
     }
 
-    /// Exchanges pulses, and tells a server what has changed about its links.
+    /// Exchanges server heartbeats, and tells a server what has changed about its links.
     fn link(&mut self, at: usize) {
         let Some(own) = self.servers[at].process.as_ref().map(Process::id) else { return };
         let reached = |other: &usize| {
@@ -272,19 +284,20 @@ impl Network {
             process.filter(|_| self.servers[*other].partition == self.servers[at].partition)
         };
         let all: Vec<_> = (0..self.servers.len()).collect();
-        let pulse = |it: &Process| (it.id(), it.liveness.pulse(own, raft_group::Boot(0), 0, Bytes::new()));
-        let pulses: Vec<_> = all.iter().filter_map(reached).map(pulse).collect();
+        let heartbeat =
+            |it: &Process| (it.id(), it.liveness.heartbeat(own, raft_group::Incarnation(0), 0, Bytes::new()));
+        let heartbeats: Vec<_> = all.iter().filter_map(reached).map(heartbeat).collect();
         let missing =
             self.servers[at].routes.iter().filter(|it| reached(it).is_none()).map(|it| format!("n{it}")).collect();
-        let linked: Vec<_> = pulses.iter().map(|(server, pulse)| (*server, pulse.boot.0)).collect();
+        let linked: Vec<_> = heartbeats.iter().map(|(server, heartbeat)| (*server, heartbeat.incarnation.0)).collect();
         let server = &mut self.servers[at];
         let process = server.process.as_mut().expect("it runs");
         let mut changes: Vec<ServerChange> = Vec::new();
         for (lost, _) in server.linked.iter().filter(|link| !linked.contains(link)) {
             changes.extend(process.liveness.handle_refused(*lost));
         }
-        for (other, pulse) in &pulses {
-            changes.extend(process.liveness.handle_pulse(*other, pulse));
+        for (other, heartbeat) in &heartbeats {
+            changes.extend(process.liveness.handle_heartbeat(*other, heartbeat));
             changes.extend(process.liveness.handle_traffic(*other, self.shared.now.mono));
         }
         for change in changes {

@@ -1,4 +1,4 @@
-//! One server: a `Meta`, and a participant for each replicated stream that the table gives it.
+//! One server: a `Meta`, and a local peer for each replicated stream that the metadata gives it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -9,12 +9,12 @@ use clock::{Now, Rng};
 use disk::SimDisk;
 use jetstream_api::ApiError;
 use jetstream_meta::{
-    Done, Error, Meta, MetaFiles, MetaOutput, MetaSettings, MetaTurn, Observations, Phase, RequestId, ServerFigures,
-    StreamRecord, StreamReport, Table,
+    ClusterMetadata, Done, Error, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, Observations, Phase,
+    RequestId, ServerUsage, StreamRecord, StreamReport,
 };
 use raft_group::{
-    HostEffect, HostInput, Leadership, Liveness, LogChange, Mark, MemoryLog, Output, Participant, RaftLog, Recovered,
-    Report, Retention, ServerId, Settings, Soundness, Start, Store, StoredLog, StreamId, Turn,
+    HostEffect, HostInput, Leadership, Liveness, LocalPeer, LogChange, LogTrust, MemoryLog, Output, RaftContext,
+    RaftLog, RaftSnapshot, Recovered, Report, Retention, ServerId, Settings, Start, Store, StoredLog, StreamId,
 };
 use store::DirectoryKeys;
 
@@ -23,8 +23,8 @@ use store::DirectoryKeys;
 pub(crate) enum Packet {
     Input(StreamId, HostInput),
     Report(StreamId, Report),
-    /// The data of a stream's mark, for this peer.
-    Mark(StreamId, Mark),
+    /// The data of a stream's snapshot, for this peer.
+    RaftSnapshot(StreamId, RaftSnapshot),
 }
 
 /// What survives a restart.
@@ -32,11 +32,11 @@ pub(crate) struct Files {
     pub(crate) disk: Arc<SimDisk>,
     pub(crate) log: MemoryLog,
     pub(crate) keys: Option<DirectoryKeys>,
-    /// The streams that have a store here, each with its mark.
-    pub(crate) stores: BTreeMap<StreamId, Option<Mark>>,
+    /// The streams that have a store here, each with its snapshot.
+    pub(crate) stores: BTreeMap<StreamId, Option<RaftSnapshot>>,
     /// The stores that were moved out of the way.
     pub(crate) set_aside: Vec<StreamId>,
-    /// The revision of the last table that the server has followed.
+    /// The revision of the last metadata that the server has followed.
     pub(crate) followed: u64,
 }
 
@@ -82,8 +82,8 @@ impl Observations for Leaderships {
         claims.max_by_key(|(_, claim)| (claim.group, claim.term)).map(|(server, _)| *server)
     }
 
-    fn figures(&self, _: ServerId) -> ServerFigures {
-        ServerFigures::default()
+    fn stats(&self, _: ServerId) -> ServerUsage {
+        ServerUsage::default()
     }
 }
 
@@ -103,10 +103,10 @@ pub(crate) struct Shared {
 pub(crate) struct Process {
     pub(crate) meta: Meta,
     pub(crate) liveness: Liveness,
-    pub(crate) table: Option<Arc<Table>>,
+    pub(crate) metadata: Option<Arc<ClusterMetadata>>,
     pub(crate) is_removed: bool,
-    pub(crate) streams: BTreeMap<StreamId, Participant>,
-    soundness: Soundness,
+    pub(crate) streams: BTreeMap<StreamId, LocalPeer>,
+    log_trust: LogTrust,
     serving: BTreeSet<StreamId>,
     /// Streams that may have outputs.
     pub(crate) touched: BTreeSet<StreamId>,
@@ -117,16 +117,16 @@ impl Process {
     pub(crate) fn start(settings: MetaSettings, files: &Files, now: Now, rng: &mut Rng) -> Result<Self, Error> {
         files.log.reopen();
         let start = Start { time: now.wall, syncs_entries: true, machine_boot: 1 };
-        let soundness =
-            Soundness::start(files.disk.clone(), Path::new("/raft"), &files.log, start, rng).expect("a disk");
+        let log_trust =
+            LogTrust::start(files.disk.clone(), Path::new("/raft"), &files.log, start, rng).expect("a disk");
         let own = MetaFiles { disk: files.disk.clone(), directory: "/meta".into(), keys: files.keys.clone() };
         Ok(Self {
-            meta: Meta::open(settings, own, &Settings::default(), &soundness, files.logs(StreamId::META), rng)?,
-            liveness: Liveness::new(soundness.server(), soundness.boot(), now.mono),
-            table: None,
+            meta: Meta::open(settings, own, &Settings::default(), &log_trust, files.logs(StreamId::META), rng)?,
+            liveness: Liveness::new(log_trust.server(), log_trust.incarnation(), now.mono),
+            metadata: None,
             is_removed: false,
             streams: BTreeMap::new(),
-            soundness,
+            log_trust,
             serving: BTreeSet::new(),
             touched: BTreeSet::new(),
             rng: Rng::seeded(rng.next_u64()),
@@ -137,35 +137,35 @@ impl Process {
         self.liveness.server()
     }
 
-    pub(crate) fn with<T>(&mut self, shared: &Shared, call: impl FnOnce(&mut Meta, MetaTurn<'_>) -> T) -> T {
-        call(&mut self.meta, MetaTurn { now: shared.now, servers: &self.liveness, observations: &shared.leaders })
+    pub(crate) fn with<T>(&mut self, shared: &Shared, call: impl FnOnce(&mut Meta, MetaContext<'_>) -> T) -> T {
+        call(&mut self.meta, MetaContext { now: shared.now, servers: &self.liveness, observations: &shared.leaders })
     }
 
     pub(crate) fn receive(&mut self, shared: &Shared, from: ServerId, packet: Packet) {
-        let turn = Turn { now: shared.now.mono, servers: &self.liveness };
+        let context = RaftContext { now: shared.now.mono, servers: &self.liveness };
         match packet {
             Packet::Report(stream, report) => {
-                self.with(shared, |it, turn| it.handle_arbiter_report(turn, stream, from, report))
+                self.with(shared, |it, context| it.handle_recovery_report(context, stream, from, report))
             }
-            Packet::Input(StreamId::META, input) => self.with(shared, |meta, turn| meta.handle_host(turn, input)),
+            Packet::Input(StreamId::META, input) => self.with(shared, |meta, context| meta.handle_host(context, input)),
             Packet::Input(stream, input) => {
-                let Some(participant) = self.streams.get_mut(&stream) else { return };
+                let Some(local_peer) = self.streams.get_mut(&stream) else { return };
                 self.touched.insert(stream);
                 if let HostInput::Message(from, message) = input {
-                    participant.handle_message(turn, from, message);
+                    local_peer.handle_message(context, from, message);
                 } else if let HostInput::Written(peer, number) = input {
-                    participant.handle_written(peer, number);
+                    local_peer.handle_written(peer, number);
                 } else if let HostInput::Read(read, entries) = input {
-                    participant.handle_read(&read, entries);
+                    local_peer.handle_read(&read, entries);
                 } else if let HostInput::Leaders(from, leaders) = input {
-                    participant.handle_leaders(from, &leaders);
+                    local_peer.handle_leaders(from, &leaders);
                 } else if let HostInput::Server(change) = input {
-                    participant.handle_server(change);
+                    local_peer.handle_server(change);
                 }
             }
-            Packet::Mark(stream, mark) => {
-                let group = self.streams.get_mut(&stream).and_then(Participant::group_mut);
-                group.into_iter().for_each(|group| group.handle_mark_fetched(mark.clone()));
+            Packet::RaftSnapshot(stream, snapshot) => {
+                let group = self.streams.get_mut(&stream).and_then(LocalPeer::group_mut);
+                group.into_iter().for_each(|group| group.handle_snapshot_fetched(snapshot.clone()));
             }
         }
     }
@@ -184,8 +184,10 @@ impl Process {
                 return;
             }
             for stream in std::mem::take(&mut self.touched) {
-                while let Some(output) =
-                    self.streams.get_mut(&stream).and_then(|it| it.poll_output(Turn { now, servers: &self.liveness }))
+                while let Some(output) = self
+                    .streams
+                    .get_mut(&stream)
+                    .and_then(|it| it.poll_output(RaftContext { now, servers: &self.liveness }))
                 {
                     self.perform_stream(files, shared, stream, output);
                 }
@@ -200,29 +202,29 @@ impl Process {
             MetaOutput::Query(to, stream, query) => {
                 shared.packets.push((own, to, Packet::Input(stream, HostInput::Message(own, query))));
             }
-            MetaOutput::Table { table, changed } => {
-                assert!(table.revision() >= files.followed, "a table is older than one that was followed before");
-                files.followed = table.revision();
-                self.table = Some(table.clone());
-                let known: Vec<_> = files.stores.keys().copied().filter(|it| table.stream(*it).is_none()).collect();
-                changed.into_iter().chain(known).for_each(|stream| self.follow(files, shared, &table, stream));
+            MetaOutput::ClusterMetadata { metadata, changed } => {
+                assert!(metadata.revision() >= files.followed, "a table is older than one that was followed before");
+                files.followed = metadata.revision();
+                self.metadata = Some(metadata.clone());
+                let known: Vec<_> = files.stores.keys().copied().filter(|it| metadata.stream(*it).is_none()).collect();
+                changed.into_iter().chain(known).for_each(|stream| self.follow(files, shared, &metadata, stream));
             }
             MetaOutput::Response(request, result) => {
                 assert!(shared.responses.insert(request, result).is_none(), "a second response");
             }
-            MetaOutput::WriteMark(job) => self.meta.handle_mark_written(job.run()),
+            MetaOutput::WriteSnapshot(job) => self.meta.handle_snapshot_written(job.run()),
             MetaOutput::Removed => self.is_removed = true,
             MetaOutput::Cluster(_) | MetaOutput::Leader(_) => {}
         }
     }
 
-    fn follow(&mut self, files: &mut Files, shared: &mut Shared, table: &Table, stream: StreamId) {
+    fn follow(&mut self, files: &mut Files, shared: &mut Shared, metadata: &ClusterMetadata, stream: StreamId) {
         let own = self.id();
-        let record = table.stream(stream).filter(|record| record.involves(own));
+        let record = metadata.stream(stream).filter(|record| record.involves(own));
         let is_superseded =
             |record: &StreamRecord| files.logs(stream).iter().any(|log| record.assignment.supersedes_log(&log.state));
-        let is_deleted = table.dropped(stream).is_some_and(|dropped| dropped.releases(own))
-            || table
+        let is_deleted = metadata.dropped(stream).is_some_and(|dropped| dropped.releases(own))
+            || metadata
                 .stream(stream)
                 .is_some_and(|it| it.releases_unseen(own) || (it.releases(own) && is_superseded(it)));
         if record.is_none() && !is_deleted {
@@ -230,8 +232,8 @@ impl Process {
             if self.streams.remove(&stream).is_some() {
                 shared.leaders.0.entry(stream).or_default().remove(&own);
             }
-        } else if record.is_none_or(|record| record.is_solo) {
-            for output in self.streams.remove(&stream).into_iter().flat_map(Participant::end) {
+        } else if record.is_none_or(|record| record.is_standalone) {
+            for output in self.streams.remove(&stream).into_iter().flat_map(LocalPeer::end) {
                 self.perform_stream(files, shared, stream, output);
             }
         }
@@ -248,12 +250,12 @@ impl Process {
             let error = jetstream_api::ErrorCode::StreamCreate.because("no store");
             return self.meta.report(stream, StreamReport::Failed(error));
         }
-        if record.is_solo {
+        if record.is_standalone {
             files.stores.insert(stream, None);
         } else {
             self.run_group(files, record);
         }
-        if record.is_solo || self.serving.contains(&stream) {
+        if record.is_standalone || self.serving.contains(&stream) {
             self.meta.report(stream, StreamReport::Serving { config_version: record.config_version });
         }
     }
@@ -261,46 +263,51 @@ impl Process {
     fn run_group(&mut self, files: &Files, record: &StreamRecord) {
         let assignment = record.assignment.clone();
         self.touched.insert(record.id);
-        if let Some(participant) = self.streams.get_mut(&record.id) {
-            return participant.handle_assignment(assignment);
+        if let Some(local_peer) = self.streams.get_mut(&record.id) {
+            return local_peer.handle_assignment(assignment);
         }
-        let has_content = record.phase == Phase::Founding { is_empty: false } && assignment.founder.server == self.id();
+        let has_content =
+            record.phase == Phase::Bootstrapping { is_empty: false } && assignment.bootstrap_server.server == self.id();
         let store = match files.stores.get(&record.id) {
-            Some(Some(mark)) => Store::Marked(mark.clone()),
+            Some(Some(snapshot)) => Store::WithSnapshot(snapshot.clone()),
             None if !has_content => Store::Empty,
-            Some(None) | None => Store::Unmarked,
+            Some(None) | None => Store::WithoutSnapshot,
         };
         let recovered = Recovered { store, logs: files.logs(record.id) };
-        let participant = Participant::new(Arc::default(), &self.soundness, assignment, recovered, &mut self.rng);
-        self.streams.insert(record.id, participant);
+        let local_peer = LocalPeer::new(Arc::default(), &self.log_trust, assignment, recovered, &mut self.rng);
+        self.streams.insert(record.id, local_peer);
     }
 
     fn perform_stream(&mut self, files: &mut Files, shared: &mut Shared, stream: StreamId, output: Output) {
-        let (own, turn) = (self.id(), Turn { now: shared.now.mono, servers: &self.liveness });
+        let (own, context) = (self.id(), RaftContext { now: shared.now.mono, servers: &self.liveness });
         match output {
             Output::Send(to, message) => self.perform(files, shared, stream, HostEffect::Send(to, message)),
             Output::Report(to, report) => self.perform(files, shared, stream, HostEffect::Report(to, report)),
             Output::Log(change) => self.perform(files, shared, stream, HostEffect::Log(change)),
             Output::Read(read) => self.perform(files, shared, stream, HostEffect::Read(read)),
             Output::Announce(leadership) => self.perform(files, shared, stream, HostEffect::Announce(leadership)),
-            Output::Record(fact) => self.perform(files, shared, stream, HostEffect::Record(fact)),
+            Output::Record(trust_record) => self.perform(files, shared, stream, HostEffect::Record(trust_record)),
             Output::Serving(true) => {
                 self.serving.insert(stream);
-                let record = self.table.as_ref().and_then(|table| table.stream(stream)).expect("it runs");
+                let record = self.metadata.as_ref().and_then(|metadata| metadata.stream(stream)).expect("it runs");
                 self.meta.report(stream, StreamReport::Serving { config_version: record.config_version });
             }
             Output::Serving(false) => _ = self.serving.remove(&stream),
-            Output::Placed(placed) => self.meta.report(stream, StreamReport::Placed(placed)),
-            Output::SendMark { to, .. } => {
-                let group = self.streams.get_mut(&stream).and_then(Participant::group_mut).expect("it leads");
-                let mark = group.mark();
-                shared.packets.extend(mark.clone().map(|mark| (own, to.server, Packet::Mark(stream, mark))));
-                group.handle_mark_sent(turn, to.peer, mark);
+            Output::CommittedMembership(reported) => {
+                self.meta.report(stream, StreamReport::CommittedMembership(reported))
             }
-            Output::InstallMark(mark) => _ = files.stores.insert(stream, Some(mark)),
-            Output::MakeMark(mark) => {
-                self.streams.get_mut(&stream).expect("it runs").handle_mark_durable(&mark, Retention::Nothing);
-                files.stores.insert(stream, Some(mark));
+            Output::SendSnapshot { to, .. } => {
+                let group = self.streams.get_mut(&stream).and_then(LocalPeer::group_mut).expect("it leads");
+                let snapshot = group.snapshot();
+                shared
+                    .packets
+                    .extend(snapshot.clone().map(|snapshot| (own, to.server, Packet::RaftSnapshot(stream, snapshot))));
+                group.handle_snapshot_sent(context, to.peer, snapshot);
+            }
+            Output::InstallSnapshot(snapshot) => _ = files.stores.insert(stream, Some(snapshot)),
+            Output::TakeSnapshot(snapshot) => {
+                self.streams.get_mut(&stream).expect("it runs").handle_snapshot_durable(&snapshot, Retention::Nothing);
+                files.stores.insert(stream, Some(snapshot));
             }
             Output::Delete => _ = files.stores.remove(&stream),
             Output::SetAside => {
@@ -316,7 +323,7 @@ impl Process {
         let mut send = |to, input| shared.packets.push((own, to, Packet::Input(stream, input)));
         match effect {
             HostEffect::Send(to, message) => send(to, HostInput::Message(own, message)),
-            HostEffect::Note(to, _, note) => send(to, HostInput::Note(own, Bytes::clone(&note))),
+            HostEffect::Control(to, _, control) => send(to, HostInput::Control(own, Bytes::clone(&control))),
             HostEffect::Read(read) => send(own, HostInput::Read(read, files.log.read(&read))),
             HostEffect::Log(change) => {
                 files.log.write(std::slice::from_ref(&change)).expect("the log works");
@@ -329,7 +336,7 @@ impl Process {
                 shared.leaders.announce(own, leadership);
                 shared.announcements.push((own, leadership));
             }
-            HostEffect::Record(fact) => self.soundness.record(&[fact]).expect("the disk works"),
+            HostEffect::Record(trust_record) => self.log_trust.record(&[trust_record]).expect("the disk works"),
         }
     }
 }

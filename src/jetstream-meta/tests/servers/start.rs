@@ -1,9 +1,9 @@
-//! The first start, joining, restarts, and the mark.
+//! The first start, joining, restarts, and the snapshot.
 
 use std::path::Path;
 use std::time::Duration;
 
-use jetstream_meta::{Error, Offer, Request, Standing};
+use jetstream_meta::{Error, MemberState, Offer, Request};
 use raft_group::Role;
 use store::DirectoryKeys;
 use store::format::cipher::{Cipher, ServerKey};
@@ -25,7 +25,7 @@ fn the_first_start_waits_for_all_routes() {
     network.start(2);
     network.start(0);
     network.pass(SECOND * 5);
-    assert_eq!(network.status(0).standing, Standing::Waiting(vec!["n1".to_owned()]));
+    assert_eq!(network.status(0).member_state, MemberState::Waiting(vec!["n1".to_owned()]));
     network.start(1);
     network.settle();
     assert_eq!(voters(&mut network).len(), 3);
@@ -35,7 +35,7 @@ fn the_first_start_waits_for_all_routes() {
 fn servers_that_start_in_any_order_and_lose_notes_form_one_cluster() {
     for seed in 0..12 {
         let mut network = Network::new(3 + seed as usize % 5, seed);
-        network.note_loss = 4;
+        network.record_loss = 4;
         let mut order: Vec<_> = (0..network.servers.len()).collect();
         order.sort_by_cached_key(|_| network.rng.next_u64());
         for at in order {
@@ -44,7 +44,7 @@ fn servers_that_start_in_any_order_and_lose_notes_form_one_cluster() {
         }
         network.settle();
         let count = network.servers.len();
-        assert_eq!(network.table().servers().count(), count, "seed {seed}");
+        assert_eq!(network.metadata().servers().count(), count, "seed {seed}");
         network.until("five voters at most", |it| voters(it).len() == count.min(5));
     }
 }
@@ -55,7 +55,7 @@ fn an_operator_begins_a_cluster_without_a_missing_server() {
     network.start(1);
     network.start(2);
     network.pass(SECOND);
-    let request = network.submit_at(2, Request::Begin);
+    let request = network.submit_at(2, Request::Bootstrap);
     assert_eq!(network.response(request).unwrap().plan.missing, ["n0"]);
     network.settle();
     network.create(config("S", 2)).unwrap();
@@ -63,7 +63,7 @@ fn an_operator_begins_a_cluster_without_a_missing_server() {
     network.settle();
     assert_eq!(voters(&mut network).len(), 3);
     network.pass(SECOND * 6);
-    assert_eq!(code(network.request(Request::Begin)), 10224);
+    assert_eq!(code(network.request(Request::Bootstrap)), 10224);
 }
 
 #[test]
@@ -80,12 +80,13 @@ fn a_server_alone_joins_another_cluster_only_while_it_has_no_streams() {
     }
     network.servers[2].files.followed = 0;
     network.servers[2].partition = 0;
-    network.until("n2 to join", |it| it.process(2).table.as_ref().is_some_and(|table| table.stream_count() == 1));
+    network
+        .until("n2 to join", |it| it.process(2).metadata.as_ref().is_some_and(|metadata| metadata.stream_count() == 1));
 
     network.servers[1].partition = 0;
     network.pass(SECOND * 3);
     assert_ne!(network.process(1).meta.cluster_id(), network.process(0).meta.cluster_id());
-    assert_eq!(network.process(0).meta.table().servers().count(), 2);
+    assert_eq!(network.process(0).meta.metadata().servers().count(), 2);
     let refused = network.status(0).refused;
     assert!(refused.len() == 1 && refused[0].starts_with("server n1 belongs to the JetStream cluster"), "{refused:?}");
 }
@@ -97,9 +98,9 @@ fn a_second_server_with_the_name_of_a_live_one_is_refused() {
     (0..3).for_each(|at| network.start(at));
     network.settle();
     network.start(3);
-    let refused = Standing::Refused("another server has the name n1".to_owned());
-    network.until("the refusal", |it| it.status(3).standing == refused);
-    assert_eq!(network.table().servers().count(), 3);
+    let refused = MemberState::Refused("another server has the name n1".to_owned());
+    network.until("the refusal", |it| it.status(3).member_state == refused);
+    assert_eq!(network.metadata().servers().count(), 3);
 }
 
 #[test]
@@ -116,7 +117,7 @@ fn a_learner_takes_the_place_of_a_voter_that_is_lost() {
 }
 
 #[test]
-fn a_server_that_was_away_fetches_the_table_in_pieces() {
+fn a_server_that_was_away_fetches_the_metadata_in_pieces() {
     let mut network = Network::running(3, 6);
     network.create(config("GONE", 3)).unwrap();
     network.kill(2);
@@ -125,24 +126,24 @@ fn a_server_that_was_away_fetches_the_table_in_pieces() {
     // A leader keeps the log for a member that lags, unless the log needs the space.
     let leader = network.leader();
     let process = network.servers[leader].process.as_mut().unwrap();
-    process.with(&network.shared, |meta, turn| meta.handle_host(turn, raft_group::HostInput::MarkWanted));
+    process.with(&network.shared, |meta, context| meta.handle_host(context, raft_group::HostInput::SnapshotWanted));
     network.pass(SECOND);
-    network.notes.clear();
-    network.note_loss = 5;
+    network.controls.clear();
+    network.record_loss = 5;
     network.start(2);
     network.settle();
-    assert!(network.notes.iter().filter(|note| note.len() >= 1000).count() > 10);
+    assert!(network.controls.iter().filter(|control| control.len() >= 1000).count() > 10);
 }
 
 #[test]
-fn a_restarted_server_follows_no_table_that_is_older_than_before() {
-    // The commit of the last change is in no log, so the table that a server finds is older than the one it followed.
+fn a_restarted_server_follows_no_metadata_that_is_older_than_before() {
+    // The commit of the last change is in no log, so the metadata that a server finds is older than the one it followed.
     let mut network = Network::running(3, 7);
     network.create(config("S", 1)).unwrap();
     (0..3).for_each(|at| network.kill(at));
     network.start(0);
     network.pass(SECOND * 3);
-    assert!(network.process(0).table.is_none());
+    assert!(network.process(0).metadata.is_none());
     network.start(1);
     network.settle();
 
@@ -150,14 +151,14 @@ fn a_restarted_server_follows_no_table_that_is_older_than_before() {
     network.pass(SECOND);
     (0..2).for_each(|at| network.kill(at));
     network.start(0);
-    network.until("a table", |it| it.process(0).table.is_some());
-    assert_eq!(network.status(0).standing, Standing::Leaderless);
+    network.until("a table", |it| it.process(0).metadata.is_some());
+    assert_eq!(network.status(0).member_state, MemberState::Leaderless);
     let request = network.submit_at(0, Request::PurgeAccount { account: ACCOUNT.into() });
     assert_eq!(code(network.response(request)), 10008);
 }
 
 #[test]
-fn a_damaged_mark_is_fetched_again_and_deletes_nothing() {
+fn a_damaged_snapshot_is_fetched_again_and_deletes_nothing() {
     let mut network = Network::running(3, 8);
     (0..6).for_each(|number| _ = network.create(config(&format!("S{number}"), 1)).unwrap());
     network.kill(1);
@@ -169,7 +170,7 @@ fn a_damaged_mark_is_fetched_again_and_deletes_nothing() {
 }
 
 #[test]
-fn the_mark_is_encrypted_and_follows_a_change_of_the_key() {
+fn the_snapshot_is_encrypted_and_follows_a_change_of_the_key() {
     let keys = |current, previous: Option<&str>| {
         Some(DirectoryKeys {
             cipher: Cipher::Aes,
@@ -190,11 +191,11 @@ fn the_mark_is_encrypted_and_follows_a_change_of_the_key() {
         network.servers[0].process.iter_mut().for_each(|process| process.meta.stop());
         network.kill(0);
         let server = &mut network.servers[0];
-        let mark = server.files.disk.contents(Path::new("/meta/mark")).unwrap();
-        assert!(!mark.windows(12).any(|window| window == b"CONFIDENTIAL"));
+        let snapshot = server.files.disk.contents(Path::new("/meta/mark")).unwrap();
+        assert!(!snapshot.windows(12).any(|window| window == b"CONFIDENTIAL"));
         server.files.keys = keys;
         match Process::start(server.settings.clone(), &server.files, network.shared.now, &mut network.rng) {
-            Ok(process) => assert!(opens && process.meta.table().find(ACCOUNT, "CONFIDENTIAL").is_some()),
+            Ok(process) => assert!(opens && process.meta.metadata().find(ACCOUNT, "CONFIDENTIAL").is_some()),
             Err(error) => assert!(!opens && matches!(error, Error::WrongKey { .. }), "{error}"),
         }
     }
@@ -218,8 +219,8 @@ fn streams_that_servers_bring_along_are_entered_unless_their_name_is_taken_or_de
     let mut network = Network::new(3, 10);
     (0..3).for_each(|at| network.start(at));
     let first = network.submit_at(2, offer("S", 1, &[], 0));
-    assert!(network.response(first).unwrap().streams[0].is_solo);
-    assert_eq!(network.placed("S"), [2]);
+    assert!(network.response(first).unwrap().streams[0].is_standalone);
+    assert_eq!(network.reported("S"), [2]);
     for (at, created, expected) in [(2, 1, 0), (1, 2, 10058), (1, 1, 10058)] {
         let request = network.submit_at(at, offer("S", created, &[], 0));
         assert_eq!(code(network.response(request)), expected);
@@ -239,6 +240,6 @@ fn a_stream_from_nats_server_begins_at_its_best_replica() {
     });
     requests.into_iter().for_each(|request| _ = network.response(request).unwrap());
     network.settle();
-    assert_eq!(network.record("S").assignment.founder.server, network.process(1).id());
-    assert_eq!(network.placed("S"), [0, 1, 2]);
+    assert_eq!(network.record("S").assignment.bootstrap_server.server, network.process(1).id());
+    assert_eq!(network.reported("S"), [0, 1, 2]);
 }

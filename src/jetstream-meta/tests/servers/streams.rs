@@ -37,13 +37,13 @@ fn a_response_comes_when_the_stream_serves_and_all_servers_know_it() {
     assert!(took < Duration::from_millis(120), "it waits for a timer: {took:?}");
     assert_eq!(done.responder.and_then(|server| network.slot(server)), network.stream_leader("S"));
     assert!(done.streams[0].group_name.starts_with("S-R3F-"));
-    assert!((0..3).all(|at| network.process(at).table.as_ref().unwrap().find(ACCOUNT, "S").is_some()));
+    assert!((0..3).all(|at| network.process(at).metadata.as_ref().unwrap().find(ACCOUNT, "S").is_some()));
 
     let record = network.record("S");
     network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into() }).unwrap();
     for at in 0..3 {
-        let table = network.process(at).table.clone().unwrap();
-        assert_eq!(table.find_dropped(ACCOUNT, "S", record.created).map(|dropped| dropped.id), Some(record.id));
+        let metadata = network.process(at).metadata.clone().unwrap();
+        assert_eq!(metadata.find_dropped(ACCOUNT, "S", record.created).map(|dropped| dropped.id), Some(record.id));
     }
 }
 
@@ -72,8 +72,8 @@ fn requests_are_checked_against_those_in_progress() {
     }
     let [first, second] = [0, 1].map(|at| network.response(requests[at].0).unwrap());
     assert!(first.is_changed && !second.is_changed && first.streams[0].id == second.streams[0].id);
-    let (table, created) = (network.table(), network.record("D").created);
-    assert!(table.find_dropped(ACCOUNT, "D", created).is_none(), "it was deleted and created at the same time");
+    let (metadata, created) = (network.metadata(), network.record("D").created);
+    assert!(metadata.find_dropped(ACCOUNT, "D", created).is_none(), "it was deleted and created at the same time");
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn placement_names_why_servers_do_not_qualify() {
     }
     network.create(tagged("SSD", 2, &["SSD"])).unwrap();
     network.create(tagged("ZONE", 2, &["az:1"])).unwrap();
-    assert_eq!((network.placed("SSD"), network.placed("ZONE")), (vec![0, 2], vec![0, 1]));
+    assert_eq!((network.reported("SSD"), network.reported("ZONE")), (vec![0, 2], vec![0, 1]));
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn servers_reserve_bytes_and_groups() {
 fn a_minority_of_the_replicas_may_be_offline() {
     let mut network = with_tags(&[&[], &["x"], &["x"]], 6).started();
     network.create(tagged("ONE", 1, &["x"])).unwrap();
-    let away = network.placed("ONE")[0];
+    let away = network.reported("ONE")[0];
     network.kill(away);
     network.pass(Duration::from_secs(1));
     assert!(network.create(tagged("TWO", 2, &["x"])).unwrap_err().description.contains("peer offline"));
@@ -157,9 +157,9 @@ fn many_streams_at_once_are_spread_evenly() {
     let request = |number: i64| Request::Create(stream_request(config(&format!("S{number}"), 1 + number % 2 * 2)));
     let requests: Vec<_> = (0..100).map(|number| network.submit(request(number))).collect();
     requests.into_iter().for_each(|request| _ = network.response(request).unwrap());
-    let table = network.table();
-    for server in table.servers() {
-        let (load, leads) = (table.load(server.id), network.shared.leaders.count(server.id));
+    let metadata = network.metadata();
+    for server in metadata.servers() {
+        let (load, leads) = (metadata.load(server.id), network.shared.leaders.count(server.id));
         assert!(load.groups == 30 && (38..=42).contains(&load.streams), "{load:?}");
         assert!((8..=13).contains(&leads));
     }
@@ -171,7 +171,7 @@ fn a_stream_whose_store_cannot_be_made_is_dropped() {
     network.shared.failing.insert("S".to_owned());
     for replicas in [1, 3] {
         assert_eq!(code(network.create(config("S", replicas))), 10049);
-        assert_eq!(network.table().stream_count(), 0);
+        assert_eq!(network.metadata().stream_count(), 0);
     }
 }
 
@@ -188,7 +188,7 @@ fn a_restore_reserves_the_name_until_its_server_reports_or_restarts() {
     let receiver = network.slot(lost.responder.unwrap()).unwrap();
     network.kill(receiver);
     network.start(receiver);
-    network.until("the name to be free", |it| it.table().find(ACCOUNT, "T").is_none());
+    network.until("the name to be free", |it| it.metadata().find(ACCOUNT, "T").is_none());
     network.settle();
 }
 
@@ -208,10 +208,10 @@ fn the_meta_leader_steps_down_as_placement_says() {
     assert!(!network.create(config("S", 3)).unwrap().is_changed);
 }
 
-/// `META_STREAMS` sets the size. The times show whether a creation gets slower as the table grows.
+/// `META_STREAMS` sets the size. The times show whether a creation gets slower as the metadata grows.
 #[test]
 #[expect(clippy::disallowed_methods, clippy::print_stdout, reason = "it prints real times")]
-fn a_large_table_is_built_in_steps_and_read_again() {
+fn a_large_metadata_is_built_in_steps_and_read_again() {
     let count: usize = std::env::var("META_STREAMS").map_or(250, |text| text.parse().expect("a number"));
     let mut network = Network::running(1, 11);
     for step in 0..5 {
@@ -220,10 +220,10 @@ fn a_large_table_is_built_in_steps_and_read_again() {
         let requests: Vec<_> =
             names.map(|name| network.submit_at(0, Request::Create(stream_request(config(&name, 1))))).collect();
         requests.into_iter().for_each(|request| _ = network.response(request).unwrap());
-        println!("{} streams: {:?} for the last fifth", network.table().stream_count(), start.elapsed());
+        println!("{} streams: {:?} for the last fifth", network.metadata().stream_count(), start.elapsed());
     }
-    let table = network.table();
+    let metadata = network.metadata();
     network.kill(0);
     network.start(0);
-    assert!(network.table().streams().eq(table.streams()) && table.stream_count() == count / 5 * 5);
+    assert!(network.metadata().streams().eq(metadata.streams()) && metadata.stream_count() == count / 5 * 5);
 }

@@ -12,7 +12,7 @@ use super::advisory::advisory_domain;
 use super::settings::CHECK_DELAY;
 use super::update::forget;
 use super::{Consumer, Upstream, no_message};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// Why a message that is out is given up: it left the stream.
 const REASON_VANISHED: &str = "Unacknowledged message was deleted";
@@ -40,10 +40,10 @@ impl Consumer {
         body: &[u8],
         reply: &[u8],
         upstream: &mut Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) {
-        let now = self.read_time(turn);
-        self.activity.note_used(now);
+        let now = self.read_time(context);
+        self.activity.record_used(now);
         if !self.settings.expects_acks() {
             return;
         }
@@ -51,43 +51,43 @@ impl Consumer {
         if ack.stream_seq == 0 {
             if body == REDELIVER_ALL {
                 self.redelivery.clear();
-                self.redeliver_all(upstream, turn);
-                return answer_now(reply, turn);
+                self.redeliver_all(upstream, context);
+                return answer_now(reply, context);
             }
             // Observed: nats-server 2.15.1 has no such message and answers all the same, if only acknowledgements of limits.
             let is_ack = matches!(kind, Some(AckKind::Ack | AckKind::Term(_)));
             if is_ack && self.settings.ack_policy == store::AckPolicy::Explicit && !upstream.asks_consumers() {
-                self.activity.note_ack(now);
-                answer_now(reply, turn);
+                self.activity.record_ack(now);
+                answer_now(reply, context);
             }
             return;
         }
         match kind {
             Some(AckKind::Ack) => {
-                self.sample(ack, now, upstream, turn);
+                self.sample(ack, now, upstream, context);
                 let acked = self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream);
                 self.answer_when_durable(acked, reply, upstream);
             }
             Some(AckKind::Next(request)) => {
-                self.sample(ack, now, upstream, turn);
+                self.sample(ack, now, upstream, context);
                 self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream);
                 self.count_pending(upstream);
-                self.handle_pull(reply, request, turn);
+                self.handle_pull(reply, request, context);
             }
             Some(AckKind::Nak(delay)) => {
-                self.refuse(ack, delay, now, upstream, turn);
-                answer_now(reply, turn);
+                self.refuse(ack, delay, now, upstream, context);
+                answer_now(reply, context);
             }
             Some(AckKind::Progress) => {
-                self.note_progress(ack.stream_seq, now);
-                answer_now(reply, turn);
+                self.record_progress(ack.stream_seq, now);
+                answer_now(reply, context);
             }
             Some(AckKind::Term(reason)) => {
                 let acked = self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream);
-                self.advise_terminated(ack, String::from_utf8_lossy(reason).into_owned(), upstream, turn);
+                self.advise_terminated(ack, String::from_utf8_lossy(reason).into_owned(), upstream, context);
                 self.answer_when_durable(acked, reply, upstream);
             }
-            None => answer_now(reply, turn),
+            None => answer_now(reply, context),
         }
     }
 
@@ -97,10 +97,10 @@ impl Consumer {
         subject: &[u8],
         headers: &[u8],
         upstream: &mut Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) {
-        let now = self.read_time(turn);
-        if !self.push.note_flow_reply(subject) || self.settings.ack_policy != store::AckPolicy::FlowControl {
+        let now = self.read_time(context);
+        if !self.push.record_flow_reply(subject) || self.settings.ack_policy != store::AckPolicy::FlowControl {
             return;
         }
         let number = |name| {
@@ -126,7 +126,7 @@ impl Consumer {
         if is_future || stream_seq == u64::MAX {
             return None;
         }
-        self.activity.note_ack(now);
+        self.activity.record_ack(now);
         if self.settings.ack_policy.is_cumulative() {
             self.acknowledge_up_to(stream_seq, consumer_seq, upstream)
         } else {
@@ -211,7 +211,7 @@ impl Consumer {
         delay: Option<Duration>,
         now: Moment,
         upstream: &Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) {
         let state = self.store.state();
         let AckSubject { stream_seq, consumer_seq, delivered, .. } = *ack;
@@ -221,7 +221,7 @@ impl Consumer {
         let redelivered = state.redelivered.get(&stream_seq).copied().unwrap_or(0);
         let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
         let domain = advisory_domain(upstream);
-        self.advise(Event::Nak { stream, consumer, consumer_seq, stream_seq, deliveries: delivered, domain }, turn);
+        self.advise(Event::Nak { stream, consumer, consumer_seq, stream_seq, deliveries: delivered, domain }, context);
         let Some(delay) = delay else {
             self.redelivery.push(stream_seq);
             return;
@@ -229,27 +229,32 @@ impl Consumer {
         // It is overdue after the delay if it was delivered that much earlier, or later.
         self.redelivery.remove(stream_seq);
         let at = self.clock.to_wall(now) - self.settings.wait_after(redelivered) + delay;
-        self.note_delivery_time(stream_seq, pending.consumer_seq, at);
+        self.record_delivery_time(stream_seq, pending.consumer_seq, at);
         self.redelivery.check_by(now + delay + CHECK_DELAY);
     }
 
     /// Gives a client that is at work the whole time again.
-    fn note_progress(&mut self, stream_seq: u64, now: Moment) {
+    fn record_progress(&mut self, stream_seq: u64, now: Moment) {
         if let Some(pending) = self.store.state().pending.get(&stream_seq).copied() {
-            self.note_delivery_time(stream_seq, pending.consumer_seq, self.clock.to_wall(now));
+            self.record_delivery_time(stream_seq, pending.consumer_seq, self.clock.to_wall(now));
         }
     }
 
-    fn note_delivery_time(&mut self, stream_seq: u64, consumer_seq: u64, at: Timestamp) {
+    fn record_delivery_time(&mut self, stream_seq: u64, consumer_seq: u64, at: Timestamp) {
         let noted = self.store.update_delivered(Delivery { consumer_seq, stream_seq, count: 1, at });
         self.note(noted);
     }
 
     /// Ends the wait for a message that left the stream.
-    pub(super) fn terminate_vanished(&mut self, stream_seq: u64, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn terminate_vanished(
+        &mut self,
+        stream_seq: u64,
+        upstream: &Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
         let Some(pending) = self.store.state().pending.get(&stream_seq).copied() else { return };
-        let now = self.read_time(turn);
-        self.activity.note_ack(now);
+        let now = self.read_time(context);
+        self.activity.record_ack(now);
         let delivered = self.deliveries(stream_seq);
         self.redelivery.remove(stream_seq);
         let forgotten = forget(&mut *self.store, &[stream_seq]);
@@ -264,24 +269,33 @@ impl Consumer {
             reason: REASON_VANISHED.to_owned(),
             domain: advisory_domain(upstream),
         };
-        self.advise(event, turn);
+        self.advise(event, context);
     }
 
-    fn advise_terminated(&self, ack: &AckSubject<'_>, reason: String, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    fn advise_terminated(
+        &self,
+        ack: &AckSubject<'_>,
+        reason: String,
+        upstream: &Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
         let AckSubject { consumer_seq, stream_seq, delivered: deliveries, .. } = *ack;
         let (stream, consumer, domain) =
             (upstream.name.to_owned(), self.config.name.clone(), advisory_domain(upstream));
-        self.advise(Event::Terminated { stream, consumer, consumer_seq, stream_seq, deliveries, reason, domain }, turn);
+        self.advise(
+            Event::Terminated { stream, consumer, consumer_seq, stream_seq, deliveries, reason, domain },
+            context,
+        );
     }
 
     /// Reports how long an acknowledgement took, for the share of them that is wanted.
-    fn sample(&self, ack: &AckSubject<'_>, now: Moment, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    fn sample(&self, ack: &AckSubject<'_>, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let percent = self.settings.sample_percent;
         if percent == 0 || self.settings.ack_policy != store::AckPolicy::Explicit {
             return;
         }
         let Some(pending) = self.store.state().pending.get(&ack.stream_seq) else { return };
-        if percent < 100 && turn.rng.below(100) > percent {
+        if percent < 100 && context.rng.below(100) > percent {
             return;
         }
         let event = Event::ConsumerAck {
@@ -293,12 +307,12 @@ impl Consumer {
             deliveries: ack.delivered,
             domain: advisory_domain(upstream),
         };
-        self.advise(event, turn);
+        self.advise(event, context);
     }
 }
 
-fn answer_now(reply: &[u8], turn: &mut Turn<'_>) {
+fn answer_now(reply: &[u8], context: &mut StreamContext<'_>) {
     if !reply.is_empty() {
-        turn.outputs.send(reply, b"", b"", b"");
+        context.outputs.send(reply, b"", b"", b"");
     }
 }

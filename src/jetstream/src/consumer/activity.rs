@@ -7,7 +7,7 @@ use clock::{Moment, Rng};
 use super::push::{INTEREST_PAUSE, INTEREST_PAUSE_MIN};
 use super::settings::Settings;
 use super::{Consumer, Lifetime, Upstream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// Pull consumers stay longer than they have to by at least this much, and at most this much more.
 const EXTRA_MIN: Duration = Duration::from_millis(100);
@@ -66,23 +66,23 @@ impl Activity {
         self.round
     }
 
-    pub(super) fn note_used(&mut self, now: Moment) {
+    pub(super) fn record_used(&mut self, now: Moment) {
         self.last_used = now;
     }
 
-    pub(super) fn note_delivered(&mut self, now: Moment) {
+    pub(super) fn record_delivered(&mut self, now: Moment) {
         self.last_used = now;
         self.last_delivered = Some(now);
         self.write_at.get_or_insert(now + WRITE_DELAY);
     }
 
-    pub(super) fn note_ack(&mut self, now: Moment) {
+    pub(super) fn record_ack(&mut self, now: Moment) {
         self.last_ack = Some(now);
         self.write_at.get_or_insert(now + WRITE_DELAY);
     }
 
     /// Notes whether a push consumer has a receiver, and whether it is notified of the next one.
-    pub(super) fn note_interest(&mut self, is_active: bool, is_watched: bool, now: Moment) {
+    pub(super) fn record_interest(&mut self, is_active: bool, is_watched: bool, now: Moment) {
         self.interest_at = if is_active {
             self.last_used = now;
             self.inactive_after.map(|_| now + INTEREST_PAUSE)
@@ -98,25 +98,25 @@ impl Activity {
 
 impl Consumer {
     /// Does what is due; to be called when [`Consumer::next_deadline`] has come, and followed by [`Consumer::deliver`].
-    pub fn handle_timer(&mut self, upstream: &mut Upstream<'_>, turn: &mut Turn<'_>) -> Lifetime {
-        let now = self.read_time(turn);
+    pub fn handle_timer(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> Lifetime {
+        let now = self.read_time(context);
         self.is_clear(now);
-        self.check_overdue(now, upstream, turn);
-        self.check_pin(now, upstream, turn);
-        self.check_pause(now, upstream, turn);
-        self.check_heartbeat(now, upstream, turn);
+        self.check_overdue(now, upstream, context);
+        self.check_pin(now, upstream, context);
+        self.check_pause(now, upstream, context);
+        self.check_heartbeat(now, upstream, context);
         if self.activity.interest_at.is_some_and(|at| at <= now) {
-            self.note_interest(now, upstream, turn);
+            self.record_interest(now, upstream, context);
         }
         if self.waiting.deadline().is_some_and(|at| at <= now) {
             // Requests that don't wait outlast a full load of messages that are out, but only until another one's time comes.
-            self.check_waiting(true, now, turn);
+            self.check_waiting(true, now, context);
         }
         if self.activity.write_at.take_if(|at| *at <= now).is_some() {
             let written = self.store.flush();
             self.note(written);
         }
-        self.check_activity(now, turn)
+        self.check_activity(now, context)
     }
 
     /// When [`Consumer::handle_timer`] is due.
@@ -139,14 +139,14 @@ impl Consumer {
     ///
     /// A push consumer is unused while nobody listens; a pull consumer without requests, from the moment on in which the last
     /// message that is out is overdue.
-    fn check_activity(&mut self, now: Moment, turn: &mut Turn<'_>) -> Lifetime {
+    fn check_activity(&mut self, now: Moment, context: &mut StreamContext<'_>) -> Lifetime {
         let Some(after) = self.activity.inactive_after else { return Lifetime::GoesOn };
         if self.activity.check_at.is_none_or(|at| at > now) {
             return Lifetime::GoesOn;
         }
         let mut over_at = self.activity.last_used + after;
         if self.settings.is_pull && over_at <= now {
-            self.check_waiting(true, now, turn);
+            self.check_waiting(true, now, context);
             if !self.waiting.is_empty() {
                 over_at = now + after;
             }

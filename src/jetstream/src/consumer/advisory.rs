@@ -3,7 +3,7 @@
 use jetstream_api::advisory::{Action, Advisory, Domain, Event, OfConsumer};
 
 use super::{Consumer, Upstream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// Letters and digits of an advisory's id.
 const ID_LENGTH: usize = 22;
@@ -14,17 +14,17 @@ pub(super) fn advisory_domain(upstream: &Upstream<'_>) -> Domain {
 
 impl Consumer {
     /// Tells that the consumer was made or deleted.
-    pub fn announce(&self, action: Action, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub fn announce(&self, action: Action, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
-        self.advise(Event::ConsumerAction { stream, consumer, action, domain: advisory_domain(upstream) }, turn);
+        self.advise(Event::ConsumerAction { stream, consumer, action, domain: advisory_domain(upstream) }, context);
     }
 
     /// Publishes an event if somebody listens.
-    pub(super) fn advise(&self, event: Event, turn: &mut Turn<'_>) {
+    pub(super) fn advise(&self, event: Event, context: &mut StreamContext<'_>) {
         let subject = event.subject();
-        if turn.environment.has_interest(subject.as_bytes()) {
-            let advisory = Advisory::new(turn.rng.alphanumeric(ID_LENGTH), turn.now.wall, event);
-            turn.outputs.send(subject.as_bytes(), b"", b"", &advisory.encode());
+        if context.environment.has_interest(subject.as_bytes()) {
+            let advisory = Advisory::new(context.rng.alphanumeric(ID_LENGTH), context.now.wall, event);
+            context.outputs.send(subject.as_bytes(), b"", b"", &advisory.encode());
         }
     }
 

@@ -8,7 +8,7 @@ use store::{Delivery, StoredMessage};
 
 use super::pull::Next;
 use super::{Consumer, Upstream, no_message, status};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::stream::write_decimal;
 
 /// Whether a consumer is done.
@@ -39,19 +39,24 @@ impl Consumer {
     /// Sends messages to whoever may have some, at most `budget`.
     ///
     /// To be called after anything was handed in: requests, acknowledgements, messages that became durable, a deadline.
-    pub fn deliver(&mut self, budget: usize, upstream: &mut Upstream<'_>, turn: &mut Turn<'_>) -> Delivered {
-        let now = self.read_time(turn);
+    pub fn deliver(
+        &mut self,
+        budget: usize,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Delivered {
+        let now = self.read_time(context);
         let round = self.activity.next_round();
         let mut step = Step::Done;
         if !self.settings.is_pull {
-            self.note_interest(now, upstream, turn);
+            self.record_interest(now, upstream, context);
         }
         for _ in 0..budget {
-            step = self.deliver_next(round, now, upstream, turn);
+            step = self.deliver_next(round, now, upstream, context);
             if step != Step::Done {
                 break;
             }
-            if turn.outputs.len_bytes() > OUTPUTS_LEN_MAX {
+            if context.outputs.len_bytes() > OUTPUTS_LEN_MAX {
                 return Delivered::More;
             }
         }
@@ -61,13 +66,19 @@ impl Consumer {
         if self.settings.is_pull {
             let is_due = self.waiting.deadline().is_some_and(|at| at <= now);
             if is_due || (step == Step::Blocked && self.waiting.has_no_wait()) {
-                self.check_waiting(true, now, turn);
+                self.check_waiting(true, now, context);
             }
         }
         Delivered::Idle
     }
 
-    fn deliver_next(&mut self, round: u64, now: Moment, upstream: &mut Upstream<'_>, turn: &mut Turn<'_>) -> Step {
+    fn deliver_next(
+        &mut self,
+        round: u64,
+        now: Moment,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Step {
         let is_open = if self.settings.is_pull { !self.waiting.is_empty() } else { self.push.is_open() };
         if !is_open || self.is_paused(now) {
             return Step::Blocked;
@@ -76,8 +87,8 @@ impl Consumer {
             return Step::Later;
         }
         let mut message = std::mem::replace(&mut self.scratch.message, no_message());
-        let step = match self.find_next(&mut message, upstream, turn) {
-            Ok(Found::Message { count }) => self.send_if_wanted(&message, count, round, now, upstream, turn),
+        let step = match self.find_next(&mut message, upstream, context) {
+            Ok(Found::Message { count }) => self.send_if_wanted(&message, count, round, now, upstream, context),
             Ok(Found::Gone) => Step::Done,
             Ok(Found::Nothing) => Step::Blocked,
             Ok(Found::TooManyOut) => Step::Later,
@@ -96,18 +107,18 @@ impl Consumer {
         &mut self,
         message: &mut StoredMessage,
         upstream: &mut Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> store::Result<Found> {
         self.cursor.count(&self.settings.filters, upstream.store)?;
         if let Some(seq) = self.redelivery.peek() {
-            if self.give_up_if_exceeded(seq, upstream, turn) || !self.store.state().pending.contains_key(&seq) {
+            if self.give_up_if_exceeded(seq, upstream, context) || !self.store.state().pending.contains_key(&seq) {
                 self.redelivery.pop();
                 return Ok(Found::Gone);
             }
             if upstream.store.load_seq_into(seq, message)? {
                 return Ok(Found::Message { count: self.deliveries(seq) + 1 });
             }
-            self.terminate_vanished(seq, upstream, turn);
+            self.terminate_vanished(seq, upstream, context);
             return Ok(Found::Gone);
         }
         let out = self.store.state().pending.len();
@@ -126,7 +137,7 @@ impl Consumer {
         round: u64,
         now: Moment,
         upstream: &mut Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Step {
         let pending = self.cursor.num_pending().saturating_sub(u64::from(count == 1));
         let consumer_seq = self.store.state().delivered.consumer_seq + 1;
@@ -138,7 +149,7 @@ impl Consumer {
         if self.settings.is_pull {
             let counted = i64::try_from(size).unwrap_or(i64::MAX);
             let next = Next { size: counted, left: pending + 1, round };
-            if !self.choose_request(next, now, upstream, turn) {
+            if !self.choose_request(next, now, upstream, context) {
                 return Step::Blocked;
             }
         }
@@ -147,23 +158,23 @@ impl Consumer {
         if self.note(noted).is_none() {
             return Step::Later;
         }
-        self.send(message, turn);
-        self.note_sent(message, count, size, now, upstream, turn);
+        self.send(message, context);
+        self.record_sent(message, count, size, now, upstream, context);
         Step::Done
     }
 
     /// Brings everything up to date after a message was sent.
-    fn note_sent(
+    fn record_sent(
         &mut self,
         message: &StoredMessage,
         count: u64,
         size: usize,
         now: Moment,
         upstream: &mut Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) {
         if count == 1 {
-            self.cursor.note_delivered(message.seq);
+            self.cursor.record_delivered(message.seq);
         } else {
             self.redelivery.pop();
         }
@@ -172,15 +183,15 @@ impl Consumer {
         } else {
             upstream.release(message.seq);
         }
-        self.activity.note_delivered(now);
-        self.push.note_sent(message.timestamp, size, now);
+        self.activity.record_delivered(now);
+        self.push.record_sent(message.timestamp, size, now);
         if self.settings.is_pull {
-            let done = self.waiting.note_delivered(now, self.settings.priority);
+            let done = self.waiting.record_delivered(now, self.settings.priority);
             if let Some(request) = done.filter(|request| request.bytes > 0) {
-                status::batch_completed(turn.outputs, &request);
+                status::batch_completed(context.outputs, &request);
             }
         } else {
-            self.request_flow_control(upstream, turn);
+            self.request_flow_control(upstream, context);
         }
     }
 
@@ -208,14 +219,14 @@ impl Consumer {
     }
 
     /// Renders a message for its receiver.
-    fn send(&mut self, message: &StoredMessage, turn: &mut Turn<'_>) {
+    fn send(&mut self, message: &StoredMessage, context: &mut StreamContext<'_>) {
         let to = match self.waiting.front() {
             Some(request) if self.settings.is_pull => &request.reply,
             Some(_) | None => self.config.deliver_subject.as_bytes(),
         };
         let is_pinned = self.settings.priority == PriorityPolicy::PinnedClient;
         let (is_headers_only, pin_id) = (self.settings.is_headers_only, self.pin.id());
-        turn.outputs.send_to(to, &message.subject, &self.scratch.ack_subject, |body| {
+        context.outputs.send_to(to, &message.subject, &self.scratch.ack_subject, |body| {
             let start = body.len();
             if !is_headers_only && !is_pinned {
                 body.extend_from_slice(&message.headers);

@@ -3,19 +3,19 @@
 use jetstream_api::{ConsumerInfo, SequenceInfo};
 
 use super::{Consumer, Upstream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 impl Consumer {
     /// The state as clients see it. Pull requests whose clients are gone are not counted.
     #[must_use]
-    pub fn info(&mut self, upstream: &mut Upstream<'_>, turn: &mut Turn<'_>) -> ConsumerInfo {
+    pub fn info(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> ConsumerInfo {
         self.count_pending(upstream);
-        let now = self.read_time(turn);
+        let now = self.read_time(context);
         if self.settings.is_pull {
-            self.check_waiting(false, now, turn);
+            self.check_waiting(false, now, context);
         }
         let state = self.store.state();
-        let pause = self.pause_state(turn.now.wall);
+        let pause = self.pause_state(context.now.wall);
         let at = |time: Option<clock::Moment>| time.map(|time| self.clock.to_wall(time));
         let has_redeliveries = self.settings.deliver_max != Some(1);
         ConsumerInfo {
@@ -41,7 +41,7 @@ impl Consumer {
             push_bound: self.push.is_active(),
             paused: pause.is_paused,
             pause_remaining: pause.remaining,
-            ts: Some(turn.now.wall),
+            ts: Some(context.now.wall),
             priority_groups: self.group_states(),
         }
     }

@@ -31,7 +31,7 @@ use clock::{Moment, Timestamp};
 use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, RetentionPolicy};
 use store::{ConsumerStore, StateWrite, StoredMessage, StreamStore, SyncOutcome, SyncRequest};
 
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use ack_replies::AckReplies;
 use activity::Activity;
 use consumer_clock::ConsumerClock;
@@ -139,14 +139,18 @@ impl Consumer {
     ///
     /// # Errors
     /// A store can't be read or written.
-    pub fn new(parts: ConsumerParts, upstream: &mut Upstream<'_>, turn: &mut Turn<'_>) -> Result<Self, ApiError> {
-        Self::open(parts, upstream, turn).map_err(|error| refusal(&error))
+    pub fn new(
+        parts: ConsumerParts,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<Self, ApiError> {
+        Self::open(parts, upstream, context).map_err(|error| refusal(&error))
     }
 
-    fn open(parts: ConsumerParts, upstream: &mut Upstream<'_>, turn: &mut Turn<'_>) -> store::Result<Self> {
+    fn open(parts: ConsumerParts, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> store::Result<Self> {
         let ConsumerParts { config, created, mut store } = parts;
         let settings = Settings::new(&config);
-        let (clock, now) = (ConsumerClock::new(turn.now), turn.now.mono);
+        let (clock, now) = (ConsumerClock::new(context.now), context.now.mono);
         let mut may_have_strays = false;
         let cursor = if store.has_state() {
             may_have_strays = update::reconcile(&mut *store, &settings, upstream.store)?;
@@ -159,12 +163,12 @@ impl Consumer {
         };
         let mut consumer = Self {
             push: Push::new(&config, now, upstream),
-            activity: Activity::new(&settings, now, turn.rng),
+            activity: Activity::new(&settings, now, context.rng),
             scratch: Scratch::new(upstream.name, &config.name),
             config,
             settings,
             // The files of another server may not tell. The cursor goes by the epoch then, so as to leave nothing out.
-            created: if created == Timestamp::EPOCH { turn.now.wall } else { created },
+            created: if created == Timestamp::EPOCH { context.now.wall } else { created },
             store,
             cursor,
             redelivery: Redelivery::default(),
@@ -177,20 +181,20 @@ impl Consumer {
         };
         // What became overdue while the server was away is there for the first who asks.
         consumer.redelivery.check_by(now);
-        consumer.check_overdue(now, upstream, turn);
-        consumer.note_pause(now);
-        consumer.note_interest(now, upstream, turn);
+        consumer.check_overdue(now, upstream, context);
+        consumer.record_pause(now);
+        consumer.record_interest(now, upstream, context);
         Ok(consumer)
     }
 
     /// The time of a turn, for comparing deadlines. If the wall clock was set since the last turn, changes stored times with it,
     /// so that they are right after a restart.
-    fn read_time(&mut self, turn: &Turn<'_>) -> Moment {
-        if let Some(nanos) = self.clock.follow_wall_clock(turn.now) {
+    fn read_time(&mut self, context: &StreamContext<'_>) -> Moment {
+        if let Some(nanos) = self.clock.follow_wall_clock(context.now) {
             self.change_stored_times(nanos);
-            self.renew_pause(turn.now.mono);
+            self.renew_pause(context.now.mono);
         }
-        self.clock.read(turn.now)
+        self.clock.read(context.now)
     }
 
     /// Changes the delivery times of pending messages.
@@ -246,7 +250,7 @@ impl Consumer {
     pub fn handle_stored(&mut self, seq: u64, subject: &[u8]) -> bool {
         let is_match = self.settings.matches(subject);
         if is_match {
-            self.cursor.note_stored(seq);
+            self.cursor.record_stored(seq);
         }
         is_match
     }
@@ -257,14 +261,14 @@ impl Consumer {
         seq: u64,
         subject: &[u8],
         upstream: &mut Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> bool {
         if self.settings.matches(subject) {
-            self.cursor.note_removed(seq);
+            self.cursor.record_removed(seq);
         }
         let was_out = self.store.state().pending.contains_key(&seq);
         if was_out {
-            self.terminate_vanished(seq, upstream, turn);
+            self.terminate_vanished(seq, upstream, context);
         } else if self.store.state().redelivered.contains_key(&seq) {
             let forgotten = self.store.update_acks(0, seq);
             self.note(forgotten);
@@ -312,25 +316,30 @@ impl Consumer {
     }
 
     /// Starts making everything so far durable, as [`ConsumerStore::start_sync`] does.
-    pub fn start_sync(&mut self, upstream: &mut Upstream<'_>, turn: &mut Turn<'_>) -> Option<SyncRequest> {
+    pub fn start_sync(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> Option<SyncRequest> {
         let started = self.store.start_sync();
-        self.answer_acks(upstream, turn);
+        self.answer_acks(upstream, context);
         self.note(started).flatten()
     }
 
     /// Takes the outcome of a sync, and answers those who waited for it.
-    pub fn handle_synced(&mut self, outcome: SyncOutcome, upstream: &mut Upstream<'_>, turn: &mut Turn<'_>) {
+    pub fn handle_synced(
+        &mut self,
+        outcome: SyncOutcome,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
         let synced = self.store.handle_synced(outcome);
         self.note(synced);
-        self.answer_acks(upstream, turn);
+        self.answer_acks(upstream, context);
     }
 
     /// Answers acknowledgements that are durable, and so are the removals that they caused.
     ///
     /// To be called when the stream has taken what was released, and when its store became durable.
-    pub fn answer_acks(&mut self, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub fn answer_acks(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let stream = (upstream.store.assigned(), upstream.store.durable());
-        self.replies.release(self.store.durable(), stream, turn.outputs);
+        self.replies.release(self.store.durable(), stream, context.outputs);
     }
 
     /// Hands what is buffered to the operating system.
@@ -359,22 +368,22 @@ impl Consumer {
 
     /// When [`Consumer::start_state_write`] or [`Consumer::maintain`] has something to do.
     #[must_use]
-    pub fn next_upkeep(&self) -> Option<Timestamp> {
-        self.store.next_upkeep()
+    pub fn next_maintenance(&self) -> Option<Timestamp> {
+        self.store.next_maintenance()
     }
 
     /// Ends it with the server: whoever waits is told, and the state is made durable.
     ///
     /// # Errors
     /// The disk fails or is full.
-    pub fn stop(&mut self, turn: &mut Turn<'_>) -> store::Result<()> {
-        self.waiting.drain(|request| status::server_shutdown(turn.outputs, request));
+    pub fn stop(&mut self, context: &mut StreamContext<'_>) -> store::Result<()> {
+        self.waiting.drain(|request| status::server_shutdown(context.outputs, request));
         self.store.stop()
     }
 
     /// Ends it on a server that no longer leads its stream: waiting clients are notified.
-    pub(crate) fn resign(&mut self, turn: &mut Turn<'_>) {
-        self.waiting.drain(|request| status::leadership_change(turn.outputs, request));
+    pub(crate) fn resign(&mut self, context: &mut StreamContext<'_>) {
+        self.waiting.drain(|request| status::leadership_change(context.outputs, request));
     }
 
     /// Counts the messages that were never delivered, if that was put off. Due before [`Consumer::handle_pull`].
@@ -387,15 +396,15 @@ impl Consumer {
     ///
     /// # Errors
     /// The disk fails.
-    pub fn delete(&mut self, upstream: &Upstream<'_>, turn: &mut Turn<'_>) -> store::Result<()> {
-        self.dismiss(upstream, turn);
+    pub fn delete(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) -> store::Result<()> {
+        self.dismiss(upstream, context);
         self.store.delete()
     }
 
     /// Notifies waiting clients that the consumer is deleted. Its state is deleted together with the stream.
-    pub fn dismiss(&mut self, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
-        self.announce(jetstream_api::advisory::Action::Delete, upstream, turn);
-        self.waiting.drain(|request| status::plain(turn.outputs, &request.reply, "409 Consumer Deleted"));
+    pub fn dismiss(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
+        self.announce(jetstream_api::advisory::Action::Delete, upstream, context);
+        self.waiting.drain(|request| status::plain(context.outputs, &request.reply, "409 Consumer Deleted"));
     }
 
     /// Keeps a failure for the log; the result if there is one. A refused change is no failure.

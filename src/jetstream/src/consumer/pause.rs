@@ -6,7 +6,7 @@ use jetstream_api::advisory::Event;
 
 use super::advisory::advisory_domain;
 use super::{Consumer, Upstream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// Whether a consumer is paused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,23 +30,23 @@ impl Consumer {
         until: Option<Timestamp>,
         meta: &[u8],
         upstream: &Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> store::Result<Pause> {
-        let now = self.read_time(turn);
+        let now = self.read_time(context);
         let config = *self.store.config();
         self.store.update_config(config, meta)?;
         if self.config.pause_until != until {
             self.config.pause_until = until;
-            self.note_pause(now);
-            self.advise_pause(upstream, turn);
+            self.record_pause(now);
+            self.advise_pause(upstream, context);
         }
-        Ok(self.pause_state(turn.now.wall))
+        Ok(self.pause_state(context.now.wall))
     }
 
     /// Tells that the consumer is paused, if it is: to be called when somebody has asked for it.
-    pub fn announce_pause(&self, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub fn announce_pause(&self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         if self.activity.paused_until.is_some() {
-            self.advise_pause(upstream, turn);
+            self.advise_pause(upstream, context);
         }
     }
 
@@ -59,7 +59,7 @@ impl Consumer {
     }
 
     /// Takes over what the configuration says.
-    pub(super) fn note_pause(&mut self, now: Moment) {
+    pub(super) fn record_pause(&mut self, now: Moment) {
         let until = self.config.paused_until().map(|until| self.clock.to_moment(until));
         self.activity.paused_until = until.filter(|until| *until > now);
     }
@@ -67,7 +67,7 @@ impl Consumer {
     /// Takes over what the configuration says after the wall clock was set. A pause that is over now ends with the next timer.
     pub(super) fn renew_pause(&mut self, now: Moment) {
         let was_paused = self.activity.paused_until.is_some();
-        self.note_pause(now);
+        self.record_pause(now);
         if was_paused {
             self.activity.paused_until.get_or_insert(now);
         }
@@ -78,18 +78,18 @@ impl Consumer {
     }
 
     /// Ends a pause whose time has come.
-    pub(super) fn check_pause(&mut self, now: Moment, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn check_pause(&mut self, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         if self.activity.paused_until.is_some_and(|until| until <= now) {
             self.activity.paused_until = None;
-            self.advise_pause(upstream, turn);
+            self.advise_pause(upstream, context);
         }
     }
 
     /// Tells whether the consumer is paused.
-    pub(super) fn advise_pause(&self, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn advise_pause(&self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
         let (paused, pause_until) = (self.activity.paused_until.is_some(), self.config.pause_until);
         let domain = advisory_domain(upstream);
-        self.advise(Event::ConsumerPause { stream, consumer, paused, pause_until, domain }, turn);
+        self.advise(Event::ConsumerPause { stream, consumer, paused, pause_until, domain }, context);
     }
 }

@@ -121,7 +121,7 @@ impl Cursor {
     }
 
     /// A matching message became durable.
-    pub(super) fn note_stored(&mut self, seq: u64) {
+    pub(super) fn record_stored(&mut self, seq: u64) {
         if self.is_ahead(seq) {
             self.num_pending += 1;
             self.is_exhausted = false;
@@ -129,7 +129,7 @@ impl Cursor {
     }
 
     /// A matching message left the stream.
-    pub(super) fn note_removed(&mut self, seq: u64) {
+    pub(super) fn record_removed(&mut self, seq: u64) {
         if !self.is_ahead(seq) {
             return;
         }
@@ -189,7 +189,7 @@ impl Cursor {
     }
 
     /// The message that was loaded is delivered.
-    pub(super) fn note_delivered(&mut self, seq: u64) {
+    pub(super) fn record_delivered(&mut self, seq: u64) {
         self.num_pending = self.num_pending.saturating_sub(1);
         self.next_seq = seq + 1;
         if let Some(skip) = &mut self.skip {

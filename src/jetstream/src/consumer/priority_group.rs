@@ -9,7 +9,7 @@ use jetstream_api::{ApiError, PriorityGroupState, PriorityPolicy, check_consumer
 use super::advisory::advisory_domain;
 use super::waiting::Request;
 use super::{Consumer, Upstream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// Letters and digits of a pin id.
 const PIN_ID_LENGTH: usize = 22;
@@ -59,43 +59,54 @@ impl Pin {
 
 impl Consumer {
     /// Pins the group to the client of the first request, unless somebody is pinned.
-    pub(super) fn pin_front(&mut self, now: Moment, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn pin_front(&mut self, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         if self.settings.priority != PriorityPolicy::PinnedClient || self.pin.is_set() {
             return;
         }
         let Some(request) = self.waiting.front_mut() else { return };
         let Some(group) = request.group.as_mut().filter(|group| !group.group.is_empty()) else { return };
-        let id = turn.rng.alphanumeric(PIN_ID_LENGTH);
+        let id = context.rng.alphanumeric(PIN_ID_LENGTH);
         group.id.clone_from(&id);
         let group = group.group.clone();
         let until = now + self.config.priority_timeout.to_duration();
-        self.pin = Pin { id: id.clone(), group: group.clone(), since: turn.now.wall, until };
+        self.pin = Pin { id: id.clone(), group: group.clone(), since: context.now.wall, until };
         let (of, domain) = (self.of_consumer(upstream), advisory_domain(upstream));
-        self.advise(Event::ConsumerGroupPinned { of, domain, group, pinned_id: id }, turn);
+        self.advise(Event::ConsumerGroupPinned { of, domain, group, pinned_id: id }, context);
     }
 
     /// Takes the pin away; the next request gets it.
     ///
     /// # Errors
     /// The group is none of the consumer's.
-    pub fn unpin(&mut self, group: &str, upstream: &Upstream<'_>, turn: &mut Turn<'_>) -> Result<(), ApiError> {
+    pub fn unpin(
+        &mut self,
+        group: &str,
+        upstream: &Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), ApiError> {
         check_consumer_unpin(&self.config, group)?;
-        self.end_pin(group.to_owned(), UnpinReason::Admin, upstream, turn);
+        self.end_pin(group.to_owned(), UnpinReason::Admin, upstream, context);
         Ok(())
     }
 
     /// Ends a pin whose client was silent for too long.
-    pub(super) fn check_pin(&mut self, now: Moment, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn check_pin(&mut self, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         if self.pin.deadline().is_some_and(|until| until <= now) {
             let group = self.pin.group.clone();
-            self.end_pin(group, UnpinReason::Timeout, upstream, turn);
+            self.end_pin(group, UnpinReason::Timeout, upstream, context);
         }
     }
 
-    fn end_pin(&mut self, group: String, reason: UnpinReason, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    fn end_pin(
+        &mut self,
+        group: String,
+        reason: UnpinReason,
+        upstream: &Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
         self.pin = Pin::default();
         let (of, domain) = (self.of_consumer(upstream), advisory_domain(upstream));
-        self.advise(Event::ConsumerGroupUnpinned { of, domain, group, reason }, turn);
+        self.advise(Event::ConsumerGroupUnpinned { of, domain, group, reason }, context);
     }
 
     /// What the groups report; only the first has a state.

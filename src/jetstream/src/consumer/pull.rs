@@ -8,7 +8,7 @@ use jetstream_api::{Nanos, PriorityPolicy};
 use super::status::{self, Heartbeat};
 use super::waiting::{GroupRequest, Request};
 use super::{Consumer, Upstream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use std::time::Duration;
 
 /// While there is no room, requests without a listener are looked for this often.
@@ -32,15 +32,15 @@ impl Consumer {
     /// Takes a request for messages: it waits, or it is refused with a status. [`Consumer::deliver`] serves it.
     ///
     /// Source: ADR-13, pull subscribe internals; ADR-42, priority groups.
-    pub fn handle_pull(&mut self, reply: &[u8], body: &[u8], turn: &mut Turn<'_>) {
-        let now = self.read_time(turn);
+    pub fn handle_pull(&mut self, reply: &[u8], body: &[u8], context: &mut StreamContext<'_>) {
+        let now = self.read_time(context);
         if reply.is_empty() {
             return;
         }
-        if let Err(status) = self.take_pull(reply, body, now, turn)
+        if let Err(status) = self.take_pull(reply, body, now, context)
             && !status.is_empty()
         {
-            status::plain(turn.outputs, reply, &status);
+            status::plain(context.outputs, reply, &status);
         }
     }
 
@@ -60,7 +60,13 @@ impl Consumer {
     ///
     /// # Errors
     /// The status to refuse it with; an empty one is not sent.
-    fn take_pull(&mut self, reply: &[u8], body: &[u8], now: Moment, turn: &mut Turn<'_>) -> Result<(), String> {
+    fn take_pull(
+        &mut self,
+        reply: &[u8],
+        body: &[u8],
+        now: Moment,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), String> {
         if !self.settings.is_pull {
             return Err("409 Consumer is push based".to_owned());
         }
@@ -72,10 +78,10 @@ impl Consumer {
         }
         if self.is_full() && self.waiting.swept_at.is_none_or(|at| now.since(at) > SWEEP_PAUSE) {
             self.waiting.swept_at = Some(now);
-            self.check_waiting(false, now, turn);
+            self.check_waiting(false, now, context);
         }
         if request.no_wait {
-            self.check_no_wait(&request, now, turn)?;
+            self.check_no_wait(&request, now, context)?;
         }
         if self.is_full() {
             // A client that expects heartbeats notices their absence; telling it would make it ask again at once.
@@ -95,7 +101,7 @@ impl Consumer {
             seen_in: 0,
             group: has_group.then(|| group_of(request)),
         };
-        self.activity.note_used(now);
+        self.activity.record_used(now);
         self.waiting.add(waiting, self.settings.priority);
         Ok(())
     }
@@ -148,18 +154,23 @@ impl Consumer {
     }
 
     /// Checks a request that doesn't wait: whether there is anything, and enough for those before it.
-    fn check_no_wait(&mut self, request: &NextRequest, now: Moment, turn: &mut Turn<'_>) -> Result<(), String> {
+    fn check_no_wait(
+        &mut self,
+        request: &NextRequest,
+        now: Moment,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), String> {
         let there = self.cursor.num_pending() + self.redelivery.len() as u64;
         // One that expires at once is told so, too.
         let waits = request.expires != Nanos::ZERO;
         if there == 0 && !waits {
-            self.activity.note_used(now);
+            self.activity.record_used(now);
             return Err("404 No Messages".to_owned());
         }
         if there > 0 {
-            self.check_waiting(false, now, turn);
+            self.check_waiting(false, now, context);
             if there < self.waiting.wanted() {
-                self.activity.note_used(now);
+                self.activity.record_used(now);
                 return Err("408 Requests Pending".to_owned());
             }
         }
@@ -167,9 +178,9 @@ impl Consumer {
     }
 
     /// Ends requests that expired, whose client is gone, or, at the end of the stream, that don't wait; sends heartbeats.
-    pub(super) fn check_waiting(&mut self, is_end: bool, now: Moment, turn: &mut Turn<'_>) {
+    pub(super) fn check_waiting(&mut self, is_end: bool, now: Moment, context: &mut StreamContext<'_>) {
         let heartbeat = self.heartbeat();
-        let Turn { outputs, environment, .. } = turn;
+        let StreamContext { outputs, environment, .. } = context;
         self.waiting.retain(|request| {
             if request.expires.is_some_and(|at| at <= now) {
                 status::request_timeout(outputs, request);
@@ -204,16 +215,16 @@ impl Consumer {
         next: Next,
         now: Moment,
         upstream: &Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> bool {
         let mut cycled = 0;
         while let Some(request) = self.waiting.front() {
             if request.expires.is_some_and(|at| at <= now) {
-                self.end_front(|request| status::request_timeout(turn.outputs, request));
+                self.end_front(|request| status::request_timeout(context.outputs, request));
                 continue;
             }
             if self.pin.excludes(request, self.settings.priority) {
-                self.end_front(|request| status::wrong_pin(turn.outputs, request));
+                self.end_front(|request| status::wrong_pin(context.outputs, request));
                 continue;
             }
             if !self.is_turn_of(request, next.left) {
@@ -225,14 +236,14 @@ impl Consumer {
                 continue;
             }
             if request.bytes > 0 && next.size > request.bytes {
-                self.end_front(|request| status::message_too_large(turn.outputs, request));
+                self.end_front(|request| status::message_too_large(context.outputs, request));
                 continue;
             }
-            if request.seen_in != next.round && !turn.environment.has_interest(&request.reply) {
+            if request.seen_in != next.round && !context.environment.has_interest(&request.reply) {
                 self.waiting.remove_front();
                 continue;
             }
-            self.reserve_front(next, now, upstream, turn);
+            self.reserve_front(next, now, upstream, context);
             return true;
         }
         false
@@ -245,8 +256,8 @@ impl Consumer {
     }
 
     /// Gives the first request the next message.
-    fn reserve_front(&mut self, next: Next, now: Moment, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
-        self.pin_front(now, upstream, turn);
+    fn reserve_front(&mut self, next: Next, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
+        self.pin_front(now, upstream, context);
         let Some(request) = self.waiting.front_mut() else { return };
         request.seen_in = next.round;
         if request.bytes > 0 {

@@ -10,7 +10,7 @@ use store::StoredMessage;
 
 use super::status::{self, Heartbeat};
 use super::{Consumer, Upstream};
-use crate::environment::{InterestWatch, Turn};
+use crate::environment::{InterestWatch, StreamContext};
 
 /// The most bytes that may be on their way before the receiver answers.
 const WINDOW_MAX: u64 = 32 << 20;
@@ -147,7 +147,7 @@ impl Push {
     }
 
     /// A message is on its way.
-    pub(super) fn note_sent(&mut self, stored: Timestamp, size: usize, now: Moment) {
+    pub(super) fn record_sent(&mut self, stored: Timestamp, size: usize, now: Moment) {
         if let Some(replay) = &mut self.replay {
             replay.last = Some((stored, now));
         }
@@ -166,7 +166,7 @@ impl Push {
     }
 
     /// Takes the answer to a flow control request; whether it is the one that is awaited.
-    pub(super) fn note_flow_reply(&mut self, subject: &[u8]) -> bool {
+    pub(super) fn record_flow_reply(&mut self, subject: &[u8]) -> bool {
         let Some(window) = self.window.as_mut().filter(|window| !subject.is_empty() && window.request == subject)
         else {
             return false;
@@ -213,22 +213,22 @@ impl Rate {
 
 impl Consumer {
     /// Checks whether the deliver subject has a subscriber, and watches for the next one if it has none.
-    pub(super) fn note_interest(&mut self, now: Moment, upstream: &Upstream<'_>, turn: &Turn<'_>) {
+    pub(super) fn record_interest(&mut self, now: Moment, upstream: &Upstream<'_>, context: &StreamContext<'_>) {
         if self.settings.is_pull {
             return;
         }
         let subject = self.config.deliver_subject.as_bytes();
-        let has_listener = || turn.environment.has_listener(subject, self.config.deliver_group.as_bytes());
+        let has_listener = || context.environment.has_listener(subject, self.config.deliver_group.as_bytes());
         self.push.is_active = has_listener();
         if self.push.is_active {
             self.push.watch = None;
         } else if self.push.watch.is_none() {
-            self.push.watch = turn.environment.watch_interest(subject, upstream.name, &self.config.name);
+            self.push.watch = context.environment.watch_interest(subject, upstream.name, &self.config.name);
             // A client may have subscribed between the two.
             self.push.is_active = self.push.watch.is_some() && has_listener();
         }
-        self.activity.note_interest(self.push.is_active, self.push.watch.is_some(), now);
-        if self.push.is_active && turn.environment.pressure(subject) > PRESSURE_MAX {
+        self.activity.record_interest(self.push.is_active, self.push.watch.is_some(), now);
+        if self.push.is_active && context.environment.pressure(subject) > PRESSURE_MAX {
             self.push.not_before = Some(now + PRESSURE_PAUSE);
         }
     }
@@ -242,9 +242,9 @@ impl Consumer {
 
     /// Sends no messages until [`Consumer::release`], so that the client that creates or changes the consumer receives
     /// the response first. Returns whether a client may be waiting for messages; otherwise, this has no effect.
-    pub fn hold(&mut self, turn: &mut Turn<'_>) -> bool {
+    pub fn hold(&mut self, context: &mut StreamContext<'_>) -> bool {
         let is_awaited = !self.settings.is_pull || !self.waiting.is_empty();
-        self.push.held_until = is_awaited.then(|| self.read_time(turn) + HOLD_MAX);
+        self.push.held_until = is_awaited.then(|| self.read_time(context) + HOLD_MAX);
         is_awaited
     }
 
@@ -254,26 +254,26 @@ impl Consumer {
     }
 
     /// Asks the receiver for an answer when half of the window is used.
-    pub(super) fn request_flow_control(&mut self, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn request_flow_control(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let out = self.store.state().pending.len();
         let is_full = self.settings.ack_policy == store::AckPolicy::FlowControl
             && self.settings.ack_pending_max.is_some_and(|max| out >= max);
         let Some(window) = &self.push.window else { return };
         if window.request.is_empty() && (window.outstanding > window.max / 2 || is_full) {
-            self.send_flow_control(upstream, turn);
+            self.send_flow_control(upstream, context);
         }
     }
 
-    fn send_flow_control(&mut self, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    fn send_flow_control(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let Some(window) = &mut self.push.window else { return };
-        let id = turn.rng.alphanumeric(FLOW_ID_LENGTH);
+        let id = context.rng.alphanumeric(FLOW_ID_LENGTH);
         window.request = flow_control_subject(None, upstream.name, &self.config.name, &id).into_bytes();
         window.covered = window.outstanding;
-        status::flow_control_request(turn.outputs, self.config.deliver_subject.as_bytes(), &window.request);
+        status::flow_control_request(context.outputs, self.config.deliver_subject.as_bytes(), &window.request);
     }
 
     /// Tells a receiver that nothing was sent to for a while that the consumer lives.
-    pub(super) fn check_heartbeat(&mut self, now: Moment, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn check_heartbeat(&mut self, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         if self.push.heartbeat_at.is_none_or(|at| at > now) {
             return;
         }
@@ -285,10 +285,10 @@ impl Consumer {
         let stalled = self.push.window.as_ref().map_or(&b""[..], |window| &window.request);
         let stream_seq = self.cursor.next_seq().saturating_sub(1);
         let heartbeat = Heartbeat { consumer_seq: state.delivered.consumer_seq, stream_seq, stalled };
-        status::idle_heartbeat(turn.outputs, self.config.deliver_subject.as_bytes(), heartbeat);
+        status::idle_heartbeat(context.outputs, self.config.deliver_subject.as_bytes(), heartbeat);
         let has_acks_to_come = self.settings.ack_policy == store::AckPolicy::FlowControl && !state.pending.is_empty();
         if has_acks_to_come && stalled.is_empty() {
-            self.send_flow_control(upstream, turn);
+            self.send_flow_control(upstream, context);
         }
     }
 }

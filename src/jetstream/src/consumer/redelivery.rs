@@ -10,7 +10,7 @@ use store::Delivery;
 use super::advisory::advisory_domain;
 use super::settings::CHECK_DELAY;
 use super::{Consumer, Upstream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// A check walks over everything that is out; checks stay this far apart for each message that is.
 const CHECK_PAUSE_PER_MESSAGE: Duration = Duration::from_nanos(200);
@@ -111,7 +111,7 @@ impl Consumer {
     }
 
     /// Queues every message whose acknowledgement is overdue, the oldest first.
-    pub(super) fn check_overdue(&mut self, now: Moment, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn check_overdue(&mut self, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         if self.redelivery.check_at.is_none_or(|at| at > now) {
             return;
         }
@@ -135,14 +135,19 @@ impl Consumer {
             self.redelivery.check_by((next + CHECK_DELAY).max(now + CHECK_PAUSE_PER_MESSAGE * out));
         }
         for seq in overdue {
-            if !self.give_up_if_exceeded(seq, upstream, turn) {
+            if !self.give_up_if_exceeded(seq, upstream, context) {
                 self.redelivery.push(seq);
             }
         }
     }
 
     /// Delivers a message no more if it was delivered as often as is allowed; whether that is so.
-    pub(super) fn give_up_if_exceeded(&mut self, seq: u64, upstream: &Upstream<'_>, turn: &mut Turn<'_>) -> bool {
+    pub(super) fn give_up_if_exceeded(
+        &mut self,
+        seq: u64,
+        upstream: &Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> bool {
         let deliveries = self.deliveries(seq);
         if self.settings.deliver_max.is_none_or(|max| deliveries < max) {
             return false;
@@ -159,16 +164,16 @@ impl Consumer {
             self.note(given_up);
             let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
             let domain = advisory_domain(upstream);
-            self.advise(Event::MaxDeliver { stream, consumer, stream_seq: seq, deliveries, domain }, turn);
+            self.advise(Event::MaxDeliver { stream, consumer, stream_seq: seq, deliveries, domain }, context);
         }
         true
     }
 
     /// Queues everything that is out, the oldest first: the receiver is another one.
-    pub(super) fn redeliver_all(&mut self, upstream: &Upstream<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn redeliver_all(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let out: Vec<u64> = self.store.state().pending.keys().copied().collect();
         for seq in out {
-            if !self.redelivery.contains(seq) && !self.give_up_if_exceeded(seq, upstream, turn) {
+            if !self.redelivery.contains(seq) && !self.give_up_if_exceeded(seq, upstream, context) {
                 self.redelivery.push(seq);
             }
         }

@@ -7,7 +7,7 @@ use store::{ConsumerStore, StoredMessage, StreamStore};
 use super::pending::Cursor;
 use super::settings::{Settings, consumer_store_config};
 use super::{Consumer, Upstream, no_message, refusal};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 impl Consumer {
     /// Takes another configuration, which has been checked against the one in force. `meta` is what the store keeps of it
@@ -22,17 +22,17 @@ impl Consumer {
         config: ConsumerConfig,
         meta: &[u8],
         upstream: &mut Upstream<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> store::Result<()> {
-        let now = self.read_time(turn);
+        let now = self.read_time(context);
         let durability = self.store.config().durability;
         self.store.update_config(consumer_store_config(&config, durability), meta)?;
         let old = std::mem::replace(&mut self.config, config);
         self.settings = Settings::new(&self.config);
         if old.deliver_subject != self.config.deliver_subject {
-            self.redeliver_all(upstream, turn);
+            self.redeliver_all(upstream, context);
             self.push.end_watch();
-            self.note_interest(now, upstream, turn);
+            self.record_interest(now, upstream, context);
         }
         if old.ack_wait != self.config.ack_wait || old.backoff != self.config.backoff {
             self.redelivery.check_by(now);
@@ -41,11 +41,11 @@ impl Consumer {
             self.push.set_rate(self.config.rate_limit_bps, now, upstream);
         }
         if old.inactive_threshold != self.config.inactive_threshold {
-            self.activity.set_threshold(&self.settings, now, turn.rng);
+            self.activity.set_threshold(&self.settings, now, context.rng);
         }
         if old.pause_until != self.config.pause_until {
-            self.note_pause(now);
-            self.advise_pause(upstream, turn);
+            self.record_pause(now);
+            self.advise_pause(upstream, context);
         }
         if old.filters() != self.config.filters() {
             self.may_have_strays = true;
@@ -96,13 +96,13 @@ impl Consumer {
     }
 
     /// Takes note that many messages left the stream at once, as an alternative to [`Consumer::handle_removed`] for each.
-    pub fn handle_purged(&mut self, upstream: &mut Upstream<'_>, turn: &Turn<'_>) {
+    pub fn handle_purged(&mut self, upstream: &mut Upstream<'_>, context: &StreamContext<'_>) {
         let waited = !self.store.state().pending.is_empty();
         let purged = self.forget_purged(upstream);
         self.note(purged);
         // What vanishes counts as acknowledged.
         if waited && self.store.state().pending.is_empty() {
-            let now = self.read_time(turn);
+            let now = self.read_time(context);
             self.activity.last_ack = Some(now);
         }
     }

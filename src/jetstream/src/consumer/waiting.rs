@@ -150,7 +150,7 @@ impl Waiting {
     }
 
     /// Counts a message for the first request, and lets the next have its turn. Returns the request if it is done.
-    pub(super) fn note_delivered(&mut self, now: Moment, policy: PriorityPolicy) -> Option<Request> {
+    pub(super) fn record_delivered(&mut self, now: Moment, policy: PriorityPolicy) -> Option<Request> {
         let request = self.queue.front_mut()?;
         request.batch -= 1;
         request.delivered += 1;
@@ -213,7 +213,7 @@ mod tests {
         let mut order = String::new();
         while let Some(front) = waiting.front() {
             order += std::str::from_utf8(&front.reply).expect("text");
-            waiting.note_delivered(Moment::default(), policy);
+            waiting.record_delivered(Moment::default(), policy);
         }
         order
     }

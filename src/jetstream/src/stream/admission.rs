@@ -9,7 +9,7 @@ use store::format::record::encoded_len;
 use super::Stream;
 use super::dedupe::Dedupe;
 use super::ingest::Message;
-use crate::environment::{Footprint, Turn};
+use crate::environment::{Footprint, StreamContext};
 
 /// The bytes that a message takes in a store.
 pub(super) fn stored_bytes(subject: &[u8], headers: &[u8], payload: &[u8]) -> u64 {
@@ -41,24 +41,24 @@ impl Stream {
 
     /// Takes the room for a message, as far as it has none yet.
     #[inline]
-    pub(super) fn admit_message(&self, message: &mut Message<'_>, turn: &Turn<'_>) -> Result<(), ApiError> {
+    pub(super) fn admit_message(&self, message: &mut Message<'_>, context: &StreamContext<'_>) -> Result<(), ApiError> {
         let (cost, covered) = (self.cost_of(message), message.covered);
         let more = Footprint {
             message_bytes: cost.message_bytes.saturating_sub(covered.message_bytes),
             batch_bytes: 0,
             id_bytes: cost.id_bytes.saturating_sub(covered.id_bytes),
         };
-        self.admit(more, turn)?;
+        self.admit(more, context)?;
         message.covered = cost;
         Ok(())
     }
 
     /// Takes room in the account and the server. What is not used is given back by the next call, or when the turn ends.
     #[inline]
-    pub(super) fn admit(&self, more: Footprint, turn: &Turn<'_>) -> Result<(), ApiError> {
+    pub(super) fn admit(&self, more: Footprint, context: &StreamContext<'_>) -> Result<(), ApiError> {
         if more == Footprint::default() {
             return Ok(());
         }
-        turn.environment.admit(self.config.storage, self.footprint(), more)
+        context.environment.admit(self.config.storage, self.footprint(), more)
     }
 }

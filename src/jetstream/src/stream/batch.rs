@@ -19,7 +19,7 @@ use super::fast_batch::FastBatches;
 use super::header_block::{self, text};
 use super::ingest::{Message, Refused};
 use super::staging::Stage;
-use crate::environment::{BatchKind, Environment, Footprint, Turn};
+use crate::environment::{BatchKind, Environment, Footprint, StreamContext};
 
 /// A message of a batch that is not complete.
 #[derive(Debug)]
@@ -81,19 +81,19 @@ impl Stream {
     }
 
     /// Takes a message of an atomic batch.
-    pub(super) fn publish_atomic(&mut self, message: Message<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn publish_atomic(&mut self, message: Message<'_>, context: &mut StreamContext<'_>) {
         let reply = message.reply;
-        if let Err(error) = self.take_atomic(message, turn) {
-            self.refuse(reply, error, turn);
+        if let Err(error) = self.take_atomic(message, context) {
+            self.refuse(reply, error, context);
         }
     }
 
-    fn take_atomic(&mut self, mut message: Message<'_>, turn: &mut Turn<'_>) -> Result<(), ApiError> {
+    fn take_atomic(&mut self, mut message: Message<'_>, context: &mut StreamContext<'_>) -> Result<(), ApiError> {
         let id = message.fields.batch.id.to_vec();
         if self.config.sealed {
             return Err(ErrorCode::StreamSealed.error());
         }
-        self.admit_staged(&id, &message, turn)?;
+        self.admit_staged(&id, &message, context)?;
         self.check_size(&message)?;
         if !self.config.allow_atomic {
             return Err(ErrorCode::AtomicPublishDisabled.error());
@@ -107,38 +107,49 @@ impl Stream {
         let is_end = commit == Some(Ok(BatchCommit::EndOfBatch));
         // The message that only ends a batch doesn't count.
         let size = if is_end { sequence.saturating_sub(1) } else { sequence };
-        self.open_atomic(&id, sequence, size, turn)?;
+        self.open_atomic(&id, sequence, size, context)?;
         let commit = match commit.transpose() {
             Ok(commit) => commit,
             Err(error) => {
-                self.close_atomic(&id, turn);
+                self.close_atomic(&id, context);
                 return Err(error);
             }
         };
-        self.check_atomic_level(&id, &mut message, turn)?;
-        self.check_atomic_place(&id, sequence, size, is_end, turn)?;
+        self.check_atomic_level(&id, &mut message, context)?;
+        self.check_atomic_place(&id, sequence, size, is_end, context)?;
         if !is_end {
-            self.stage(&id, &message, turn)?;
+            self.stage(&id, &message, context)?;
         }
         if let Some(commit) = commit {
-            return self.commit_atomic(&id, commit, message.reply, turn);
+            return self.commit_atomic(&id, commit, message.reply, context);
         }
         if !message.reply.is_empty() && !self.config.no_ack {
-            turn.outputs.send(message.reply, b"", b"", b"");
+            context.outputs.send(message.reply, b"", b"", b"");
         }
         Ok(())
     }
 
     /// Takes the room for a message that is to wait. A batch that does not fit ends at once, so that its room is free for others.
-    fn admit_staged(&mut self, id: &[u8], message: &Message<'_>, turn: &mut Turn<'_>) -> Result<(), ApiError> {
+    fn admit_staged(
+        &mut self,
+        id: &[u8],
+        message: &Message<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), ApiError> {
         let bytes = message.stored_bytes();
-        let admitted = self.admit(Footprint { message_bytes: bytes, batch_bytes: bytes, id_bytes: 0 }, turn);
-        admitted.inspect_err(|_| self.abandon(id, BatchAbandonReason::Large, turn))
+        let admitted = self.admit(Footprint { message_bytes: bytes, batch_bytes: bytes, id_bytes: 0 }, context);
+        admitted.inspect_err(|_| self.abandon(id, BatchAbandonReason::Large, context))
     }
 
     /// Finds the batch, or begins it with its first message.
-    fn open_atomic(&mut self, id: &[u8], sequence: u64, size: u64, turn: &Turn<'_>) -> Result<(), ApiError> {
-        let limits = turn.environment.publish_limits();
+    fn open_atomic(
+        &mut self,
+        id: &[u8],
+        sequence: u64,
+        size: u64,
+        context: &StreamContext<'_>,
+    ) -> Result<(), ApiError> {
+        let limits = context.environment.publish_limits();
         if self.publishing.atomic.open.contains_key(id) {
             return Ok(());
         }
@@ -147,10 +158,10 @@ impl Stream {
             return Err(if is_too_large { too_large(limits.batch_size_max) } else { incomplete() });
         }
         let is_full = self.publishing.atomic.len() >= limits.atomic_batches_max;
-        if is_full || !turn.environment.open_batch(BatchKind::Atomic) {
+        if is_full || !context.environment.open_batch(BatchKind::Atomic) {
             return Err(ErrorCode::AtomicPublishTooManyInflight.error());
         }
-        let deadline = turn.now.mono + limits.batch_timeout;
+        let deadline = context.now.mono + limits.batch_timeout;
         self.publishing
             .atomic
             .open
@@ -162,13 +173,13 @@ impl Stream {
         &mut self,
         id: &[u8],
         message: &mut Message<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<(), ApiError> {
         if message.fields.required_level.is_empty() {
             return Ok(());
         }
         if !is_api_level_met(Some(text(message.fields.required_level)), API_LEVEL) {
-            self.abandon(id, BatchAbandonReason::Unsupported, turn);
+            self.abandon(id, BatchAbandonReason::Unsupported, context);
             return Err(ErrorCode::RequiredApiLevel.error());
         }
         let rest = header_block::without(&message.headers, |name| name == headers::REQUIRED_API_LEVEL.as_bytes());
@@ -182,30 +193,30 @@ impl Stream {
         sequence: u64,
         size: u64,
         is_end: bool,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<(), ApiError> {
-        let limits = turn.environment.publish_limits();
+        let limits = context.environment.publish_limits();
         let Some(batch) = self.publishing.atomic.open.get_mut(id) else { return Err(incomplete()) };
-        batch.deadline = turn.now.mono + limits.batch_timeout;
+        batch.deadline = context.now.mono + limits.batch_timeout;
         batch.last += 1;
         if batch.last != sequence || (sequence == 1 && is_end) {
-            self.abandon(id, BatchAbandonReason::Incomplete, turn);
+            self.abandon(id, BatchAbandonReason::Incomplete, context);
             return Err(incomplete());
         }
         if size > limits.batch_size_max {
-            self.abandon(id, BatchAbandonReason::Large, turn);
+            self.abandon(id, BatchAbandonReason::Large, context);
             return Err(too_large(limits.batch_size_max));
         }
         Ok(())
     }
 
-    fn stage(&mut self, id: &[u8], message: &Message<'_>, turn: &mut Turn<'_>) -> Result<(), ApiError> {
+    fn stage(&mut self, id: &[u8], message: &Message<'_>, context: &mut StreamContext<'_>) -> Result<(), ApiError> {
         let Some(batch) = self.publishing.atomic.open.get_mut(id) else { return Err(incomplete()) };
         batch.bytes += message.stored_bytes();
         self.publishing.atomic.bytes += message.stored_bytes();
         if batch.bytes > BATCH_BYTES_MAX {
-            self.abandon(id, BatchAbandonReason::Large, turn);
-            return Err(too_large(turn.environment.publish_limits().batch_size_max));
+            self.abandon(id, BatchAbandonReason::Large, context);
+            return Err(too_large(context.environment.publish_limits().batch_size_max));
         }
         batch.messages.push(Staged {
             subject: message.subject.to_vec(),
@@ -220,19 +231,19 @@ impl Stream {
         id: &[u8],
         commit: BatchCommit,
         reply: &[u8],
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<(), ApiError> {
-        let staged = self.close_atomic(id, turn).map(|batch| batch.messages).unwrap_or_default();
+        let staged = self.close_atomic(id, context).map(|batch| batch.messages).unwrap_or_default();
         let mut checked = Vec::with_capacity(staged.len());
         let mut stage = Stage::default();
         for staged in &staged {
             let mut message = Message::new(Cow::Borrowed(&staged.subject), &staged.headers, &staged.payload);
-            self.transform_subject(&mut message, turn);
+            self.transform_subject(&mut message, context);
             if !message.fields.expected.last_msg_id.is_empty() {
                 let header: &dyn std::fmt::Display = &headers::EXPECTED_LAST_MSG_ID;
                 return Err(ErrorCode::AtomicPublishUnsupportedHeaderBatch.error_with(&[("header", header)]));
             }
-            match self.check_staged(&mut stage, &mut message, turn) {
+            match self.check_staged(&mut stage, &mut message, context) {
                 Ok(extra) => checked.push((message, extra)),
                 Err(Refused::Because(error)) => return Err(error),
                 Err(Refused::Duplicate(_)) => {
@@ -246,7 +257,7 @@ impl Stream {
             cost = cost.plus(self.cost_of(message));
             message.covered = ADMITTED;
         }
-        self.admit(cost, turn)?;
+        self.admit(cost, context)?;
         let first = self.last.seq + 1;
         let count = checked.len();
         for (place, (mut message, mut extra)) in checked.into_iter().enumerate() {
@@ -257,7 +268,7 @@ impl Stream {
                     header_block::add(message.headers.to_mut(), headers::BATCH_COMMIT, b"1");
                 }
             }
-            if let Err(error) = self.store_checked(message, extra, turn) {
+            if let Err(error) = self.store_checked(message, extra, context) {
                 self.take_back(first);
                 return Err(error);
             }
@@ -277,16 +288,16 @@ impl Stream {
         }
     }
 
-    fn close_atomic(&mut self, id: &[u8], turn: &Turn<'_>) -> Option<AtomicBatch> {
+    fn close_atomic(&mut self, id: &[u8], context: &StreamContext<'_>) -> Option<AtomicBatch> {
         let batch = self.publishing.atomic.open.remove(id)?;
         self.publishing.atomic.bytes -= batch.bytes;
-        turn.environment.close_batch(BatchKind::Atomic);
+        context.environment.close_batch(BatchKind::Atomic);
         Some(batch)
     }
 
     /// Gives a batch up and says so.
-    fn abandon(&mut self, id: &[u8], reason: BatchAbandonReason, turn: &mut Turn<'_>) {
-        if self.close_atomic(id, turn).is_none() {
+    fn abandon(&mut self, id: &[u8], reason: BatchAbandonReason, context: &mut StreamContext<'_>) {
+        if self.close_atomic(id, context).is_none() {
             return;
         }
         let event = Event::StreamBatchAbandoned {
@@ -295,16 +306,16 @@ impl Stream {
             batch: String::from_utf8_lossy(id).into_owned(),
             reason,
         };
-        let advisory = Advisory::new(turn.rng.alphanumeric(ADVISORY_ID_LENGTH), turn.now.wall, event);
-        turn.outputs.send(advisory.subject().as_bytes(), b"", b"", &advisory.encode());
+        let advisory = Advisory::new(context.rng.alphanumeric(ADVISORY_ID_LENGTH), context.now.wall, event);
+        context.outputs.send(advisory.subject().as_bytes(), b"", b"", &advisory.encode());
     }
 
     /// Gives up batches that nothing came for.
-    pub(super) fn expire_atomic(&mut self, turn: &mut Turn<'_>) {
-        let is_due = |(_, batch): &(&Vec<u8>, &AtomicBatch)| batch.deadline <= turn.now.mono;
+    pub(super) fn expire_atomic(&mut self, context: &mut StreamContext<'_>) {
+        let is_due = |(_, batch): &(&Vec<u8>, &AtomicBatch)| batch.deadline <= context.now.mono;
         let due: Vec<Vec<u8>> = self.publishing.atomic.open.iter().filter(is_due).map(|(id, _)| id.clone()).collect();
         for id in due {
-            self.abandon(&id, BatchAbandonReason::Timeout, turn);
+            self.abandon(&id, BatchAbandonReason::Timeout, context);
         }
     }
 }

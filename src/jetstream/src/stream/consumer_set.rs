@@ -41,9 +41,9 @@ struct Slot {
     is_given_out: bool,
     is_changed: bool,
     wants_sync: bool,
-    /// Its place among the deadlines, and among those of upkeep.
+    /// Its place among the deadlines, and among those of maintenance.
     due_at: Option<Moment>,
-    upkeep_at: Option<Timestamp>,
+    maintenance_at: Option<Timestamp>,
 }
 
 /// The consumers of a stream by name.
@@ -59,12 +59,12 @@ pub(super) struct ConsumerSet {
     ready: Vec<ConsumerId>,
     /// Consumers that were given out since the last look.
     given_out: Vec<ConsumerId>,
-    /// Consumers that were given out since the last upkeep.
+    /// Consumers that were given out since the last maintenance.
     changed: Vec<ConsumerId>,
     /// Consumers with acknowledgements that wait for a sync.
     wanting_sync: Vec<ConsumerId>,
     deadlines: Deadlines<Moment>,
-    upkeep: Deadlines<Timestamp>,
+    maintenance: Deadlines<Timestamp>,
     counts: ConsumerCounts,
     /// Memory that is used again and again.
     found: MatchResult<ConsumerId>,
@@ -117,7 +117,7 @@ impl ConsumerSet {
             is_changed: false,
             wants_sync: false,
             due_at: None,
-            upkeep_at: None,
+            maintenance_at: None,
         };
         self.slots.insert(id, Box::new(slot));
         self.give_out(id);
@@ -130,7 +130,7 @@ impl ConsumerSet {
         let mut slot = self.slots.remove(&id)?;
         self.filters.remove(id, slot.consumer.config().filters());
         self.deadlines.replace(id, &mut slot.due_at, None);
-        self.upkeep.replace(id, &mut slot.upkeep_at, None);
+        self.maintenance.replace(id, &mut slot.maintenance_at, None);
         self.counts.combine(ConsumerCounts::of(slot.consumer.config()), u64::saturating_sub);
         Some(slot.consumer)
     }
@@ -277,7 +277,7 @@ impl ConsumerSet {
             let Some(slot) = self.slots.get_mut(&id) else { continue };
             slot.is_given_out = false;
             self.deadlines.replace(id, &mut slot.due_at, slot.consumer.next_deadline());
-            self.upkeep.replace(id, &mut slot.upkeep_at, slot.consumer.next_upkeep());
+            self.maintenance.replace(id, &mut slot.maintenance_at, slot.consumer.next_maintenance());
             if slot.consumer.wants_sync() && !std::mem::replace(&mut slot.wants_sync, true) {
                 self.wanting_sync.push(id);
             }
@@ -309,15 +309,15 @@ impl ConsumerSet {
     }
 
     /// When the state of a consumer is to be written.
-    pub(super) fn next_upkeep(&mut self) -> Option<Timestamp> {
+    pub(super) fn next_maintenance(&mut self) -> Option<Timestamp> {
         self.settle();
-        self.upkeep.first()
+        self.maintenance.first()
     }
 
     /// The consumers whose state is to be written, the longest overdue first.
-    pub(super) fn due_for_upkeep(&mut self, now: Timestamp) -> Vec<ConsumerId> {
+    pub(super) fn due_for_maintenance(&mut self, now: Timestamp) -> Vec<ConsumerId> {
         self.settle();
-        self.upkeep.due(now)
+        self.maintenance.due(now)
     }
 
     /// The consumers that were given out since the last call.

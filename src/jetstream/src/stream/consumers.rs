@@ -10,15 +10,15 @@ use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
 use super::header_block::text;
 use crate::consumer::{Consumer, ConsumerParts, Delivered, Lifetime, Upstream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::input::{Input, InputKind};
 
 /// Tells who asks that nobody is there to answer, as a server does for subjects without subscriptions.
-pub(super) fn send_no_responders(input: &Input<'_>, turn: &mut Turn<'_>) {
+pub(super) fn send_no_responders(input: &Input<'_>, context: &mut StreamContext<'_>) {
     if input.reply.is_empty() {
         return;
     }
-    turn.outputs.send_with(input.reply, b"", |bytes| {
+    context.outputs.send_with(input.reply, b"", |bytes| {
         let start = bytes.len();
         for part in [b"NATS/1.0 503\r\nNats-Subject: ", input.subject, b"\r\n\r\n"] {
             bytes.extend_from_slice(part);
@@ -28,12 +28,12 @@ pub(super) fn send_no_responders(input: &Input<'_>, turn: &mut Turn<'_>) {
 }
 
 /// Hands a consumer a request for messages that asks for no higher API level than this server's.
-fn take_pull_request(consumer: &mut Consumer, input: &Input<'_>, turn: &mut Turn<'_>) {
+fn take_pull_request(consumer: &mut Consumer, input: &Input<'_>, context: &mut StreamContext<'_>) {
     let level = header_value(input.headers, headers::REQUIRED_API_LEVEL).map(text);
     if is_api_level_met(level, API_LEVEL) {
-        consumer.handle_pull(input.reply, input.payload, turn);
+        consumer.handle_pull(input.reply, input.payload, context);
     } else if !input.reply.is_empty() {
-        turn.outputs.send(input.reply, b"", b"NATS/1.0 412 Required Api Level\r\n\r\n", b"");
+        context.outputs.send(input.reply, b"", b"NATS/1.0 412 Required Api Level\r\n\r\n", b"");
     }
 }
 
@@ -78,8 +78,8 @@ impl Consumers {
     }
 
     /// When a consumer's state is to be written.
-    pub(super) fn next_upkeep(&mut self) -> Option<Timestamp> {
-        self.set.next_upkeep()
+    pub(super) fn next_maintenance(&mut self) -> Option<Timestamp> {
+        self.set.next_maintenance()
     }
 
     /// Whether an acknowledgement waits for a sync.
@@ -97,7 +97,7 @@ impl Consumers {
                 consumer.flush();
             }
         }
-        for id in self.set.due_for_upkeep(now) {
+        for id in self.set.due_for_maintenance(now) {
             changed.push(id);
             if self.set.give_out(id).is_some_and(|consumer| consumer.maintain(now)) {
                 break;
@@ -118,8 +118,8 @@ impl Stream {
     ///
     /// # Errors
     /// As [`Consumer::new`].
-    pub fn add_consumer(&mut self, parts: ConsumerParts, turn: &mut Turn<'_>) -> Result<(), ApiError> {
-        let made = self.lend(turn, |_, upstream, turn| Consumer::new(parts, upstream, turn));
+    pub fn add_consumer(&mut self, parts: ConsumerParts, context: &mut StreamContext<'_>) -> Result<(), ApiError> {
+        let made = self.lend(context, |_, upstream, context| Consumer::new(parts, upstream, context));
         self.consumers.set.insert(made?);
         self.follow_removals();
         Ok(())
@@ -129,18 +129,18 @@ impl Stream {
     ///
     /// # Errors
     /// Its store fails.
-    pub fn delete_consumer(&mut self, name: &str, turn: &mut Turn<'_>) -> Result<bool, store::Error> {
+    pub fn delete_consumer(&mut self, name: &str, context: &mut StreamContext<'_>) -> Result<bool, store::Error> {
         let Some(mut consumer) = self.consumers.set.remove(name) else { return Ok(false) };
-        let deleted = self.lend(turn, |_, upstream, turn| consumer.delete(upstream, turn));
+        let deleted = self.lend(context, |_, upstream, context| consumer.delete(upstream, context));
         self.follow_removals();
-        self.release_unneeded(turn);
+        self.release_unneeded(context);
         deleted.map(|()| true)
     }
 
     /// Takes all consumers off the stream, which is about to be deleted with their states, and notifies waiting clients.
-    pub fn dismiss_consumers(&mut self, turn: &mut Turn<'_>) {
+    pub fn dismiss_consumers(&mut self, context: &mut StreamContext<'_>) {
         while let Some(mut consumer) = self.consumers.set.pop_first() {
-            self.lend(turn, |_, upstream, turn| consumer.dismiss(upstream, turn));
+            self.lend(context, |_, upstream, context| consumer.dismiss(upstream, context));
         }
     }
 
@@ -171,15 +171,15 @@ impl Stream {
     pub fn with_consumer<T>(
         &mut self,
         name: &str,
-        turn: &mut Turn<'_>,
-        act: impl FnOnce(&mut Consumer, &mut Upstream<'_>, &mut Turn<'_>) -> T,
+        context: &mut StreamContext<'_>,
+        act: impl FnOnce(&mut Consumer, &mut Upstream<'_>, &mut StreamContext<'_>) -> T,
     ) -> Option<T> {
-        let acted = self.lend(turn, |set, upstream, turn| {
+        let acted = self.lend(context, |set, upstream, context| {
             let id = set.id(name)?;
             set.set_ready(id);
-            Some(act(set.give_out(id)?, upstream, turn))
+            Some(act(set.give_out(id)?, upstream, context))
         });
-        self.handle_released(turn);
+        self.handle_released(context);
         acted
     }
 
@@ -194,16 +194,17 @@ impl Stream {
         &mut self,
         config: ConsumerConfig,
         meta: &[u8],
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Option<store::Result<()>> {
         let name = config.name.clone();
         let old_filters = self.consumer(&name)?.config().filters().to_vec();
         let has_other_filters = old_filters != config.filters();
-        let updated =
-            self.with_consumer(&name, turn, |consumer, upstream, turn| consumer.update(config, meta, upstream, turn));
+        let updated = self.with_consumer(&name, context, |consumer, upstream, context| {
+            consumer.update(config, meta, upstream, context)
+        });
         if has_other_filters {
             self.consumers.set.change_filters(&name, &old_filters);
-            self.release_unneeded(turn);
+            self.release_unneeded(context);
         }
         updated
     }
@@ -213,21 +214,26 @@ impl Stream {
     ///
     /// # Errors
     /// Its policy doesn't let it start there; a store fails.
-    pub fn reset_consumer(&mut self, name: &str, seq: u64, turn: &mut Turn<'_>) -> Option<Result<u64, ApiError>> {
-        let reset = self.with_consumer(name, turn, |consumer, upstream, _| consumer.reset(seq, upstream));
+    pub fn reset_consumer(
+        &mut self,
+        name: &str,
+        seq: u64,
+        context: &mut StreamContext<'_>,
+    ) -> Option<Result<u64, ApiError>> {
+        let reset = self.with_consumer(name, context, |consumer, upstream, _| consumer.reset(seq, upstream));
         if matches!(reset, Some(Ok(_))) {
-            self.release_unneeded(turn);
+            self.release_unneeded(context);
         }
         reset
     }
 
     fn lend<T>(
         &mut self,
-        turn: &mut Turn<'_>,
-        act: impl FnOnce(&mut ConsumerSet, &mut Upstream<'_>, &mut Turn<'_>) -> T,
+        context: &mut StreamContext<'_>,
+        act: impl FnOnce(&mut ConsumerSet, &mut Upstream<'_>, &mut StreamContext<'_>) -> T,
     ) -> T {
         let Consumers { set, released, account, .. } = &mut self.consumers;
-        let payload_max = turn.environment.publish_limits().payload_max;
+        let payload_max = context.environment.publish_limits().payload_max;
         let mut upstream = Upstream {
             account,
             name: &self.config.name,
@@ -237,7 +243,7 @@ impl Stream {
             store: self.store.as_mut(),
             released,
         };
-        act(set, &mut upstream, turn)
+        act(set, &mut upstream, context)
     }
 
     /// Has a consumer check whether it has a subscriber; to be followed by [`Stream::deliver`].
@@ -248,52 +254,52 @@ impl Stream {
     }
 
     /// Takes an acknowledgement, a request for messages, or an answer to flow control.
-    pub(super) fn handle_consumer_input(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn handle_consumer_input(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
         let misses = |stream: &mut Self, input: &Input<'_>| {
             let name = text(input.subject).rsplit('.').next().unwrap_or_default();
             stream.consumer(name).is_some_and(|consumer| consumer.lacks_messages_for(input.payload))
         };
-        if input.kind != InputKind::Pull || !self.postpone(input, misses, turn) {
-            self.take_consumer_input(input, turn);
+        if input.kind != InputKind::Pull || !self.postpone(input, misses, context) {
+            self.take_consumer_input(input, context);
         }
     }
 
     /// As [`Stream::handle_consumer_input`], with the messages that are durable.
-    pub(super) fn take_consumer_input(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn take_consumer_input(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
         let subject = text(input.subject);
         match input.kind {
             InputKind::Ack => {
                 let ack = AckSubject::parse_answer(subject);
                 let handled = ack.and_then(|ack| {
-                    self.with_consumer(ack.consumer, turn, |consumer, upstream, turn| {
-                        consumer.handle_ack(&ack, input.payload, input.reply, upstream, turn);
+                    self.with_consumer(ack.consumer, context, |consumer, upstream, context| {
+                        consumer.handle_ack(&ack, input.payload, input.reply, upstream, context);
                         consumer.expects_acks()
                     })
                 });
                 if handled != Some(true) {
-                    send_no_responders(input, turn);
+                    send_no_responders(input, context);
                 }
             }
             InputKind::Pull => {
                 let name = subject.rsplit('.').next().unwrap_or_default();
-                let handled = self.with_consumer(name, turn, |consumer, upstream, turn| {
+                let handled = self.with_consumer(name, context, |consumer, upstream, context| {
                     consumer.count_pending(upstream);
-                    take_pull_request(consumer, input, turn);
+                    take_pull_request(consumer, input, context);
                 });
                 if handled.is_none() {
-                    send_no_responders(input, turn);
+                    send_no_responders(input, context);
                 }
             }
             InputKind::FlowReply => {
                 let name = parse_flow_control(subject).map(|(_, name)| name);
                 let handled = name.and_then(|name| {
-                    self.with_consumer(name, turn, |consumer, upstream, turn| {
-                        consumer.handle_flow_reply(input.subject, input.headers, upstream, turn);
+                    self.with_consumer(name, context, |consumer, upstream, context| {
+                        consumer.handle_flow_reply(input.subject, input.headers, upstream, context);
                         consumer.config().flow_control
                     })
                 });
                 if handled != Some(true) {
-                    send_no_responders(input, turn);
+                    send_no_responders(input, context);
                 }
             }
             InputKind::Publish | InputKind::DirectGet | InputKind::Heard(_) => {}
@@ -301,11 +307,11 @@ impl Stream {
     }
 
     /// Lets every consumer that may have something send it, at most `budget` messages each.
-    pub fn deliver(&mut self, budget: usize, turn: &mut Turn<'_>) -> Delivered {
-        let delivered = self.lend(turn, |set, upstream, turn| {
+    pub fn deliver(&mut self, budget: usize, context: &mut StreamContext<'_>) -> Delivered {
+        let delivered = self.lend(context, |set, upstream, context| {
             let mut result = Delivered::Idle;
             for id in set.take_ready() {
-                let delivered = set.give_out(id).map(|consumer| consumer.deliver(budget, upstream, turn));
+                let delivered = set.give_out(id).map(|consumer| consumer.deliver(budget, upstream, context));
                 if delivered == Some(Delivered::More) {
                     set.set_ready(id);
                     result = Delivered::More;
@@ -313,15 +319,15 @@ impl Stream {
             }
             result
         });
-        self.handle_released(turn);
+        self.handle_released(context);
         delivered
     }
 
     /// Starts making consumers' changes durable; each request belongs to the consumer named beside it.
-    pub fn start_consumer_syncs(&mut self, turn: &mut Turn<'_>) -> Vec<(ConsumerId, SyncRequest)> {
-        self.lend(turn, |set, upstream, turn| {
+    pub fn start_consumer_syncs(&mut self, context: &mut StreamContext<'_>) -> Vec<(ConsumerId, SyncRequest)> {
+        self.lend(context, |set, upstream, context| {
             let wanting = set.wanting_sync().to_vec().into_iter();
-            wanting.filter_map(|id| Some((id, set.give_out(id)?.start_sync(upstream, turn)?))).collect()
+            wanting.filter_map(|id| Some((id, set.give_out(id)?.start_sync(upstream, context)?))).collect()
         })
     }
 
@@ -329,20 +335,22 @@ impl Stream {
     ///
     /// The consumer may have been deleted meanwhile, and its name given to another. That one must not take the outcome: it would
     /// confirm acknowledgements that are not on disk, or stop because the directory of the first one was gone.
-    pub fn handle_consumer_synced(&mut self, id: ConsumerId, outcome: SyncOutcome, turn: &mut Turn<'_>) {
+    pub fn handle_consumer_synced(&mut self, id: ConsumerId, outcome: SyncOutcome, context: &mut StreamContext<'_>) {
         let Some(name) = self.consumers.set.give_out(id).map(|consumer| consumer.name().to_owned()) else { return };
-        self.with_consumer(&name, turn, |consumer, upstream, turn| consumer.handle_synced(outcome, upstream, turn));
+        self.with_consumer(&name, context, |consumer, upstream, context| {
+            consumer.handle_synced(outcome, upstream, context)
+        });
     }
 
     /// Answers acknowledgements whose removal from the stream became durable.
-    pub(super) fn answer_acks(&mut self, turn: &mut Turn<'_>) {
+    pub(super) fn answer_acks(&mut self, context: &mut StreamContext<'_>) {
         if self.consumers.len() == 0 {
             return;
         }
-        self.lend(turn, |set, upstream, turn| {
+        self.lend(context, |set, upstream, context| {
             for id in set.wanting_sync().to_vec() {
                 if let Some(consumer) = set.give_out(id) {
-                    consumer.answer_acks(upstream, turn);
+                    consumer.answer_acks(upstream, context);
                 }
             }
         });
@@ -352,14 +360,14 @@ impl Stream {
     ///
     /// # Errors
     /// The state of a consumer can't be deleted.
-    pub(super) fn run_consumer_timers(&mut self, turn: &mut Turn<'_>) -> Result<Vec<String>, store::Error> {
-        let now = turn.now.mono;
-        let over = self.lend(turn, |set, upstream, turn| {
+    pub(super) fn run_consumer_timers(&mut self, context: &mut StreamContext<'_>) -> Result<Vec<String>, store::Error> {
+        let now = context.now.mono;
+        let over = self.lend(context, |set, upstream, context| {
             let mut over = Vec::new();
             for id in set.due(now) {
                 set.set_ready(id);
                 if let Some(consumer) = set.give_out(id)
-                    && consumer.handle_timer(upstream, turn) == Lifetime::IsOver
+                    && consumer.handle_timer(upstream, context) == Lifetime::IsOver
                 {
                     over.push(consumer.name().to_owned());
                 }
@@ -367,18 +375,18 @@ impl Stream {
             over
         });
         for name in &over {
-            self.delete_consumer(name, turn)?;
+            self.delete_consumer(name, context)?;
         }
-        self.handle_released(turn);
+        self.handle_released(context);
         Ok(over)
     }
 
     /// Removes what was released and nobody else needs, and tells consumers what left the stream.
-    pub(super) fn handle_released(&mut self, turn: &mut Turn<'_>) {
+    pub(super) fn handle_released(&mut self, context: &mut StreamContext<'_>) {
         while let Some(seq) = self.consumers.released.pop() {
             self.release(seq);
         }
-        self.handle_removed(turn);
+        self.handle_removed(context);
     }
 
     fn release(&mut self, seq: u64) {
@@ -397,18 +405,18 @@ impl Stream {
     }
 
     /// Notes the messages that left the stream since the last call, and notifies consumers.
-    pub(super) fn handle_removed(&mut self, turn: &mut Turn<'_>) {
+    pub(super) fn handle_removed(&mut self, context: &mut StreamContext<'_>) {
         while let Some(removed) = self.store.next_removed() {
-            self.note_left(removed.seq);
-            self.tell_removed(&removed, turn);
+            self.record_left(removed.seq);
+            self.tell_removed(&removed, context);
         }
     }
 
     /// Tells consumers that a message left the stream.
-    pub(super) fn tell_removed(&mut self, removed: &RemovedMessage, turn: &mut Turn<'_>) {
-        self.lend(turn, |set, upstream, turn| {
+    pub(super) fn tell_removed(&mut self, removed: &RemovedMessage, context: &mut StreamContext<'_>) {
+        self.lend(context, |set, upstream, context| {
             set.for_each_concerned(&removed.subject, |consumer| {
-                consumer.handle_removed(removed.seq, &removed.subject, upstream, turn)
+                consumer.handle_removed(removed.seq, &removed.subject, upstream, context)
             });
         });
         // What consumers release because it is gone needs no removing.
@@ -416,15 +424,15 @@ impl Stream {
     }
 
     /// Tells consumers that many messages left the stream at once.
-    pub(super) fn handle_purged(&mut self, turn: &mut Turn<'_>) {
+    pub(super) fn handle_purged(&mut self, context: &mut StreamContext<'_>) {
         while let Some(removed) = self.store.next_removed() {
-            self.note_left(removed.seq);
+            self.record_left(removed.seq);
         }
-        self.lend(turn, |set, upstream, turn| {
+        self.lend(context, |set, upstream, context| {
             for id in set.ids() {
                 set.set_ready(id);
                 if let Some(consumer) = set.give_out(id) {
-                    consumer.handle_purged(upstream, turn);
+                    consumer.handle_purged(upstream, context);
                 }
             }
         });
@@ -432,7 +440,7 @@ impl Stream {
     }
 
     /// Removes what no consumer needs in a stream with interest retention, as after a consumer was deleted.
-    pub(super) fn release_unneeded(&mut self, turn: &mut Turn<'_>) {
+    pub(super) fn release_unneeded(&mut self, context: &mut StreamContext<'_>) {
         if self.config.retention != RetentionPolicy::Interest || self.consumers.has_absent {
             return;
         }
@@ -443,26 +451,26 @@ impl Stream {
                 let _ = self.store.remove(self.loaded.seq, Removal::Mark);
             }
         }
-        self.handle_removed(turn);
+        self.handle_removed(context);
     }
 
     /// Takes note that a consumer is there which can't be run: until the stream is opened again with all of them, nothing is
     /// removed for lack of need.
-    pub fn note_absent_consumer(&mut self) {
+    pub fn record_absent_consumer(&mut self) {
         self.consumers.has_absent = true;
     }
 
     /// Takes note that all consumers are there again, because those that were absent are deleted: what only they needed goes.
-    pub fn note_no_absent_consumer(&mut self, turn: &mut Turn<'_>) {
+    pub fn record_no_absent_consumer(&mut self, context: &mut StreamContext<'_>) {
         self.consumers.has_absent = false;
-        self.remove_settled(turn);
-        self.release_unneeded(turn);
+        self.remove_settled(context);
+        self.release_unneeded(context);
     }
 
     /// Removes what consumers are done with and nobody else needs; due when that begins to count, and once all of them are back
     /// after a start: an acknowledgement and the removal it causes are written to two places, and a crash may have come between
     /// them.
-    pub fn remove_settled(&mut self, turn: &mut Turn<'_>) {
+    pub fn remove_settled(&mut self, context: &mut StreamContext<'_>) {
         if self.config.retention == RetentionPolicy::Limits || self.consumers.has_absent {
             return;
         }
@@ -481,19 +489,19 @@ impl Stream {
                 self.release(seq);
             }
         }
-        self.handle_removed(turn);
+        self.handle_removed(context);
     }
 
     /// Stops all consumers.
     ///
     /// # Errors
     /// The state of one can't be written; the others were stopped.
-    pub(super) fn stop_consumers(&mut self, turn: &mut Turn<'_>) -> Result<(), store::Error> {
+    pub(super) fn stop_consumers(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
         // One after the other, each would wait for the device.
         self.consumers.set.write_states();
         let mut result = Ok(());
         while let Some(mut consumer) = self.consumers.set.pop_first() {
-            result = result.and(consumer.stop(turn));
+            result = result.and(consumer.stop(context));
         }
         result
     }

@@ -14,7 +14,7 @@ use super::consumers::send_no_responders;
 use super::durable::FieldWriter;
 use super::header_block::{Fields, text};
 use super::in_flight::write_decimal;
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::input::Input;
 
 /// At most so many subjects are answered for in one request.
@@ -57,9 +57,9 @@ fn only_key<'a>(input: &Input<'a>) -> Option<&'a [u8]> {
 
 impl Stream {
     /// Answers a direct get, on `$JS.API.DIRECT.GET.<stream>` or with a subject behind it.
-    pub(super) fn handle_direct_get(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
-        if !input.reply.is_empty() && !self.postpone(input, Self::misses_messages, turn) {
-            self.answer_direct_get(input, turn);
+    pub(super) fn handle_direct_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
+        if !input.reply.is_empty() && !self.postpone(input, Self::misses_messages, context) {
+            self.answer_direct_get(input, context);
         }
     }
 
@@ -94,10 +94,10 @@ impl Stream {
     }
 
     /// Responds to a direct get with what is durable.
-    pub(super) fn answer_direct_get(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn answer_direct_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
         // What is durable already is settled first, so that no reader sees what was replaced.
-        self.handle_durable(turn);
-        self.direct_gets().answer(input, turn);
+        self.handle_durable(context);
+        self.direct_gets().answer(input, context);
     }
 
     fn direct_gets(&mut self) -> DirectGets<'_> {
@@ -118,42 +118,42 @@ pub struct DirectGets<'a> {
 
 impl DirectGets<'_> {
     /// Responds to a direct get that has a reply subject.
-    pub fn answer(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
+    pub fn answer(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
         let is_for_itself = stream_of(input.subject) == self.config.name.as_bytes();
         let is_allowed = if is_for_itself { self.config.allow_direct } else { self.config.mirror_direct };
         if !is_allowed {
-            return send_no_responders(input, turn);
+            return send_no_responders(input, context);
         }
-        if let Err(status) = self.answer_get(input, turn) {
-            send_status(input.reply, status, turn);
+        if let Err(status) = self.answer_get(input, context) {
+            send_status(input.reply, status, context);
         }
     }
 
-    fn answer_get(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) -> Result<(), Status> {
+    fn answer_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) -> Result<(), Status> {
         let level = Fields::read(input.headers).required_level;
         if !is_api_level_met(Some(text(level)), API_LEVEL) {
             return Err("412 Required Api Level");
         }
         if let Some(key) = only_key(input) {
-            return self.get_last(key, input.reply, turn);
+            return self.get_last(key, input.reply, context);
         }
         let request = Self::read_get(input)?;
         if !request.multi_last.is_empty() {
-            return self.get_multi(&request, input.reply, turn);
+            return self.get_multi(&request, input.reply, context);
         }
         if request.batch != 0 {
-            self.get_batch(&request, input.reply, turn)
+            self.get_batch(&request, input.reply, context)
         } else {
-            self.get_one(&request, input.reply, turn)
+            self.get_one(&request, input.reply, context)
         }
     }
 
     /// The last message of one subject, as readers of buckets ask for it.
-    fn get_last(&mut self, key: &[u8], reply: &[u8], turn: &mut Turn<'_>) -> Result<(), Status> {
+    fn get_last(&mut self, key: &[u8], reply: &[u8], context: &mut StreamContext<'_>) -> Result<(), Status> {
         if !is_found(self.store.load_last_into(&Filter::new(key), self.loaded))? {
             return Err(NOT_FOUND);
         }
-        self.send_loaded(reply, None, false, turn);
+        self.send_loaded(reply, None, false, context);
         Ok(())
     }
 
@@ -179,7 +179,12 @@ impl DirectGets<'_> {
         check_request(&request).map(|()| request)
     }
 
-    fn get_one(&mut self, request: &MsgGetRequest, reply: &[u8], turn: &mut Turn<'_>) -> Result<(), Status> {
+    fn get_one(
+        &mut self,
+        request: &MsgGetRequest,
+        reply: &[u8],
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), Status> {
         let seq = self.start_of(request)?;
         let has_next = !request.next_by_subj.is_empty();
         let found = if has_next {
@@ -194,7 +199,7 @@ impl DirectGets<'_> {
         if !found {
             return Err(NOT_FOUND);
         }
-        self.send_loaded(reply, None, request.no_hdr, turn);
+        self.send_loaded(reply, None, request.no_hdr, context);
         Ok(())
     }
 
@@ -206,10 +211,15 @@ impl DirectGets<'_> {
         }
     }
 
-    fn get_batch(&mut self, request: &MsgGetRequest, reply: &[u8], turn: &mut Turn<'_>) -> Result<(), Status> {
+    fn get_batch(
+        &mut self,
+        request: &MsgGetRequest,
+        reply: &[u8],
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), Status> {
         let mut seq = self.start_of(request)?;
         let filters = [Filter::new(request.next_by_subj.as_bytes())];
-        let bytes_max = bytes_max(request, turn);
+        let bytes_max = bytes_max(request, context);
         let pending = self.store.count_matches(&filters, seq).map_err(|error| status_of(&error, NOT_FOUND))?;
         let mut progress = Progress { pending, ..Progress::default() };
         while progress.sent < u64::try_from(request.batch).unwrap_or(0) {
@@ -221,15 +231,20 @@ impl DirectGets<'_> {
             }
             seq = self.loaded.seq + 1;
             progress.pending = progress.pending.saturating_sub(1);
-            if self.send_step(reply, &mut progress, request.no_hdr, turn) >= bytes_max {
+            if self.send_step(reply, &mut progress, request.no_hdr, context) >= bytes_max {
                 break;
             }
         }
-        send_end(reply, &progress, None, turn);
+        send_end(reply, &progress, None, context);
         Ok(())
     }
 
-    fn get_multi(&mut self, request: &MsgGetRequest, reply: &[u8], turn: &mut Turn<'_>) -> Result<(), Status> {
+    fn get_multi(
+        &mut self,
+        request: &MsgGetRequest,
+        reply: &[u8],
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), Status> {
         let mut to = request.up_to_seq;
         if let Some(time) = request.up_to_time {
             let behind = self.store.seq_from_time(time).map_err(|error| status_of(&error, NO_RESULTS))?;
@@ -256,25 +271,31 @@ impl DirectGets<'_> {
         if seqs.is_empty() {
             return Err(NO_RESULTS);
         }
-        let bytes_max = bytes_max(request, turn);
+        let bytes_max = bytes_max(request, context);
         let mut progress = Progress { pending: seqs.len() as u64, ..Progress::default() };
         for seq in seqs {
             if !is_found(self.store.load_seq_into(seq, self.loaded))? {
                 return Err(NOT_FOUND);
             }
             progress.pending -= 1;
-            let is_full = self.send_step(reply, &mut progress, false, turn) >= bytes_max;
+            let is_full = self.send_step(reply, &mut progress, false, context) >= bytes_max;
             if is_full || (request.batch > 0 && progress.sent >= request.batch.unsigned_abs()) {
                 break;
             }
         }
-        send_end(reply, &progress, Some(to), turn);
+        send_end(reply, &progress, Some(to), context);
         Ok(())
     }
 
     /// Sends the loaded message of a batch; returns how many bytes were sent so far.
-    fn send_step(&self, reply: &[u8], progress: &mut Progress, no_headers: bool, turn: &mut Turn<'_>) -> usize {
-        self.send_loaded(reply, Some(progress), no_headers, turn);
+    fn send_step(
+        &self,
+        reply: &[u8],
+        progress: &mut Progress,
+        no_headers: bool,
+        context: &mut StreamContext<'_>,
+    ) -> usize {
+        self.send_loaded(reply, Some(progress), no_headers, context);
         let loaded = &self.loaded;
         progress.last_seq = loaded.seq;
         progress.sent += 1;
@@ -282,9 +303,15 @@ impl DirectGets<'_> {
         progress.sent_bytes
     }
 
-    fn send_loaded(&self, reply: &[u8], progress: Option<&Progress>, no_headers: bool, turn: &mut Turn<'_>) {
+    fn send_loaded(
+        &self,
+        reply: &[u8],
+        progress: Option<&Progress>,
+        no_headers: bool,
+        context: &mut StreamContext<'_>,
+    ) {
         let (loaded, name) = (&self.loaded, self.config.name.as_bytes());
-        turn.outputs.send_with(reply, b"", |body| {
+        context.outputs.send_with(reply, b"", |body| {
             let start = body.len();
             if !no_headers {
                 let mut fields = FieldWriter::begin(body, &loaded.headers);
@@ -322,9 +349,9 @@ fn check_request(request: &MsgGetRequest) -> Result<(), Status> {
     if is_bad { Err(BAD) } else { Ok(()) }
 }
 
-fn bytes_max(request: &MsgGetRequest, turn: &Turn<'_>) -> usize {
+fn bytes_max(request: &MsgGetRequest, context: &StreamContext<'_>) -> usize {
     match usize::try_from(request.max_bytes) {
-        Ok(0) => turn.environment.publish_limits().get_bytes_max,
+        Ok(0) => context.environment.publish_limits().get_bytes_max,
         Ok(max) => max,
         // A negative limit is reached with the first message.
         Err(_) => 0,
@@ -340,8 +367,8 @@ fn is_found(loaded: store::Result<bool>) -> Result<bool, Status> {
     loaded.or_else(|error| if status_of(&error, NOT_FOUND) == UNAVAILABLE { Err(UNAVAILABLE) } else { Ok(false) })
 }
 
-fn send_status(reply: &[u8], status: Status, turn: &mut Turn<'_>) {
-    turn.outputs.send_with(reply, b"", |body| {
+fn send_status(reply: &[u8], status: Status, context: &mut StreamContext<'_>) {
+    context.outputs.send_with(reply, b"", |body| {
         for part in ["NATS/1.0 ", status, "\r\n\r\n"] {
             body.extend_from_slice(part.as_bytes());
         }
@@ -349,8 +376,8 @@ fn send_status(reply: &[u8], status: Status, turn: &mut Turn<'_>) {
     });
 }
 
-fn send_end(reply: &[u8], progress: &Progress, up_to: Option<u64>, turn: &mut Turn<'_>) {
-    turn.outputs.send_with(reply, b"", |body| {
+fn send_end(reply: &[u8], progress: &Progress, up_to: Option<u64>, context: &mut StreamContext<'_>) {
+    context.outputs.send_with(reply, b"", |body| {
         let start = body.len();
         body.extend_from_slice(b"NATS/1.0 204 EOB\r\n");
         let up_to = up_to.map(|seq| (headers::UP_TO_SEQUENCE, seq));

@@ -13,7 +13,7 @@ use super::in_flight::{Entry, Extra, HeldAck, InFlight, Outcome, write_decimal};
 use super::ingest::store_error;
 use super::sourcing::rewind;
 use super::{Stream, header_block};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// Scheduled messages that are published in one turn.
 const SCHEDULED_PER_TURN: usize = 256;
@@ -21,14 +21,14 @@ const SCHEDULED_PER_TURN: usize = 256;
 impl Stream {
     /// Starts making everything so far durable; returns what has to be synced for that, to be run by anyone and handed to
     /// [`Stream::handle_synced`]. `None` if there is nothing, or while a sync is under way.
-    pub fn start_sync(&mut self, turn: &mut Turn<'_>) -> Option<SyncRequest> {
+    pub fn start_sync(&mut self, context: &mut StreamContext<'_>) -> Option<SyncRequest> {
         loop {
             // First the ids, then the removals: the other way round, a kill in between would let duplicates in.
-            self.keep_left_ids(turn.now.wall, false);
+            self.keep_left_ids(context.now.wall, false);
             let before = self.store.durable();
             match self.store.start_sync() {
                 Ok(request) => {
-                    self.handle_durable(turn);
+                    self.handle_durable(context);
                     // What messages have replaced by now still has to be written, unless that waits for the device.
                     let is_stuck = self.store.durable() == before;
                     if request.is_some() || is_stuck || self.is_durable(self.removed) {
@@ -36,7 +36,7 @@ impl Stream {
                     }
                 }
                 Err(error) => {
-                    self.refuse_waiting(&error, turn);
+                    self.refuse_waiting(&error, context);
                     return None;
                 }
             }
@@ -44,10 +44,10 @@ impl Stream {
     }
 
     /// Takes the outcome of a sync.
-    pub fn handle_synced(&mut self, outcome: SyncOutcome, turn: &mut Turn<'_>) {
+    pub fn handle_synced(&mut self, outcome: SyncOutcome, context: &mut StreamContext<'_>) {
         match self.store.handle_synced(outcome) {
-            Ok(_) => self.handle_durable(turn),
-            Err(error) => self.refuse_waiting(&error, turn),
+            Ok(_) => self.handle_durable(context),
+            Err(error) => self.refuse_waiting(&error, context),
         }
     }
 
@@ -80,37 +80,37 @@ impl Stream {
     ///
     /// # Errors
     /// A store fails.
-    pub fn handle_timer(&mut self, turn: &mut Turn<'_>) -> Result<Vec<String>, store::Error> {
-        self.expire_atomic(turn);
-        self.expire_fast(turn);
-        self.dedupe.expire(turn.now.wall);
-        self.age_left_ids(turn.now.wall);
-        self.expire_messages(turn)?;
-        self.run_schedules(SCHEDULED_PER_TURN, turn);
-        self.run_upstream_timers(turn);
-        self.run_consumer_timers(turn)
+    pub fn handle_timer(&mut self, context: &mut StreamContext<'_>) -> Result<Vec<String>, store::Error> {
+        self.expire_atomic(context);
+        self.expire_fast(context);
+        self.dedupe.expire(context.now.wall);
+        self.age_left_ids(context.now.wall);
+        self.expire_messages(context)?;
+        self.run_schedules(SCHEDULED_PER_TURN, context);
+        self.run_upstream_timers(context);
+        self.run_consumer_timers(context)
     }
 
     /// Tells what became durable.
-    pub(super) fn handle_durable(&mut self, turn: &mut Turn<'_>) {
+    pub(super) fn handle_durable(&mut self, context: &mut StreamContext<'_>) {
         let durable = self.store.durable();
         while let Some(held) = self.held_acks.pop_durable(durable) {
-            self.acknowledge(held.seq, &held.reply, Some(&held.extra), turn);
+            self.acknowledge(held.seq, &held.reply, Some(&held.extra), context);
         }
         let mut in_flight = std::mem::take(&mut self.in_flight);
         while let Some(entry) = in_flight.pop_durable(durable) {
-            self.handle_entry(&in_flight, entry, turn);
+            self.handle_entry(&in_flight, entry, context);
         }
         in_flight.forget_done();
         self.in_flight = in_flight;
         // After the messages: consumers count again what is left, and must not be told of any of it later.
         while let Some(purge) = self.rounds.pop_purge(durable) {
-            self.finish_purge(purge.is_of_all, turn);
+            self.finish_purge(purge.is_of_all, context);
         }
-        self.handle_removed(turn);
-        self.keep_left_ids(turn.now.wall, false);
-        self.answer_acks(turn);
-        self.sourcing.answer_flow(durable, turn);
+        self.handle_removed(context);
+        self.keep_left_ids(context.now.wall, false);
+        self.answer_acks(context);
+        self.sourcing.answer_flow(durable, context);
         if self.in_flight.is_empty() {
             self.sourcing.settle(self.durable_seq);
         }
@@ -118,46 +118,53 @@ impl Stream {
             let durable_seq = self.durable_seq;
             self.counters.retain(|_, counter| counter.seq > durable_seq);
         }
-        self.answer_postponed(turn);
+        self.answer_postponed(context);
     }
 
     /// Does what follows a durable message, then acknowledges it: not before everything is gone for good that was replaced, since
     /// a crash would bring it back.
-    fn handle_entry(&mut self, in_flight: &InFlight, entry: Entry, turn: &mut Turn<'_>) {
+    fn handle_entry(&mut self, in_flight: &InFlight, entry: Entry, context: &mut StreamContext<'_>) {
         let (seq, reply) = (entry.seq, in_flight.texts(&entry).1);
         if entry.outcome != Outcome::Duplicate
-            && let Err(error) = self.follow_up(in_flight, &entry, turn)
+            && let Err(error) = self.follow_up(in_flight, &entry, context)
         {
-            return self.refuse(reply, store_error(&error), turn);
+            return self.refuse(reply, store_error(&error), context);
         }
         match entry.extra {
             // Messages without extras replace nothing, and end no batch that does.
             Some(extra) if !self.is_durable(self.removed) => {
                 self.held_acks.push(HeldAck { position: self.removed, seq, reply: reply.to_vec(), extra });
             }
-            extra => self.acknowledge(seq, reply, extra.as_deref(), turn),
+            extra => self.acknowledge(seq, reply, extra.as_deref(), context),
         }
     }
 
-    fn acknowledge(&mut self, seq: u64, reply: &[u8], extra: Option<&Extra>, turn: &mut Turn<'_>) {
+    fn acknowledge(&mut self, seq: u64, reply: &[u8], extra: Option<&Extra>, context: &mut StreamContext<'_>) {
         match extra.and_then(|extra| extra.fast_batch.as_ref()) {
-            Some(fast_batch) => self.handle_fast_durable(fast_batch, seq, reply, turn),
-            None => self.ack_text.send(reply, seq, extra.map_or(b"", |extra| extra.ack_tail.as_slice()), turn.outputs),
+            Some(fast_batch) => self.handle_fast_durable(fast_batch, seq, reply, context),
+            None => {
+                self.ack_text.send(reply, seq, extra.map_or(b"", |extra| extra.ack_tail.as_slice()), context.outputs)
+            }
         }
     }
 
     /// Removes what a durable message replaces, republishes it, and lets consumers know.
-    fn follow_up(&mut self, in_flight: &InFlight, entry: &Entry, turn: &mut Turn<'_>) -> Result<(), store::Error> {
+    fn follow_up(
+        &mut self,
+        in_flight: &InFlight,
+        entry: &Entry,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), store::Error> {
         let (subject, seq) = (in_flight.texts(entry).0, entry.seq);
         self.durable_seq = self.durable_seq.max(seq);
         let extra = entry.extra.as_deref();
         let replaced = extra.map_or(Ok(()), |extra| self.replace(seq, subject, extra));
         if entry.outcome == Outcome::Skipped {
-            self.note_left(seq);
+            self.record_left(seq);
         }
         if entry.outcome == Outcome::Stored {
             if self.rules.republish.is_some() {
-                self.republish(seq, subject, extra.map_or(0, |extra| extra.previous_seq), turn);
+                self.republish(seq, subject, extra.map_or(0, |extra| extra.previous_seq), context);
             }
             self.consumers.handle_stored(seq, subject);
         }
@@ -188,10 +195,10 @@ impl Stream {
         Ok(())
     }
 
-    fn republish(&mut self, seq: u64, subject: &[u8], previous_seq: u64, turn: &mut Turn<'_>) {
+    fn republish(&mut self, seq: u64, subject: &[u8], previous_seq: u64, context: &mut StreamContext<'_>) {
         let Some(transform) = &self.rules.republish else { return };
         let mut to = Vec::new();
-        let mut random = || turn.rng.next_u64();
+        let mut random = || context.rng.next_u64();
         let is_wanted = transform.match_into(subject, &mut to, &mut random).is_ok();
         if !is_wanted || !is_valid_publish_subject(&to) {
             return;
@@ -201,7 +208,7 @@ impl Stream {
         }
         let headers_only = self.config.republish.as_ref().is_some_and(|rule| rule.headers_only);
         let (loaded, name) = (&self.loaded, self.config.name.as_bytes());
-        turn.outputs.send_with(&to, b"", |body| {
+        context.outputs.send_with(&to, b"", |body| {
             let start = body.len();
             let mut fields = FieldWriter::begin(body, &loaded.headers);
             fields.add_text(headers::STREAM, name);
@@ -222,8 +229,8 @@ impl Stream {
     }
 
     /// Tells everybody who waits for what was not stored; what the store still holds is durable as before.
-    pub(super) fn refuse_waiting(&mut self, error: &store::Error, turn: &mut Turn<'_>) {
-        self.handle_durable(turn);
+    pub(super) fn refuse_waiting(&mut self, error: &store::Error, context: &mut StreamContext<'_>) {
+        self.handle_durable(context);
         let from = if let store::Error::Full { revoked_from, .. } = error {
             *revoked_from
         } else if error.is_disk_full() {
@@ -238,22 +245,22 @@ impl Stream {
         self.dedupe.revoke_from(from.max(self.durable_seq + 1));
         self.counters.retain(|_, counter| counter.seq < from);
         let refusal = store_error(error);
-        self.refuse_in_flight(from, &refusal, turn);
+        self.refuse_in_flight(from, &refusal, context);
         let revoked_from = Some(from).filter(|from| *from > 0);
-        self.restart_sourcing(revoked_from, &refusal, turn);
-        self.answer_postponed(turn);
+        self.restart_sourcing(revoked_from, &refusal, context);
+        self.answer_postponed(context);
     }
 
     /// Sends an error to the publishers of the messages from sequence `from` on; with 0, to all that wait.
-    pub(super) fn refuse_in_flight(&mut self, from: u64, refusal: &ApiError, turn: &mut Turn<'_>) {
+    pub(super) fn refuse_in_flight(&mut self, from: u64, refusal: &ApiError, context: &mut StreamContext<'_>) {
         if from == 0 {
             for held in self.held_acks.take() {
-                self.refuse(&held.reply, refusal.clone(), turn);
+                self.refuse(&held.reply, refusal.clone(), context);
             }
         }
         let mut in_flight = std::mem::take(&mut self.in_flight);
         while let Some(entry) = in_flight.pop_from(from) {
-            self.refuse(in_flight.texts(&entry).1, refusal.clone(), turn);
+            self.refuse(in_flight.texts(&entry).1, refusal.clone(), context);
         }
         in_flight.forget_done();
         self.in_flight = in_flight;

@@ -15,7 +15,7 @@ use super::header_block::{self, text};
 use super::in_flight::DUPLICATE_TAIL;
 use super::ingest::{Message, Refused};
 use super::staging::Stage;
-use crate::environment::{BatchKind, Turn};
+use crate::environment::{BatchKind, StreamContext};
 use crate::outputs::Outputs;
 
 /// What reply subjects of fast batches end with.
@@ -173,26 +173,31 @@ fn send_flow(reply: &[u8], flow: &BatchFlow, outputs: &mut Outputs) {
 
 impl Stream {
     /// Takes a message of a fast batch.
-    pub(super) fn publish_fast(&mut self, reply: &FastReply<'_>, mut message: Message<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn publish_fast(
+        &mut self,
+        reply: &FastReply<'_>,
+        mut message: Message<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
         let to = message.reply;
-        let taken = self.check_fast(reply, &mut message, turn).and_then(|fast| {
-            self.open_fast(&fast, turn)?;
-            let taken = self.take_fast(&fast, message, turn);
-            self.set_aside(fast.id, turn);
+        let taken = self.check_fast(reply, &mut message, context).and_then(|fast| {
+            self.open_fast(&fast, context)?;
+            let taken = self.take_fast(&fast, message, context);
+            self.set_aside(fast.id, context);
             taken
         });
         if let Err(error) = taken {
-            self.refuse(to, error, turn);
+            self.refuse(to, error, context);
         }
     }
 
     /// Lets a batch that has ended wait for the device aside: whatever follows under its id is none of it.
-    fn set_aside(&mut self, id: &[u8], turn: &Turn<'_>) {
+    fn set_aside(&mut self, id: &[u8], context: &StreamContext<'_>) {
         let FastBatches { open, ending, .. } = &mut self.publishing.fast;
         if open.get(id).is_some_and(|batch| batch.is_ending)
             && let Some(batch) = open.remove(id)
         {
-            turn.environment.close_batch(BatchKind::Fast);
+            context.environment.close_batch(BatchKind::Fast);
             ending.insert(batch.number, batch);
         }
     }
@@ -201,12 +206,12 @@ impl Stream {
         &self,
         reply: &FastReply<'a>,
         message: &mut Message<'_>,
-        turn: &Turn<'_>,
+        context: &StreamContext<'_>,
     ) -> Result<FastMessage<'a>, ApiError> {
         if self.config.sealed {
             return Err(ErrorCode::StreamSealed.error());
         }
-        self.admit_message(message, turn)?;
+        self.admit_message(message, context)?;
         self.check_size(message)?;
         if !self.config.allow_batched {
             return Err(ErrorCode::BatchPublishDisabled.error());
@@ -220,9 +225,9 @@ impl Stream {
         }
     }
 
-    fn open_fast(&mut self, fast: &FastMessage<'_>, turn: &Turn<'_>) -> Result<(), ApiError> {
-        let limits = turn.environment.publish_limits();
-        let deadline = turn.now.mono + limits.batch_timeout;
+    fn open_fast(&mut self, fast: &FastMessage<'_>, context: &StreamContext<'_>) -> Result<(), ApiError> {
+        let limits = context.environment.publish_limits();
+        let deadline = context.now.mono + limits.batch_timeout;
         if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
             batch.deadline = deadline;
             return Ok(());
@@ -231,7 +236,7 @@ impl Stream {
             return Err(ErrorCode::BatchPublishUnknownBatchId.error());
         }
         let is_full = self.publishing.fast.open.len() >= limits.fast_batches_max;
-        if is_full || !turn.environment.open_batch(BatchKind::Fast) {
+        if is_full || !context.environment.open_batch(BatchKind::Fast) {
             return Err(ErrorCode::BatchPublishTooManyInflight.error());
         }
         // The only batch goes at the publisher's pace; beside others it begins slowly.
@@ -260,21 +265,21 @@ impl Stream {
         &mut self,
         fast: &FastMessage<'_>,
         mut message: Message<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<(), ApiError> {
         if !message.fields.required_level.is_empty() {
             if !is_api_level_met(Some(text(message.fields.required_level)), API_LEVEL) {
-                self.close_fast(fast.id, turn);
+                self.close_fast(fast.id, context);
                 return Err(ErrorCode::RequiredApiLevel.error());
             }
             let rest = header_block::without(&message.headers, |name| name == headers::REQUIRED_API_LEVEL.as_bytes());
             message.headers = Cow::Owned(rest);
         }
         if fast.is_ping {
-            self.ping_fast(fast, message.reply, turn);
+            self.ping_fast(fast, message.reply, context);
             return Ok(());
         }
-        if !self.check_fast_place(fast, message.reply, turn) {
+        if !self.check_fast_place(fast, message.reply, context) {
             return Ok(());
         }
         let Some(batch) = self.publishing.fast.open.get_mut(fast.id) else { return Ok(()) };
@@ -286,7 +291,7 @@ impl Stream {
             }
         }
         if fast.commit.is_some() {
-            self.end_fast(fast.id, message.reply, turn);
+            self.end_fast(fast.id, message.reply, context);
         }
         if fast.commit == Some(BatchCommit::EndOfBatch) {
             return Ok(());
@@ -296,23 +301,23 @@ impl Stream {
             && !self.config.no_ack
             && let Some(batch) = self.publishing.fast.open.get(fast.id)
         {
-            send_flow(message.reply, &BatchFlow::Ack { seq: 0, msgs: batch.ack_msgs }, turn.outputs);
+            send_flow(message.reply, &BatchFlow::Ack { seq: 0, msgs: batch.ack_msgs }, context.outputs);
         }
-        self.store_fast(fast, message, turn)
+        self.store_fast(fast, message, context)
     }
 
     /// Whether a message is the next one of its batch, or a gap before it may be.
-    fn check_fast_place(&mut self, fast: &FastMessage<'_>, reply: &[u8], turn: &mut Turn<'_>) -> bool {
+    fn check_fast_place(&mut self, fast: &FastMessage<'_>, reply: &[u8], context: &mut StreamContext<'_>) -> bool {
         let Some(batch) = self.publishing.fast.open.get_mut(fast.id) else { return false };
         let expected = batch.last + 1;
         if fast.sequence != expected {
-            send_flow(reply, &BatchFlow::Gap { last_seq: expected, seq: fast.sequence }, turn.outputs);
+            send_flow(reply, &BatchFlow::Gap { last_seq: expected, seq: fast.sequence }, context.outputs);
         }
         if fast.sequence == expected || (batch.gap_ok && fast.sequence > expected) {
             batch.last = fast.sequence;
             return true;
         }
-        self.end_fast(fast.id, reply, turn);
+        self.end_fast(fast.id, reply, context);
         false
     }
 
@@ -320,20 +325,20 @@ impl Stream {
         &mut self,
         fast: &FastMessage<'_>,
         mut message: Message<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<(), ApiError> {
-        self.transform_subject(&mut message, turn);
+        self.transform_subject(&mut message, context);
         let mut stage = Stage::default();
-        let mut extra = match self.check_staged(&mut stage, &mut message, turn) {
+        let mut extra = match self.check_staged(&mut stage, &mut message, context) {
             Ok(extra) => extra.unwrap_or_default(),
             Err(refused) => {
-                self.refuse_fast(fast, message.reply, refused, turn);
+                self.refuse_fast(fast, message.reply, refused, context);
                 return Ok(());
             }
         };
         let number = self.publishing.fast.open.get(fast.id).map_or(0, |batch| batch.number);
         extra.fast_batch = Some(FastPlace { id: fast.id.to_vec(), number, sequence: fast.sequence });
-        self.store_checked(message, Some(extra), turn)?;
+        self.store_checked(message, Some(extra), context)?;
         self.counters.extend(stage.into_counters());
         if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
             batch.pending += 1;
@@ -341,14 +346,14 @@ impl Stream {
         Ok(())
     }
 
-    fn refuse_fast(&mut self, fast: &FastMessage<'_>, reply: &[u8], refused: Refused, turn: &mut Turn<'_>) {
+    fn refuse_fast(&mut self, fast: &FastMessage<'_>, reply: &[u8], refused: Refused, context: &mut StreamContext<'_>) {
         let batches = self.publishing.fast.open.len();
         let Some(batch) = self.publishing.fast.open.get_mut(fast.id) else { return };
         let is_duplicate = matches!(refused, Refused::Duplicate(_));
         if is_duplicate {
             if batch.pending == 0 {
                 batch.durable = fast.sequence;
-                batch.check_flow(batches, reply, turn.outputs);
+                batch.check_flow(batches, reply, context.outputs);
             }
             if fast.commit.is_none() {
                 return;
@@ -356,18 +361,18 @@ impl Stream {
         }
         // A batch that fails at once is answered like a single message.
         if !fast.gap_ok && batch.last == 1 {
-            self.close_fast(fast.id, turn);
+            self.close_fast(fast.id, context);
             match refused {
-                Refused::Because(error) => self.refuse(reply, error, turn),
+                Refused::Because(error) => self.refuse(reply, error, context),
                 Refused::Duplicate(seq) => {
                     let tail = [DUPLICATE_TAIL, &batch_tail(fast.id, fast.sequence)].concat();
-                    self.acknowledge_duplicate(reply, seq, &tail, turn);
+                    self.acknowledge_duplicate(reply, seq, &tail, context);
                 }
             }
             return;
         }
         if let Refused::Because(error) = refused {
-            send_flow(reply, &BatchFlow::Err { seq: fast.sequence, error }, turn.outputs);
+            send_flow(reply, &BatchFlow::Err { seq: fast.sequence, error }, context.outputs);
         }
         if fast.gap_ok && fast.commit.is_none() {
             return;
@@ -378,35 +383,35 @@ impl Stream {
                 batch.durable = batch.last;
             }
         }
-        self.end_fast(fast.id, reply, turn);
+        self.end_fast(fast.id, reply, context);
     }
 
     /// Says how far a batch is; a gap is told, as with a message.
-    fn ping_fast(&mut self, fast: &FastMessage<'_>, reply: &[u8], turn: &mut Turn<'_>) {
+    fn ping_fast(&mut self, fast: &FastMessage<'_>, reply: &[u8], context: &mut StreamContext<'_>) {
         let batches = self.publishing.fast.open.len();
         let Some(batch) = self.publishing.fast.open.get_mut(fast.id) else { return };
         let mut wants_ack = true;
         if fast.sequence > batch.last {
             let gap = BatchFlow::Gap { last_seq: batch.last + 1, seq: fast.sequence.saturating_add(1) };
-            send_flow(reply, &gap, turn.outputs);
+            send_flow(reply, &gap, context.outputs);
             if batch.gap_ok {
                 batch.last = fast.sequence;
                 if batch.pending == 0 {
                     batch.durable = batch.last;
                 }
-                wants_ack = !batch.check_flow(batches, reply, turn.outputs);
+                wants_ack = !batch.check_flow(batches, reply, context.outputs);
             } else {
-                self.end_fast(fast.id, reply, turn);
+                self.end_fast(fast.id, reply, context);
                 wants_ack = false;
             }
         }
         if wants_ack && let Some(batch) = self.publishing.fast.open.get(fast.id) {
-            batch.send_ack(reply, turn.outputs);
+            batch.send_ack(reply, context.outputs);
         }
     }
 
     /// Ends a batch: at once if everything is durable, else when its last message is. `reply` gets the acknowledgement.
-    fn end_fast(&mut self, id: &[u8], reply: &[u8], turn: &mut Turn<'_>) {
+    fn end_fast(&mut self, id: &[u8], reply: &[u8], context: &mut StreamContext<'_>) {
         let Some(batch) = self.publishing.fast.open.get_mut(id) else { return };
         batch.is_ending = true;
         if batch.last != batch.durable {
@@ -414,13 +419,13 @@ impl Stream {
             return;
         }
         let (stream_seq, count) = (batch.stream_seq, batch.last);
-        self.close_fast(id, turn);
-        self.ack_text.send(reply, stream_seq, &batch_tail(id, count), turn.outputs);
+        self.close_fast(id, context);
+        self.ack_text.send(reply, stream_seq, &batch_tail(id, count), context.outputs);
     }
 
-    fn close_fast(&mut self, id: &[u8], turn: &Turn<'_>) {
+    fn close_fast(&mut self, id: &[u8], context: &StreamContext<'_>) {
         if self.publishing.fast.open.remove(id).is_some() {
-            turn.environment.close_batch(BatchKind::Fast);
+            context.environment.close_batch(BatchKind::Fast);
         }
     }
 
@@ -430,7 +435,7 @@ impl Stream {
         FastPlace { id, number, sequence }: &FastPlace,
         stream_seq: u64,
         reply: &[u8],
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) {
         let FastBatches { open, ending, .. } = &mut self.publishing.fast;
         let batches = open.len();
@@ -442,25 +447,25 @@ impl Stream {
         batch.durable = if batch.pending == 0 { batch.last } else { *sequence };
         // The message that has ended the batch gets the last acknowledgement alone.
         if !reply.is_empty() && reply != batch.end_reply {
-            batch.check_flow(batches, reply, turn.outputs);
+            batch.check_flow(batches, reply, context.outputs);
         }
         if batch.is_ending && batch.last == batch.durable {
             let (count, reply) = (batch.last, std::mem::take(&mut batch.end_reply));
             if ending.remove(number).is_none() {
-                self.close_fast(id, turn);
+                self.close_fast(id, context);
             }
-            self.ack_text.send(&reply, stream_seq, &batch_tail(id, count), turn.outputs);
+            self.ack_text.send(&reply, stream_seq, &batch_tail(id, count), context.outputs);
         }
     }
 
     /// Forgets batches that nothing came for.
-    pub(super) fn expire_fast(&mut self, turn: &Turn<'_>) {
-        let is_due = |(_, batch): &(&Vec<u8>, &FastBatch)| batch.deadline <= turn.now.mono;
+    pub(super) fn expire_fast(&mut self, context: &StreamContext<'_>) {
+        let is_due = |(_, batch): &(&Vec<u8>, &FastBatch)| batch.deadline <= context.now.mono;
         let due: Vec<Vec<u8>> = self.publishing.fast.open.iter().filter(is_due).map(|(id, _)| id.clone()).collect();
         for id in due {
-            self.close_fast(&id, turn);
+            self.close_fast(&id, context);
         }
-        self.publishing.fast.ending.retain(|_, batch| batch.deadline > turn.now.mono);
+        self.publishing.fast.ending.retain(|_, batch| batch.deadline > context.now.mono);
     }
 }
 

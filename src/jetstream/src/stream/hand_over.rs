@@ -9,7 +9,7 @@ use store::format::consumer::ConsumerState;
 use store::format::message_ids::MessageId;
 
 use super::{Stream, SubscriptionChange};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// The state of a stream that has ended. The store also has its schedules and the positions of its sources.
 #[derive(Debug)]
@@ -32,21 +32,21 @@ impl Stream {
     ///
     /// # Errors
     /// The store fails.
-    pub fn hand_over(mut self, turn: &mut Turn<'_>) -> Result<HandedOver, store::Error> {
+    pub fn hand_over(mut self, context: &mut StreamContext<'_>) -> Result<HandedOver, store::Error> {
         self.stop_sourcing();
-        self.abandon_batches(turn.environment);
-        while let Some(request) = self.start_sync(turn) {
-            self.handle_synced(request.run(), turn);
+        self.abandon_batches(context.environment);
+        while let Some(request) = self.start_sync(context) {
+            self.handle_synced(request.run(), context);
         }
         self.keep_schedules();
         if self.dedupe.take_unread() {
-            let from = self.first_of_window(turn.now.wall)?;
-            self.read_from(from, u64::MAX, turn.now.wall)?;
+            let from = self.first_of_window(context.now.wall)?;
+            self.read_from(from, u64::MAX, context.now.wall)?;
         }
         let mut consumers = Vec::new();
         while let Some(mut consumer) = self.consumers.set.pop_first() {
             consumer.flush();
-            consumer.resign(turn);
+            consumer.resign(context);
             let state = consumer.has_stored_state().then(|| consumer.store_state().clone());
             consumers.push((consumer.config().clone(), consumer.created(), state));
         }

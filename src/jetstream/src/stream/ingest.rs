@@ -16,7 +16,7 @@ use super::fast_batch::FastReply;
 use super::header_block::{self, Fields, text};
 use super::in_flight::{Extra, Outcome};
 use super::{Stream, schedule};
-use crate::environment::{Footprint, Turn};
+use crate::environment::{Footprint, StreamContext};
 use crate::input::Input;
 
 /// The longest header block that a record holds.
@@ -107,29 +107,33 @@ impl From<ApiError> for Refused {
 
 impl Stream {
     /// Takes a message. It is acknowledged once it is durable; see [`Stream::start_sync`].
-    pub(super) fn publish(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn publish(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
         let block = stored_headers(input.headers);
         let message = Message::published(input, &block);
         if let Some(fast) = FastReply::read(input.reply) {
-            self.publish_fast(&fast, message, turn);
+            self.publish_fast(&fast, message, context);
         } else if !message.fields.batch.id.is_empty() {
-            self.publish_atomic(message, turn);
+            self.publish_atomic(message, context);
         } else {
-            self.publish_single(message, turn);
+            self.publish_single(message, context);
         }
     }
 
-    fn publish_single(&mut self, mut message: Message<'_>, turn: &mut Turn<'_>) {
-        self.transform_subject(&mut message, turn);
+    fn publish_single(&mut self, mut message: Message<'_>, context: &mut StreamContext<'_>) {
+        self.transform_subject(&mut message, context);
         let reply = message.reply;
-        let taken = self.take_single(message, turn);
-        self.answer_refused(reply, taken, turn);
+        let taken = self.take_single(message, context);
+        self.answer_refused(reply, taken, context);
     }
 
     /// Checks and stores a message that belongs to no batch, under the subject that it has.
-    pub(super) fn take_single(&mut self, mut message: Message<'_>, turn: &mut Turn<'_>) -> Result<(), Refused> {
-        let extra = self.check_single(&mut message, turn)?;
-        self.store_checked(message, extra, turn)?;
+    pub(super) fn take_single(
+        &mut self,
+        mut message: Message<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), Refused> {
+        let extra = self.check_single(&mut message, context)?;
+        self.store_checked(message, extra, context)?;
         Ok(())
     }
 
@@ -139,28 +143,34 @@ impl Stream {
         &mut self,
         (subject, headers, payload): (&[u8], &[u8], &[u8]),
         replaced_bytes: u64,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<u64, ApiError> {
         let message = Message::new(Cow::Borrowed(subject), headers, payload);
-        self.store_checked(Message { covered: Footprint::of_messages(replaced_bytes), ..message }, None, turn)
+        self.store_checked(Message { covered: Footprint::of_messages(replaced_bytes), ..message }, None, context)
     }
 
     /// Answers a message that is not stored.
-    pub(super) fn refuse(&self, reply: &[u8], error: ApiError, turn: &mut Turn<'_>) {
+    pub(super) fn refuse(&self, reply: &[u8], error: ApiError, context: &mut StreamContext<'_>) {
         if reply.is_empty() || self.config.no_ack {
             return;
         }
         let answer = PubAckResponse::refused(&self.config.name, error);
-        turn.outputs.send(reply, b"", b"", &jetstream_api::json::encode(&answer));
+        context.outputs.send(reply, b"", b"", &jetstream_api::json::encode(&answer));
     }
 
     /// Answers a message that is there already, once that one is durable and what it replaces is gone for good.
-    pub(super) fn acknowledge_duplicate(&mut self, reply: &[u8], seq: u64, tail: &[u8], turn: &mut Turn<'_>) {
+    pub(super) fn acknowledge_duplicate(
+        &mut self,
+        reply: &[u8],
+        seq: u64,
+        tail: &[u8],
+        context: &mut StreamContext<'_>,
+    ) {
         if reply.is_empty() || self.config.no_ack {
             return;
         }
         if seq <= self.durable_seq && self.is_durable(self.removed) {
-            self.ack_text.send(reply, seq, tail, turn.outputs);
+            self.ack_text.send(reply, seq, tail, context.outputs);
         } else {
             let extra = Box::new(Extra { ack_tail: tail.to_vec(), ..Extra::default() });
             let position = self.store.assigned();
@@ -169,10 +179,10 @@ impl Stream {
     }
 
     /// Applies the stream's transform; a subject that it doesn't match stays.
-    pub(super) fn transform_subject(&self, message: &mut Message<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn transform_subject(&self, message: &mut Message<'_>, context: &mut StreamContext<'_>) {
         let Some(transform) = &self.rules.transform else { return };
         let mut subject = Vec::new();
-        let mut random = || turn.rng.next_u64();
+        let mut random = || context.rng.next_u64();
         if transform.match_into(&message.subject, &mut subject, &mut random).is_ok() {
             message.subject = Cow::Owned(subject);
         }
@@ -182,7 +192,7 @@ impl Stream {
     pub(super) fn check_single(
         &mut self,
         message: &mut Message<'_>,
-        turn: &Turn<'_>,
+        context: &StreamContext<'_>,
     ) -> Result<Option<Box<Extra>>, Refused> {
         if self.config.sealed {
             return Err(ErrorCode::StreamSealed.error().into());
@@ -196,17 +206,17 @@ impl Stream {
             self.check_ttl_allowed(&fields)?;
             self.check_expected_subject_seq(&message.subject, &fields)?;
             self.check_expected_seq(&fields)?;
-            schedule::check(&self.config, message, turn.now.wall)?;
+            schedule::check(&self.config, message, context.now.wall)?;
             self.check_scheduler(&message.subject, &fields)?;
             check_source(&fields)?;
-            self.check_duplicate(&fields, turn)?;
+            self.check_duplicate(&fields, context)?;
             self.check_expected_msg_id(&fields)?;
             self.check_rollup(&fields)?;
         }
         let mut extra = None;
         if self.config.allow_msg_counter {
             let increment = increment.ok_or_else(|| ErrorCode::MessageIncrMissing.error())?;
-            extra = Some(self.apply_increment(message, &increment, turn)?);
+            extra = Some(self.apply_increment(message, &increment, context)?);
         }
         self.check_sizes(message)?;
         Ok(extra)
@@ -216,18 +226,18 @@ impl Stream {
     pub(super) fn check_fed(
         &mut self,
         message: &mut Message<'_>,
-        turn: &Turn<'_>,
+        context: &StreamContext<'_>,
     ) -> Result<Option<Box<Extra>>, Refused> {
         if self.config.sealed {
             return Err(ErrorCode::StreamSealed.error().into());
         }
         self.check_sizes(message)?;
-        self.check_duplicate(&message.fields, turn)?;
+        self.check_duplicate(&message.fields, context)?;
         parse_rollup(message.fields.rollup)?;
         let mut extra = None;
         if self.config.allow_msg_counter {
             let increment = parse_counted(&message.fields)?;
-            extra = Some(self.apply_increment(message, &increment, turn)?);
+            extra = Some(self.apply_increment(message, &increment, context)?);
         }
         Ok(extra)
     }
@@ -237,10 +247,10 @@ impl Stream {
         &mut self,
         message: &mut Message<'_>,
         increment: &Decimal,
-        turn: &Turn<'_>,
+        context: &StreamContext<'_>,
     ) -> Result<Box<Extra>, ApiError> {
         let counter = self.count(message, increment, None)?;
-        check_length(message, turn.environment.publish_limits().payload_max)?;
+        check_length(message, context.environment.publish_limits().payload_max)?;
         let ack_tail = format!(",\"val\":\"{}\"", counter.value).into_bytes();
         Ok(Box::new(Extra { ack_tail, counter: Some(Box::new(counter)), ..Extra::default() }))
     }
@@ -302,12 +312,12 @@ impl Stream {
         }
     }
 
-    fn check_duplicate(&mut self, fields: &Fields<'_>, turn: &Turn<'_>) -> Result<(), Refused> {
+    fn check_duplicate(&mut self, fields: &Fields<'_>, context: &StreamContext<'_>) -> Result<(), Refused> {
         if fields.msg_id.is_empty() || self.config.mirror.is_some() {
             return Ok(());
         }
-        self.read_ids(turn.now.wall)?;
-        self.dedupe.find(fields.msg_id, turn.now.wall).map_or(Ok(()), |seq| Err(Refused::Duplicate(seq)))
+        self.read_ids(context.now.wall)?;
+        self.dedupe.find(fields.msg_id, context.now.wall).map_or(Ok(()), |seq| Err(Refused::Duplicate(seq)))
     }
 
     fn check_expected_msg_id(&self, fields: &Fields<'_>) -> Result<(), ApiError> {
@@ -355,9 +365,9 @@ impl Stream {
         &mut self,
         message: Message<'_>,
         extra: Option<Box<Extra>>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<u64, ApiError> {
-        self.store_as(message, extra, Place::Next, turn)
+        self.store_as(message, extra, Place::Next, context)
     }
 
     /// As [`Stream::store_checked`], under a sequence that may be given. Every message is stored here, and only if account and
@@ -367,16 +377,16 @@ impl Stream {
         mut message: Message<'_>,
         mut extra: Option<Box<Extra>>,
         place: Place,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<u64, ApiError> {
-        self.admit_message(&mut message, turn)?;
-        self.note_follow_ups(&message.fields, &mut extra);
+        self.admit_message(&mut message, context)?;
+        self.record_follow_ups(&message.fields, &mut extra);
         let reply = if self.config.no_ack { b"".as_slice() } else { message.reply };
         if !self.wants(&message.subject) {
-            let position = self.store.skip(1, turn.now.wall).map_err(|error| store_error(&error))?;
+            let position = self.store.skip(1, context.now.wall).map_err(|error| store_error(&error))?;
             self.last.advance(self.last.seq + 1, message.fields.msg_id);
-            self.remember_id(message.fields.msg_id, turn);
-            self.note_counter(&message.subject, &mut extra);
+            self.remember_id(message.fields.msg_id, context);
+            self.record_counter(&message.subject, &mut extra);
             self.replace_in_round(&message.subject, &mut extra)?;
             self.in_flight.push((self.last.seq, position), (&message.subject, reply), Outcome::Skipped, extra);
             return Ok(self.last.seq);
@@ -388,14 +398,14 @@ impl Stream {
         self.settle_ttl(&mut message)?;
         let new = NewMessage { subject: &message.subject, headers: &message.headers, payload: &message.payload };
         let appended = match place {
-            Place::Next => self.store.append(new, turn.now.wall),
+            Place::Next => self.store.append(new, context.now.wall),
             Place::At { seq, timestamp } => self.store.append_at(new, seq, timestamp),
         };
         let appended = appended.map_err(|error| store_error(&error))?;
         self.last.advance(appended.seq, message.fields.msg_id);
-        self.remember_id(message.fields.msg_id, turn);
-        self.note_counter(&message.subject, &mut extra);
-        self.note_schedule(appended.seq, appended.timestamp, &message, turn.now.wall);
+        self.remember_id(message.fields.msg_id, context);
+        self.record_counter(&message.subject, &mut extra);
+        self.record_schedule(appended.seq, appended.timestamp, &message, context.now.wall);
         self.replace_in_round(&message.subject, &mut extra)?;
         let texts = (message.subject.as_ref(), reply);
         self.in_flight.push((appended.seq, appended.position), texts, Outcome::Stored, extra);
@@ -413,24 +423,24 @@ impl Stream {
 
     /// Lets the next increment continue from the last message. One that was rejected must not count.
     #[inline]
-    fn note_counter(&mut self, subject: &[u8], extra: &mut Option<Box<Extra>>) {
+    fn record_counter(&mut self, subject: &[u8], extra: &mut Option<Box<Extra>>) {
         if let Some(counter) = extra.as_deref_mut().and_then(|extra| extra.counter.take()) {
             self.counters.insert(subject.to_vec(), super::Running { seq: self.last.seq, ..*counter });
         }
     }
 
-    fn remember_id(&mut self, id: &[u8], turn: &Turn<'_>) {
+    fn remember_id(&mut self, id: &[u8], context: &StreamContext<'_>) {
         if !id.is_empty() {
-            self.dedupe.insert(id, self.last.seq, turn.now.wall);
+            self.dedupe.insert(id, self.last.seq, context.now.wall);
             if self.rounds.are_held() {
-                self.store.record_message_id(id, turn.now.wall);
+                self.store.record_message_id(id, context.now.wall);
             } else if self.dedupe.len() == 1 {
                 self.follow_removals();
             }
         }
     }
 
-    fn note_follow_ups(&self, fields: &Fields<'_>, extra: &mut Option<Box<Extra>>) {
+    fn record_follow_ups(&self, fields: &Fields<'_>, extra: &mut Option<Box<Extra>>) {
         if !self.may_roll_up() {
             return;
         }

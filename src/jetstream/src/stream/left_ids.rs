@@ -35,7 +35,7 @@ impl Stream {
     }
 
     /// Takes note of a message that has left the stream.
-    pub(super) fn note_left(&mut self, seq: u64) {
+    pub(super) fn record_left(&mut self, seq: u64) {
         self.publishing.schedules.remove_seq(seq);
         if self.keeps_ids() {
             self.left_ids.new.extend(self.dedupe.leave(seq));
@@ -43,7 +43,7 @@ impl Stream {
     }
 
     /// Takes note that all messages below a sequence leave the stream.
-    pub(super) fn note_left_below(&mut self, seq: u64) {
+    pub(super) fn record_left_below(&mut self, seq: u64) {
         if self.keeps_ids() {
             self.left_ids.new.extend(self.dedupe.leave_below(seq));
         }

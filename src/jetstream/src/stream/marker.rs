@@ -14,7 +14,7 @@ use store::{Filter, header_value};
 use super::Stream;
 use super::admission::stored_bytes;
 use super::header_block;
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// Where buckets say what happened to a key.
 const BUCKET_OPERATION: &str = "KV-Operation";
@@ -48,7 +48,7 @@ impl Stream {
     }
 
     /// Lets messages expire. The last one of a subject is replaced by a marker, where subjects get them.
-    pub(super) fn expire_messages(&mut self, turn: &mut Turn<'_>) -> Result<(), store::Error> {
+    pub(super) fn expire_messages(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
         if self.awaits_markers() {
             return Ok(());
         }
@@ -56,31 +56,31 @@ impl Stream {
             // Whatever had expired by then has its marker, or needs none.
             self.store.expire(put_at)?;
         }
-        if !self.has_markers() || !self.put_markers(turn)? || self.rounds.are_held() {
-            self.store.expire(turn.now.wall)?;
+        if !self.has_markers() || !self.put_markers(context)? || self.rounds.are_held() {
+            self.store.expire(context.now.wall)?;
         }
-        self.handle_removed(turn);
+        self.handle_removed(context);
         Ok(())
     }
 
     /// Puts markers on subjects that are about to lose their last message; whether there were any. A full disk takes none:
     /// messages go without them then.
-    fn put_markers(&mut self, turn: &mut Turn<'_>) -> Result<bool, store::Error> {
+    fn put_markers(&mut self, context: &mut StreamContext<'_>) -> Result<bool, store::Error> {
         if self.store.obstacle().is_some() {
             return Ok(false);
         }
         let before = self.last.seq;
-        for (subject, expiring) in self.expiring(turn.now.wall)? {
+        for (subject, expiring) in self.expiring(context.now.wall)? {
             let is_left =
                 self.store.subject_totals(&Filter::new(&subject)).iter().any(|(_, msgs)| *msgs > expiring.msgs);
             if !expiring.ends_with_marker && !is_left && self.in_flight.count_on(&subject) == 0 {
-                self.put_marker(&subject, expiring.bytes, turn);
+                self.put_marker(&subject, expiring.bytes, context);
             }
         }
         let has_put = self.last.seq > before;
         // A store that holds rounds together removes the messages with their markers.
         if has_put && !self.rounds.are_held() {
-            self.publishing.markers = Markers { last_seq: self.last.seq, put_at: Some(turn.now.wall) };
+            self.publishing.markers = Markers { last_seq: self.last.seq, put_at: Some(context.now.wall) };
         }
         Ok(has_put)
     }
@@ -100,14 +100,14 @@ impl Stream {
         Ok(subjects)
     }
 
-    fn put_marker(&mut self, subject: &[u8], replaced_bytes: u64, turn: &mut Turn<'_>) {
+    fn put_marker(&mut self, subject: &[u8], replaced_bytes: u64, context: &mut StreamContext<'_>) {
         let ttl = clock::format_duration(self.config.subject_delete_marker_ttl.to_duration());
         let mut block = Vec::new();
         header_block::add(&mut block, headers::MARKER_REASON, MarkerReason::MaxAge.as_str().as_bytes());
         header_block::add(&mut block, headers::TTL, ttl.as_bytes());
         header_block::add(&mut block, headers::ROLLUP, Rollup::Subject.as_str().as_bytes());
         // Without room, the messages go without a marker: expiry is how a full account gets room again.
-        let _ = self.publish_internal((subject, &block, b""), replaced_bytes, turn);
+        let _ = self.publish_internal((subject, &block, b""), replaced_bytes, context);
     }
 }
 

@@ -18,6 +18,7 @@ mod in_flight;
 mod info;
 mod ingest;
 mod left_ids;
+mod maintenance;
 mod marker;
 mod postponed;
 mod recover;
@@ -32,7 +33,6 @@ mod state_writes;
 mod tests;
 mod traced;
 mod update;
-mod upkeep;
 
 use std::sync::Arc;
 
@@ -54,7 +54,7 @@ use rounds::Rounds;
 use schedule::Schedules;
 use sourcing::Sourcing;
 
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::input::{Input, InputKind};
 
 pub use backup::ConsumerBackup;
@@ -234,15 +234,15 @@ impl Stream {
     }
 
     /// Takes one message of the inbox; [`Stream::deliver`] is due once the inbox is empty.
-    pub fn handle(&mut self, input: &Input<'_>, turn: &mut Turn<'_>) {
+    pub fn handle(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
         if input.kind != InputKind::DirectGet {
-            self.read_ids_if_used(turn.now.wall);
+            self.read_ids_if_used(context.now.wall);
         }
         match input.kind {
-            InputKind::Publish => self.publish(input, turn),
-            InputKind::DirectGet => self.handle_direct_get(input, turn),
-            InputKind::Heard(listener) => self.handle_heard(listener, input, turn),
-            InputKind::Ack | InputKind::Pull | InputKind::FlowReply => self.handle_consumer_input(input, turn),
+            InputKind::Publish => self.publish(input, context),
+            InputKind::DirectGet => self.handle_direct_get(input, context),
+            InputKind::Heard(listener) => self.handle_heard(listener, input, context),
+            InputKind::Ack | InputKind::Pull | InputKind::FlowReply => self.handle_consumer_input(input, context),
         }
     }
 }

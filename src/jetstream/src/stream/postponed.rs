@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use store::{Filter, Position};
 
 use super::Stream;
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::input::{Input, InputKind};
 
 /// The limits of waiting requests. Above them, responses contain what is durable.
@@ -82,13 +82,13 @@ impl Stream {
         &mut self,
         input: &Input<'_>,
         misses: impl Fn(&mut Self, &Input<'_>) -> bool,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> bool {
         if self.in_flight.is_empty() || !self.postponed.has_room_for(input) || !misses(self, input) {
             return false;
         }
         // The store may have made messages durable since.
-        self.handle_durable(turn);
+        self.handle_durable(context);
         match self.last_unsettled() {
             Some(position) if misses(self, input) => {
                 self.postponed.push(position, input);
@@ -99,7 +99,7 @@ impl Stream {
     }
 
     /// Responds to the requests whose messages are settled.
-    pub(super) fn answer_postponed(&mut self, turn: &mut Turn<'_>) {
+    pub(super) fn answer_postponed(&mut self, context: &mut StreamContext<'_>) {
         if self.postponed.waiting.is_empty() {
             return;
         }
@@ -107,9 +107,9 @@ impl Stream {
         let settled = self.postponed.take(|position| in_flight.first_position().is_none_or(|first| first > position));
         for request in settled {
             if request.kind == InputKind::DirectGet {
-                self.answer_direct_get(&request.input(), turn);
+                self.answer_direct_get(&request.input(), context);
             } else {
-                self.take_consumer_input(&request.input(), turn);
+                self.take_consumer_input(&request.input(), context);
             }
         }
     }

@@ -53,7 +53,7 @@ impl Stream {
         {
             next = message.seq + 1;
             let fields = Fields::read(&message.headers).schedule;
-            self.note_schedule_fields(message.seq, message.timestamp, &message.subject, &fields, now);
+            self.record_schedule_fields(message.seq, message.timestamp, &message.subject, &fields, now);
         }
         Ok(())
     }
@@ -103,7 +103,7 @@ impl Stream {
                 self.dedupe.insert(fields.msg_id, loaded.seq, loaded.timestamp);
             }
             if self.config.allow_msg_schedules && loaded.seq >= schedules_from {
-                self.note_schedule_fields(loaded.seq, loaded.timestamp, &loaded.subject, &fields.schedule, now);
+                self.record_schedule_fields(loaded.seq, loaded.timestamp, &loaded.subject, &fields.schedule, now);
             }
         }
         left.for_each(|id| self.dedupe.insert_left(&id));

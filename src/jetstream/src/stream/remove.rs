@@ -8,7 +8,7 @@ use store::{Filter, Position, Purge, Removal};
 
 use super::Stream;
 use super::rounds::PendingPurge;
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// What a purge did.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,7 +26,7 @@ impl Stream {
     /// What the client is told: the stream is sealed or denies purges, the request contradicts itself, or the store fails.
     ///
     /// Source: NATS documentation, "JetStream wire API reference", purging.
-    pub fn purge(&mut self, request: &PurgeRequest, turn: &mut Turn<'_>) -> Result<Purged, ApiError> {
+    pub fn purge(&mut self, request: &PurgeRequest, context: &mut StreamContext<'_>) -> Result<Purged, ApiError> {
         check_purge(&self.config, request)?;
         // Below the first sequence is nothing.
         if request.seq == 1 && !self.rounds.are_held() {
@@ -40,13 +40,13 @@ impl Stream {
             (seq, _) if filter.is_all() => Purge::Below(seq),
             (seq, _) => Purge::Matching { filter: filter.clone(), below: Some(seq) },
         };
-        self.read_ids_if_used(turn.now.wall);
+        self.read_ids_if_used(context.now.wall);
         let all_below =
             (filter.is_all() && request.keep == 0).then_some(if request.seq == 0 { u64::MAX } else { request.seq });
         if let Some(seq) = all_below {
             // Whole blocks go at once: the ids come first.
-            self.note_left_below(seq);
-            self.keep_left_ids(turn.now.wall, true);
+            self.record_left_below(seq);
+            self.keep_left_ids(context.now.wall, true);
         }
         let purged = self.store.purge_on_request(&what).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
         self.publishing.schedules.remove_below(all_below.unwrap_or(0));
@@ -66,19 +66,19 @@ impl Stream {
         self.in_flight.purge(|seq, subject| seq < below && filter.matches(subject));
         // A purge beyond the end moves the end.
         self.last.seq = self.last.seq.max(request.seq.saturating_sub(1).min(self.store.state().last_seq));
-        self.finish_purge(is_of_all, turn);
+        self.finish_purge(is_of_all, context);
         if purged.msgs > 0 {
             self.removed = purged.position;
         }
-        self.keep_left_ids(turn.now.wall, true);
+        self.keep_left_ids(context.now.wall, true);
         Ok(Purged { msgs: purged.msgs, position: purged.position })
     }
 
     /// Does what follows from a purge that has taken effect.
-    pub(super) fn finish_purge(&mut self, is_of_all: bool, turn: &mut Turn<'_>) {
+    pub(super) fn finish_purge(&mut self, is_of_all: bool, context: &mut StreamContext<'_>) {
         self.durable_seq = self.durable_seq.max(self.store.state().last_seq);
         self.is_purged |= is_of_all;
-        self.handle_purged(turn);
+        self.handle_purged(context);
     }
 
     /// How many messages a purge has removed, for its response. To be called once, when its position is durable.
@@ -90,16 +90,20 @@ impl Stream {
     ///
     /// # Errors
     /// What the client is told: the stream is sealed or denies it, there is no such message, or the store fails.
-    pub fn delete_message(&mut self, request: MsgDeleteRequest, turn: &mut Turn<'_>) -> Result<Position, ApiError> {
+    pub fn delete_message(
+        &mut self,
+        request: MsgDeleteRequest,
+        context: &mut StreamContext<'_>,
+    ) -> Result<Position, ApiError> {
         check_message_delete(&self.config)?;
         if request.seq > self.store.state().last_seq && self.config.storage == StorageType::File {
             return Err(self.missing(request.seq));
         }
-        self.read_ids_if_used(turn.now.wall);
+        self.read_ids_if_used(context.now.wall);
         let how = if request.no_erase { Removal::Mark } else { Removal::Erase };
         let removed = self.store.remove(request.seq, how);
-        self.handle_removed(turn);
-        self.keep_left_ids(turn.now.wall, true);
+        self.handle_removed(context);
+        self.keep_left_ids(context.now.wall, true);
         let removed = removed.map_err(|error| {
             let is_gone = matches!(self.store.load_seq(request.seq), Ok(None));
             let effect = if is_gone { "the message is deleted, but its bytes are not erased: " } else { "" };
@@ -155,19 +159,19 @@ impl Stream {
     ///
     /// # Errors
     /// A store fails.
-    pub fn stop(&mut self, turn: &mut Turn<'_>) -> Result<(), store::Error> {
+    pub fn stop(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
         self.stop_sourcing();
-        self.abandon_batches(turn.environment);
-        let consumers = self.stop_consumers(turn);
+        self.abandon_batches(context.environment);
+        let consumers = self.stop_consumers(context);
         self.keep_schedules();
         // What follows from the last messages, such as what they replace, has to be written as well.
         while self.has_unfinished()
-            && let Some(request) = self.start_sync(turn)
+            && let Some(request) = self.start_sync(context)
         {
-            self.handle_synced(request.run(), turn);
+            self.handle_synced(request.run(), context);
         }
         self.store.stop()?;
-        self.handle_durable(turn);
+        self.handle_durable(context);
         consumers
     }
 }

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use store::{Filter, Position, StreamStore};
 
 use super::Stream;
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// A purge that has not taken effect yet.
 #[derive(Debug)]
@@ -71,25 +71,25 @@ impl Stream {
     }
 
     /// Does what follows from the changes that were applied to the store: acknowledgements, republishing, consumers.
-    pub fn handle_applied(&mut self, turn: &mut Turn<'_>) {
-        self.handle_durable(turn);
+    pub fn handle_applied(&mut self, context: &mut StreamContext<'_>) {
+        self.handle_durable(context);
     }
 
     /// Sends an error to the publishers of all messages in flight, before a leader with a local fault resigns.
     ///
     /// The next leader may still commit these messages.
-    pub fn abandon_in_flight(&mut self, turn: &mut Turn<'_>) {
+    pub fn abandon_in_flight(&mut self, context: &mut StreamContext<'_>) {
         let reason = "the stream leader has stopped after a fault; the message may or may not be stored";
-        self.refuse_in_flight(0, &jetstream_api::ErrorCode::StreamStoreFailed.because(reason), turn);
+        self.refuse_in_flight(0, &jetstream_api::ErrorCode::StreamStoreFailed.because(reason), context);
     }
 
     /// Ends the stream on a server that no longer leads it. Waiting pull requests receive `409 Leadership Change`; publishers of
     /// messages in flight receive no response. Only [`Stream::next_subscription_change`] and [`Stream::into_store`] may follow.
-    pub fn resign(&mut self, turn: &mut Turn<'_>) {
+    pub fn resign(&mut self, context: &mut StreamContext<'_>) {
         self.stop_sourcing();
-        self.abandon_batches(turn.environment);
+        self.abandon_batches(context.environment);
         while let Some(mut consumer) = self.consumers.set.pop_first() {
-            consumer.resign(turn);
+            consumer.resign(context);
         }
     }
 

@@ -20,7 +20,7 @@ use super::admission::stored_bytes;
 use super::header_block::{self, Fields, ScheduleFields, text};
 use super::ingest::{Message, parse_rollup};
 use super::schedule_scan::ScheduleScan;
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// How long a schedule that fires once waits for its next attempt, if its message cannot be stored.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -43,7 +43,7 @@ impl Schedules {
     /// Adds the schedule of a subject, or replaces it.
     pub(super) fn set(&mut self, subject: &[u8], seq: u64, due_at: Timestamp) {
         self.remove_subject(subject);
-        self.note_changed(subject);
+        self.record_changed(subject);
         self.by_subject.insert(subject.to_vec(), (due_at, seq));
         self.by_time.insert((due_at, seq));
         self.subjects.insert(seq, subject.to_vec());
@@ -60,11 +60,11 @@ impl Schedules {
         if let Some((due_at, seq)) = self.by_subject.remove(subject) {
             self.by_time.remove(&(due_at, seq));
             self.subjects.remove(&seq);
-            self.note_changed(subject);
+            self.record_changed(subject);
         }
     }
 
-    fn note_changed(&mut self, subject: &[u8]) {
+    fn record_changed(&mut self, subject: &[u8]) {
         self.is_kept = false;
         if let Some(changed) = &mut self.changed {
             changed.insert(subject.to_vec());
@@ -222,14 +222,14 @@ impl Stream {
     }
 
     /// Notes the schedule that a stored message is, and what a published one says of its schedule.
-    pub(super) fn note_schedule(&mut self, seq: u64, stored: Timestamp, message: &Message<'_>, now: Timestamp) {
+    pub(super) fn record_schedule(&mut self, seq: u64, stored: Timestamp, message: &Message<'_>, now: Timestamp) {
         if self.config.allow_msg_schedules {
-            self.note_schedule_fields(seq, stored, &message.subject, &message.fields.schedule, now);
+            self.record_schedule_fields(seq, stored, &message.subject, &message.fields.schedule, now);
         }
     }
 
-    /// As [`Stream::note_schedule`], for a message of which only headers are known.
-    pub(super) fn note_schedule_fields(
+    /// As [`Stream::record_schedule`], for a message of which only headers are known.
+    pub(super) fn record_schedule_fields(
         &mut self,
         seq: u64,
         stored: Timestamp,
@@ -254,11 +254,11 @@ impl Stream {
     }
 
     /// Publishes what is due, at most `budget` messages; the rest is due again at once.
-    pub(super) fn run_schedules(&mut self, budget: usize, turn: &mut Turn<'_>) {
+    pub(super) fn run_schedules(&mut self, budget: usize, context: &mut StreamContext<'_>) {
         if self.publishing.schedules.scan.is_some() {
-            return self.scan_schedules(turn.now.wall);
+            return self.scan_schedules(context.now.wall);
         }
-        let is_due = |(due_at, seq): &&(Timestamp, u64)| *due_at <= turn.now.wall && *seq <= self.durable_seq;
+        let is_due = |(due_at, seq): &&(Timestamp, u64)| *due_at <= context.now.wall && *seq <= self.durable_seq;
         let mut due: Vec<(Timestamp, u64)> =
             self.publishing.schedules.by_time.iter().filter(is_due).take(budget).copied().collect();
         due.sort_unstable_by_key(|(_, seq)| *seq);
@@ -272,7 +272,7 @@ impl Stream {
                 Err(store::Error::Missing { .. }) => return,
                 loaded => loaded.ok().flatten(),
             };
-            let published = schedule.and_then(|schedule| self.run_schedule(&schedule, due_at, turn));
+            let published = schedule.and_then(|schedule| self.run_schedule(&schedule, due_at, context));
             if published.is_none() {
                 self.publishing.schedules.remove_seq(seq);
             }
@@ -281,10 +281,15 @@ impl Stream {
 
     /// Publishes what a schedule says; `None` if it isn't one any more. If there is no room, a schedule that repeats leaves out
     /// this time, and another one waits.
-    fn run_schedule(&mut self, message: &StoredMessage, due_at: Timestamp, turn: &mut Turn<'_>) -> Option<()> {
+    fn run_schedule(
+        &mut self,
+        message: &StoredMessage,
+        due_at: Timestamp,
+        context: &mut StreamContext<'_>,
+    ) -> Option<()> {
         let fields = Fields::read(&message.headers).schedule;
         let (schedule, zone) = read_schedule(&fields).ok().flatten()?;
-        let next = schedule.next(due_at, turn.now.wall, &zone).ok()?;
+        let next = schedule.next(due_at, context.now.wall, &zone).ok()?;
         // A schedule from a backup or an origin has not passed `check`.
         if self.config.sealed || !is_valid_publish_subject(fields.target) || parse_ttl(text(fields.ttl)).is_err() {
             return None;
@@ -311,11 +316,11 @@ impl Stream {
         // A schedule that is over goes with its message. So delayed messages also reach their consumers in a full account.
         let is_replaced = !schedule.repeats() && self.may_roll_up();
         let freed = if is_replaced { stored_bytes(&message.subject, &message.headers, &message.payload) } else { 0 };
-        let is_stored = self.publish_internal((fields.target, &block, &content.payload), freed, turn).is_ok();
+        let is_stored = self.publish_internal((fields.target, &block, &content.payload), freed, context).is_ok();
         match (schedule.repeats(), is_stored) {
             (true, _) => self.publishing.schedules.put_off(&message.subject, next),
             (false, true) => self.publishing.schedules.remove_subject(&message.subject),
-            (false, false) => self.publishing.schedules.put_off(&message.subject, turn.now.wall + RETRY_PAUSE),
+            (false, false) => self.publishing.schedules.put_off(&message.subject, context.now.wall + RETRY_PAUSE),
         }
         Some(())
     }

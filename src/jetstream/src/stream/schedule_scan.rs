@@ -57,7 +57,7 @@ impl Stream {
             let fields = Fields::read(&loaded.headers).schedule;
             // A message that came after the update has replaced or cancelled this schedule.
             if fields.pattern.is_empty() || !self.last_seq_on(&loaded.subject).is_ok_and(|last| last > scan.last_seq) {
-                self.note_schedule_fields(loaded.seq, loaded.timestamp, &loaded.subject, &fields, now);
+                self.record_schedule_fields(loaded.seq, loaded.timestamp, &loaded.subject, &fields, now);
             }
         }
         self.loaded = loaded;

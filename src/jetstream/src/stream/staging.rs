@@ -12,7 +12,7 @@ use super::header_block::{Fields, text};
 use super::in_flight::Extra;
 use super::ingest::{Message, Refused, check_source, parse_rollup, wrong_last_sequence};
 use super::{Stream, schedule};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// What a batch has on one subject.
 #[derive(Debug, Clone, Copy, Default)]
@@ -46,7 +46,7 @@ impl Stream {
         &mut self,
         stage: &mut Stage,
         message: &mut Message<'_>,
-        turn: &Turn<'_>,
+        context: &StreamContext<'_>,
     ) -> Result<Option<Box<Extra>>, Refused> {
         let fields = message.fields;
         let mut increment = None;
@@ -55,14 +55,14 @@ impl Stream {
             increment = self.check_increment(&fields, &message.payload)?;
             self.check_expected_stream(&fields)?;
             self.check_staged_ttl(&fields)?;
-            self.check_staged_id(stage, &fields, turn.now.wall)?;
+            self.check_staged_id(stage, &fields, context.now.wall)?;
             check_source(&fields)?;
         }
         let mut extra = None;
         if self.config.allow_msg_counter {
             let increment = increment.ok_or_else(|| ErrorCode::MessageIncrMissing.error())?;
             let counter = self.count(message, &increment, stage.counters.get(message.subject.as_ref()))?;
-            if message.len() > turn.environment.publish_limits().payload_max {
+            if message.len() > context.environment.publish_limits().payload_max {
                 return Err(ErrorCode::StreamMessageExceedsMaximum.error().into());
             }
             self.check_sizes(message)?;
@@ -75,7 +75,7 @@ impl Stream {
         if !message.headers.is_empty() {
             self.check_staged_seq(stage, &fields)?;
             self.check_staged_subject_seq(stage, &message.subject, &fields)?;
-            schedule::check(&self.config, message, turn.now.wall)?;
+            schedule::check(&self.config, message, context.now.wall)?;
             is_schedule = !fields.schedule.pattern.is_empty();
             self.check_staged_scheduler(stage, &message.subject, &fields)?;
             self.check_staged_rollup(stage, message)?;

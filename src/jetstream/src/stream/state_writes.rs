@@ -76,7 +76,7 @@ impl ConsumerSet {
 impl Stream {
     /// Starts writing what other servers read of consumers, as far as it is due; see [`store::ConsumerStore::start_state_write`].
     pub fn start_state_writes(&mut self, now: Timestamp) -> StateWrites {
-        let mut due = self.consumers.set.due_for_upkeep(now).into_iter();
+        let mut due = self.consumers.set.due_for_maintenance(now).into_iter();
         self.consumers.set.start_state_writes(&mut due, Some(now))
     }
 

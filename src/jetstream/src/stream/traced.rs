@@ -7,7 +7,7 @@ use jetstream_api::headers;
 use super::Stream;
 use super::in_flight::DUPLICATE_TAIL;
 use super::ingest::{Message, Refused, stored_headers};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::input::Input;
 
 /// What became of a traced message.
@@ -26,40 +26,40 @@ impl Stream {
     /// and its publisher answered if it would be refused, but nothing is stored.
     ///
     /// Messages of batches are judged when the batch is complete, which no trace waits for.
-    pub fn handle_traced(&mut self, input: &Input<'_>, is_only: bool, turn: &mut Turn<'_>) -> TraceResult {
+    pub fn handle_traced(&mut self, input: &Input<'_>, is_only: bool, context: &mut StreamContext<'_>) -> TraceResult {
         let block = stored_headers(input.headers);
         let mut message = Message::published(input, &block);
         if message.is_of_batch() {
             if !is_only {
-                self.handle(input, turn);
+                self.handle(input, context);
             }
             return TraceResult { subject: text(input.subject), ..TraceResult::default() };
         }
-        self.transform_subject(&mut message, turn);
+        self.transform_subject(&mut message, context);
         let (subject, reply) = (text(&message.subject), message.reply);
         let has_no_interest = !self.wants(&message.subject);
-        let taken = if is_only { self.try_single(message, turn) } else { self.take_single(message, turn) };
+        let taken = if is_only { self.try_single(message, context) } else { self.take_single(message, context) };
         let refusal = match &taken {
             Ok(()) => return TraceResult { subject, has_no_interest, refusal: String::new() },
             Err(Refused::Because(error)) => error.to_string(),
             Err(Refused::Duplicate(seq)) => format!("{} is that of message {seq}", headers::MSG_ID),
         };
-        self.answer_refused(reply, taken, turn);
+        self.answer_refused(reply, taken, context);
         TraceResult { refusal, ..TraceResult::default() }
     }
 
     /// Checks a message and leaves the stream as it was.
-    fn try_single(&mut self, mut message: Message<'_>, turn: &Turn<'_>) -> Result<(), Refused> {
-        self.check_single(&mut message, turn)?;
-        Ok(self.admit_message(&mut message, turn)?)
+    fn try_single(&mut self, mut message: Message<'_>, context: &StreamContext<'_>) -> Result<(), Refused> {
+        self.check_single(&mut message, context)?;
+        Ok(self.admit_message(&mut message, context)?)
     }
 
     /// Tells the publisher of a message that was not stored.
-    pub(super) fn answer_refused(&mut self, reply: &[u8], taken: Result<(), Refused>, turn: &mut Turn<'_>) {
+    pub(super) fn answer_refused(&mut self, reply: &[u8], taken: Result<(), Refused>, context: &mut StreamContext<'_>) {
         match taken {
             Ok(()) => {}
-            Err(Refused::Duplicate(seq)) => self.acknowledge_duplicate(reply, seq, DUPLICATE_TAIL, turn),
-            Err(Refused::Because(error)) => self.refuse(reply, error, turn),
+            Err(Refused::Duplicate(seq)) => self.acknowledge_duplicate(reply, seq, DUPLICATE_TAIL, context),
+            Err(Refused::Because(error)) => self.refuse(reply, error, context),
         }
     }
 }

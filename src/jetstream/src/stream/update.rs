@@ -6,7 +6,7 @@ use jetstream_api::{ApiError, DiscardPolicy, ErrorCode, PersistMode, RetentionPo
 use store::{Durability, Limits, Position, StoreConfig};
 
 use super::{Rules, Stream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 
 /// What a store has to know of a stream's configuration. `durability` is the server's choice for all streams; one with
 /// asynchronous persistence takes less.
@@ -42,7 +42,7 @@ impl Stream {
     ///
     /// # Errors
     /// The store fails; the old configuration stays in force.
-    pub fn update(&mut self, config: StreamConfig, turn: &mut Turn<'_>) -> Result<Position, ApiError> {
+    pub fn update(&mut self, config: StreamConfig, context: &mut StreamContext<'_>) -> Result<Position, ApiError> {
         let before = self.store.config();
         let durability =
             if self.config.persist_mode == PersistMode::Async { Durability::Synced } else { before.durability };
@@ -58,14 +58,14 @@ impl Stream {
         self.rules = Rules::new(&config);
         self.dedupe.set_window(config.duplicate_window.to_duration());
         let old = std::mem::replace(&mut self.config, Arc::new(config));
-        self.update_sourcing(&old, turn);
+        self.update_sourcing(&old, context);
         if self.config.allow_msg_schedules && !old.allow_msg_schedules {
             self.start_schedule_scan();
         }
         self.follow_removals();
-        self.handle_removed(turn);
+        self.handle_removed(context);
         if old.retention != self.config.retention {
-            self.remove_settled(turn);
+            self.remove_settled(context);
         }
         Ok(self.store.assigned())
     }

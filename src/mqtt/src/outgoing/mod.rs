@@ -33,7 +33,7 @@ pub(crate) use writer::{ALIASES_MAX, trace_publish};
 use writer::{Packets, Writer};
 
 /// What a waiting message takes besides its bytes, about.
-const PARCEL_BYTES: usize = 128;
+const QUEUED_MESSAGE_BYTES: usize = 128;
 
 /// How often waiting deliveries are tried while the client has not read the earlier ones.
 const BACKLOG_PAUSE: Duration = Duration::from_millis(2);
@@ -101,13 +101,13 @@ pub(crate) struct Item<'a> {
 
 /// A message that waits.
 #[derive(Debug)]
-struct Parcel {
+struct QueuedMessage {
     parts: [Box<[u8]>; 5],
     rule: Arc<Rule>,
     since: Moment,
 }
 
-impl Parcel {
+impl QueuedMessage {
     fn new(item: &Item<'_>, rule: &Arc<Rule>, since: Moment) -> Self {
         Self {
             parts: [item.subject, item.reply, item.headers, item.payload, item.ack].map(Box::from),
@@ -122,7 +122,7 @@ impl Parcel {
     }
 
     fn len_bytes(&self) -> usize {
-        PARCEL_BYTES + self.parts.iter().map(|part| part.len()).sum::<usize>()
+        QUEUED_MESSAGE_BYTES + self.parts.iter().map(|part| part.len()).sum::<usize>()
     }
 }
 
@@ -149,11 +149,11 @@ pub(crate) struct Deliveries {
     /// By subscription ID.
     sources: HashMap<Box<[u8]>, Source>,
     /// Deliveries of consumers that wait.
-    held: VecDeque<(Key, Parcel)>,
+    held: VecDeque<(Key, QueuedMessage)>,
     held_keys: HashSet<Key>,
     shared_held: usize,
     /// Other messages that wait for the end of a pause.
-    deferred: VecDeque<Parcel>,
+    deferred: VecDeque<QueuedMessage>,
     waiting_bytes: usize,
     /// Retained messages are being sent, and newer ones have to follow them.
     is_paused: bool,
@@ -234,7 +234,7 @@ impl Deliveries {
 
     /// Drops the waiting deliveries for one subject of a subscription. Returns those that other members can take.
     pub(crate) fn drop_held(&mut self, id: &str) -> Vec<Box<[u8]>> {
-        self.drop_held_if(|_, parcel| *parcel.rule.id == *id)
+        self.drop_held_if(|_, queued_message| *queued_message.rule.id == *id)
     }
 
     /// Since when the oldest delivery of a shared subscription has waited.
@@ -243,7 +243,7 @@ impl Deliveries {
             .iter()
             .take_while(|_| self.shared_held > 0)
             .find(|(key, _)| key.is_shared)
-            .map(|(_, parcel)| parcel.since)
+            .map(|(_, queued_message)| queued_message.since)
     }
 
     /// Drops the waiting deliveries of shared subscriptions, and returns them.
@@ -251,13 +251,18 @@ impl Deliveries {
         self.drop_held_if(|key, _| key.is_shared)
     }
 
-    fn drop_held_if(&mut self, is_dropped: impl Fn(&Key, &Parcel) -> bool) -> Vec<Box<[u8]>> {
-        let (dropped, kept): (VecDeque<_>, _) = self.held.drain(..).partition(|(key, parcel)| is_dropped(key, parcel));
+    fn drop_held_if(&mut self, is_dropped: impl Fn(&Key, &QueuedMessage) -> bool) -> Vec<Box<[u8]>> {
+        let (dropped, kept): (VecDeque<_>, _) =
+            self.held.drain(..).partition(|(key, queued_message)| is_dropped(key, queued_message));
         self.held = kept;
-        for (key, parcel) in &dropped {
-            self.note_unheld(*key, parcel);
+        for (key, queued_message) in &dropped {
+            self.note_unheld(*key, queued_message);
         }
-        dropped.iter().filter(|(key, _)| key.is_shared).map(|(_, parcel)| parcel.item().ack.into()).collect()
+        dropped
+            .iter()
+            .filter(|(key, _)| key.is_shared)
+            .map(|(_, queued_message)| queued_message.item().ack.into())
+            .collect()
     }
 
     #[inline]
@@ -277,9 +282,9 @@ impl Deliveries {
             return false;
         }
         if self.is_paused {
-            let parcel = Parcel::new(item, rule, batch.now.mono);
-            self.waiting_bytes += parcel.len_bytes();
-            self.deferred.push_back(parcel);
+            let queued_message = QueuedMessage::new(item, rule, batch.now.mono);
+            self.waiting_bytes += queued_message.len_bytes();
+            self.deferred.push_back(queued_message);
             if self.is_full(packets.connection) {
                 self.end_pause(batch, packets);
             }
@@ -322,18 +327,18 @@ impl Deliveries {
             self.has_dropped |= !key.is_shared;
             return false;
         }
-        let parcel = Parcel::new(item, rule, batch.now.mono);
-        self.waiting_bytes += parcel.len_bytes();
+        let queued_message = QueuedMessage::new(item, rule, batch.now.mono);
+        self.waiting_bytes += queued_message.len_bytes();
         self.shared_held += usize::from(key.is_shared);
         self.held_keys.insert(key);
-        self.held.push_back((key, parcel));
+        self.held.push_back((key, queued_message));
         true
     }
 
-    fn note_unheld(&mut self, key: Key, parcel: &Parcel) {
+    fn note_unheld(&mut self, key: Key, queued_message: &QueuedMessage) {
         self.held_keys.remove(&key);
         self.shared_held -= usize::from(key.is_shared);
-        self.waiting_bytes -= parcel.len_bytes();
+        self.waiting_bytes -= queued_message.len_bytes();
     }
 
     fn has_room(&self) -> bool {
@@ -451,9 +456,9 @@ impl Deliveries {
 
     fn end_pause(&mut self, batch: &mut Batch, packets: &mut Packets<'_>) {
         self.is_paused = false;
-        for parcel in std::mem::take(&mut self.deferred) {
-            self.waiting_bytes -= parcel.len_bytes();
-            let (item, rule) = (parcel.item(), &parcel.rule);
+        for queued_message in std::mem::take(&mut self.deferred) {
+            self.waiting_bytes -= queued_message.len_bytes();
+            let (item, rule) = (queued_message.item(), &queued_message.rule);
             let marks = Marks::read(item.headers, batch.now.wall);
             self.writer.write(
                 batch,
@@ -479,14 +484,15 @@ impl Deliveries {
             }
             while self.has_room()
                 && !has_backlog(connection)
-                && let Some((key, parcel)) = self.held.pop_front()
+                && let Some((key, queued_message)) = self.held.pop_front()
             {
-                let (item, is_repeated) = (parcel.item(), Key::of(parcel.item().ack).is_some_and(|(_, again)| again));
-                if !self.send_stored(batch, &mut packets, &parcel.rule, &item, (key, is_repeated)) {
-                    self.held.push_front((key, parcel));
+                let (item, is_repeated) =
+                    (queued_message.item(), Key::of(queued_message.item().ack).is_some_and(|(_, again)| again));
+                if !self.send_stored(batch, &mut packets, &queued_message.rule, &item, (key, is_repeated)) {
+                    self.held.push_front((key, queued_message));
                     break;
                 }
-                self.note_unheld(key, &parcel);
+                self.note_unheld(key, &queued_message);
             }
             packets.finish(batch);
         }

@@ -15,7 +15,7 @@ use super::subscribe::Subscribing;
 use super::{Refusal, trace};
 use crate::account_sessions::AccountSessions;
 use crate::codec::{AckKind, Packet, Reason, Version, encode};
-use crate::directory::Remains;
+use crate::directory::SavedSessionState;
 use crate::election::ElectionWait;
 use crate::mailbox::{Mail, Reader};
 use crate::names::{RELEASES, header};
@@ -536,9 +536,9 @@ impl Attached {
             in_flight.reservation = Some(Reservation::new(account, Kept::PacketIds, in_flight.len_bytes())?);
             Some(in_flight)
         });
-        let remains = Remains { in_flight, expiry: None, was_replaced };
+        let saved_state = SavedSessionState { in_flight, expiry: None, was_replaced };
         let mut offline =
-            Offline { stored: self.stored, publications: self.publications, will, duty: self.duty, remains };
+            Offline { stored: self.stored, publications: self.publications, will, duty: self.duty, saved_state };
         if let Ending::TakenOver { is_clean } = self.ending {
             offline.end_will_delay(is_clean, now);
         }

@@ -181,7 +181,7 @@ impl Attached {
                 self.stored.purge_unreleased();
             }
         }
-        if let Some(mut in_flight) = account.directory.take_remains(&self.stored.hash).filter(|_| is_present) {
+        if let Some(mut in_flight) = account.directory.take_saved_state(&self.stored.hash).filter(|_| is_present) {
             in_flight.reservation = None;
             self.outgoing.lock().in_flight = in_flight;
         }

@@ -14,7 +14,7 @@ use raft_engine::env::{FileSystem, Handle, Permission, WriteExt};
 
 use super::synced::{self, FileName, RECORD_BYTES, Span};
 use crate::error::Error;
-use crate::soundness::Evidence;
+use crate::log_trust::DataLossCause;
 
 /// Bytes that are copied at a time.
 const CHUNK_BYTES: u64 = 1 << 20;
@@ -38,7 +38,7 @@ pub(super) struct Shared {
     /// The file `synced`. Its lock keeps other processes away from the log.
     pub(super) record: Arc<dyn File>,
     pub(super) spans: Mutex<[Span; 2]>,
-    pub(super) loss: OnceLock<Evidence>,
+    pub(super) loss: OnceLock<DataLossCause>,
     /// Until the first write, `synced` keeps its evidence for the next start, since doubt may not be recorded yet.
     pub(super) is_recovering: AtomicBool,
     /// The length of the file that takes new writes.
@@ -81,8 +81,8 @@ impl Shared {
     }
 
     /// Notes a loss, and invalidates `synced`, so that a crash before the doubt is recorded cannot hide it.
-    pub(super) fn note_loss(&self, evidence: Evidence) -> disk::Result<()> {
-        if self.loss.set(evidence).is_ok() {
+    pub(super) fn record_loss(&self, loss: DataLossCause) -> disk::Result<()> {
+        if self.loss.set(loss).is_ok() {
             self.record.write_all_at(&[0xff; RECORD_BYTES], 0)?;
             self.record.sync_all()?;
         }
@@ -223,7 +223,7 @@ impl Handle for LogFile {
         shared.change(|| {
             // After the synced position, it is only a torn tail.
             if (self.name.number, offset) < shared.spans.lock()[self.name.queue].end {
-                shared.note_loss(Evidence::LogTruncated)?;
+                shared.record_loss(DataLossCause::LogTruncated)?;
             }
             if !is_blank(&*self.file, offset)? {
                 let copy = shared.disk.open(&shared.quarantine_path(self.file.path(), offset)?, OpenMode::CreateNew)?;

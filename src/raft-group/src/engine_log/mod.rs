@@ -28,7 +28,7 @@ use crate::codec::{Reader, decode_all};
 use crate::error::{Error, Result};
 use crate::ids::PeerId;
 use crate::log::{Entry, LogChange, LogRead, LogState, RaftLog};
-use crate::soundness::Evidence;
+use crate::log_trust::DataLossCause;
 
 const STATE_KEY: &[u8] = b"s";
 
@@ -114,7 +114,7 @@ impl EngineLog {
             shared.check()?;
             // The engine does not name the damaged file. It accepts that file once it is the last one.
             let newest = files.iter_mut().find_map(Vec::pop).ok_or(Error::Open { source })?;
-            shared.note_loss(Evidence::FileDamaged)?;
+            shared.record_loss(DataLossCause::FileDamaged)?;
             shared.move_to_quarantine(newest)?;
         };
         shared.check()?;
@@ -140,7 +140,7 @@ impl EngineLog {
         self.shared.record.sync_data().map_err(|error| self.shared.fail(&error))
     }
 
-    /// Removes old files if the log is too large. Returns the peers that keep them alive and need a new mark.
+    /// Removes old files if the log is too large. Returns the peers that keep them alive and need a new snapshot.
     ///
     /// # Errors
     /// As [`RaftLog::write`]. After [`Error::Unreadable`] the log continues, and can be purged once that entry is gone.
@@ -248,23 +248,23 @@ fn check_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {
         shared.store_spans()?;
         shared.record.sync_all()?;
     } else if spans.is_none() {
-        shared.note_loss(Evidence::FileDamaged)?;
+        shared.record_loss(DataLossCause::FileDamaged)?;
     }
     for (queue, span) in files.iter_mut().zip(spans.unwrap_or_default()) {
         // The engine would drop all files before a gap without an error.
         if let Some(gap) = queue.windows(2).position(|pair| pair[0].number + 1 != pair[1].number) {
-            shared.note_loss(Evidence::FileMissing)?;
+            shared.record_loss(DataLossCause::FileMissing)?;
             queue.drain(gap + 1..).rev().try_for_each(|name| shared.move_to_quarantine(name))?;
         }
         let numbers = queue.first().zip(queue.last()).map(|(first, last)| (first.number, last.number));
         if span.end.0 > 0 && numbers.is_none_or(|(first, last)| first > span.first || last < span.end.0) {
-            shared.note_loss(Evidence::FileMissing)?;
+            shared.record_loss(DataLossCause::FileMissing)?;
         }
         for name in queue.iter().filter(|name| name.number >= span.end.0) {
             let file = shared.disk.open(&name.path(&shared.directory), OpenMode::Write)?;
             let synced = if name.number == span.end.0 { span.end.1 } else { 0 };
             if file.len()? < synced {
-                shared.note_loss(Evidence::LogTruncated)?;
+                shared.record_loss(DataLossCause::LogTruncated)?;
             }
             // After a failed sync, a cache may return data that the device never received.
             copy_tail(&*file, synced, &*file, synced)?;
@@ -334,7 +334,7 @@ impl RaftLog for EngineLog {
         (file << 32).saturating_add(length)
     }
 
-    fn loss(&self) -> Option<Evidence> {
+    fn loss(&self) -> Option<DataLossCause> {
         self.shared.loss.get().copied()
     }
 }

@@ -4,7 +4,7 @@ use disk::RealDisk;
 
 use super::*;
 use crate::codec::with_checksum;
-use crate::{Boot, GroupId, LogIdentity, StreamId};
+use crate::{GroupId, Incarnation, LogIdentity, StreamId};
 
 fn open(directory: &Path) -> Result<EngineLog> {
     EngineLog::open(Arc::new(RealDisk), directory, EngineSettings::default())
@@ -32,7 +32,12 @@ fn a_newer_record_of_the_synced_position_is_no_damage() {
 fn a_log_with_a_newer_state_does_not_count_as_missing() {
     let root = tempfile::tempdir().expect("a directory");
     let log = open(root.path()).expect("a new log");
-    let state = LogState::empty(LogIdentity { stream: StreamId(1), group: GroupId(1), peer: PeerId(1), boot: Boot(1) });
+    let state = LogState::empty(LogIdentity {
+        stream: StreamId(1),
+        group: GroupId(1),
+        peer: PeerId(1),
+        incarnation: Incarnation(1),
+    });
     let written = log.change(|batch| {
         batch.put(1, b"s".to_vec(), [state.encode(), vec![7]].concat())?;
         log.write_and_sync(batch)

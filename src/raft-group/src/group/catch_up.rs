@@ -1,6 +1,6 @@
-//! How a leader serves members that lag: old entries, marks, and the log that it keeps for them.
+//! How a leader serves members that lag: old entries, snapshots, and the log that it keeps for them.
 //!
-//! The data of a mark goes first. Until the member has it, the raft crate finds the snapshot "temporarily
+//! The data of a snapshot goes first. Until the member has it, the raft crate finds the snapshot "temporarily
 //! unavailable"; then a small message installs it.
 
 use std::time::Duration;
@@ -9,10 +9,10 @@ use clock::Moment;
 use raft::{ProgressState, SnapshotStatus};
 
 use super::driver::Driver;
-use super::pace::Pace;
+use super::throttle::CatchUpThrottle;
 use crate::ids::{LogIndex, PeerId, ServerId};
-use crate::liveness::Turn;
-use crate::log::{Entry, LogRead, Mark};
+use crate::liveness::RaftContext;
+use crate::log::{Entry, LogRead, RaftSnapshot};
 use crate::output::Output;
 use crate::settings::LogClaim;
 
@@ -27,24 +27,24 @@ pub(super) struct CatchUp {
     pub(super) window_bytes: u64,
 }
 
-/// A member from the request for a mark until it has caught up.
+/// A member from the request for a snapshot until it has caught up.
 struct Transfer {
     peer: PeerId,
     /// The member continues at or after this entry.
     index: LogIndex,
     /// `None` while the caller transfers the data.
     ended: Option<Moment>,
-    /// The last entry that it has, once it has fetched the mark, and the bytes of the log up to there.
+    /// The last entry that it has, once it has fetched the snapshot, and the bytes of the log up to there.
     reached: Option<(LogIndex, u64)>,
-    pace: Pace,
+    throttle: CatchUpThrottle,
     /// Held while the member is likely to catch up.
     claim: Option<LogClaim>,
 }
 
 impl CatchUp {
     /// Turns what the raft crate has missed into outputs. A member that has the entry `goal` has caught up; `absent` ones never will.
-    pub(super) fn review(&mut self, driver: &mut Driver, goal: LogIndex, absent: &[PeerId], turn: Turn<'_>) {
-        let (window, now) = (driver.node.store(), turn.now);
+    pub(super) fn review(&mut self, driver: &mut Driver, goal: LogIndex, absent: &[PeerId], context: RaftContext<'_>) {
+        let (window, now) = (driver.node.store(), context.now);
         let (start, in_memory) = (window.start().index, window.first_in_memory());
         let (missed, behind) = (window.missed.take(), window.behind.take());
         if let Some(first) = missed.filter(|_| !self.is_reading) {
@@ -60,17 +60,24 @@ impl CatchUp {
         for peer in behind {
             let is_busy = |it: &Transfer| it.peer == peer && it.ended.is_none_or(|ended| now < ended + TRANSFER_PAUSE);
             if let Some(&to) = driver.membership.member(peer).filter(|_| !self.transfers.iter().any(is_busy)) {
-                // A follower drops a mark whose membership does not include it.
+                // A follower drops a snapshot whose membership does not include it.
                 let index_min = start.max(driver.membership.index);
                 let earlier = self.transfers.extract_if(.., |transfer| transfer.peer == peer).last();
-                let pace = earlier.map_or_else(Pace::default, |earlier| earlier.next_pass(driver));
-                self.transfers.push(Transfer { peer, index: index_min, ended: None, reached: None, pace, claim: None });
-                driver.outputs.push_back(Output::SendMark { to, index_min });
+                let throttle = earlier.map_or_else(CatchUpThrottle::default, |earlier| earlier.next_pass(driver));
+                self.transfers.push(Transfer {
+                    peer,
+                    index: index_min,
+                    ended: None,
+                    reached: None,
+                    throttle,
+                    claim: None,
+                });
+                driver.outputs.push_back(Output::SendSnapshot { to, index_min });
             }
         }
         self.transfers.retain_mut(|transfer| {
             let Some(progress) = driver.node.raft.prs().get(transfer.peer.0) else { return false };
-            let is_able = |server| turn.is_live(server) && !turn.servers.lacks_space(server);
+            let is_able = |server| context.is_live(server) && !context.servers.lacks_space(server);
             let is_able = !absent.contains(&transfer.peer) && driver.server_of(transfer.peer).is_some_and(is_able);
             transfer.review(driver, progress.matched, is_able, now);
             transfer.ended.is_none() || progress.matched < goal.max(transfer.index).min(driver.committed())
@@ -78,16 +85,16 @@ impl CatchUp {
     }
 
     pub(super) fn handle_received(&mut self, peer: PeerId, bytes: u64) {
-        self.transfers.iter_mut().filter(|it| it.peer == peer).for_each(|it| it.pace.handle_received(bytes));
+        self.transfers.iter_mut().filter(|it| it.peer == peer).for_each(|it| it.throttle.handle_received(bytes));
     }
 
     pub(super) fn is_outrun(&self, driver: &Driver, peer: PeerId) -> bool {
-        self.transfers.iter().any(|it| it.peer == peer && it.pace.is_outrun(&driver.settings))
+        self.transfers.iter().any(|it| it.peer == peer && it.throttle.is_outrun(&driver.settings))
     }
 
     /// Whether new messages wait for a member.
     pub(super) fn is_holding(&self) -> bool {
-        self.transfers.iter().any(|transfer| transfer.pace.is_holding())
+        self.transfers.iter().any(|transfer| transfer.throttle.is_holding())
     }
 
     pub(super) fn has_claim(&self) -> bool {
@@ -96,7 +103,7 @@ impl CatchUp {
 
     /// Returns the server of a member for which publishers are slowed down.
     pub(super) fn slowing(&self, driver: &Driver, now: Moment) -> Option<ServerId> {
-        driver.server_of(self.transfers.iter().find(|transfer| transfer.pace.is_slowing(now))?.peer)
+        driver.server_of(self.transfers.iter().find(|transfer| transfer.throttle.is_slowing(now))?.peer)
     }
 
     pub(super) fn handle_read(&mut self, driver: &mut Driver, entries: Vec<Entry>) {
@@ -112,22 +119,30 @@ impl CatchUp {
         driver.node.mut_store().fetched = Vec::new();
     }
 
-    pub(super) fn handle_mark_sent(&mut self, driver: &mut Driver, now: Moment, peer: PeerId, mark: Option<Mark>) {
+    pub(super) fn handle_snapshot_sent(
+        &mut self,
+        driver: &mut Driver,
+        now: Moment,
+        peer: PeerId,
+        snapshot: Option<RaftSnapshot>,
+    ) {
         let Some(transfer) = self.transfers.iter_mut().find(|transfer| transfer.peer == peer) else { return };
         transfer.ended = Some(now);
         let group = driver.identity().group;
-        let Some(mark) = mark.filter(|mark| mark.group == group && mark.membership.member(peer).is_some()) else {
+        let Some(snapshot) =
+            snapshot.filter(|snapshot| snapshot.group == group && snapshot.membership.member(peer).is_some())
+        else {
             return;
         };
-        transfer.reached = Some((mark.point.index, driver.node.store().bytes_through(mark.point.index)));
+        transfer.reached = Some((snapshot.point.index, driver.node.store().bytes_through(snapshot.point.index)));
         let Some(progress) = driver.node.raft.mut_prs().get_mut(peer.0) else { return };
-        transfer.index = mark.point.index;
+        transfer.index = snapshot.point.index;
         progress.recent_active = true;
         progress.resume();
-        driver.node.mut_store().offered = Some(Box::new((peer, mark)));
+        driver.node.mut_store().offered = Some(Box::new((peer, snapshot)));
         driver.node.raft.send_append(peer.0);
         driver.node.mut_store().offered = None;
-        // The leader probes after the mark. If the message is lost, the member rejects that and another pass begins.
+        // The leader probes after the snapshot. If the message is lost, the member rejects that and another pass begins.
         if driver.node.raft.prs().get(peer.0).is_some_and(|progress| progress.state == ProgressState::Snapshot) {
             driver.node.report_snapshot(peer.0, SnapshotStatus::Finish);
             driver.node.ping();
@@ -138,25 +153,25 @@ impl CatchUp {
         if self.transfers.is_empty() { 0 } else { self.window_bytes }
     }
 
-    /// Returns how far the log may be compacted after a mark at `marked`.
-    pub(super) fn compaction_limit(&self, driver: &Driver, marked: LogIndex) -> LogIndex {
+    /// Returns how far the log may be compacted after a snapshot at `marked`.
+    pub(super) fn compaction_limit(&self, driver: &Driver, snapshotted: LogIndex) -> LogIndex {
         let limit = |(&peer, progress): (&u64, &raft::Progress)| {
             let (needed, bytes) = match self.transfers.iter().find(|transfer| transfer.peer.0 == peer) {
                 Some(transfer) => (progress.matched.max(transfer.index), driver.settings.catch_up_bytes_max),
                 None => (progress.matched, driver.settings.lag_bytes_max),
             };
-            needed.max(driver.node.store().index_keeping(marked, bytes))
+            needed.max(driver.node.store().index_keeping(snapshotted, bytes))
         };
-        driver.node.raft.prs().iter().map(limit).fold(marked, LogIndex::min)
+        driver.node.raft.prs().iter().map(limit).fold(snapshotted, LogIndex::min)
     }
 }
 
 impl Transfer {
     /// Returns the pace for the pass that follows this one.
-    fn next_pass(mut self, driver: &Driver) -> Pace {
+    fn next_pass(mut self, driver: &Driver) -> CatchUpThrottle {
         let is_compacted = self.reached.is_some_and(|(index, _)| index < driver.node.store().start().index);
-        self.pace.begin_pass(is_compacted || self.pace.is_outrun(&driver.settings));
-        self.pace
+        self.throttle.begin_pass(is_compacted || self.throttle.is_outrun(&driver.settings));
+        self.throttle
     }
 
     fn review(&mut self, driver: &Driver, matched: LogIndex, is_able: bool, now: Moment) {
@@ -164,14 +179,14 @@ impl Transfer {
         if let Some((index, bytes)) = self.reached.as_mut().filter(|(index, _)| matched > *index) {
             let before = std::mem::replace(bytes, window.bytes_through(matched));
             // The sizes of old entries are known only in large steps.
-            self.pace.handle_received(bytes.saturating_sub(before).max(1));
+            self.throttle.handle_received(bytes.saturating_sub(before).max(1));
             *index = matched;
         }
-        self.pace.review(window.bytes_through(window.last()), &driver.settings, now);
+        self.throttle.review(window.bytes_through(window.last()), &driver.settings, now);
         if !is_able {
-            self.pace.give_up();
+            self.throttle.give_up();
         }
         let add = || driver.settings.claims.add();
-        self.claim = self.pace.is_promising(now).then(|| self.claim.take().unwrap_or_else(add));
+        self.claim = self.throttle.is_promising(now).then(|| self.claim.take().unwrap_or_else(add));
     }
 }

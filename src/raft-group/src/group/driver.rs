@@ -1,7 +1,7 @@
 //! The order in which a `Ready` of the raft crate is processed, and the messages that wait for writes.
 //!
 //! 1. A leader's messages leave at once, so that its followers write while it does.
-//! 2. A fetched mark is installed before the log is reset to it.
+//! 2. A fetched snapshot is installed before the log is reset to it.
 //! 3. Entries go into the window, and with term, vote and commit index into one write.
 //! 4. All other messages wait until this write and all earlier ones are complete.
 //! 5. Committed entries are applied, memberships among them; only then does the applied index move.
@@ -16,12 +16,12 @@ use super::translate::{self, LOGGER};
 use super::window::Window;
 use crate::bugs::Bug;
 use crate::ids::{LogIndex, LogPoint, PeerId, ServerId};
-use crate::log::{Entry, LogChange, LogIdentity, LogState, LogWrite, Mark, Payload, StoredLog};
+use crate::log::{Entry, LogChange, LogIdentity, LogState, LogWrite, Payload, RaftSnapshot, StoredLog};
+use crate::log_trust::DataLossCause;
 use crate::membership::Membership;
 use crate::message::{Message, RaftMessage};
 use crate::output::Output;
 use crate::settings::Settings;
-use crate::soundness::Evidence;
 
 const HEARTBEAT_TICKS: usize = 10;
 pub(super) const ELECTION_TICKS: usize = 40;
@@ -40,10 +40,10 @@ pub(super) struct Driver {
     pub(super) outputs: VecDeque<Output>,
     /// Reads that a quorum has confirmed, with the index that they wait for.
     pub(super) confirmed_reads: VecDeque<(u64, LogIndex)>,
-    /// The bytes of the log up to the last mark.
-    pub(super) marked_bytes: u64,
+    /// The bytes of the log up to the last snapshot.
+    pub(super) snapshotted_bytes: u64,
     /// Set when the replica must not continue.
-    pub(super) doubt: Option<Evidence>,
+    pub(super) data_loss: Option<DataLossCause>,
     /// The state in the last write.
     stored: LogState,
     pending: VecDeque<Pending>,
@@ -71,7 +71,7 @@ impl Driver {
         let mut window =
             Window::new(RaftState::new(hard_state, translate::to_conf_state(&membership)), start, &settings);
         window.append(&log.entries);
-        let marked_bytes = window.bytes_through(applied.index);
+        let snapshotted_bytes = window.bytes_through(applied.index);
         let config = Config {
             id: identity.peer.0,
             election_tick: ELECTION_TICKS,
@@ -92,8 +92,8 @@ impl Driver {
             membership,
             outputs: VecDeque::new(),
             confirmed_reads: VecDeque::new(),
-            marked_bytes,
-            doubt: None,
+            snapshotted_bytes,
+            data_loss: None,
             stored,
             pending: VecDeque::new(),
             writes: 0,
@@ -167,7 +167,7 @@ impl Driver {
     }
 
     /// Notes where a message came from. Returns false if the peer is known to be on another server.
-    pub(super) fn note_sender(&mut self, peer: PeerId, server: ServerId) -> bool {
+    pub(super) fn record_sender(&mut self, peer: PeerId, server: ServerId) -> bool {
         if let Some(known) = self.server_of(peer) {
             return known == server;
         }
@@ -229,18 +229,18 @@ impl Driver {
     }
 
     fn store(&mut self, ready: &mut Ready, changes_vote: bool) {
-        let has_mark = !ready.snapshot().is_empty();
-        if has_mark {
-            let mark = translate::from_snapshot(ready.snapshot());
-            self.node.mut_store().reset(mark.point);
+        let has_snapshot = !ready.snapshot().is_empty();
+        if has_snapshot {
+            let snapshot = translate::from_snapshot(ready.snapshot());
+            self.node.mut_store().reset(snapshot.point);
             // `advance_apply_to` would wait for the write. Until then, an election would read compacted entries.
-            self.node.raft.raft_log.applied = mark.point.index;
-            self.marked_bytes = self.node.store().bytes_through(mark.point.index);
-            self.membership = mark.membership.clone();
-            self.outputs.push_back(Output::InstallMark(mark));
+            self.node.raft.raft_log.applied = snapshot.point.index;
+            self.snapshotted_bytes = self.node.store().bytes_through(snapshot.point.index);
+            self.membership = snapshot.membership.clone();
+            self.outputs.push_back(Output::InstallSnapshot(snapshot));
         }
         let entries = translate::from_entries(ready.take_entries());
-        let changes_log = has_mark || !entries.is_empty();
+        let changes_log = has_snapshot || !entries.is_empty();
         if !changes_vote && !changes_log {
             return;
         }
@@ -282,7 +282,7 @@ impl Driver {
                 Payload::Data(data) => self.outputs.push_back(Output::Apply(point, data)),
                 Payload::Membership(next) => {
                     if !self.apply_membership(next) {
-                        self.doubt = Some(Evidence::ImpossibleMembership);
+                        self.data_loss = Some(DataLossCause::ImpossibleMembership);
                         break;
                     }
                 }
@@ -308,7 +308,7 @@ impl Driver {
         is_applied
     }
 
-    /// Drops the entries up to `index`, which a durable mark includes. Nothing waits for this write.
+    /// Drops the entries up to `index`, which a durable snapshot includes. Nothing waits for this write.
     pub(super) fn compact(&mut self, index: LogIndex) {
         let window = self.node.mut_store();
         if let Some(start) = window.point(index).filter(|_| index > window.start().index) {
@@ -317,10 +317,10 @@ impl Driver {
         }
     }
 
-    /// Returns the mark of the applied state.
-    pub(super) fn mark(&self) -> Option<Mark> {
+    /// Returns the snapshot of the applied state.
+    pub(super) fn snapshot(&self) -> Option<RaftSnapshot> {
         let point = self.node.store().point(self.applied())?;
-        let mark = Mark { group: self.stored.identity.group, point, membership: self.membership.clone() };
-        (!mark.membership.members.is_empty() && point.index > 0).then_some(mark)
+        let snapshot = RaftSnapshot { group: self.stored.identity.group, point, membership: self.membership.clone() };
+        (!snapshot.membership.members.is_empty() && point.index > 0).then_some(snapshot)
     }
 }

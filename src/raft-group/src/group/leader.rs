@@ -10,11 +10,11 @@ use super::LastCopy;
 use super::catch_up::CatchUp;
 use super::driver::Driver;
 use super::reconfigure::{last_voter, next_membership};
-use crate::assignment::{Assignment, Placed};
+use crate::assignment::{Assignment, CommittedMembership};
 use crate::bugs::Bug;
 use crate::error::Refusal;
 use crate::ids::{LogIndex, PeerId, ReadId, ServerId, Term};
-use crate::liveness::Turn;
+use crate::liveness::RaftContext;
 use crate::log::Payload;
 use crate::membership::{Member, Role};
 use crate::message::Message;
@@ -32,10 +32,10 @@ const GATHERING_MAX: Duration = Duration::from_millis(500);
 /// A learner that has the entries of so many ticks ago can become a voter. A distant one comes no closer while clients write.
 const LAG_TICKS_MAX: u8 = 10;
 
-/// The time after which `Placed` is reported again.
+/// The time after which `CommittedMembership` is reported again.
 const REPORT_PAUSE: Duration = Duration::from_millis(500);
 
-pub(super) struct Leader {
+pub(super) struct RaftLeader {
     pub(super) term: Term,
     pub(super) is_serving: bool,
     pub(super) catch_up: CatchUp,
@@ -71,7 +71,7 @@ pub(super) struct Leader {
     gathering: Option<(Moment, bool)>,
 }
 
-impl Leader {
+impl RaftLeader {
     pub(super) fn new(driver: &Driver) -> Self {
         Self {
             term: driver.node.raft.term,
@@ -105,12 +105,12 @@ impl Leader {
             .min()
     }
 
-    pub(super) fn is_reachable(&self, member: &Member, turn: Turn<'_>) -> bool {
-        turn.is_live(member.server) && !self.absent.contains(&member.peer)
+    pub(super) fn is_reachable(&self, member: &Member, context: RaftContext<'_>) -> bool {
+        context.is_live(member.server) && !self.absent.contains(&member.peer)
     }
 
-    pub(super) fn has_quorum(&self, driver: &Driver, turn: Turn<'_>) -> bool {
-        Bug::ServesWithoutQuorum.is_on() || driver.membership.has_quorum(|member| self.is_reachable(member, turn))
+    pub(super) fn has_quorum(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
+        Bug::ServesWithoutQuorum.is_on() || driver.membership.has_quorum(|member| self.is_reachable(member, context))
     }
 
     pub(super) fn is_handing_over(&self) -> bool {
@@ -118,25 +118,30 @@ impl Leader {
     }
 
     /// Returns the other members that can be reached, with what they have acknowledged.
-    fn followers<'a>(&'a self, driver: &'a Driver, turn: Turn<'a>) -> impl Iterator<Item = (&'a Member, &'a Progress)> {
+    fn followers<'a>(
+        &'a self,
+        driver: &'a Driver,
+        context: RaftContext<'a>,
+    ) -> impl Iterator<Item = (&'a Member, &'a Progress)> {
         let members = driver.membership.members.iter();
-        let reachable = members.filter(move |member| member.peer != driver.peer() && self.is_reachable(member, turn));
+        let reachable =
+            members.filter(move |member| member.peer != driver.peer() && self.is_reachable(member, context));
         reachable.filter_map(|member| Some((member, driver.node.raft.prs().get(member.peer.0)?)))
     }
 
     /// Whether the group must be ticked: it waits for a commit, a read, a transfer, or a member that lags.
-    pub(super) fn is_waiting(&self, driver: &Driver, turn: Turn<'_>) -> bool {
+    pub(super) fn is_waiting(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
         let (committed, last) = (driver.committed(), driver.last());
         committed < last
             || driver.node.raft.pending_read_count() > 0
             || self.hand_over.is_some()
             || self.catch_up.is_holding()
-            || self.followers(driver, turn).any(|(_, it)| it.matched < last || it.committed_index < committed)
+            || self.followers(driver, context).any(|(_, it)| it.matched < last || it.committed_index < committed)
     }
 
     /// Returns the first entry that a follower may still need.
-    pub(super) fn first_needed(&self, driver: &Driver, turn: Turn<'_>) -> LogIndex {
-        self.followers(driver, turn).map(|(_, progress)| progress.matched + 1).min().unwrap_or(LogIndex::MAX)
+    pub(super) fn first_needed(&self, driver: &Driver, context: RaftContext<'_>) -> LogIndex {
+        self.followers(driver, context).map(|(_, progress)| progress.matched + 1).min().unwrap_or(LogIndex::MAX)
     }
 
     /// Whether a voter has all entries that were committed two ticks ago. Under load, the slowest one always lacks the last.
@@ -146,12 +151,12 @@ impl Leader {
     }
 
     /// Whether the followers that are ahead of a voter form a quorum with the leader.
-    pub(super) fn is_spare(&self, driver: &Driver, peer: PeerId, turn: Turn<'_>) -> bool {
+    pub(super) fn is_spare(&self, driver: &Driver, peer: PeerId, context: RaftContext<'_>) -> bool {
         let (membership, raft) = (&driver.membership, &driver.node.raft);
         let rank = |member: &Member| {
             let progress = raft.prs().get(member.peer.0).filter(|it| it.state == ProgressState::Replicate)?;
             let rank = (progress.matched, member.peer == self.quickest.1, member.peer);
-            (member.role == Role::Voter && self.is_reachable(member, turn)).then_some(rank)
+            (member.role == Role::Voter && self.is_reachable(member, context)).then_some(rank)
         };
         let Some(own) = membership.member(peer).and_then(rank) else { return false };
         self.hand_over.is_none()
@@ -219,27 +224,33 @@ impl Leader {
     pub(super) fn hand_over(
         &mut self,
         driver: &Driver,
-        turn: Turn<'_>,
+        context: RaftContext<'_>,
         qualifies: impl Fn(ServerId) -> bool,
     ) -> Result<ServerId, Refusal> {
         if self.hand_over.is_some() {
             return Err(Refusal::Transferring);
         }
-        let voters = self.followers(driver, turn).filter(|(it, _)| it.role.is_new_voter() && qualifies(it.server));
+        let voters = self.followers(driver, context).filter(|(it, _)| it.role.is_new_voter() && qualifies(it.server));
         let (&successor, _) = voters.max_by_key(|(_, progress)| progress.matched).ok_or(Refusal::NoSuccessor)?;
-        self.hand_over = Some((successor.peer, turn.now + HAND_OVER_MAX));
+        self.hand_over = Some((successor.peer, context.now + HAND_OVER_MAX));
         Ok(successor.server)
     }
 
     /// Takes the steps that are due. The caller has performed all outputs, so it has proposed what it held back.
-    pub(super) fn review(&mut self, driver: &mut Driver, assignment: &Assignment, last_copy: LastCopy, turn: Turn<'_>) {
-        if !self.has_quorum(driver, turn) {
+    pub(super) fn review(
+        &mut self,
+        driver: &mut Driver,
+        assignment: &Assignment,
+        last_copy: LastCopy,
+        context: RaftContext<'_>,
+    ) {
+        if !self.has_quorum(driver, context) {
             return driver.forget_leader();
         }
         let has_own_term = driver.node.raft.apply_to_current_term();
         if !self.is_serving
             && (has_own_term || Bug::ServesBeforeOwnTerm.is_on())
-            && (assignment.placed_membership().is_some() || Bug::ServesBeforePlaced.is_on())
+            && (assignment.reported_membership().is_some() || Bug::ServesBeforeReport.is_on())
         {
             self.is_serving = true;
             driver.outputs.push_back(Output::Serving(true));
@@ -248,50 +259,51 @@ impl Leader {
         while let Some((read, _)) = driver.confirmed_reads.pop_front_if(|(_, index)| *index <= applied) {
             driver.outputs.push_back(Output::ReadReady(ReadId(read)));
         }
-        self.catch_up.review(driver, self.recent_commits[1], &self.absent, turn);
-        self.continue_hand_over(driver, turn);
+        self.catch_up.review(driver, self.recent_commits[1], &self.absent, context);
+        self.continue_hand_over(driver, context);
         if !driver.is_leader() {
             return;
         }
-        if !self.is_gathering(driver, assignment, turn)
+        if !self.is_gathering(driver, assignment, context)
             && has_own_term
             && self.hand_over.is_none()
             && !driver.node.raft.has_pending_conf()
-            && !self.reconfigure(driver, assignment, last_copy, turn)
+            && !self.reconfigure(driver, assignment, last_copy, context)
         {
-            self.report(driver, assignment, turn.now);
+            self.report(driver, assignment, context.now);
         } else {
             self.report_due = None;
         }
-        self.invite(driver, assignment, turn);
-        self.send_commit(driver, turn);
+        self.invite(driver, assignment, context);
+        self.send_commit(driver, context);
     }
 
     /// Notifies the desired learners that are not members. A voter that has missed its own removal would never ask to join, and
     /// the meta group has no other log that reports its members.
-    fn invite(&mut self, driver: &mut Driver, assignment: &Assignment, turn: Turn<'_>) {
+    fn invite(&mut self, driver: &mut Driver, assignment: &Assignment, context: RaftContext<'_>) {
         let is_outside = |server: &&ServerId| {
-            turn.is_live(**server) && driver.membership.members.iter().all(|member| member.server != **server)
+            context.is_live(**server) && driver.membership.members.iter().all(|member| member.server != **server)
         };
         let outside: Vec<_> = assignment.learners.iter().filter(is_outside).copied().collect();
         if outside.is_empty() {
             self.invitation_due = None;
-        } else if turn.now >= *self.invitation_due.get_or_insert(turn.now + REPORT_PAUSE) {
-            self.invitation_due = Some(turn.now + REPORT_PAUSE);
+        } else if context.now >= *self.invitation_due.get_or_insert(context.now + REPORT_PAUSE) {
+            self.invitation_due = Some(context.now + REPORT_PAUSE);
             let message = Message::Absent { group: driver.identity().group, peer: driver.peer() };
             driver.outputs.extend(outside.into_iter().map(|server| Output::Send(server, message.clone())));
         }
     }
 
-    fn continue_hand_over(&mut self, driver: &mut Driver, turn: Turn<'_>) {
+    fn continue_hand_over(&mut self, driver: &mut Driver, context: RaftContext<'_>) {
         let Some((successor, end)) = self.hand_over else { return };
         let raft = &driver.node.raft;
         // A voter campaigns only once it knows that it is one.
         let is_ready = raft.prs().get(successor.0).is_some_and(|it| it.committed_index >= driver.membership.index);
-        if turn.now >= end && turn.servers.is_reluctant(turn.servers.server()) && !driver.is_log_written() {
+        if context.now >= end && context.servers.avoids_leadership(context.servers.server()) && !driver.is_log_written()
+        {
             // Its disk hangs, so it cannot finish what is in flight. The others can.
             driver.forget_leader();
-        } else if turn.now >= end {
+        } else if context.now >= end {
             driver.node.raft.abort_leader_transfer();
             self.hand_over = None;
         } else if is_ready && raft.lead_transferee.is_none() && driver.applied() == driver.last() {
@@ -299,14 +311,16 @@ impl Leader {
         }
     }
 
-    /// Whether the founder of a group that was never placed waits for a live server to ask to join.
-    fn is_gathering(&mut self, driver: &Driver, assignment: &Assignment, turn: Turn<'_>) -> bool {
+    /// Whether the bootstrap server of a group that was never placed waits for a live server to ask to join.
+    fn is_gathering(&mut self, driver: &Driver, assignment: &Assignment, context: RaftContext<'_>) -> bool {
         let is_expected = |&server: &ServerId| {
-            server != turn.servers.server() && turn.is_live(server) && self.joiners.iter().all(|it| it.server != server)
+            server != context.servers.server()
+                && context.is_live(server)
+                && self.joiners.iter().all(|it| it.server != server)
         };
-        let end = self.gathering.map_or(turn.now + GATHERING_MAX, |(end, _)| end);
-        let is_new = driver.membership.index == 0 && assignment.placed_membership().is_none();
-        let waits = is_new && turn.now < end && assignment.voters.iter().any(is_expected);
+        let end = self.gathering.map_or(context.now + GATHERING_MAX, |(end, _)| end);
+        let is_new = driver.membership.index == 0 && assignment.reported_membership().is_none();
+        let waits = is_new && context.now < end && assignment.voters.iter().any(is_expected);
         self.gathering = Some((end, waits));
         waits
     }
@@ -317,11 +331,11 @@ impl Leader {
         driver: &mut Driver,
         assignment: &Assignment,
         last_copy: LastCopy,
-        turn: Turn<'_>,
+        context: RaftContext<'_>,
     ) -> bool {
         let membership = &driver.membership;
         if membership.member(driver.peer()).is_some_and(|member| member.role == Role::Outgoing) {
-            return self.hand_over(driver, turn, |_| true).is_ok();
+            return self.hand_over(driver, context, |_| true).is_ok();
         }
         self.joiners.retain(|joiner| membership.member(joiner.peer).is_none() && assignment.wants(joiner.server));
         let is_settled = self.joiners.is_empty()
@@ -334,11 +348,11 @@ impl Leader {
         let goal = self.goal.max(membership.index);
         let is_caught_up =
             |member: &Member| driver.node.raft.prs().get(member.peer.0).is_some_and(|it| it.matched >= goal);
-        let is_reachable = |member: &Member| self.is_reachable(member, turn);
+        let is_reachable = |member: &Member| self.is_reachable(member, context);
         let next = next_membership(membership, assignment, (&self.joiners, &self.ended), is_reachable, is_caught_up);
         match next.as_ref().and_then(last_voter).filter(|_| last_copy != LastCopy::Trusted) {
             Some(last) if last.peer != driver.peer() => {
-                is_caught_up(&last) && self.hand_over(driver, turn, |server| server == last.server).is_ok()
+                is_caught_up(&last) && self.hand_over(driver, context, |server| server == last.server).is_ok()
             }
             Some(_) if last_copy == LastCopy::Unchecked => false,
             Some(_) | None => next.map(|next| driver.append(Payload::Membership(next))).is_some(),
@@ -347,13 +361,13 @@ impl Leader {
 
     /// Reports the members once an entry is committed that has carried their commit to the logs of a quorum.
     ///
-    /// Before that, a restart can bring back the joint state, which needs the votes of replicas that `Placed` deletes.
+    /// Before that, a restart can bring back the joint state, which needs the votes of replicas that `CommittedMembership` deletes.
     fn report(&mut self, driver: &mut Driver, assignment: &Assignment, now: Moment) {
         let membership = &driver.membership;
         let votes =
             |server: &&ServerId| membership.members.iter().any(|it| it.server == **server && it.role == Role::Voter);
-        let is_news = match assignment.placed_membership() {
-            Some(placed) => placed.index < membership.index,
+        let is_news = match assignment.reported_membership() {
+            Some(reported) => reported.index < membership.index,
             None => assignment.voters.iter().filter(votes).count() * 2 > assignment.voters.len(),
         };
         if !is_news || membership.is_joint() {
@@ -368,16 +382,17 @@ impl Leader {
                 self.confirmation.insert((index, driver.append(Payload::Data(Bytes::new())))).1
             }
         };
-        if (driver.applied() >= entry || Bug::PlacedTooEarly.is_on()) && self.report_due.is_none_or(|due| now >= due) {
+        if (driver.applied() >= entry || Bug::ReportsTooEarly.is_on()) && self.report_due.is_none_or(|due| now >= due) {
             self.report_due = Some(now + REPORT_PAUSE);
-            let placed = Placed { group: driver.identity().group, membership: driver.membership.clone() };
-            driver.outputs.push_back(Output::Placed(placed));
+            let reported =
+                CommittedMembership { group: driver.identity().group, membership: driver.membership.clone() };
+            driver.outputs.push_back(Output::CommittedMembership(reported));
         }
     }
 
-    fn send_commit(&mut self, driver: &mut Driver, turn: Turn<'_>) {
+    fn send_commit(&mut self, driver: &mut Driver, context: RaftContext<'_>) {
         let (mut commits, mut is_news, mut is_wanted) = (0_u64, false, false);
-        for (_, progress) in self.followers(driver, turn) {
+        for (_, progress) in self.followers(driver, context) {
             let commit = progress.matched.min(driver.committed());
             commits = commits.wrapping_add(commit);
             is_news |= progress.committed_index < commit;
@@ -385,7 +400,7 @@ impl Leader {
         }
         if !is_news || commits == self.commits_sent {
             self.commit_due = None;
-        } else if is_wanted || turn.now >= *self.commit_due.get_or_insert(turn.now + COMMIT_DELAY) {
+        } else if is_wanted || context.now >= *self.commit_due.get_or_insert(context.now + COMMIT_DELAY) {
             (self.commit_due, self.commits_sent) = (None, commits);
             driver.node.ping();
         }

@@ -2,10 +2,10 @@
 
 mod catch_up;
 mod driver;
+mod election;
 mod leader;
-mod pace;
 mod reconfigure;
-mod search;
+mod throttle;
 mod translate;
 mod window;
 
@@ -17,19 +17,19 @@ use bytes::Bytes;
 use clock::{Moment, Rng};
 
 use self::driver::{Driver, ELECTION_TICKS};
-use self::leader::{Leader, wake_followers};
-use self::search::Search;
+use self::election::Election;
+use self::leader::{RaftLeader, wake_followers};
 use crate::assignment::Assignment;
 use crate::bugs::Bug;
 use crate::error::Refusal;
 use crate::ids::{LogIndex, LogPoint, PeerId, ReadId, ServerId, Term};
-use crate::liveness::{ServerChange, Turn};
-use crate::log::{Entry, LogIdentity, LogRead, Mark, Payload, StoredLog};
+use crate::liveness::{RaftContext, ServerChange};
+use crate::log::{Entry, LogIdentity, LogRead, Payload, RaftSnapshot, StoredLog};
+use crate::log_trust::DataLossCause;
 use crate::membership::{Member, Membership};
 use crate::message::{Body, Leaders, Leadership, Message, RaftMessage};
 use crate::output::Output;
 use crate::settings::Settings;
-use crate::soundness::Evidence;
 use crate::wire::ENTRY_BYTES_MAX;
 
 /// The interval in which a group that waits for something is ticked.
@@ -38,7 +38,7 @@ const TICK: Duration = Duration::from_millis(100);
 /// Reads that wait for a quorum. One read serves all requests of a round.
 const READS_MAX: usize = 1024;
 
-/// How much of the log before a mark is kept.
+/// How much of the log before a snapshot is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Retention {
     /// A leader keeps what members that lag still need, within the limits of [`Settings`].
@@ -95,21 +95,21 @@ pub struct MemberStatus {
     pub is_current: bool,
 }
 
-/// One peer of a Raft group. Its [`Participant`](crate::Participant) creates it, feeds it and returns its outputs.
+/// One peer of a Raft group. Its [`LocalPeer`](crate::LocalPeer) creates it, feeds it and returns its outputs.
 pub struct RaftGroup {
     driver: Driver,
     assignment: Arc<Assignment>,
-    leader: Option<Box<Leader>>,
-    search: Search,
+    leader: Option<Box<RaftLeader>>,
+    election: Election,
     rng: Rng,
     /// The election timeout in ticks, and the term and role for which it was drawn.
     timeout: (usize, Term, raft::StateRole),
     tick_due: Option<Moment>,
     reads: u64,
-    /// The mark whose data the caller has ready.
-    fetched: Option<Box<Mark>>,
+    /// The snapshot whose data the caller has ready.
+    fetched: Option<Box<RaftSnapshot>>,
     /// Whether the store has content that does not belong to this log.
-    needs_mark: bool,
+    needs_snapshot: bool,
     last_copy: LastCopy,
 }
 
@@ -143,16 +143,16 @@ impl RaftGroup {
     ///
     /// # Errors
     /// [`Refusal::NotLeader`], [`Refusal::NoQuorum`].
-    pub fn check_serving(&self, turn: Turn<'_>) -> Result<(), Refusal> {
-        if self.serving()?.has_quorum(&self.driver, turn) { Ok(()) } else { Err(Refusal::NoQuorum) }
+    pub fn check_serving(&self, context: RaftContext<'_>) -> Result<(), Refusal> {
+        if self.serving()?.has_quorum(&self.driver, context) { Ok(()) } else { Err(Refusal::NoQuorum) }
     }
 
     /// Checks whether the caller may accept new messages, that is, assign sequences to them.
     ///
     /// # Errors
     /// As [`Self::check_serving`], and [`Refusal::Transferring`], [`Refusal::Busy`].
-    pub fn check_accepting(&self, turn: Turn<'_>) -> Result<(), Refusal> {
-        self.check_serving(turn)?;
+    pub fn check_accepting(&self, context: RaftContext<'_>) -> Result<(), Refusal> {
+        self.check_serving(context)?;
         let settings = &self.driver.settings;
         let in_flight = self.driver.bytes_after(self.driver.applied());
         if self.serving()?.is_handing_over() && !Bug::AcceptsDuringTransfer.is_on() {
@@ -195,7 +195,7 @@ impl RaftGroup {
     /// Whether this peer leads, and transfers its leadership once nothing is in flight.
     #[must_use]
     pub fn is_handing_over(&self) -> bool {
-        self.leader.as_deref().is_some_and(Leader::is_handing_over)
+        self.leader.as_deref().is_some_and(RaftLeader::is_handing_over)
     }
 
     /// Whether this peer leads, and lets the messages of clients wait so that a member can catch up.
@@ -206,12 +206,12 @@ impl RaftGroup {
 
     /// Whether this peer leads, and commits without waiting for `peer`, because a quorum of voters is ahead of it.
     #[must_use]
-    pub fn is_spare(&self, peer: PeerId, turn: Turn<'_>) -> bool {
-        self.serving().is_ok_and(|leader| leader.is_spare(&self.driver, peer, turn))
+    pub fn is_spare(&self, peer: PeerId, context: RaftContext<'_>) -> bool {
+        self.serving().is_ok_and(|leader| leader.is_spare(&self.driver, peer, context))
     }
 
     /// Lets a leader send the commit of the entries so far without waiting for another entry: a follower needs it for a read.
-    pub fn hasten_commit(&mut self) {
+    pub fn request_commit(&mut self) {
         let last = self.driver.last();
         self.leader.iter_mut().for_each(|leader| leader.commit_wanted = last);
     }
@@ -223,12 +223,12 @@ impl RaftGroup {
 
     /// Whether this server and a quorum have the disk space for new messages. Deletions need none.
     #[must_use]
-    pub fn has_space(&self, turn: Turn<'_>) -> bool {
-        let (servers, membership) = (turn.servers, &self.driver.membership);
+    pub fn has_space(&self, context: RaftContext<'_>) -> bool {
+        let (servers, membership) = (context.servers, &self.driver.membership);
         let is_low = |member: &Member| servers.lacks_space(member.server);
         !membership.members.iter().any(is_low)
             || !servers.lacks_space(servers.server())
-                && membership.has_quorum(|it| !is_low(it) && turn.is_live(it.server))
+                && membership.has_quorum(|it| !is_low(it) && context.is_live(it.server))
     }
 
     /// Frees the buffers that only a busy group needs.
@@ -265,8 +265,8 @@ impl RaftGroup {
     ///
     /// # Errors
     /// As [`Self::check_serving`], and [`Refusal::Busy`].
-    pub fn request_read(&mut self, turn: Turn<'_>) -> Result<ReadId, Refusal> {
-        self.check_serving(turn)?;
+    pub fn request_read(&mut self, context: RaftContext<'_>) -> Result<ReadId, Refusal> {
+        self.check_serving(context)?;
         if self.driver.node.raft.pending_read_count() + self.driver.confirmed_reads.len() >= READS_MAX {
             return Err(Refusal::Busy);
         }
@@ -288,52 +288,52 @@ impl RaftGroup {
     /// [`Refusal::NotLeader`], [`Refusal::Transferring`], [`Refusal::NoSuccessor`].
     pub fn transfer_leadership(
         &mut self,
-        turn: Turn<'_>,
+        context: RaftContext<'_>,
         qualifies: impl Fn(ServerId) -> bool,
     ) -> Result<ServerId, Refusal> {
-        self.note_role();
-        self.leader.as_mut().ok_or(Refusal::NotLeader)?.hand_over(&self.driver, turn, qualifies)
+        self.record_role();
+        self.leader.as_mut().ok_or(Refusal::NotLeader)?.hand_over(&self.driver, context, qualifies)
     }
 
-    /// Returns the mark for the store as it is now; `None` while outputs wait, or before this peer knows its group.
+    /// Returns the snapshot for the store as it is now; `None` while outputs wait, or before this peer knows its group.
     #[must_use]
-    pub fn mark(&self) -> Option<Mark> {
-        self.driver.mark().filter(|_| self.driver.outputs.is_empty())
+    pub fn snapshot(&self) -> Option<RaftSnapshot> {
+        self.driver.snapshot().filter(|_| self.driver.outputs.is_empty())
     }
 
-    /// Returns about how many bytes of entries were applied since the last mark. The caller decides when one is due.
+    /// Returns about how many bytes of entries were applied since the last snapshot. The caller decides when one is due.
     #[must_use]
-    pub fn bytes_since_mark(&self) -> u64 {
-        self.driver.node.store().bytes_through(self.driver.applied()).saturating_sub(self.driver.marked_bytes)
+    pub fn bytes_since_snapshot(&self) -> u64 {
+        self.driver.node.store().bytes_through(self.driver.applied()).saturating_sub(self.driver.snapshotted_bytes)
     }
 
-    /// Notes that the data of the leader's mark has arrived and is synced. It replaces any fetched before.
-    pub fn handle_mark_fetched(&mut self, mark: Mark) {
-        self.fetched = Some(Box::new(mark));
+    /// Notes that the data of the leader's snapshot has arrived and is synced. It replaces any fetched before.
+    pub fn handle_snapshot_fetched(&mut self, snapshot: RaftSnapshot) {
+        self.fetched = Some(Box::new(snapshot));
     }
 
-    /// Notes that the data of the fetched mark is no longer ready, so that it is not installed.
-    pub fn forget_fetched_mark(&mut self) {
+    /// Notes that the data of the fetched snapshot is no longer ready, so that it is not installed.
+    pub fn forget_fetched_snapshot(&mut self) {
         self.fetched = None;
     }
 
-    /// Keeps up to so many bytes of entries in memory while members catch up from marks. It is for a group without a log on disk.
+    /// Keeps up to so many bytes of entries in memory while members catch up from snapshots. It is for a group without a log on disk.
     pub fn widen_window(&mut self, bytes: u64) {
         self.leader.iter_mut().for_each(|leader| leader.catch_up.window_bytes = bytes);
     }
 
-    /// Counts bytes of a mark's data that `peer` has received, or has turned out to have.
-    pub fn handle_mark_progress(&mut self, peer: PeerId, bytes: u64) {
+    /// Counts bytes of a snapshot's data that `peer` has received, or has turned out to have.
+    pub fn handle_snapshot_progress(&mut self, peer: PeerId, bytes: u64) {
         self.leader.iter_mut().for_each(|leader| leader.catch_up.handle_received(peer, bytes));
     }
 
-    /// Whether so much was written during the transfer to `peer` that it must begin again from a newer mark.
+    /// Whether so much was written during the transfer to `peer` that it must be bootstrapped again from a newer snapshot.
     #[must_use]
     pub fn has_outrun(&self, peer: PeerId) -> bool {
         self.leader.as_ref().is_some_and(|leader| leader.catch_up.is_outrun(&self.driver, peer))
     }
 
-    /// Whether a member is catching up from a mark, so that [`Retention::Nothing`] would make it begin again.
+    /// Whether a member is catching up from a snapshot, so that [`Retention::Nothing`] would make it be bootstrapped again.
     #[must_use]
     pub fn is_log_claimed(&self) -> bool {
         self.leader.as_ref().is_some_and(|leader| leader.catch_up.has_claim())
@@ -351,21 +351,21 @@ impl RaftGroup {
         self.leader.as_ref()?.catch_up.slowing(&self.driver, now)
     }
 
-    /// Ends an [`Output::SendMark`], with the mark that `peer` has fetched, or with `None` after a failure.
-    pub fn handle_mark_sent(&mut self, turn: Turn<'_>, peer: PeerId, mark: Option<Mark>) {
-        self.note_role();
+    /// Ends an [`Output::SendSnapshot`], with the snapshot that `peer` has fetched, or with `None` after a failure.
+    pub fn handle_snapshot_sent(&mut self, context: RaftContext<'_>, peer: PeerId, snapshot: Option<RaftSnapshot>) {
+        self.record_role();
         if let Some(leader) = &mut self.leader {
-            leader.catch_up.handle_mark_sent(&mut self.driver, turn.now, peer, mark);
+            leader.catch_up.handle_snapshot_sent(&mut self.driver, context.now, peer, snapshot);
         }
     }
 
     /// Describes the group.
     #[must_use]
-    pub fn status(&self, turn: Turn<'_>) -> GroupStatus {
+    pub fn status(&self, context: RaftContext<'_>) -> GroupStatus {
         let (driver, leader) = (&self.driver, self.leader.as_ref());
         let status = |member: &Member| MemberStatus {
             member: *member,
-            is_reachable: leader.map_or(turn.is_live(member.server), |leader| leader.is_reachable(member, turn)),
+            is_reachable: leader.map_or(context.is_live(member.server), |leader| leader.is_reachable(member, context)),
             matched: leader.and(driver.node.raft.prs().get(member.peer.0)).map(|progress| progress.matched),
             is_current: leader.is_some_and(|leader| leader.is_current(driver, member)),
         };
@@ -387,23 +387,23 @@ impl RaftGroup {
         assignment: Arc<Assignment>,
         log: StoredLog,
         (applied, membership): (LogPoint, Membership),
-        needs_mark: bool,
+        needs_snapshot: bool,
         rng: Rng,
     ) -> Self {
         let driver = Driver::new(settings, log, applied, membership);
-        let search = Search::new(driver.node.raft.term);
+        let election = Election::new(driver.node.raft.term);
         let timeout = (ELECTION_TICKS, 0, raft::StateRole::Leader);
         Self {
             driver,
             assignment,
             leader: None,
-            search,
+            election,
             rng,
             timeout,
             tick_due: None,
             reads: 0,
             fetched: None,
-            needs_mark,
+            needs_snapshot,
             last_copy: LastCopy::default(),
         }
     }
@@ -412,11 +412,11 @@ impl RaftGroup {
         self.assignment = assignment;
     }
 
-    pub(crate) fn doubt(&self) -> Option<Evidence> {
-        self.driver.doubt
+    pub(crate) fn data_loss(&self) -> Option<DataLossCause> {
+        self.driver.data_loss
     }
 
-    /// Whether the log holds an entry or continues from a mark.
+    /// Whether the log holds an entry or continues from a snapshot.
     pub(crate) fn has_content(&self) -> bool {
         self.driver.node.store().last() > 0
     }
@@ -438,13 +438,13 @@ impl RaftGroup {
     /// Ends all activity. Returns the outputs that are still due; messages that wait for a write are never sent.
     pub(crate) fn stop(&mut self) -> impl Iterator<Item = Output> {
         self.driver.forget_leader();
-        self.note_role();
+        self.record_role();
         self.driver.outputs.drain(..)
     }
 
-    pub(crate) fn handle_raft(&mut self, turn: Turn<'_>, server: ServerId, message: RaftMessage) {
+    pub(crate) fn handle_raft(&mut self, context: RaftContext<'_>, server: ServerId, message: RaftMessage) {
         let is_shed = matches!(message.body, Body::Append { .. }) && self.driver.is_backlogged();
-        if is_shed || !self.is_plausible(&message) || !self.driver.note_sender(message.from, server) {
+        if is_shed || !self.is_plausible(&message) || !self.driver.record_sender(message.from, server) {
             return;
         }
         let (from, is_current) = (message.from, message.term >= self.driver.node.raft.term);
@@ -460,14 +460,15 @@ impl RaftGroup {
             && commit > self.driver.last()
         {
             // The leader sends only what this peer has acknowledged.
-            self.driver.doubt = Some(Evidence::PeerRemembersMore);
+            self.driver.data_loss = Some(DataLossCause::PeerRemembersMore);
             return;
         }
         if let Body::Append { previous, .. } = message.body
-            && self.needs_mark
+            && self.needs_snapshot
             && !self.has_content()
         {
-            let body = Body::Rejected { index: previous.index, hint: LogPoint::default(), commit: 0, needs_mark: true };
+            let body =
+                Body::Rejected { index: previous.index, hint: LogPoint::default(), commit: 0, needs_snapshot: true };
             let response = RaftMessage { from: message.to, to: from, body, ..message };
             return self.driver.outputs.push_back(Output::Send(server, Message::Raft(response)));
         }
@@ -476,14 +477,14 @@ impl RaftGroup {
             && message.term > self.driver.node.raft.term
         {
             if self.driver.leader().is_some() {
-                self.search.refused = Some(Box::new((server, message.clone())));
+                self.election.refused = Some(Box::new((server, message.clone())));
             } else if self.driver.node.raft.raft_log.is_up_to_date(last.index, last.term) {
-                self.search.give_way(&mut self.driver, from, turn);
+                self.election.give_way(&mut self.driver, from, context);
             }
         }
         // It fails only for responses from peers that are no longer members.
         let _ = self.driver.node.step(translate::to_raft(message));
-        self.note_role();
+        self.record_role();
         match &mut self.leader {
             Some(leader) => {
                 leader.handle_heard(from);
@@ -491,8 +492,8 @@ impl RaftGroup {
                     wake_followers(&mut self.driver);
                 }
             }
-            None if is_request => self.search.question_leader(&mut self.driver, turn),
-            None if is_current && self.driver.leader() == Some(from) => self.search.handle_leader_heard(),
+            None if is_request => self.election.question_leader(&mut self.driver, context),
+            None if is_current && self.driver.leader() == Some(from) => self.election.handle_leader_heard(),
             None => {}
         }
         if is_install {
@@ -501,7 +502,7 @@ impl RaftGroup {
         }
     }
 
-    /// Whether the raft crate can step the message. It trusts its input, and panics on some that no sound peer sends.
+    /// Whether the raft crate can step the message. It trusts its input, and panics on some that no trusted peer sends.
     fn is_plausible(&self, message: &RaftMessage) -> bool {
         let (driver, term) = (&self.driver, message.term);
         let is_sane = match &message.body {
@@ -515,8 +516,10 @@ impl RaftGroup {
                     && last.term <= term
             }
             Body::Appended { index, .. } => term != driver.node.raft.term || *index <= driver.last(),
-            Body::Install(mark) => {
-                self.fetched.as_deref() == Some(mark) && mark.group == message.group && mark.point.term <= term
+            Body::Install(snapshot) => {
+                self.fetched.as_deref() == Some(snapshot)
+                    && snapshot.group == message.group
+                    && snapshot.point.term <= term
             }
             Body::Vote { is_granted: true, .. } | Body::TimeoutNow => driver.is_log_written(),
             Body::Rejected { .. }
@@ -525,11 +528,11 @@ impl RaftGroup {
             | Body::VoteRequest { .. }
             | Body::Vote { .. } => true,
         };
-        is_sane && term > 0 && message.from != driver.peer() && driver.doubt.is_none()
+        is_sane && term > 0 && message.from != driver.peer() && driver.data_loss.is_none()
     }
 
     pub(crate) fn handle_join(&mut self, server: ServerId, peer: PeerId) {
-        self.note_role();
+        self.record_role();
         if self.driver.server_of(peer).is_some_and(|known| known != server) {
             return;
         }
@@ -564,7 +567,7 @@ impl RaftGroup {
     pub(crate) fn handle_server(&mut self, change: ServerChange) {
         match change {
             // The next review finds it.
-            ServerChange::Gone(_) => {}
+            ServerChange::Offline(_) => {}
             ServerChange::Restarted(server) => self.handle_not_leading(server),
             ServerChange::Connected(server) | ServerChange::Congested(server) if self.driver.is_leader() => {
                 let driver = &mut self.driver;
@@ -586,45 +589,45 @@ impl RaftGroup {
     }
 
     pub(crate) fn handle_read(&mut self, read: &LogRead, entries: Option<Vec<Entry>>) {
-        self.note_role();
+        self.record_role();
         if entries.is_none() && read.first > self.driver.node.store().start().index {
-            self.driver.doubt = Some(Evidence::EntryUnreadable);
+            self.driver.data_loss = Some(DataLossCause::EntryUnreadable);
         } else if let Some(leader) = &mut self.leader {
             leader.catch_up.handle_read(&mut self.driver, entries.unwrap_or_default());
         }
     }
 
-    pub(crate) fn handle_mark_durable(&mut self, mark: &Mark, retention: Retention) {
+    pub(crate) fn handle_snapshot_durable(&mut self, snapshot: &RaftSnapshot, retention: Retention) {
         let driver = &mut self.driver;
-        let marked = if Bug::CompactsBeyondMark.is_on() { driver.applied() } else { mark.point.index };
-        if mark.group != driver.identity().group || marked > driver.applied() {
+        let snapshotted = if Bug::CompactsBeyondSnapshot.is_on() { driver.applied() } else { snapshot.point.index };
+        if snapshot.group != driver.identity().group || snapshotted > driver.applied() {
             return;
         }
-        driver.marked_bytes = driver.marked_bytes.max(driver.node.store().bytes_through(marked));
+        driver.snapshotted_bytes = driver.snapshotted_bytes.max(driver.node.store().bytes_through(snapshotted));
         let leader = self.leader.as_ref().filter(|_| retention == Retention::ForMembers);
-        let limit = leader.map_or(marked, |leader| leader.catch_up.compaction_limit(driver, marked));
+        let limit = leader.map_or(snapshotted, |leader| leader.catch_up.compaction_limit(driver, snapshotted));
         driver.compact(limit);
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Moment> {
-        let own = self.leader.as_deref().map_or_else(|| self.search.next_deadline(), Leader::next_deadline);
+        let own = self.leader.as_deref().map_or_else(|| self.election.next_deadline(), RaftLeader::next_deadline);
         own.into_iter().chain(self.tick_due).min()
     }
 
-    pub(crate) fn poll_output(&mut self, turn: Turn<'_>) -> Option<Output> {
+    pub(crate) fn poll_output(&mut self, context: RaftContext<'_>) -> Option<Output> {
         loop {
             if let Some(output) = self.driver.outputs.pop_front() {
                 return Some(output);
             }
-            if self.driver.doubt.is_some() {
+            if self.driver.data_loss.is_some() {
                 return None;
             }
             // First, so that a caller that still serves is not given the entries of another leader.
-            self.note_role();
+            self.record_role();
             if self.driver.node.has_ready() {
                 self.driver.process_ready();
             } else if self.driver.outputs.is_empty() {
-                self.review(turn);
+                self.review(context);
                 if self.driver.outputs.is_empty() && !self.driver.node.has_ready() {
                     return None;
                 }
@@ -632,13 +635,13 @@ impl RaftGroup {
         }
     }
 
-    fn serving(&self) -> Result<&Leader, Refusal> {
-        let is_current = |leader: &&Leader| self.driver.is_leader() && leader.term == self.driver.node.raft.term;
+    fn serving(&self) -> Result<&RaftLeader, Refusal> {
+        let is_current = |leader: &&RaftLeader| self.driver.is_leader() && leader.term == self.driver.node.raft.term;
         self.leader.as_deref().filter(is_current).filter(|leader| leader.is_serving).ok_or(Refusal::NotLeader)
     }
 
     /// Follows the raft crate into and out of a leadership.
-    fn note_role(&mut self) {
+    fn record_role(&mut self) {
         let term = self.driver.is_leader().then_some(self.driver.node.raft.term);
         if term == self.leader.as_ref().map(|leader| leader.term) {
             return;
@@ -648,37 +651,37 @@ impl RaftGroup {
                 self.driver.outputs.push_back(Output::Serving(false));
             }
             self.driver.outputs.push_back(Output::Announce(Leadership { leads: false, ..ended }));
-            self.search = Search::new(ended.term);
+            self.election = Election::new(ended.term);
         }
         self.driver.confirmed_reads.clear();
         self.driver.node.raft.read_states.clear();
-        self.leader = term.map(|_| Box::new(Leader::new(&self.driver)));
+        self.leader = term.map(|_| Box::new(RaftLeader::new(&self.driver)));
         self.driver.outputs.extend(self.leadership().map(Output::Announce));
     }
 
     /// Does what the state and the time call for. Every rule is checked each time, so no input can forget one.
-    fn review(&mut self, turn: Turn<'_>) {
-        if self.tick_due.is_some_and(|due| turn.now >= due) {
-            self.tick_due = Some(turn.now + TICK);
+    fn review(&mut self, context: RaftContext<'_>) {
+        if self.tick_due.is_some_and(|due| context.now >= due) {
+            self.tick_due = Some(context.now + TICK);
             self.tick();
-            self.note_role();
+            self.record_role();
         }
         if self.leader.is_none() {
-            self.search.review_leader(&mut self.driver, turn);
-            if let Some(refused) = self.search.refused.take_if(|_| self.driver.leader().is_none()) {
-                self.handle_raft(turn, refused.0, refused.1);
+            self.election.review_leader(&mut self.driver, context);
+            if let Some(refused) = self.election.refused.take_if(|_| self.driver.leader().is_none()) {
+                self.handle_raft(context, refused.0, refused.1);
             }
         }
         let driver = &mut self.driver;
         let (is_waiting, needed) = match &mut self.leader {
             Some(leader) => {
-                leader.review(driver, &self.assignment, self.last_copy, turn);
-                leader.needed = leader.first_needed(driver, turn);
-                (leader.is_waiting(driver, turn), leader.needed)
+                leader.review(driver, &self.assignment, self.last_copy, context);
+                leader.needed = leader.first_needed(driver, context);
+                (leader.is_waiting(driver, context), leader.needed)
             }
             None => {
-                self.search.review(driver, &self.assignment, turn);
-                (self.search.is_waiting(driver), LogIndex::MAX)
+                self.election.review(driver, &self.assignment, context);
+                (self.election.is_waiting(driver), LogIndex::MAX)
             }
         };
         let held_bytes = self.leader.as_ref().map_or(0, |leader| leader.catch_up.window_bytes());
@@ -688,7 +691,7 @@ impl RaftGroup {
             self.tick_due = None;
             self.leader.iter_mut().for_each(|leader| leader.handle_idle(driver));
         } else if self.tick_due.is_none() {
-            self.tick_due = Some(turn.now + TICK);
+            self.tick_due = Some(context.now + TICK);
             // Otherwise the silence while the group was idle could count as a lost quorum.
             driver.node.raft.election_elapsed = 0;
         }

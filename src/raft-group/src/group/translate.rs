@@ -9,7 +9,7 @@ use raft::eraftpb::{
 };
 
 use crate::ids::{GroupId, LogPoint, PeerId};
-use crate::log::{Entry, Mark};
+use crate::log::{Entry, RaftSnapshot};
 use crate::membership::{Membership, Role};
 use crate::message::{Body, RaftMessage};
 
@@ -78,18 +78,18 @@ pub(super) fn to_changes(old: &Membership, new: &Membership) -> Vec<ConfChangeV2
     }
 }
 
-pub(super) fn to_snapshot(mark: &Mark) -> eraftpb::Snapshot {
+pub(super) fn to_snapshot(ours: &RaftSnapshot) -> eraftpb::Snapshot {
     let mut data = Vec::new();
-    mark.encode(&mut data);
+    ours.encode(&mut data);
     let mut snapshot = eraftpb::Snapshot { data: data.into(), ..Default::default() };
     let metadata = snapshot.mut_metadata();
-    (metadata.index, metadata.term) = (mark.point.index, mark.point.term);
-    metadata.set_conf_state(to_conf_state(&mark.membership));
+    (metadata.index, metadata.term) = (ours.point.index, ours.point.term);
+    metadata.set_conf_state(to_conf_state(&ours.membership));
     snapshot
 }
 
-pub(super) fn from_snapshot(snapshot: &eraftpb::Snapshot) -> Mark {
-    Mark::decode(&snapshot.data).expect("every snapshot comes from a valid mark")
+pub(super) fn from_snapshot(snapshot: &eraftpb::Snapshot) -> RaftSnapshot {
+    RaftSnapshot::decode(&snapshot.data).expect("every snapshot comes from a valid one of ours")
 }
 
 pub(super) fn from_entries(entries: Vec<eraftpb::Entry>) -> Vec<Entry> {
@@ -116,8 +116,8 @@ pub(super) fn to_raft(message: RaftMessage) -> eraftpb::Message {
             (out.index, out.commit) = (index, commit);
             MessageType::MsgAppendResponse
         }
-        Body::Rejected { index, hint, commit, needs_mark } => {
-            (out.reject, out.index, out.commit, out.request_snapshot) = (true, index, commit, needs_mark.into());
+        Body::Rejected { index, hint, commit, needs_snapshot } => {
+            (out.reject, out.index, out.commit, out.request_snapshot) = (true, index, commit, needs_snapshot.into());
             (out.log_term, out.reject_hint) = (hint.term, hint.index);
             MessageType::MsgAppendResponse
         }
@@ -140,8 +140,8 @@ pub(super) fn to_raft(message: RaftMessage) -> eraftpb::Message {
             (out.reject, out.commit_term, out.commit) = (!is_granted, commit.term, commit.index);
             if is_pre_vote { MessageType::MsgRequestPreVoteResponse } else { MessageType::MsgRequestVoteResponse }
         }
-        Body::Install(mark) => {
-            out.set_snapshot(to_snapshot(&mark));
+        Body::Install(ours) => {
+            out.set_snapshot(to_snapshot(&ours));
             MessageType::MsgSnapshot
         }
         Body::TimeoutNow => MessageType::MsgTimeoutNow,
@@ -160,7 +160,7 @@ pub(super) fn from_raft(group: GroupId, mut message: eraftpb::Message) -> Option
         }
         MessageType::MsgAppendResponse if message.reject => {
             let hint = LogPoint { term: message.log_term, index: message.reject_hint };
-            Body::Rejected { index, hint, commit, needs_mark: false }
+            Body::Rejected { index, hint, commit, needs_snapshot: false }
         }
         MessageType::MsgAppendResponse => Body::Appended { index, commit },
         MessageType::MsgHeartbeat => Body::Heartbeat { commit, read: from_context(&message.context) },

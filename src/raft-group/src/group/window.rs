@@ -1,7 +1,7 @@
 //! The log as the raft crate sees it: the terms of all entries, and the recent entries themselves.
 //!
 //! All entries that are not applied stay in memory, because the raft crate must read them without waiting. Only reads
-//! for appends may miss; they leave a request, as does the need for a mark.
+//! for appends may miss; they leave a request, as does the need for a snapshot.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -11,7 +11,7 @@ use raft::{GetEntriesContext, RaftState, Storage, StorageError};
 
 use super::translate::to_snapshot;
 use crate::ids::{LogIndex, LogPoint, PeerId, Term};
-use crate::log::{Entry, Mark};
+use crate::log::{Entry, RaftSnapshot};
 use crate::settings::{Settings, WindowBudget};
 
 pub(super) struct Window {
@@ -35,8 +35,8 @@ pub(super) struct Window {
     pub(super) missed: Cell<Option<LogIndex>>,
     /// Members that need entries before the start.
     pub(super) behind: RefCell<Vec<PeerId>>,
-    /// A mark that a member has fetched, while its message is sent.
-    pub(super) offered: Option<Box<(PeerId, Mark)>>,
+    /// A snapshot that a member has fetched, while its message is sent.
+    pub(super) offered: Option<Box<(PeerId, RaftSnapshot)>>,
 }
 
 impl Window {
@@ -160,7 +160,7 @@ impl Window {
         self.start = start;
     }
 
-    /// Drops all entries and continues after a mark.
+    /// Drops all entries and continues after a snapshot.
     pub(super) fn reset(&mut self, start: LogPoint) {
         self.evict(self.last, LogIndex::MAX, 0);
         self.samples.clear();
@@ -226,8 +226,8 @@ impl Storage for Window {
     }
 
     fn snapshot(&self, _: u64, to: u64) -> raft::Result<Snapshot> {
-        if let Some((_, mark)) = self.offered.as_deref().filter(|(peer, _)| peer.0 == to) {
-            return Ok(to_snapshot(mark));
+        if let Some((_, offered)) = self.offered.as_deref().filter(|(peer, _)| peer.0 == to) {
+            return Ok(to_snapshot(offered));
         }
         let mut behind = self.behind.borrow_mut();
         if !behind.contains(&PeerId(to)) {

@@ -7,7 +7,7 @@ use disk::CrashOutcome;
 
 use super::server::{Files, Input, apply};
 use super::world::{Event, MS, Storage, World};
-use crate::{Boot, Evidence, LogChange, MemoryLog, Payload, RaftLog, ServerId};
+use crate::{DataLossCause, Incarnation, LogChange, MemoryLog, Payload, RaftLog, ServerId};
 
 impl World {
     pub(super) fn leader(&self) -> Option<usize> {
@@ -58,13 +58,13 @@ impl World {
             20.. if self.may_destroy(slot) => self.destroy(slot),
             _ => return,
         };
-        self.note(format_args!("FAULT {name} s{slot}"));
+        self.log_line(format_args!("FAULT {name} s{slot}"));
         self.count(name);
     }
 
     pub(super) fn ambush(&mut self, slot: usize) {
         if self.chaos.contains(&self.now) && self.may_restart(slot) {
-            self.note(format_args!("FAULT ambush s{slot}"));
+            self.log_line(format_args!("FAULT ambush s{slot}"));
             self.count("fault within a change");
             if self.one_in(2) || !self.cut_all_power() {
                 self.kill(slot);
@@ -153,7 +153,7 @@ impl World {
         }
         if self.profile.storage == Storage::Memory {
             let files = &mut self.servers[slot].files;
-            (files.log, files.mark) = (MemoryLog::simulated(), None);
+            (files.log, files.snapshot) = (MemoryLog::simulated(), None);
         }
         for other in 0..self.servers.len() {
             if is_noticed && self.can_talk(slot, other) {
@@ -175,12 +175,12 @@ impl World {
     pub(super) fn cut_power(&mut self, slot: usize) {
         self.stop(slot, false);
         if self.profile.storage == Storage::Lazy {
-            self.mark_unsound(slot);
+            self.distrust(slot);
         }
         let server = &mut self.servers[slot];
         server.machine_boot += 1;
         server.files.log.cut_power(&mut self.rng);
-        server.files.soundness = Arc::new(server.files.soundness.after_crash(CrashOutcome::Lost));
+        server.files.log_trust = Arc::new(server.files.log_trust.after_crash(CrashOutcome::Lost));
     }
 
     fn cut_all_power(&mut self) -> bool {
@@ -208,42 +208,46 @@ impl World {
         (0..self.servers.len()).any(|other| other != slot && self.has_copy(other))
     }
 
-    /// Whether the files of a server that the arbiter would ask hold everything acknowledged.
+    /// Whether the files of a server that the quorum recovery would ask hold everything acknowledged.
     fn has_copy(&self, slot: usize) -> bool {
         let (server, assignment) = (&self.servers[slot], self.assignment());
-        let (files, mark) = (&server.files, server.files.mark.as_ref());
-        let mut values = mark.map(|(_, values)| values.clone()).unwrap_or_default();
-        let marked = mark.map_or(0, |(mark, _)| mark.point.index);
+        let (files, snapshot) = (&server.files, server.files.snapshot.as_ref());
+        let mut values = snapshot.map(|(_, values)| values.clone()).unwrap_or_default();
+        let snapshotted = snapshot.map_or(0, |(snapshot, _)| snapshot.point.index);
         if let [state] = files.log.states()[..]
-            && mark.is_none_or(|(mark, _)| mark.group == state.identity.group)
-            && state.start.index <= marked
+            && snapshot.is_none_or(|(snapshot, _)| snapshot.group == state.identity.group)
+            && state.start.index <= snapshotted
         {
             let mut log = files.log.load(state);
-            log.continue_from(mark.map(|(mark, _)| mark.point).unwrap_or_default());
-            for entry in log.entries.iter().filter(|entry| entry.point.index > marked) {
+            log.continue_from(snapshot.map(|(snapshot, _)| snapshot.point).unwrap_or_default());
+            for entry in log.entries.iter().filter(|entry| entry.point.index > snapshotted) {
                 if let Payload::Data(data) = &entry.payload {
                     apply(&mut values, data);
                 }
             }
         }
-        assignment.wants(server.id) && files.unmarked.is_none() && values.starts_with(&self.oracle.acknowledged)
+        assignment.wants(server.id) && files.unsnapshotted.is_none() && values.starts_with(&self.oracle.acknowledged)
     }
 
-    fn mark_unsound(&mut self, slot: usize) {
-        self.oracle.unsound.extend(self.servers[slot].files.log.states().iter().map(|state| state.identity.peer));
+    fn distrust(&mut self, slot: usize) {
+        self.oracle.untrusted.extend(self.servers[slot].files.log.states().iter().map(|state| state.identity.peer));
     }
 
     pub(super) fn take_image(&mut self, slot: usize) {
-        let Files { log, soundness, mark, unmarked } = &self.servers[slot].files;
-        let soundness = Arc::new(soundness.after_crash(CrashOutcome::Kept));
-        self.servers[slot].image =
-            Some(Files { log: log.clone(), soundness, mark: mark.clone(), unmarked: unmarked.clone() });
+        let Files { log, log_trust, snapshot, unsnapshotted } = &self.servers[slot].files;
+        let log_trust = Arc::new(log_trust.after_crash(CrashOutcome::Kept));
+        self.servers[slot].image = Some(Files {
+            log: log.clone(),
+            log_trust,
+            snapshot: snapshot.clone(),
+            unsnapshotted: unsnapshotted.clone(),
+        });
     }
 
     fn destroy(&mut self, slot: usize) -> &'static str {
         let kind = self.rng.below(7);
         if kind == 0 && self.servers[slot].is_running() {
-            self.with(slot, |participant, _| participant.handle_doubt(Evidence::StateDiffers));
+            self.with(slot, |local_peer, _| local_peer.handle_data_loss(DataLossCause::StateDiffers));
             self.drain(slot);
             return "digest differs";
         }
@@ -253,34 +257,34 @@ impl World {
         let last = server.files.log.states().into_iter().rfind(|state| state.last > state.start.index);
         match (kind, server.image.take().filter(|_| self.profile.storage != Storage::Memory), last) {
             (1 | 2, Some(image), _) if is_remembered => {
-                self.mark_unsound(slot);
+                self.distrust(slot);
                 self.oracle.closed.remove(&self.servers[slot].id);
                 self.servers[slot].files = image;
-                self.mark_unsound(slot);
+                self.distrust(slot);
                 // Only the memory of a peer reveals an old image, so nothing else happens until they have talked.
                 self.chaos.start = self.now + 200 * MS;
                 self.schedule(25 * MS, Event::Start(slot));
                 "old image"
             }
             (1..=3, Some(image), _) => {
-                self.mark_unsound(slot);
+                self.distrust(slot);
                 self.servers[slot].files.log.truncate_to(&image.log);
-                self.mark_unsound(slot);
+                self.distrust(slot);
                 "truncated log"
             }
             (4, _, Some(state)) => {
                 let index = state.start.index + 1 + self.rng.below(state.last - state.start.index);
                 server.files.log.damage(state.identity.peer, index);
-                self.oracle.unsound.insert(state.identity.peer);
+                self.oracle.untrusted.insert(state.identity.peer);
                 "damaged entry"
             }
-            (4 | 5, ..) if server.files.mark.is_some() => {
-                (server.files.mark, server.files.unmarked) = (None, Some(Vec::new()));
-                self.mark_unsound(slot);
+            (4 | 5, ..) if server.files.snapshot.is_some() => {
+                (server.files.snapshot, server.files.unsnapshotted) = (None, Some(Vec::new()));
+                self.distrust(slot);
                 "damaged mark"
             }
             (6, ..) => {
-                self.mark_unsound(slot);
+                self.distrust(slot);
                 self.servers[slot].files = Files::empty();
                 "empty disk"
             }
@@ -293,12 +297,14 @@ impl World {
         let Some(image) = &self.servers[slot].image else { return false };
         (0..self.servers.len()).any(|other| {
             let server = &self.servers[other];
-            let pulse =
-                server.process.as_ref().map(|it| it.liveness.pulse(self.servers[slot].id, Boot(0), 0, Bytes::new()));
-            let remembered = pulse.and_then(|pulse| pulse.remembered);
-            let boot = self.servers[slot].process.as_ref().map(|process| process.soundness.boot());
+            let heartbeat = server
+                .process
+                .as_ref()
+                .map(|it| it.liveness.heartbeat(self.servers[slot].id, Incarnation(0), 0, Bytes::new()));
+            let remembered = heartbeat.and_then(|heartbeat| heartbeat.remembered);
+            let incarnation = self.servers[slot].process.as_ref().map(|process| process.log_trust.incarnation());
             let is_later = remembered
-                .is_some_and(|(heard, position)| Some(heard) == boot && position > image.log.synced_position());
+                .is_some_and(|(heard, position)| Some(heard) == incarnation && position > image.log.synced_position());
             is_later && server.is_running() && self.can_talk(slot, other) && !self.links[other][slot].is_slow
         })
     }

@@ -40,13 +40,13 @@ fn the_bytes_of_every_raft_message_stay() {
             [&[1, 5, 6, 4, 2, 5, 0, 2, b'h', b'i', 5, 1], MEMBERSHIP].concat(),
         ),
         (Body::Appended { index: 300, commit: 4 }, vec![2, 0xac, 2, 4]),
-        (Body::Rejected { index: 7, hint: POINT, commit: 4, needs_mark: true }, vec![3, 7, 5, 6, 4, 1]),
+        (Body::Rejected { index: 7, hint: POINT, commit: 4, needs_snapshot: true }, vec![3, 7, 5, 6, 4, 1]),
         (Body::Heartbeat { commit: 4, read: 9 }, vec![4, 4, 9]),
         (Body::HeartbeatResponse { commit: 4, read: 9 }, vec![5, 4, 9]),
         (Body::VoteRequest { is_pre_vote: true, is_transfer: false, last: POINT, commit }, vec![6, 1, 0, 5, 6, 3, 4]),
         (Body::Vote { is_pre_vote: false, is_granted: true, commit }, vec![7, 0, 1, 3, 4]),
         (
-            Body::Install(Mark { group: GroupId(21), point: POINT, membership: membership() }),
+            Body::Install(RaftSnapshot { group: GroupId(21), point: POINT, membership: membership() }),
             [&[8, 21, 5, 6], MEMBERSHIP].concat(),
         ),
         (Body::TimeoutNow, vec![9]),
@@ -62,39 +62,41 @@ fn the_bytes_of_every_raft_message_stay() {
 
 #[test]
 fn the_bytes_of_every_other_item_stay() {
-    let (stream, group, peer, boot) = (StreamId(20), GroupId(21), PeerId(22), Boot(23));
-    let pulse = Pulse { boot, synced_position: 4, remembered: Some((Boot(5), 6)), figures: "f".into() };
-    assert_pinned(Item::Pulse(pulse), &[1, 23, 4, 1, 5, 6, 1, b'f']);
+    let (stream, group, peer, incarnation) = (StreamId(20), GroupId(21), PeerId(22), Incarnation(23));
+    let heartbeat =
+        ServerHeartbeat { incarnation, synced_position: 4, remembered: Some((Incarnation(5), 6)), stats: "f".into() };
+    assert_pinned(Item::ServerHeartbeat(heartbeat), &[1, 23, 4, 1, 5, 6, 1, b'f']);
     let groups = vec![Leadership { stream, group, term: 5, leads: false }];
     assert_pinned(Item::Leaders(Leaders { is_complete: true, groups }), &[2, 1, 1, 20, 21, 5, 0]);
     assert_pinned(Item::Message(stream, Message::Join { group, peer }), &[4, 20, 21, 22]);
     assert_pinned(Item::Message(stream, Message::Absent { group, peer }), &[5, 20, 21, 22]);
     assert_pinned(Item::Message(stream, Message::Query { group, round: 9, closes: true }), &[6, 20, 21, 9, 1]);
-    let log = Some(LogSummary { group, end: POINT, is_sound: false, memberships: vec![membership()] });
-    let report = Report { round: 9, boot, is_closed: true, leads: false, peer: Some(peer), log };
+    let log = Some(LogSummary { group, end: POINT, is_trusted: false, memberships: vec![membership()] });
+    let report = Report { round: 9, incarnation, is_closed: true, leads: false, peer: Some(peer), log };
     assert_pinned(
         Item::Report(stream, report),
         &[&[7, 20, 9, 23, 1, 0, 1, 22, 1, 21, 5, 6, 0, 1], MEMBERSHIP].concat(),
     );
-    let hello = Hello { server: ServerId(9), boot, level: Level(2), cluster_id: Some(7), tags: vec!["t".to_owned()] };
+    let hello =
+        Hello { server: ServerId(9), incarnation, level: Level(2), cluster_id: Some(7), tags: vec!["t".to_owned()] };
     assert_pinned(Item::Hello(Box::new(hello)), &[8, 8, 9, 23, 2, 1, 7, 1, 1, b't']);
-    assert_pinned(Item::Note(Some(stream), "n".into()), &[9, 1, 20, 1, b'n']);
-    assert_pinned(Item::Note(None, "n".into()), &[9, 0, 1, b'n']);
+    assert_pinned(Item::Control(Some(stream), "n".into()), &[9, 1, 20, 1, b'n']);
+    assert_pinned(Item::Control(None, "n".into()), &[9, 0, 1, b'n']);
 }
 
 #[test]
-fn the_bytes_of_the_figures_in_a_pulse_stay() {
-    let figures = Figures {
+fn the_bytes_of_the_figures_in_a_heartbeat_stay() {
+    let stats = ServerStats {
         time: Timestamp::from_nanos(3),
         free_bytes: 4,
         sync_latency: Duration::from_micros(5),
-        fitness: Fitness { is_reluctant: true, lacks_space: false },
+        eligibility: LeaderEligibility { avoids_leadership: true, lacks_space: false },
         is_draining: true,
         has_failed: false,
         usage: Some("u".into()),
     };
     let bytes = Bytes::from_static(&[3, 4, 5, 1, 0, 1, 0, 1, 1, b'u']);
-    assert_eq!((figures.encode(), Figures::decode(&bytes)), (bytes.clone(), Ok(figures)));
+    assert_eq!((stats.encode(), ServerStats::decode(&bytes)), (bytes.clone(), Ok(stats)));
 }
 
 #[test]
@@ -105,33 +107,36 @@ fn an_item_of_an_unknown_kind_ends_the_frame_and_names_the_remedy() {
 
 #[test]
 fn the_bytes_of_a_log_state_stay() {
-    let identity = LogIdentity { stream: StreamId(20), group: GroupId(21), peer: PeerId(22), boot: Boot(23) };
+    let identity =
+        LogIdentity { stream: StreamId(20), group: GroupId(21), peer: PeerId(22), incarnation: Incarnation(23) };
     let state = LogState { identity, term: 9, vote: Some(PeerId(24)), commit: 7, start: POINT, last: 8 };
     let bytes = [20, 21, 22, 23, 9, 24, 7, 5, 6, 8];
     assert_eq!((state.encode(), decode_all(&bytes, LogState::read)), (bytes.to_vec(), Ok(state)));
 }
 
 /// Starts a server whose file `doubt` has these bytes.
-fn start_with(file: &[u8]) -> (Result<Soundness>, Arc<SimDisk>) {
+fn start_with(file: &[u8]) -> (Result<LogTrust>, Arc<SimDisk>) {
     let disk = Arc::new(SimDisk::new(0));
     disk.create_dir_all(Path::new("/raft")).expect("a disk");
     disk.replace(Path::new("/raft/doubt"), file).expect("a disk");
     let start = Start { time: Timestamp::from_nanos(50), syncs_entries: false, machine_boot: 9 };
-    (Soundness::start(disk.clone(), Path::new("/raft"), &MemoryLog::simulated(), start, &mut Rng::seeded(0)), disk)
+    (LogTrust::start(disk.clone(), Path::new("/raft"), &MemoryLog::simulated(), start, &mut Rng::seeded(0)), disk)
 }
 
 #[test]
 fn the_bytes_of_the_doubt_file_stay() {
-    let (soundness, disk) = start_with(&with_checksum(vec![1, 7, 40, 30, 20, 10, 1, 9, 0, 1, 3, 4]));
-    let mut soundness = soundness.expect("it is known");
-    assert_eq!(
-        (soundness.server(), soundness.evidence(), soundness.closed(StreamId(3))),
-        (ServerId(7), None, GroupId(4))
-    );
-    let log = |stream, boot| LogIdentity { stream, group: GroupId(1), peer: PeerId(1), boot: Boot(boot) };
-    assert!(soundness.doubts(&log(StreamId(3), 25)) && !soundness.doubts(&log(StreamId::META, 25)));
-    assert!(soundness.has_created(&log(StreamId(3), 10)) && !soundness.has_created(&log(StreamId(3), 9)));
-    soundness.record(&[Fact::Doubt(PeerId(8), Evidence::StateDiffers)]).expect("a disk");
+    let (log_trust, disk) = start_with(&with_checksum(vec![1, 7, 40, 30, 20, 10, 1, 9, 0, 1, 3, 4]));
+    let mut log_trust = log_trust.expect("it is known");
+    assert_eq!((log_trust.server(), log_trust.cause(), log_trust.closed(StreamId(3))), (ServerId(7), None, GroupId(4)));
+    let log = |stream, incarnation| LogIdentity {
+        stream,
+        group: GroupId(1),
+        peer: PeerId(1),
+        incarnation: Incarnation(incarnation),
+    };
+    assert!(log_trust.distrusts(&log(StreamId(3), 25)) && !log_trust.distrusts(&log(StreamId::META, 25)));
+    assert!(log_trust.has_created(&log(StreamId(3), 10)) && !log_trust.has_created(&log(StreamId(3), 9)));
+    log_trust.record(&[TrustRecord::Untrusted(PeerId(8), DataLossCause::StateDiffers)]).expect("a disk");
     let written = with_checksum(vec![1, 7, 50, 30, 20, 10, 1, 9, 1, 8, 1, 3, 4]);
     assert_eq!(disk.contents(Path::new("/raft/doubt")), Some(written));
 }
@@ -140,14 +145,14 @@ fn the_bytes_of_the_doubt_file_stay() {
 fn a_newer_doubt_file_stays_and_a_damaged_one_is_replaced() {
     let known = [1, 7, 40, 30, 20, 10, 0, 0, 0];
     for newer in [[&[2], &known[1..]].concat(), [&known[..], &[5]].concat()].map(with_checksum) {
-        let (soundness, disk) = start_with(&newer);
-        assert!(matches!(soundness, Err(Error::Newer { .. })));
-        assert!(matches!(Soundness::check_format(&*disk, Path::new("/raft")), Err(Error::Newer { .. })));
+        let (log_trust, disk) = start_with(&newer);
+        assert!(matches!(log_trust, Err(Error::Newer { .. })));
+        assert!(matches!(LogTrust::check_format(&*disk, Path::new("/raft")), Err(Error::Newer { .. })));
         assert_eq!(disk.contents(Path::new("/raft/doubt")), Some(newer));
     }
     let mut flipped = with_checksum(known.to_vec());
     flipped[0] = 2;
     for damaged in [flipped, vec![0; 4], vec![0; 13]] {
-        assert_eq!(start_with(&damaged).0.expect("it starts").evidence(), Some(Evidence::NewServer));
+        assert_eq!(start_with(&damaged).0.expect("it starts").cause(), Some(DataLossCause::NewServer));
     }
 }

@@ -1,11 +1,11 @@
-//! The invariants. They judge outputs and disks, and know nothing of the state inside a participant.
+//! The invariants. They judge outputs and disks, and know nothing of the state inside a local peer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::world::{Storage, World};
 use crate::{
-    Assignment, Body, Evidence, Fact, GroupId, LogChange, LogIndex, LogPoint, Member, Message, Output, PeerId,
-    RaftMessage, ServerId, Term,
+    Assignment, Body, DataLossCause, GroupId, LogChange, LogIndex, LogPoint, Member, Message, Output, PeerId,
+    RaftMessage, ServerId, Term, TrustRecord,
 };
 
 /// A leadership. Later ones are greater.
@@ -16,8 +16,8 @@ pub(super) struct Oracle {
     /// The one history that clients have seen.
     pub(super) acknowledged: Vec<u64>,
     /// Peers whose logs have lost something.
-    pub(super) unsound: BTreeSet<PeerId>,
-    /// Logs that were to be removed. A power failure can bring one back after its mark was deleted.
+    pub(super) untrusted: BTreeSet<PeerId>,
+    /// Logs that were to be removed. A power failure can bring one back after its snapshot was deleted.
     removed: BTreeSet<PeerId>,
     /// The last group that each server has reported as closed.
     pub(super) closed: BTreeMap<ServerId, GroupId>,
@@ -59,8 +59,11 @@ impl Oracle {
         self.served.insert(epoch, (values.len(), 0));
     }
 
-    pub(super) fn check_begin(&self, judged: &Assignment, founder: ServerId) {
-        assert!(self.ever_closed.contains(&(founder, judged.group)), "the old group is still open on the founder");
+    pub(super) fn check_bootstrap(&self, decided_on: &Assignment, bootstrap_server: ServerId) {
+        assert!(
+            self.ever_closed.contains(&(bootstrap_server, decided_on.group)),
+            "the old group is still open on the founder"
+        );
     }
 }
 
@@ -82,26 +85,28 @@ impl World {
             }
             Output::Serving(true) => {
                 let it = server.group().and_then(|group| group.leadership()).expect("only a leader serves");
-                let is_placed = assignment.placed.as_ref().is_some_and(|placed| placed.group >= it.group);
-                assert!(is_placed, "a group serves before it is placed");
+                let is_reported = assignment.reported.as_ref().is_some_and(|reported| reported.group >= it.group);
+                assert!(is_reported, "a group serves before it is placed");
                 self.oracle
                     .check_serving((it.group, it.term), &server.process.as_ref().expect("the server runs").values);
             }
-            Output::Placed(placed) if self.profile.storage == Storage::Synced && placed.membership.index > 0 => {
+            Output::CommittedMembership(reported)
+                if self.profile.storage == Storage::Synced && reported.membership.index > 0 =>
+            {
                 let knows = |member: &Member| {
                     let state =
                         self.slot_of(member.server).and_then(|it| self.servers[it].files.log.synced_state(member.peer));
                     // A log that was lost or removed since may have known it.
-                    self.oracle.unsound.contains(&member.peer)
-                        || state.is_none_or(|it| it.commit >= placed.membership.index)
+                    self.oracle.untrusted.contains(&member.peer)
+                        || state.is_none_or(|it| it.commit >= reported.membership.index)
                 };
-                assert!(placed.membership.has_quorum(knows), "members are placed that no quorum knows durably");
+                assert!(reported.membership.has_quorum(knows), "members are placed that no quorum knows durably");
             }
-            Output::Record(Fact::Doubt(peer, evidence)) => {
-                let has_cause = self.oracle.unsound.contains(peer)
+            Output::Record(TrustRecord::Untrusted(peer, cause)) => {
+                let has_cause = self.oracle.untrusted.contains(peer)
                     || self.oracle.removed.contains(peer)
-                    || *evidence == Evidence::StateDiffers;
-                assert!(has_cause, "doubt without a cause: {evidence}");
+                    || *cause == DataLossCause::StateDiffers;
+                assert!(has_cause, "doubt without a cause: {cause}");
             }
             Output::Log(LogChange::Remove(peer)) => _ = self.oracle.removed.insert(*peer),
             Output::Delete => {
@@ -116,18 +121,18 @@ impl World {
             | Output::ReadReady(_)
             | Output::Serving(_)
             | Output::Announce(_)
-            | Output::Placed(_)
-            | Output::SendMark { .. }
-            | Output::InstallMark(_)
+            | Output::CommittedMembership(_)
+            | Output::SendSnapshot { .. }
+            | Output::InstallSnapshot(_)
             | Output::SetAside
-            | Output::MakeMark(_)
+            | Output::TakeSnapshot(_)
             | Output::Record(_) => {}
         }
     }
 
     fn check_message(&mut self, slot: usize, message: &RaftMessage) {
         let (server, RaftMessage { group, from, to, term, body }) = (&self.servers[slot], message);
-        assert!(!self.oracle.unsound.contains(from), "a peer takes part that should be in doubt");
+        assert!(!self.oracle.untrusted.contains(from), "a peer takes part that should be in doubt");
         assert!(
             self.oracle.closed.get(&server.id).is_none_or(|closed| closed < group),
             "a server takes part in a group that it has closed"
@@ -137,10 +142,13 @@ impl World {
             Body::Vote { is_pre_vote: false, is_granted: true, .. } => *to,
             Body::VoteRequest { is_pre_vote: false, .. } | Body::Append { .. } => *from,
             Body::Appended { index, .. } if self.profile.storage != Storage::Lazy && *index > 0 => {
-                let is_marked =
-                    server.files.mark.as_ref().is_some_and(|(it, _)| it.group == *group && it.point.index >= *index);
+                let is_snapshotted = server
+                    .files
+                    .snapshot
+                    .as_ref()
+                    .is_some_and(|(it, _)| it.group == *group && it.point.index >= *index);
                 let is_synced = synced().is_some_and(|state| state.term > *term || state.last >= *index);
-                return assert!(is_synced || is_marked, "an acknowledgement before its sync");
+                return assert!(is_synced || is_snapshotted, "an acknowledgement before its sync");
             }
             Body::Vote { .. }
             | Body::VoteRequest { .. }

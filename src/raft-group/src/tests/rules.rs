@@ -12,13 +12,13 @@ use super::scenario::settle;
 use super::server::Input;
 use super::world::{MS, STREAM, World};
 use crate::{
-    Arbiter, ArbiterOutput, Assignment, Boot, Evidence, Fact, Founder, GroupId, Leadership, LogChange, LogPoint,
-    LogSummary, Member, Membership, MemoryLog, Message, Output, PeerId, Placed, Refusal, Report, Role, ServerId,
-    Soundness, Start,
+    Assignment, BootstrapServer, CommittedMembership, DataLossCause, GroupId, Incarnation, Leadership, LogChange,
+    LogPoint, LogSummary, LogTrust, Member, Membership, MemoryLog, Message, Output, PeerId, QuorumRecovery,
+    RecoveryOutput, Refusal, Report, Role, ServerId, Start, TrustRecord,
 };
 
 fn accepting(world: &mut World, slot: usize) -> Result<(), Refusal> {
-    world.with(slot, |participant, turn| participant.group().unwrap().check_accepting(turn)).unwrap()
+    world.with(slot, |local_peer, context| local_peer.group().unwrap().check_accepting(context)).unwrap()
 }
 
 #[test]
@@ -63,7 +63,7 @@ fn a_transfer_goes_to_the_server_that_qualifies() {
     let leader = world.leader().unwrap();
     let (next, id) = ((leader + 2) % 3, world.servers[(leader + 2) % 3].id);
     let mut transfer =
-        |to| world.with(leader, |it, turn| it.group_mut().unwrap().transfer_leadership(turn, |it| it == to));
+        |to| world.with(leader, |it, context| it.group_mut().unwrap().transfer_leadership(context, |it| it == to));
     assert_eq!(transfer(ServerId(1)), Some(Err(Refusal::NoSuccessor)));
     assert_eq!(transfer(id), Some(Ok(id)));
     world.drain(leader);
@@ -75,7 +75,7 @@ fn a_late_request_to_join_leaves_no_second_member_on_its_server() {
     let mut world = idle_world(5);
     let leader = world.leader().unwrap();
     let (from, group) = (world.servers[(leader + 1) % 3].id, world.assignment().group);
-    world.with(leader, |it, turn| it.handle_message(turn, from, Message::Join { group, peer: PeerId(77) }));
+    world.with(leader, |it, context| it.handle_message(context, from, Message::Join { group, peer: PeerId(77) }));
     world.drain(leader);
     assert_eq!(world.servers[leader].group().unwrap().entries_in_flight(), 1, "the leader adds a learner");
     settle(&mut world, 2000 * MS);
@@ -87,7 +87,7 @@ fn a_reluctant_server_lets_another_one_win() {
     for offset in [1, 2] {
         let mut world = idle_world(6);
         let leader = world.leader().unwrap();
-        world.process((leader + offset) % 3).liveness.set_reluctant(true);
+        world.process((leader + offset) % 3).liveness.set_avoids_leadership(true);
         world.kill(leader);
         world.expect("the other serves", 500 * MS, |world| world.servers[(leader + 3 - offset) % 3].is_serving());
     }
@@ -112,7 +112,7 @@ fn a_leader_whose_disk_hangs_resigns_if_it_cannot_hand_over() {
     let leader = world.leader().unwrap();
     world.process(leader).writing.push(LogChange::Remove(PeerId(5)));
     world.input(leader, Input::Write);
-    world.process(leader).liveness.set_reluctant(true);
+    world.process(leader).liveness.set_avoids_leadership(true);
     world.input(leader, Input::StepDown);
     let other_serves = |world: &World| (0..3).any(|slot| slot != leader && world.servers[slot].is_serving());
     world.expect("another server serves", 1500 * MS, other_serves);
@@ -144,7 +144,7 @@ fn the_slower_follower_is_spare_unless_the_quorum_needs_it() {
     let followers = [1, 2].map(|offset| (leader + offset) % 3);
     let peers = followers.map(|slot| world.servers[slot].group().unwrap().identity().peer);
     let spare = |world: &mut World| {
-        world.with(leader, |it, turn| peers.map(|peer| it.group().unwrap().is_spare(peer, turn))).unwrap()
+        world.with(leader, |it, context| peers.map(|peer| it.group().unwrap().is_spare(peer, context))).unwrap()
     };
     for slow in [0, 1] {
         world.pause(followers[slow], 50 * MS);
@@ -183,7 +183,7 @@ fn a_leader_that_ends_resigns_and_removes_its_log() {
     let leader = world.leader().unwrap();
     let group = world.servers[leader].group().unwrap();
     let (peer, resigned) = (group.identity().peer, Leadership { leads: false, ..group.leadership().unwrap() });
-    let outputs = world.process(leader).participant.take().unwrap().end();
+    let outputs = world.process(leader).local_peer.take().unwrap().end();
     assert_eq!(outputs, [Output::Serving(false), Output::Announce(resigned), Output::Log(LogChange::Remove(peer))]);
 }
 
@@ -198,8 +198,8 @@ fn slow_disks_finish_an_election() {
 }
 
 #[test]
-fn a_replica_that_lags_gets_entries_within_the_limit_and_a_mark_beyond_it() {
-    for (messages, marks) in [(8, 0), (40, 1)] {
+fn a_replica_that_lags_gets_entries_within_the_limit_and_a_snapshot_beyond_it() {
+    for (messages, snapshots) in [(8, 0), (40, 1)] {
         let mut world = idle_world(5);
         let leader = world.leader().unwrap();
         let (away, before) = ((leader + 1) % 3, world.counts.get("mark installed").copied().unwrap_or(0));
@@ -209,13 +209,13 @@ fn a_replica_that_lags_gets_entries_within_the_limit_and_a_mark_beyond_it() {
             world.input(leader, Input::Write);
         }
         world.run_for(30 * MS);
-        let mark = world.servers[leader].group().unwrap().mark().unwrap();
-        world.servers[leader].files.mark = Some((mark.clone(), world.process(leader).values.clone()));
-        world.with(leader, |participant, _| participant.handle_mark_durable(&mark, crate::Retention::ForMembers));
+        let snapshot = world.servers[leader].group().unwrap().snapshot().unwrap();
+        world.servers[leader].files.snapshot = Some((snapshot.clone(), world.process(leader).values.clone()));
+        world.with(leader, |local_peer, _| local_peer.handle_snapshot_durable(&snapshot, crate::Retention::ForMembers));
         world.drain(leader);
         world.start(away);
         settle(&mut world, 2000 * MS);
-        assert_eq!(world.counts.get("mark installed").copied().unwrap_or(0) - before, marks, "{messages} messages");
+        assert_eq!(world.counts.get("mark installed").copied().unwrap_or(0) - before, snapshots, "{messages} messages");
     }
 }
 
@@ -224,23 +224,28 @@ fn only_an_unclean_restart_of_the_machine_causes_doubt() {
     let (disk, log, mut rng) = (Arc::new(SimDisk::new(0)), MemoryLog::default(), Rng::seeded(0));
     let mut start = |machine_boot, syncs_entries| {
         let start = Start { time: Timestamp::EPOCH, syncs_entries, machine_boot };
-        Soundness::start(disk.clone(), Path::new("/raft"), &log, start, &mut rng).unwrap()
+        LogTrust::start(disk.clone(), Path::new("/raft"), &log, start, &mut rng).unwrap()
     };
     let mut first = start(1, false);
-    assert_eq!(first.evidence(), Some(Evidence::NewServer));
-    first.record(&[Fact::Closed(STREAM, GroupId(4)), Fact::Closed(STREAM, GroupId(3))]).unwrap();
-    assert_eq!(start(1, false).evidence(), None);
+    assert_eq!(first.cause(), Some(DataLossCause::NewServer));
+    first.record(&[TrustRecord::Closed(STREAM, GroupId(4)), TrustRecord::Closed(STREAM, GroupId(3))]).unwrap();
+    assert_eq!(start(1, false).cause(), None);
     let restarted = start(2, false);
-    assert_eq!(restarted.evidence(), Some(Evidence::MachineRestarted));
-    let doubts = |stream| {
-        restarted.doubts(&crate::LogIdentity { stream, group: GroupId(1), peer: crate::PeerId(1), boot: first.boot() })
+    assert_eq!(restarted.cause(), Some(DataLossCause::MachineRestarted));
+    let distrusts = |stream| {
+        restarted.distrusts(&crate::LogIdentity {
+            stream,
+            group: GroupId(1),
+            peer: crate::PeerId(1),
+            incarnation: first.incarnation(),
+        })
     };
-    assert_eq!((doubts(STREAM), doubts(crate::StreamId::META)), (true, false), "the meta log is always synced");
+    assert_eq!((distrusts(STREAM), distrusts(crate::StreamId::META)), (true, false), "the meta log is always synced");
     start(2, false).stop(&log).unwrap();
-    assert_eq!(start(3, true).evidence(), None);
+    assert_eq!(start(3, true).cause(), None);
     let last = start(4, true);
-    assert_eq!((last.evidence(), last.server(), last.closed(STREAM)), (None, first.server(), GroupId(4)));
-    assert!(last.boot() > first.boot());
+    assert_eq!((last.cause(), last.server(), last.closed(STREAM)), (None, first.server(), GroupId(4)));
+    assert!(last.incarnation() > first.incarnation());
     // A server that may have forgotten a closing must not be taken for the one that promised it.
     assert!(disk.flip(Path::new("/raft/doubt"), 3, 1));
     assert_ne!(start(4, true).server(), first.server());
@@ -252,70 +257,80 @@ fn voters(index: u64, servers: [u64; 3]) -> Membership {
 }
 
 /// Returns the decision when servers 1 and 2, of five, report that they have closed the group.
-fn judge(is_sound: bool, memberships: &[Membership]) -> ArbiterOutput {
-    let founder = Founder { server: ServerId(1), boot: Boot(1) };
-    let mut assignment = Assignment::new(STREAM, GroupId(1), founder, (1..=5).map(ServerId).collect());
-    assignment.apply_placed(Placed { group: GroupId(1), membership: voters(3, [1, 2, 3]) });
-    let mut arbiter = Arbiter::new(Arc::new(assignment), Moment::default(), &mut Rng::seeded(0));
+fn decide(is_trusted: bool, memberships: &[Membership]) -> RecoveryOutput {
+    let bootstrap_server = BootstrapServer { server: ServerId(1), incarnation: Incarnation(1) };
+    let mut assignment = Assignment::new(STREAM, GroupId(1), bootstrap_server, (1..=5).map(ServerId).collect());
+    assignment.apply_reported(CommittedMembership { group: GroupId(1), membership: voters(3, [1, 2, 3]) });
+    let mut quorum_recovery = QuorumRecovery::new(Arc::new(assignment), Moment::default(), &mut Rng::seeded(0));
     loop {
-        let now = arbiter.next_deadline();
-        match arbiter.poll_output() {
-            None => arbiter.handle_deadline(now),
-            Some(ArbiterOutput::Send(server @ ServerId(1 | 2), Message::Query { group, round, .. })) => {
+        let now = quorum_recovery.next_deadline();
+        match quorum_recovery.poll_output() {
+            None => quorum_recovery.handle_deadline(now),
+            Some(RecoveryOutput::Send(server @ ServerId(1 | 2), Message::Query { group, round, .. })) => {
                 let end = LogPoint { term: 2, index: 10 + server.0 };
-                let log = Some(LogSummary { group, end, is_sound, memberships: memberships.to_vec() });
-                arbiter.handle_report(
+                let log = Some(LogSummary { group, end, is_trusted, memberships: memberships.to_vec() });
+                quorum_recovery.handle_report(
                     now,
                     server,
-                    Report { round, boot: Boot(9), is_closed: true, leads: false, peer: None, log },
+                    Report { round, incarnation: Incarnation(9), is_closed: true, leads: false, peer: None, log },
                 );
             }
-            Some(ArbiterOutput::Send(..)) => {}
+            Some(RecoveryOutput::Send(..)) => {}
             Some(decision) => return decision,
         }
     }
 }
 
 #[test]
-fn the_arbiter_needs_all_servers_or_a_sound_quorum_of_the_latest_members() {
-    let begin = ArbiterOutput::Begin { founder: Founder { server: ServerId(2), boot: Boot(9) }, is_lossless: true };
-    let missing = ArbiterOutput::Missing((3..=5).map(ServerId).collect());
-    assert_eq!(judge(true, &[voters(3, [1, 2, 3])]), begin);
-    assert_eq!(judge(false, &[voters(3, [1, 2, 3])]), missing);
-    assert_eq!(judge(true, &[voters(3, [1, 2, 3]), voters(8, [2, 4, 5])]), missing);
+fn the_recovery_needs_all_servers_or_a_trusted_quorum_of_the_latest_members() {
+    let begin = RecoveryOutput::Bootstrap {
+        bootstrap_server: BootstrapServer { server: ServerId(2), incarnation: Incarnation(9) },
+        is_lossless: true,
+    };
+    let missing = RecoveryOutput::Missing((3..=5).map(ServerId).collect());
+    assert_eq!(decide(true, &[voters(3, [1, 2, 3])]), begin);
+    assert_eq!(decide(false, &[voters(3, [1, 2, 3])]), missing);
+    assert_eq!(decide(true, &[voters(3, [1, 2, 3]), voters(8, [2, 4, 5])]), missing);
 }
 
 #[test]
 fn a_stream_that_ran_alone_begins_again_from_its_store_and_not_from_an_older_log() {
-    let founder = Founder { server: ServerId(1), boot: Boot(1) };
-    let mut assignment = Assignment::new(STREAM, GroupId(5), founder, vec![ServerId(1), ServerId(2)]);
-    assignment.apply_placed(Placed { group: GroupId(5), membership: Membership::founding(GroupId(5), ServerId(1)) });
-    let mut arbiter = Arbiter::new(Arc::new(assignment), Moment::default(), &mut Rng::seeded(0));
+    let bootstrap_server = BootstrapServer { server: ServerId(1), incarnation: Incarnation(1) };
+    let mut assignment = Assignment::new(STREAM, GroupId(5), bootstrap_server, vec![ServerId(1), ServerId(2)]);
+    assignment.apply_reported(CommittedMembership {
+        group: GroupId(5),
+        membership: Membership::initial(GroupId(5), ServerId(1)),
+    });
+    let mut quorum_recovery = QuorumRecovery::new(Arc::new(assignment), Moment::default(), &mut Rng::seeded(0));
     let decision = loop {
-        let now = arbiter.next_deadline();
-        match arbiter.poll_output() {
-            None => arbiter.handle_deadline(now),
-            Some(ArbiterOutput::Send(server, Message::Query { round, .. })) => {
+        let now = quorum_recovery.next_deadline();
+        match quorum_recovery.poll_output() {
+            None => quorum_recovery.handle_deadline(now),
+            Some(RecoveryOutput::Send(server, Message::Query { round, .. })) => {
                 let (group, index) = if server == ServerId(1) { (GroupId(0), 0) } else { (GroupId(4), 11) };
                 let end = LogPoint { term: index.min(1), index };
-                let log = Some(LogSummary { group, end, is_sound: false, memberships: Vec::new() });
-                let report = Report { round, boot: Boot(9), is_closed: true, leads: false, peer: None, log };
-                arbiter.handle_report(now, server, report);
+                let log = Some(LogSummary { group, end, is_trusted: false, memberships: Vec::new() });
+                let report =
+                    Report { round, incarnation: Incarnation(9), is_closed: true, leads: false, peer: None, log };
+                quorum_recovery.handle_report(now, server, report);
             }
             Some(decision) => break decision,
         }
     };
-    assert!(matches!(decision, ArbiterOutput::Begin { founder: Founder { server: ServerId(1), .. }, .. }));
+    assert!(matches!(
+        decision,
+        RecoveryOutput::Bootstrap { bootstrap_server: BootstrapServer { server: ServerId(1), .. }, .. }
+    ));
 }
 
 #[test]
 fn a_run_on_an_old_image_gets_another_number_although_the_clock_was_set_back() {
     let (disk, log, mut rng) = (SimDisk::new(0), MemoryLog::default(), Rng::seeded(0));
-    let mut boot = |disk: &SimDisk| {
+    let mut incarnation = |disk: &SimDisk| {
         let start = Start { time: Timestamp::EPOCH, syncs_entries: true, machine_boot: 1 };
-        Soundness::start(Arc::new(disk.clone()), Path::new("/raft"), &log, start, &mut rng).unwrap().boot()
+        LogTrust::start(Arc::new(disk.clone()), Path::new("/raft"), &log, start, &mut rng).unwrap().incarnation()
     };
-    boot(&disk);
+    incarnation(&disk);
     let image = disk.after_crash(disk::CrashOutcome::Kept);
-    assert_ne!(boot(&disk), boot(&image));
+    assert_ne!(incarnation(&disk), incarnation(&image));
 }

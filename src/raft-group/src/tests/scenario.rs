@@ -7,7 +7,7 @@ use clock::Rng;
 
 use super::server::Server;
 use super::world::{Event, MS, Profile, STREAM, Storage, World};
-use crate::{Assignment, Founder, GroupId, Membership, Placed, RaftLog};
+use crate::{Assignment, BootstrapServer, CommittedMembership, GroupId, Membership, RaftLog};
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Outcome {
@@ -25,7 +25,7 @@ pub(super) fn run(seed: u64, is_verbose: bool) -> Outcome {
         storage,
         loses_data: pick(&[0, 1, 1]) == 1,
         loses_resignations: seed % 2 == 1,
-        mark_bytes: pick(&[400, 1500, 100_000]),
+        snapshot_bytes: pick(&[400, 1500, 100_000]),
         window_bytes: pick(&[200, 2000]),
         lag_bytes: pick(&[0, 1000, 10_000]),
     };
@@ -39,22 +39,25 @@ pub(super) fn run(seed: u64, is_verbose: bool) -> Outcome {
 
 pub(super) fn create(rng: Rng, profile: Profile, size: usize, is_verbose: bool) -> World {
     let mut world = World::new(rng, profile, size, is_verbose);
-    world.note(format_args!("{profile:?}"));
+    world.log_line(format_args!("{profile:?}"));
     (0..size).for_each(|slot| world.start(slot));
     let count = if world.one_in(2) { 3 } else { size };
     let (voters, _) = world.choose_servers(count);
     let slot = world.slot_of(voters[0]).expect("it was chosen among the servers");
-    let founder = Founder { server: voters[0], boot: world.process(slot).soundness.boot() };
-    let mut assignment = Assignment::new(STREAM, GroupId(1), founder, voters);
+    let bootstrap_server =
+        BootstrapServer { server: voters[0], incarnation: world.process(slot).log_trust.incarnation() };
+    let mut assignment = Assignment::new(STREAM, GroupId(1), bootstrap_server, voters);
     if profile.storage == Storage::Synced && world.one_in(5) {
         // The stream had one replica, which continues without waiting for the others.
         world.oracle.inherit(&[1, 2, 3]);
-        world.servers[slot].files.unmarked = Some(vec![1, 2, 3]);
-        assignment
-            .apply_placed(Placed { group: GroupId(1), membership: Membership::founding(GroupId(1), founder.server) });
+        world.servers[slot].files.unsnapshotted = Some(vec![1, 2, 3]);
+        assignment.apply_reported(CommittedMembership {
+            group: GroupId(1),
+            membership: Membership::initial(GroupId(1), bootstrap_server.server),
+        });
     }
     world.publish(assignment);
-    world.schedule(0, Event::Arbiter);
+    world.schedule(0, Event::QuorumRecovery);
     world
 }
 
@@ -77,7 +80,7 @@ fn suffer(world: &mut World) {
 }
 
 fn recover(world: &mut World) {
-    world.note(format_args!("=== healing"));
+    world.log_line(format_args!("=== healing"));
     world.heal_network();
     for slot in 0..world.servers.len() {
         world.servers[slot].is_disk_slow = false;
@@ -87,7 +90,7 @@ fn recover(world: &mut World) {
     }
     world.set_load(Some(250 * MS));
     let has_lost = world.profile.loses_data || world.profile.storage != Storage::Synced;
-    if !has_lost && world.assignment().placed.is_some() {
+    if !has_lost && world.assignment().reported.is_some() {
         let has_leader =
             |world: &World| world.servers.iter().any(Server::is_serving) || world.counts.contains_key("closed");
         world.expect("a leader", 2000 * MS, has_leader);
@@ -114,7 +117,7 @@ pub(super) fn settle(world: &mut World, limit: u64) {
         let Some(leader) = world.leader().filter(|_| assignment.is_complete()) else { return false };
         let leader = &world.servers[leader];
         world.servers.iter().all(|server| {
-            let (Some(process), Some(participant)) = (&server.process, server.participant()) else { return false };
+            let (Some(process), Some(local_peer)) = (&server.process, server.local_peer()) else { return false };
             let is_right = if assignment.wants(server.id) {
                 server.status(world.now).is_some_and(|status| {
                     let own = status.members.iter().filter(|it| it.member.server == server.id);
@@ -124,9 +127,9 @@ pub(super) fn settle(world: &mut World, limit: u64) {
                     && process.values.starts_with(&world.oracle.acknowledged)
                     && server.files.log.states().len() == 1
             } else {
-                server.group().is_none() && server.files.mark.is_none() && server.files.log.states().is_empty()
+                server.group().is_none() && server.files.snapshot.is_none() && server.files.log.states().is_empty()
             };
-            is_right && participant.next_deadline().is_none() && process.settings.budget.used_bytes() == 0
+            is_right && local_peer.next_deadline().is_none() && process.settings.budget.used_bytes() == 0
         })
     });
 }

@@ -10,26 +10,27 @@ use disk::SimDisk;
 
 use super::world::{Event, MS, STREAM, Storage, World};
 use crate::{
-    Assignment, Fact, GroupId, GroupStatus, Item, Leaders, Liveness, LogChange, LogIndex, LogPoint, LogRead, Mark,
-    Member, MemoryLog, Message, Output, PULSE_INTERVAL, Participant, Payload, RaftGroup, RaftLog, ReadId, Recovered,
-    Refusal, Retention, ServerChange, ServerId, Settings, Soundness, Start, Store, Turn, WindowBudget,
+    Assignment, GroupId, GroupStatus, HEARTBEAT_INTERVAL, Item, Leaders, Liveness, LocalPeer, LogChange, LogIndex,
+    LogPoint, LogRead, LogTrust, Member, MemoryLog, Message, Output, Payload, RaftContext, RaftGroup, RaftLog,
+    RaftSnapshot, ReadId, Recovered, Refusal, Retention, ServerChange, ServerId, Settings, Start, Store, TrustRecord,
+    WindowBudget,
 };
 
-/// A mark with its data.
-pub(super) type Checkpoint = (Mark, Vec<u64>);
+/// A snapshot with its data.
+pub(super) type Checkpoint = (RaftSnapshot, Vec<u64>);
 
 /// What survives a restart.
 pub(super) struct Files {
     pub(super) log: MemoryLog,
-    pub(super) soundness: Arc<SimDisk>,
-    pub(super) mark: Option<Checkpoint>,
-    /// Content that no mark describes.
-    pub(super) unmarked: Option<Vec<u64>>,
+    pub(super) log_trust: Arc<SimDisk>,
+    pub(super) snapshot: Option<Checkpoint>,
+    /// Content that no snapshot describes.
+    pub(super) unsnapshotted: Option<Vec<u64>>,
 }
 
 impl Files {
     pub(super) fn empty() -> Self {
-        Self { log: MemoryLog::simulated(), soundness: Arc::new(SimDisk::new(0)), mark: None, unmarked: None }
+        Self { log: MemoryLog::simulated(), log_trust: Arc::new(SimDisk::new(0)), snapshot: None, unsnapshotted: None }
     }
 }
 
@@ -49,9 +50,9 @@ pub(super) struct Server {
 
 pub(super) struct Process {
     pub(super) settings: Arc<Settings>,
-    pub(super) soundness: Soundness,
+    pub(super) log_trust: LogTrust,
     pub(super) liveness: Liveness,
-    pub(super) participant: Option<Participant>,
+    pub(super) local_peer: Option<LocalPeer>,
     pub(super) values: Vec<u64>,
     /// Inputs that wait for the end of a pause.
     pub(super) paused: Option<Vec<Input>>,
@@ -63,7 +64,7 @@ pub(super) struct Process {
     fetched: Option<Checkpoint>,
     making: Option<Checkpoint>,
     assignment_number: u64,
-    pulse_due: Moment,
+    heartbeat_due: Moment,
     wake_due: Option<Moment>,
 }
 
@@ -87,7 +88,7 @@ pub(super) enum Input {
     Assignment(u64, Arc<Assignment>),
     Written,
     ReadDone(LogRead),
-    MarkMade(Mark),
+    SnapshotMade(RaftSnapshot),
     Transfer(Member, LogIndex),
     Write,
     Read,
@@ -116,16 +117,16 @@ impl Server {
         self.process.as_ref().is_some_and(|process| process.serving.is_some())
     }
 
-    pub(super) fn participant(&self) -> Option<&Participant> {
-        self.process.as_ref()?.participant.as_ref()
+    pub(super) fn local_peer(&self) -> Option<&LocalPeer> {
+        self.process.as_ref()?.local_peer.as_ref()
     }
 
     pub(super) fn group(&self) -> Option<&RaftGroup> {
-        self.participant()?.group()
+        self.local_peer()?.group()
     }
 
     pub(super) fn status(&self, now: u64) -> Option<GroupStatus> {
-        Some(self.group()?.status(Turn { now: self.clock(now), servers: &self.process.as_ref()?.liveness }))
+        Some(self.group()?.status(RaftContext { now: self.clock(now), servers: &self.process.as_ref()?.liveness }))
     }
 
     pub(super) fn clock(&self, now: u64) -> Moment {
@@ -138,15 +139,19 @@ impl World {
         self.servers[slot].process.as_mut().expect("the server runs")
     }
 
-    /// Calls the participant, if it has started.
-    pub(super) fn with<T>(&mut self, slot: usize, call: impl FnOnce(&mut Participant, Turn<'_>) -> T) -> Option<T> {
+    /// Calls the local peer, if it has started.
+    pub(super) fn with<T>(
+        &mut self,
+        slot: usize,
+        call: impl FnOnce(&mut LocalPeer, RaftContext<'_>) -> T,
+    ) -> Option<T> {
         let now = self.servers[slot].clock(self.now);
-        let Process { participant, liveness, .. } = self.servers[slot].process.as_mut()?;
-        Some(call(participant.as_mut()?, Turn { now, servers: liveness }))
+        let Process { local_peer, liveness, .. } = self.servers[slot].process.as_mut()?;
+        Some(call(local_peer.as_mut()?, RaftContext { now, servers: liveness }))
     }
 
-    fn with_group<T>(&mut self, slot: usize, call: impl FnOnce(&mut RaftGroup, Turn<'_>) -> T) -> Option<T> {
-        self.with(slot, |participant, turn| Some(call(participant.group_mut()?, turn))).flatten()
+    fn with_group<T>(&mut self, slot: usize, call: impl FnOnce(&mut RaftGroup, RaftContext<'_>) -> T) -> Option<T> {
+        self.with(slot, |local_peer, context| Some(call(local_peer.group_mut()?, context))).flatten()
     }
 
     pub(super) fn start(&mut self, slot: usize) {
@@ -167,15 +172,15 @@ impl World {
         let start = Start { time, syncs_entries: settings.syncs_entries, machine_boot: server.machine_boot };
         let files = &server.files;
         files.log.reopen();
-        let soundness =
-            Soundness::start(files.soundness.clone(), Path::new("/raft"), &files.log, start, &mut self.rng).unwrap();
-        let old = std::mem::replace(&mut server.id, soundness.server());
+        let log_trust =
+            LogTrust::start(files.log_trust.clone(), Path::new("/raft"), &files.log, start, &mut self.rng).unwrap();
+        let old = std::mem::replace(&mut server.id, log_trust.server());
         server.run += 1;
         server.process = Some(Process {
             settings: Arc::new(settings),
-            liveness: Liveness::new(soundness.server(), soundness.boot(), now),
-            soundness,
-            participant: None,
+            liveness: Liveness::new(log_trust.server(), log_trust.incarnation(), now),
+            log_trust,
+            local_peer: None,
             values: Vec::new(),
             paused: None,
             writing: Vec::new(),
@@ -185,11 +190,11 @@ impl World {
             fetched: None,
             making: None,
             assignment_number: 0,
-            pulse_due: now,
+            heartbeat_due: now,
             wake_due: None,
         });
         let new = server.id;
-        self.note(format_args!("s{slot} starts as {new}"));
+        self.log_line(format_args!("s{slot} starts as {new}"));
         if old != new && self.assignment.is_some() {
             self.change_assignment(|assignment| assignment.replace_server(old, new));
         }
@@ -199,7 +204,7 @@ impl World {
 
     pub(super) fn resume(&mut self, slot: usize) {
         if let Some(inputs) = self.servers[slot].process.as_mut().and_then(|process| process.paused.take()) {
-            self.note(format_args!("s{slot} resumes"));
+            self.log_line(format_args!("s{slot} resumes"));
             inputs.into_iter().for_each(|input| self.input(slot, input));
             self.connect_all(slot);
         }
@@ -213,14 +218,14 @@ impl World {
         match input {
             Input::Wake => self.wake(slot),
             Input::Items(from, connection, items) if self.links[from][slot].connection == connection => {
-                // A pulse concerns no group, unless it changes what is known of its server.
+                // A server heartbeat concerns no group, unless it changes what is known of its server.
                 if !items.into_iter().fold(false, |concerns, item| self.receive(slot, from, item) | concerns) {
                     return;
                 }
             }
             Input::Items(..) => {}
             Input::Connected(other) => {
-                self.pulse(slot, other);
+                self.heartbeat(slot, other);
                 let groups = self.servers[slot].group().and_then(RaftGroup::leadership).into_iter().collect();
                 let id = self.servers[other].id;
                 self.send(slot, id, Item::Leaders(Leaders { is_complete: true, groups }));
@@ -233,19 +238,19 @@ impl World {
             Input::Server(change) => _ = self.tell(slot, Some(change)),
             Input::Assignment(number, assignment) if number >= process.assignment_number => {
                 process.assignment_number = number;
-                self.with(slot, |participant, _| participant.handle_assignment(assignment));
+                self.with(slot, |local_peer, _| local_peer.handle_assignment(assignment));
             }
             Input::Assignment(..) => {}
             Input::Written => self.finish_write(slot),
             Input::ReadDone(read) => {
                 let entries = self.servers[slot].files.log.read(&read);
-                self.with(slot, |participant, _| participant.handle_read(&read, entries));
+                self.with(slot, |local_peer, _| local_peer.handle_read(&read, entries));
             }
-            Input::MarkMade(mark) => {
-                if let Some(made) = process.making.take_if(|(making, _)| *making == mark) {
-                    (self.servers[slot].files.mark, self.servers[slot].files.unmarked) = (Some(made), None);
+            Input::SnapshotMade(snapshot) => {
+                if let Some(made) = process.making.take_if(|(making, _)| *making == snapshot) {
+                    (self.servers[slot].files.snapshot, self.servers[slot].files.unsnapshotted) = (Some(made), None);
                     let retention = if self.one_in(5) { Retention::Nothing } else { Retention::ForMembers };
-                    self.with(slot, |participant, _| participant.handle_mark_durable(&mark, retention));
+                    self.with(slot, |local_peer, _| local_peer.handle_snapshot_durable(&snapshot, retention));
                 }
             }
             Input::Transfer(to, index_min) => self.transfer(slot, to, index_min),
@@ -261,24 +266,28 @@ impl World {
                         .insert(read, length);
                 }
             }
-            Input::StepDown => _ = self.with_group(slot, |group, turn| group.transfer_leadership(turn, |_| true)),
+            Input::StepDown => _ = self.with_group(slot, |group, context| group.transfer_leadership(context, |_| true)),
         }
         self.drain(slot);
     }
 
     fn tell(&mut self, slot: usize, change: Option<ServerChange>) -> bool {
         change.is_some_and(|change| {
-            self.note(format_args!("s{slot} {change:?}"));
-            self.with(slot, |participant, _| participant.handle_server(change)).is_some()
+            self.log_line(format_args!("s{slot} {change:?}"));
+            self.with(slot, |local_peer, _| local_peer.handle_server(change)).is_some()
         })
     }
 
-    fn pulse(&mut self, slot: usize, to: usize) {
+    fn heartbeat(&mut self, slot: usize, to: usize) {
         let (server, other) = (&self.servers[slot], &self.servers[to]);
         if let (Some(own), Some(its)) = (&server.process, &other.process) {
-            let pulse =
-                own.liveness.pulse(other.id, its.soundness.boot(), server.files.log.synced_position(), Bytes::new());
-            self.send(slot, other.id, Item::Pulse(pulse));
+            let heartbeat = own.liveness.heartbeat(
+                other.id,
+                its.log_trust.incarnation(),
+                server.files.log.synced_position(),
+                Bytes::new(),
+            );
+            self.send(slot, other.id, Item::ServerHeartbeat(heartbeat));
         }
     }
 
@@ -286,24 +295,24 @@ impl World {
         let now = self.servers[slot].clock(self.now);
         let process = self.process(slot);
         process.wake_due.take_if(|due| *due <= now);
-        if now >= process.pulse_due {
-            process.pulse_due = now + PULSE_INTERVAL;
-            (0..self.servers.len()).filter(|other| *other != slot).for_each(|other| self.pulse(slot, other));
+        if now >= process.heartbeat_due {
+            process.heartbeat_due = now + HEARTBEAT_INTERVAL;
+            (0..self.servers.len()).filter(|other| *other != slot).for_each(|other| self.heartbeat(slot, other));
         }
         while let Some(change) = self.process(slot).liveness.handle_deadline(now) {
             self.tell(slot, Some(change));
         }
     }
 
-    /// Returns whether the participant may have outputs.
+    /// Returns whether the local peer may have outputs.
     fn receive(&mut self, slot: usize, from: usize, item: Item) -> bool {
         let (sender, now) = (self.servers[from].id, self.servers[slot].clock(self.now));
-        let mut concerns = self.process(slot).participant.is_none();
-        if let Item::Pulse(pulse) = &item {
-            let Process { soundness, liveness, participant, .. } = self.process(slot);
-            let change = liveness.handle_pulse(sender, pulse);
-            if soundness.handle_pulse(pulse).unwrap() {
-                participant.iter_mut().for_each(|participant| participant.handle_soundness(soundness));
+        let mut concerns = self.process(slot).local_peer.is_none();
+        if let Item::ServerHeartbeat(heartbeat) = &item {
+            let Process { log_trust, liveness, local_peer, .. } = self.process(slot);
+            let change = liveness.handle_heartbeat(sender, heartbeat);
+            if log_trust.handle_heartbeat(heartbeat).unwrap() {
+                local_peer.iter_mut().for_each(|local_peer| local_peer.handle_log_trust(log_trust));
                 concerns = true;
             }
             concerns |= self.tell(slot, change);
@@ -311,71 +320,69 @@ impl World {
         let change = self.process(slot).liveness.handle_traffic(sender, now);
         concerns |= self.tell(slot, change);
         match item {
-            Item::Pulse(_) | Item::Hello(_) | Item::Note(..) => return concerns,
-            Item::Leaders(leaders) => {
-                _ = self.with(slot, |participant, _| participant.handle_leaders(sender, &leaders))
-            }
+            Item::ServerHeartbeat(_) | Item::Hello(_) | Item::Control(..) => return concerns,
+            Item::Leaders(leaders) => _ = self.with(slot, |local_peer, _| local_peer.handle_leaders(sender, &leaders)),
             Item::Message(_, message) => {
                 if let Message::Query { group, .. } = message {
                     self.process(slot).queried = group;
                 }
-                self.with(slot, |participant, turn| participant.handle_message(turn, sender, message));
+                self.with(slot, |local_peer, context| local_peer.handle_message(context, sender, message));
             }
             Item::Report(_, report) => {
-                if let Some((_, arbiter)) = self.arbiter.as_mut().filter(|(host, _)| *host == slot) {
-                    arbiter.handle_report(Moment::from_nanos(self.now * 1000), sender, report);
-                    self.drain_arbiter();
+                if let Some((_, quorum_recovery)) = self.quorum_recovery.as_mut().filter(|(host, _)| *host == slot) {
+                    quorum_recovery.handle_report(Moment::from_nanos(self.now * 1000), sender, report);
+                    self.drain_recovery();
                 }
             }
         }
         true
     }
 
-    fn start_participant(&mut self, slot: usize) {
+    fn start_local_peer(&mut self, slot: usize) {
         let (now, others) = (self.servers[slot].clock(self.now), self.servers.len() - 1);
         let Server { files, process: Some(process), .. } = &mut self.servers[slot] else { return };
-        if process.participant.is_some() || !process.liveness.has_heard(others, now) {
+        if process.local_peer.is_some() || !process.liveness.has_heard(others, now) {
             return;
         }
         let Some(assignment) = self.assignment.clone() else { return };
-        let store = match &files.mark {
-            Some((mark, values)) => {
+        let store = match &files.snapshot {
+            Some((snapshot, values)) => {
                 process.values = values.clone();
-                Store::Marked(mark.clone())
+                Store::WithSnapshot(snapshot.clone())
             }
-            None => files.unmarked.as_ref().map_or(Store::Empty, |values| {
+            None => files.unsnapshotted.as_ref().map_or(Store::Empty, |values| {
                 process.values = values.clone();
-                Store::Unmarked
+                Store::WithoutSnapshot
             }),
         };
         let recovered =
             Recovered { store, logs: files.log.states().into_iter().map(|it| files.log.load(it)).collect() };
-        let participant =
-            Participant::new(process.settings.clone(), &process.soundness, assignment, recovered, &mut self.rng);
-        (process.participant, process.assignment_number) = (Some(participant), self.assignment_number);
+        let local_peer =
+            LocalPeer::new(process.settings.clone(), &process.log_trust, assignment, recovered, &mut self.rng);
+        (process.local_peer, process.assignment_number) = (Some(local_peer), self.assignment_number);
     }
 
     /// Performs all outputs, and sets the timer.
     pub(super) fn drain(&mut self, slot: usize) {
-        self.start_participant(slot);
-        while let Some(output) = self.with(slot, Participant::poll_output).flatten() {
-            self.note(format_args!("s{slot} {output:?}"));
+        self.start_local_peer(slot);
+        while let Some(output) = self.with(slot, LocalPeer::poll_output).flatten() {
+            self.log_line(format_args!("s{slot} {output:?}"));
             self.check_output(slot, &output);
             self.perform(slot, output);
         }
         let server = &self.servers[slot];
         let Some(process) = &server.process else { return };
         let (now, pace) = (server.clock(self.now), server.pace);
-        let deadline = server.participant().and_then(Participant::next_deadline);
+        let deadline = server.local_peer().and_then(LocalPeer::next_deadline);
         assert!(deadline.is_none_or(|deadline| deadline > now), "a deadline has passed without an effect");
         let due =
-            [deadline, process.liveness.next_deadline()].into_iter().flatten().fold(process.pulse_due, Moment::min);
+            [deadline, process.liveness.next_deadline()].into_iter().flatten().fold(process.heartbeat_due, Moment::min);
         if process.wake_due.is_none_or(|scheduled| due < scheduled) {
             self.process(slot).wake_due = Some(due);
             self.schedule_input(slot, due.nanos().div_ceil(pace).saturating_sub(self.now), Input::Wake);
         }
-        if self.servers[slot].group().is_some_and(|group| group.bytes_since_mark() > self.profile.mark_bytes) {
-            self.make_own_mark(slot);
+        if self.servers[slot].group().is_some_and(|group| group.bytes_since_snapshot() > self.profile.snapshot_bytes) {
+            self.make_own_snapshot(slot);
         }
     }
 
@@ -418,41 +425,41 @@ impl World {
                 }
             }
             Output::Announce(_) => {}
-            Output::Placed(placed) => {
+            Output::CommittedMembership(reported) => {
                 let delay = self.between(MS, 30 * MS);
                 if !self.chaos.contains(&self.now) || !self.one_in(5) {
-                    self.schedule(delay, Event::Placed(placed));
+                    self.schedule(delay, Event::CommittedMembership(reported));
                 }
             }
-            Output::SendMark { to, index_min } => {
+            Output::SendSnapshot { to, index_min } => {
                 let delay = self.between(MS, 200 * MS);
                 self.schedule_input(slot, delay, Input::Transfer(to, index_min));
             }
-            Output::InstallMark(mark) => {
+            Output::InstallSnapshot(snapshot) => {
                 self.count("mark installed");
                 let process = self.process(slot);
                 let fetched =
-                    process.fetched.take().filter(|(fetched, _)| *fetched == mark).expect("the data goes first");
+                    process.fetched.take().filter(|(fetched, _)| *fetched == snapshot).expect("the data goes first");
                 (process.values, process.making) = (fetched.1.clone(), None);
-                (self.servers[slot].files.mark, self.servers[slot].files.unmarked) = (Some(fetched), None);
+                (self.servers[slot].files.snapshot, self.servers[slot].files.unsnapshotted) = (Some(fetched), None);
             }
-            Output::MakeMark(mark) => self.make_mark(slot, mark),
-            Output::Record(fact) => {
-                self.count(if matches!(fact, Fact::Closed(..)) { "closed" } else { "doubt" });
-                self.process(slot).soundness.record(&[fact]).unwrap();
+            Output::TakeSnapshot(snapshot) => self.make_snapshot(slot, snapshot),
+            Output::Record(trust_record) => {
+                self.count(if matches!(trust_record, TrustRecord::Closed(..)) { "closed" } else { "doubt" });
+                self.process(slot).log_trust.record(&[trust_record]).unwrap();
             }
             Output::SetAside => unreachable!("no meta group is rescued here"),
             Output::Delete => {
                 self.count("replica deleted");
                 let process = self.process(slot);
                 (process.values, process.making) = (Vec::new(), None);
-                (self.servers[slot].files.mark, self.servers[slot].files.unmarked) = (None, None);
+                (self.servers[slot].files.snapshot, self.servers[slot].files.unsnapshotted) = (None, None);
             }
         }
     }
 
     fn accept(&mut self, slot: usize) {
-        if self.with_group(slot, |group, turn| group.check_accepting(turn)) == Some(Ok(())) {
+        if self.with_group(slot, |group, context| group.check_accepting(context)) == Some(Ok(())) {
             let value = self.rng.next_u64();
             let serving = self.process(slot).serving.as_mut().expect("only a serving leader accepts");
             serving.assigned += 1;
@@ -462,8 +469,8 @@ impl World {
     }
 
     fn propose_round(&mut self, slot: usize) {
-        let Process { serving: Some(serving), participant: Some(participant), .. } = self.process(slot) else { return };
-        let Some(group) = participant.group_mut() else { return };
+        let Process { serving: Some(serving), local_peer: Some(local_peer), .. } = self.process(slot) else { return };
+        let Some(group) = local_peer.group_mut() else { return };
         if !serving.round.is_empty() && serving.proposed.len() < 2 {
             match group.propose(std::mem::take(&mut serving.round).into()) {
                 Ok(point) => serving.proposed.push_back(point),
@@ -523,32 +530,32 @@ impl World {
         }
         for change in batch {
             if let LogChange::Write(write) = change {
-                self.with(slot, |participant, _| participant.handle_written(write.state.identity.peer, write.number));
+                self.with(slot, |local_peer, _| local_peer.handle_written(write.state.identity.peer, write.number));
             }
         }
         self.begin_write(slot);
     }
 
-    fn make_own_mark(&mut self, slot: usize) {
+    fn make_own_snapshot(&mut self, slot: usize) {
         if self.process(slot).making.is_none()
-            && let Some(mark) = self.servers[slot].group().and_then(RaftGroup::mark)
+            && let Some(snapshot) = self.servers[slot].group().and_then(RaftGroup::snapshot)
         {
-            self.make_mark(slot, mark);
+            self.make_snapshot(slot, snapshot);
         }
     }
 
-    fn make_mark(&mut self, slot: usize, mark: Mark) {
+    fn make_snapshot(&mut self, slot: usize, snapshot: RaftSnapshot) {
         let process = self.process(slot);
-        process.making = Some((mark.clone(), process.values.clone()));
+        process.making = Some((snapshot.clone(), process.values.clone()));
         let delay = self.disk_delay(slot) + self.between(0, 60 * MS);
-        self.schedule_input(slot, delay, Input::MarkMade(mark));
+        self.schedule_input(slot, delay, Input::SnapshotMade(snapshot));
     }
 
     fn transfer(&mut self, slot: usize, to: Member, index_min: LogIndex) {
         let Some(leadership) = self.servers[slot].group().and_then(RaftGroup::leadership) else { return };
-        let fits = |(mark, _): &Checkpoint| mark.group == leadership.group && mark.point.index >= index_min;
-        let Some(checkpoint) = self.servers[slot].files.mark.clone().filter(fits) else {
-            self.make_own_mark(slot);
+        let fits = |(snapshot, _): &Checkpoint| snapshot.group == leadership.group && snapshot.point.index >= index_min;
+        let Some(checkpoint) = self.servers[slot].files.snapshot.clone().filter(fits) else {
+            self.make_own_snapshot(slot);
             return self.schedule_input(slot, 50 * MS, Input::Transfer(to, index_min));
         };
         let receiver = self.slot_of(to.server).filter(|&other| {
@@ -557,11 +564,11 @@ impl World {
                 && server.is_running()
                 && server.group().is_some_and(|it| it.identity().peer == to.peer)
         });
-        let mark = receiver.map(|receiver| {
+        let snapshot = receiver.map(|receiver| {
             self.process(receiver).fetched = Some(checkpoint.clone());
-            self.with_group(receiver, |group, _| group.handle_mark_fetched(checkpoint.0.clone()));
+            self.with_group(receiver, |group, _| group.handle_snapshot_fetched(checkpoint.0.clone()));
             checkpoint.0
         });
-        self.with_group(slot, |group, turn| group.handle_mark_sent(turn, to.peer, mark));
+        self.with_group(slot, |group, context| group.handle_snapshot_sent(context, to.peer, snapshot));
     }
 }

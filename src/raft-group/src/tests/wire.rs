@@ -4,9 +4,9 @@ use bytes::{Bytes, BytesMut};
 use clock::Rng;
 
 use crate::{
-    Body, Boot, Entry, FRAME_BYTES_MAX, GroupId, Hello, Item, Leaders, Leadership, LogPoint, LogSummary, Mark, Member,
-    Membership, Message, Payload, PeerId, Pulse, RaftMessage, Report, Role, ServerId, StreamId, WireError,
-    decode_frame, encode_frame,
+    Body, Entry, FRAME_BYTES_MAX, GroupId, Hello, Incarnation, Item, Leaders, Leadership, LogPoint, LogSummary, Member,
+    Membership, Message, Payload, PeerId, RaftMessage, RaftSnapshot, Report, Role, ServerHeartbeat, ServerId, StreamId,
+    WireError, decode_frame, encode_frame,
 };
 
 /// Makes values whose terms and indexes are mostly near the given ones.
@@ -68,14 +68,14 @@ impl Dice {
                 Body::Append { previous: point, commit: other.index, entries: (1..other.term % 4).map(entry).collect() }
             }
             3 => Body::Appended { index: point.index, commit: other.index },
-            4 => Body::Rejected { index: other.index, hint: point, commit: other.term, needs_mark: self.flag() },
+            4 => Body::Rejected { index: other.index, hint: point, commit: other.term, needs_snapshot: self.flag() },
             5 => Body::Heartbeat { commit: point.index, read: other.term },
             6 => Body::HeartbeatResponse { commit: point.index, read: other.term },
             7 => Body::VoteRequest { is_pre_vote: self.flag(), is_transfer: self.flag(), last: point, commit: other },
             8 | 9 => Body::Vote { is_pre_vote: self.flag(), is_granted: self.flag(), commit: point },
             10 => {
                 let point = LogPoint { term: point.term.max(1), index: point.index.max(1) };
-                Body::Install(Mark { group, point, membership: self.membership() })
+                Body::Install(RaftSnapshot { group, point, membership: self.membership() })
             }
             11 => Body::TimeoutNow,
             12 => return Message::Join { group, peer: from },
@@ -88,24 +88,24 @@ impl Dice {
         let (number, stream, group) =
             (self.rng.next_u64(), StreamId(self.rng.below(1000)), GroupId(self.rng.below(1000)));
         match self.rng.below(12) {
-            10 => Item::Note(self.flag().then_some(stream), Bytes::from_static(b"note")),
+            10 => Item::Control(self.flag().then_some(stream), Bytes::from_static(b"note")),
             11 => {
                 let (cluster_id, tags) = (self.flag().then_some(!number), vec!["az:1".to_owned(); number as usize % 3]);
                 Item::Hello(Box::new(Hello {
                     server: ServerId(number),
-                    boot: Boot(4),
+                    incarnation: Incarnation(4),
                     level: level::Level::FIRST,
                     cluster_id,
                     tags,
                 }))
             }
             0 => {
-                let remembered = self.flag().then_some((Boot(!number), 5));
-                Item::Pulse(Pulse {
-                    boot: Boot(number),
+                let remembered = self.flag().then_some((Incarnation(!number), 5));
+                Item::ServerHeartbeat(ServerHeartbeat {
+                    incarnation: Incarnation(number),
                     synced_position: 9,
                     remembered,
-                    figures: Bytes::from_static(b"abc"),
+                    stats: Bytes::from_static(b"abc"),
                 })
             }
             1 => {
@@ -118,13 +118,20 @@ impl Dice {
                 let log = LogSummary {
                     group,
                     end: self.point(),
-                    is_sound: self.flag(),
+                    is_trusted: self.flag(),
                     memberships: vec![self.membership()],
                 };
                 let (peer, log) = (self.flag().then_some(PeerId(3)), self.flag().then_some(log));
                 Item::Report(
                     stream,
-                    Report { round: number, boot: Boot(4), is_closed: self.flag(), leads: self.flag(), peer, log },
+                    Report {
+                        round: number,
+                        incarnation: Incarnation(4),
+                        is_closed: self.flag(),
+                        leads: self.flag(),
+                        peer,
+                        log,
+                    },
                 )
             }
             _ => Item::Message(stream, self.message(group, PeerId(1), PeerId(number | 1))),

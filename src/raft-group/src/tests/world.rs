@@ -1,6 +1,6 @@
 //! Virtual time, the queue of events, the meta log and the clients.
 //!
-//! The meta log is a reliable service here. Its decisions reach each server late, and its arbiter uses the links.
+//! The meta log is a reliable service here. Its decisions reach each server late, and its quorum recovery uses the links.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -12,7 +12,9 @@ use clock::{Moment, Rng};
 use super::network::Link;
 use super::oracle::Oracle;
 use super::server::{Input, Server};
-use crate::{Arbiter, ArbiterOutput, Assignment, Founder, GroupId, Item, Placed, ServerId, StreamId};
+use crate::{
+    Assignment, BootstrapServer, CommittedMembership, GroupId, Item, QuorumRecovery, RecoveryOutput, ServerId, StreamId,
+};
 
 pub(super) const STREAM: StreamId = StreamId(7);
 
@@ -33,7 +35,7 @@ pub(super) struct Profile {
     pub(super) storage: Storage,
     pub(super) loses_data: bool,
     pub(super) loses_resignations: bool,
-    pub(super) mark_bytes: u64,
+    pub(super) snapshot_bytes: u64,
     pub(super) window_bytes: u64,
     pub(super) lag_bytes: u64,
 }
@@ -51,9 +53,9 @@ pub(super) enum Event {
         connection: u64,
         frame: Bytes,
     },
-    Placed(Placed),
-    Begin(Arc<Assignment>, Founder),
-    Arbiter,
+    CommittedMembership(CommittedMembership),
+    Bootstrap(Arc<Assignment>, BootstrapServer),
+    QuorumRecovery,
     Client,
     /// A fault in the middle of a change of members, or of a closing.
     Ambush(usize),
@@ -68,8 +70,8 @@ pub(super) struct World {
     pub(super) links: Vec<Vec<Link>>,
     pub(super) assignment: Option<Arc<Assignment>>,
     pub(super) assignment_number: u64,
-    /// The arbiter, and the server on which it runs.
-    pub(super) arbiter: Option<(usize, Arbiter)>,
+    /// The quorum recovery, and the server on which it runs.
+    pub(super) quorum_recovery: Option<(usize, QuorumRecovery)>,
     pub(super) oracle: Oracle,
     /// Servers that were neither desired nor placed at some time.
     pub(super) released: BTreeSet<ServerId>,
@@ -96,7 +98,7 @@ impl World {
             profile,
             assignment: None,
             assignment_number: 0,
-            arbiter: None,
+            quorum_recovery: None,
             oracle: Oracle::default(),
             released: BTreeSet::new(),
             load: None,
@@ -110,7 +112,7 @@ impl World {
         }
     }
 
-    pub(super) fn note(&self, text: fmt::Arguments<'_>) {
+    pub(super) fn log_line(&self, text: fmt::Arguments<'_>) {
         if self.is_verbose {
             eprintln!("{:9.3} {text}", self.now as f64 / 1e3);
         }
@@ -171,7 +173,7 @@ impl World {
             assert!(self.now - begin < limit, "too late: {what} within {} ms", limit / MS);
             self.run_for(10 * MS);
         }
-        self.note(format_args!("=== {what}"));
+        self.log_line(format_args!("=== {what}"));
         self.now - begin
     }
 
@@ -192,10 +194,10 @@ impl World {
     }
 
     pub(super) fn publish(&mut self, assignment: Assignment) {
-        self.note(format_args!("meta {assignment:?}"));
-        if let Some(placed) = assignment.placed_membership() {
+        self.log_line(format_args!("meta {assignment:?}"));
+        if let Some(reported) = assignment.reported_membership() {
             let is_released =
-                |id: &ServerId| !assignment.wants(*id) && placed.members.iter().all(|it| it.server != *id);
+                |id: &ServerId| !assignment.wants(*id) && reported.members.iter().all(|it| it.server != *id);
             self.released.extend(self.servers.iter().map(|server| server.id).filter(is_released));
         }
         self.assignment = Some(Arc::new(assignment));
@@ -215,17 +217,19 @@ impl World {
             Event::Resume(slot) => self.resume(slot),
             Event::Connect(one, other) => self.connect(one, other),
             Event::Arrive { from, to, connection, frame } => self.arrive(from, to, connection, frame),
-            Event::Placed(placed) => self.change_assignment(|assignment| _ = assignment.apply_placed(placed)),
-            Event::Begin(judged, founder) => {
+            Event::CommittedMembership(reported) => {
+                self.change_assignment(|assignment| _ = assignment.apply_reported(reported))
+            }
+            Event::Bootstrap(decided_on, bootstrap_server) => {
                 let group = GroupId(self.assignment().group.0 + 1);
-                if judged == self.assignment() {
+                if decided_on == self.assignment() {
                     self.count("began again");
                 }
-                self.change_assignment(|assignment| _ = assignment.begin_again(&judged, group, founder));
+                self.change_assignment(|assignment| _ = assignment.rebootstrap(&decided_on, group, bootstrap_server));
             }
-            Event::Arbiter => {
-                self.schedule(100 * MS, Event::Arbiter);
-                self.tick_arbiter();
+            Event::QuorumRecovery => {
+                self.schedule(100 * MS, Event::QuorumRecovery);
+                self.tick_recovery();
             }
             Event::Client => self.run_client(),
             Event::Ambush(slot) => self.ambush(slot),
@@ -250,33 +254,33 @@ impl World {
         }
     }
 
-    fn tick_arbiter(&mut self) {
+    fn tick_recovery(&mut self) {
         let (now, assignment) = (Moment::from_nanos(self.now * 1000), self.assignment());
-        let is_valid = |(host, arbiter): &(usize, Arbiter)| {
-            self.servers[*host].is_running() && *arbiter.assignment() == assignment
+        let is_valid = |(host, quorum_recovery): &(usize, QuorumRecovery)| {
+            self.servers[*host].is_running() && *quorum_recovery.assignment() == assignment
         };
-        if !self.arbiter.as_ref().is_some_and(is_valid) {
-            self.arbiter = Some((self.any_server(), Arbiter::new(assignment, now, &mut self.rng)));
+        if !self.quorum_recovery.as_ref().is_some_and(is_valid) {
+            self.quorum_recovery = Some((self.any_server(), QuorumRecovery::new(assignment, now, &mut self.rng)));
         }
-        self.arbiter.iter_mut().for_each(|(_, arbiter)| arbiter.handle_deadline(now));
-        self.drain_arbiter();
+        self.quorum_recovery.iter_mut().for_each(|(_, quorum_recovery)| quorum_recovery.handle_deadline(now));
+        self.drain_recovery();
     }
 
-    pub(super) fn drain_arbiter(&mut self) {
-        while let Some((host, arbiter)) = &mut self.arbiter
-            && let Some(output) = arbiter.poll_output()
+    pub(super) fn drain_recovery(&mut self) {
+        while let Some((host, quorum_recovery)) = &mut self.quorum_recovery
+            && let Some(output) = quorum_recovery.poll_output()
         {
-            let (host, judged) = (*host, arbiter.assignment().clone());
-            self.note(format_args!("arbiter {output:?}"));
+            let (host, decided_on) = (*host, quorum_recovery.assignment().clone());
+            self.log_line(format_args!("arbiter {output:?}"));
             match output {
-                ArbiterOutput::Send(to, message) => self.send(host, to, Item::Message(STREAM, message)),
-                ArbiterOutput::Begin { founder, .. } => {
-                    self.oracle.check_begin(&judged, founder.server);
+                RecoveryOutput::Send(to, message) => self.send(host, to, Item::Message(STREAM, message)),
+                RecoveryOutput::Bootstrap { bootstrap_server, .. } => {
+                    self.oracle.check_bootstrap(&decided_on, bootstrap_server.server);
                     let is_late = self.chaos.contains(&self.now) && self.one_in(3);
                     let delay = self.between(MS, if is_late { 1000 * MS } else { 50 * MS });
-                    self.schedule(delay, Event::Begin(judged, founder));
+                    self.schedule(delay, Event::Bootstrap(decided_on, bootstrap_server));
                 }
-                ArbiterOutput::Missing(_) => self.count("arbiter waited"),
+                RecoveryOutput::Missing(_) => self.count("arbiter waited"),
             }
         }
     }

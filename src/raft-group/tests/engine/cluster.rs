@@ -1,6 +1,6 @@
 //! Three servers in one thread, each with a real log. Messages pass through the wire format and arrive at once.
 //!
-//! A stream has no state but its mark, which is a file.
+//! A stream has no state but its snapshot, which is a file.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -10,9 +10,9 @@ use bytes::{Bytes, BytesMut};
 use clock::{Clock, Moment, Rng};
 use disk::{Disk, RealDisk};
 use raft_group::{
-    Assignment, EngineLog, EngineSettings, Founder, GroupId, Item, Liveness, LogChange, LogPoint, Mark, Member,
-    Message, Output, Participant, RaftGroup, RaftLog, Recovered, Retention, ServerId, Settings, Soundness, Start,
-    Store, StreamId, Turn, decode_frame, encode_frame,
+    Assignment, BootstrapServer, EngineLog, EngineSettings, GroupId, Item, Liveness, LocalPeer, LogChange, LogPoint,
+    LogTrust, Member, Message, Output, RaftContext, RaftGroup, RaftLog, RaftSnapshot, Recovered, Retention, ServerId,
+    Settings, Start, Store, StreamId, decode_frame, encode_frame,
 };
 
 /// What a test may watch.
@@ -33,7 +33,7 @@ pub(crate) struct Server {
     pub(crate) log: EngineLog,
     directory: PathBuf,
     liveness: Liveness,
-    participants: Vec<Participant>,
+    local_peers: Vec<LocalPeer>,
     is_serving: Vec<bool>,
     writes: Vec<LogChange>,
     /// By receiver.
@@ -46,18 +46,20 @@ pub(crate) struct Cluster {
     now: Moment,
 }
 
-fn mark_path(directory: &Path, stream: usize) -> PathBuf {
+fn snapshot_path(directory: &Path, stream: usize) -> PathBuf {
     directory.join(format!("mark-{stream}"))
 }
 
-pub(crate) fn read_mark(directory: &Path, stream: usize) -> Option<Mark> {
-    std::fs::read(mark_path(directory, stream)).ok().map(|bytes| Mark::decode(&bytes).expect("a mark is whole"))
+pub(crate) fn read_snapshot(directory: &Path, stream: usize) -> Option<RaftSnapshot> {
+    std::fs::read(snapshot_path(directory, stream))
+        .ok()
+        .map(|bytes| RaftSnapshot::decode(&bytes).expect("a mark is whole"))
 }
 
-fn store_mark(directory: &Path, stream: usize, mark: &Mark) {
+fn store_snapshot(directory: &Path, stream: usize, snapshot: &RaftSnapshot) {
     let mut bytes = Vec::new();
-    mark.encode(&mut bytes);
-    RealDisk.replace(&mark_path(directory, stream), &bytes).expect("the disk works");
+    snapshot.encode(&mut bytes);
+    RealDisk.replace(&snapshot_path(directory, stream), &bytes).expect("the disk works");
 }
 
 impl Cluster {
@@ -68,49 +70,50 @@ impl Cluster {
         let mut open = |server: usize| {
             let directory = root.join(server.to_string());
             let log = EngineLog::open(disk.clone(), &directory, sizes).expect("the log opens");
-            let soundness = Soundness::start(disk.clone(), &directory, &log, start, &mut rng).expect("the disk works");
-            (directory, log, soundness)
+            let log_trust = LogTrust::start(disk.clone(), &directory, &log, start, &mut rng).expect("the disk works");
+            (directory, log, log_trust)
         };
         let opened = [open(0), open(1), open(2)];
-        let runs = opened.each_ref().map(|(.., it)| Founder { server: it.server(), boot: it.boot() });
+        let runs =
+            opened.each_ref().map(|(.., it)| BootstrapServer { server: it.server(), incarnation: it.incarnation() });
         let assign = |stream: u64| {
-            let mut founder = runs[stream as usize % 3];
+            let mut bootstrap_server = runs[stream as usize % 3];
             if !opened[0].1.states().is_empty() {
-                founder.boot.0 = 0;
+                bootstrap_server.incarnation.0 = 0;
             }
-            Assignment::new(StreamId(stream), GroupId(stream + 1), founder, runs.map(|run| run.server).into())
+            Assignment::new(StreamId(stream), GroupId(stream + 1), bootstrap_server, runs.map(|run| run.server).into())
         };
         let assignments: Vec<_> = (0..streams as u64).map(assign).collect();
-        let servers = opened.into_iter().map(|(directory, log, soundness)| {
-            let participants = assignments.iter().enumerate().map(|(stream, assignment)| {
+        let servers = opened.into_iter().map(|(directory, log, log_trust)| {
+            let local_peers = assignments.iter().enumerate().map(|(stream, assignment)| {
                 let states = log.states().into_iter().filter(|state| state.identity.stream == assignment.stream);
-                let store = read_mark(&directory, stream).map_or(Store::Empty, Store::Marked);
+                let store = read_snapshot(&directory, stream).map_or(Store::Empty, Store::WithSnapshot);
                 let recovered = Recovered { store, logs: states.map(|state| log.load(state)).collect() };
-                Participant::new(
+                LocalPeer::new(
                     Arc::new(settings.clone()),
-                    &soundness,
+                    &log_trust,
                     Arc::new(assignment.clone()),
                     recovered,
                     &mut rng,
                 )
             });
-            let participants = participants.collect();
-            let mut liveness = Liveness::new(soundness.server(), soundness.boot(), now);
-            for run in runs.iter().filter(|run| run.server != soundness.server()) {
-                let pulse = Liveness::new(run.server, run.boot, now).pulse(
-                    soundness.server(),
-                    soundness.boot(),
+            let local_peers = local_peers.collect();
+            let mut liveness = Liveness::new(log_trust.server(), log_trust.incarnation(), now);
+            for run in runs.iter().filter(|run| run.server != log_trust.server()) {
+                let heartbeat = Liveness::new(run.server, run.incarnation, now).heartbeat(
+                    log_trust.server(),
+                    log_trust.incarnation(),
                     0,
                     Bytes::new(),
                 );
-                liveness.handle_pulse(run.server, &pulse);
+                liveness.handle_heartbeat(run.server, &heartbeat);
             }
             let is_serving = vec![false; streams];
             Server {
                 log,
                 directory,
                 liveness,
-                participants,
+                local_peers,
                 is_serving,
                 writes: Vec::new(),
                 outbound: Default::default(),
@@ -134,22 +137,26 @@ impl Cluster {
     }
 
     /// Calls the leader of a stream, if it accepts messages.
-    pub(crate) fn lead<T>(&mut self, stream: usize, call: impl FnOnce(&mut RaftGroup, Turn<'_>) -> T) -> Option<T> {
+    pub(crate) fn lead<T>(
+        &mut self,
+        stream: usize,
+        call: impl FnOnce(&mut RaftGroup, RaftContext<'_>) -> T,
+    ) -> Option<T> {
         let server = self.servers.iter_mut().find(|server| server.is_serving[stream])?;
-        let (group, turn) =
-            (server.participants[stream].group_mut()?, Turn { now: self.now, servers: &server.liveness });
-        group.check_accepting(turn).ok().map(|()| call(group, turn))
+        let (group, context) =
+            (server.local_peers[stream].group_mut()?, RaftContext { now: self.now, servers: &server.liveness });
+        group.check_accepting(context).ok().map(|()| call(group, context))
     }
 
-    /// Makes a mark of every replica that has applied more than `bytes` since its last one.
-    pub(crate) fn make_marks(&mut self, bytes: u64) {
+    /// Makes a snapshot of every replica that has applied more than `bytes` since its last one.
+    pub(crate) fn make_snapshots(&mut self, bytes: u64) {
         for server in &mut self.servers {
-            for (stream, participant) in server.participants.iter_mut().enumerate() {
-                if let Some(mark) =
-                    participant.group().filter(|it| it.bytes_since_mark() > bytes).and_then(RaftGroup::mark)
+            for (stream, local_peer) in server.local_peers.iter_mut().enumerate() {
+                if let Some(snapshot) =
+                    local_peer.group().filter(|it| it.bytes_since_snapshot() > bytes).and_then(RaftGroup::snapshot)
                 {
-                    store_mark(&server.directory, stream, &mark);
-                    participant.handle_mark_durable(&mark, Retention::ForMembers);
+                    store_snapshot(&server.directory, stream, &snapshot);
+                    local_peer.handle_snapshot_durable(&snapshot, Retention::ForMembers);
                 }
             }
         }
@@ -177,7 +184,7 @@ impl Cluster {
                 for change in server.writes.drain(..) {
                     if let LogChange::Write(write) = change {
                         let identity = write.state.identity;
-                        server.participants[identity.stream.0 as usize].handle_written(identity.peer, write.number);
+                        server.local_peers[identity.stream.0 as usize].handle_written(identity.peer, write.number);
                     }
                 }
             }
@@ -191,11 +198,11 @@ impl Cluster {
             return false;
         };
         let sender = self.servers[from].liveness.server();
-        let Server { participants, liveness, .. } = &mut self.servers[to];
+        let Server { local_peers, liveness, .. } = &mut self.servers[to];
         for item in items {
             if let Item::Message(stream, message) = item {
-                participants[stream.0 as usize].handle_message(
-                    Turn { now: self.now, servers: liveness },
+                local_peers[stream.0 as usize].handle_message(
+                    RaftContext { now: self.now, servers: liveness },
                     sender,
                     message,
                 );
@@ -208,30 +215,28 @@ impl Cluster {
         let slot = |id| ids.iter().position(|known| *known == id).expect("there are three servers");
         loop {
             let server = &mut self.servers[at];
-            let turn = Turn { now: self.now, servers: &server.liveness };
-            let Some(output) = server.participants[stream].poll_output(turn) else { return };
+            let context = RaftContext { now: self.now, servers: &server.liveness };
+            let Some(output) = server.local_peers[stream].poll_output(context) else { return };
             match output {
                 Output::Send(to, message) => {
                     observer.sent(at, &message);
                     server.outbound[slot(to)].push(Item::Message(StreamId(stream as u64), message));
                 }
                 Output::Log(change) => server.writes.push(change),
-                Output::Read(read) => server.participants[stream].handle_read(&read, server.log.read(&read)),
+                Output::Read(read) => server.local_peers[stream].handle_read(&read, server.log.read(&read)),
                 Output::Apply(point, data) if server.is_serving[stream] => observer.acknowledged(stream, point, &data),
                 Output::Serving(is_serving) => server.is_serving[stream] = is_serving,
-                Output::Placed(placed) => {
-                    self.assignments[stream].apply_placed(placed);
+                Output::CommittedMembership(reported) => {
+                    self.assignments[stream].apply_reported(reported);
                     let assignment = Arc::new(self.assignments[stream].clone());
-                    self.servers
-                        .iter_mut()
-                        .for_each(|it| it.participants[stream].handle_assignment(assignment.clone()));
+                    self.servers.iter_mut().for_each(|it| it.local_peers[stream].handle_assignment(assignment.clone()));
                 }
-                Output::SendMark { to, .. } => self.send_mark(at, slot(to.server), stream, to),
-                Output::InstallMark(mark) => store_mark(&server.directory, stream, &mark),
+                Output::SendSnapshot { to, .. } => self.send_snapshot(at, slot(to.server), stream, to),
+                Output::InstallSnapshot(snapshot) => store_snapshot(&server.directory, stream, &snapshot),
                 Output::Apply(..) | Output::Announce(_) | Output::ReadReady(_) => {}
                 other @ (Output::Record(_)
                 | Output::Report(..)
-                | Output::MakeMark(_)
+                | Output::TakeSnapshot(_)
                 | Output::Delete
                 | Output::SetAside) => {
                     panic!("nothing was lost, but a server asks for {other:?}")
@@ -240,11 +245,15 @@ impl Cluster {
         }
     }
 
-    fn send_mark(&mut self, from: usize, to: usize, stream: usize, member: Member) {
-        let mark = read_mark(&self.servers[from].directory, stream).expect("the log was compacted up to a mark");
-        self.servers[to].participants[stream].group_mut().expect("it is a member").handle_mark_fetched(mark.clone());
-        let Server { participants, liveness, .. } = &mut self.servers[from];
-        let turn = Turn { now: self.now, servers: liveness };
-        participants[stream].group_mut().expect("it leads").handle_mark_sent(turn, member.peer, Some(mark));
+    fn send_snapshot(&mut self, from: usize, to: usize, stream: usize, member: Member) {
+        let snapshot =
+            read_snapshot(&self.servers[from].directory, stream).expect("the log was compacted up to a mark");
+        self.servers[to].local_peers[stream]
+            .group_mut()
+            .expect("it is a member")
+            .handle_snapshot_fetched(snapshot.clone());
+        let Server { local_peers, liveness, .. } = &mut self.servers[from];
+        let context = RaftContext { now: self.now, servers: liveness };
+        local_peers[stream].group_mut().expect("it leads").handle_snapshot_sent(context, member.peer, Some(snapshot));
     }
 }

@@ -7,8 +7,8 @@ use std::sync::atomic::Ordering::SeqCst;
 
 use clock::Rng;
 use raft_group::{
-    Boot, EngineLog, EngineSettings, Entry, Error, Evidence, GroupId, LogChange, LogIdentity, LogPoint, LogState,
-    LogWrite, MemoryLog, Payload, PeerId, RaftLog, StoredLog, StreamId,
+    DataLossCause, EngineLog, EngineSettings, Entry, Error, GroupId, Incarnation, LogChange, LogIdentity, LogPoint,
+    LogState, LogWrite, MemoryLog, Payload, PeerId, RaftLog, StoredLog, StreamId,
 };
 use tempfile::TempDir;
 
@@ -71,7 +71,7 @@ impl Place {
     }
 
     /// Returns the evidence, and the last entry of peer 1 before any gap.
-    fn recover(&self) -> (Option<Evidence>, u64) {
+    fn recover(&self) -> (Option<DataLossCause>, u64) {
         let log = self.open();
         let entries = load(&log).pop().map(|stored| stored.entries).unwrap_or_default();
         assert!(entries.iter().zip(1..).all(|(found, index)| *found == entry(1, index)));
@@ -94,7 +94,8 @@ fn entry(term: u64, index: u64) -> Entry {
 }
 
 fn change(peer: u64, term: u64, start: u64, last: u64, entries: Vec<Entry>) -> LogChange {
-    let identity = LogIdentity { stream: StreamId(peer), group: GroupId(peer), peer: PeerId(peer), boot: Boot(1) };
+    let identity =
+        LogIdentity { stream: StreamId(peer), group: GroupId(peer), peer: PeerId(peer), incarnation: Incarnation(1) };
     let state =
         LogState { identity, term, vote: Some(PeerId(9)), commit: start, start: LogPoint { term, index: start }, last };
     LogChange::Write(LogWrite { number: 0, state, compacts: start > 0, must_sync: !entries.is_empty(), entries })
@@ -192,7 +193,7 @@ fn a_power_failure_within_a_write_is_no_evidence() {
 fn a_truncated_log_is_evidence_until_the_first_write() {
     let place = Place::filled();
     place.edit(3, |bytes| bytes.truncate(bytes.len() - 1));
-    assert_eq!(place.recover(), (Some(Evidence::LogTruncated), 27));
+    assert_eq!(place.recover(), (Some(DataLossCause::LogTruncated), 27));
     // The process may have died before it recorded the doubt.
     assert!(place.recover().0.is_some());
     place.open().write(&[append(1, 28)]).unwrap();
@@ -204,12 +205,12 @@ fn every_missing_file_is_evidence() {
     for (file, end) in [(0, 0), (1, 8), (2, 16), (3, 24)] {
         let place = Place::filled();
         fs::remove_file(&place.files("raftlog")[file]).unwrap();
-        assert_eq!(place.recover(), (Some(Evidence::FileMissing), end), "file {file}");
+        assert_eq!(place.recover(), (Some(DataLossCause::FileMissing), end), "file {file}");
         assert_eq!(place.contents("quarantine").len(), [0, 2, 1, 0][file]);
     }
     let place = Place::filled();
     fs::remove_file(place.root.path().join("synced")).unwrap();
-    assert_eq!(place.recover(), (Some(Evidence::FileDamaged), 28));
+    assert_eq!(place.recover(), (Some(DataLossCause::FileDamaged), 28));
 }
 
 #[test]
@@ -232,7 +233,7 @@ fn no_damaged_byte_goes_unnoticed() {
         assert!(loss.is_some() || place.open().states()[0].last == 28, "round {round}: a shorter log seems whole");
         let kept: usize = [place.contents("log"), place.contents("quarantine")].iter().flatten().map(Vec::len).sum();
         assert!(kept >= size, "round {round}: bytes were destroyed");
-        refused += u32::from(loss == Some(Evidence::FileDamaged));
+        refused += u32::from(loss == Some(DataLossCause::FileDamaged));
         unreadable += u32::from(loss.is_none());
     }
     assert!(refused > 0 && unreadable > 0, "{refused} and {unreadable}");
@@ -255,11 +256,11 @@ fn erasing_removes_compacted_bytes_from_all_files() {
     assert_eq!((log.loss(), &load(&log)[0].entries), (None, &(21..=28).map(|index| entry(1, index)).collect()));
     drop(log);
     fs::remove_file(place.files("rewrite").last().unwrap()).unwrap();
-    assert_eq!(place.open().loss(), Some(Evidence::FileMissing));
+    assert_eq!(place.open().loss(), Some(DataLossCause::FileMissing));
 }
 
 #[test]
-fn purging_names_the_peers_that_need_a_mark() {
+fn purging_names_the_peers_that_need_a_snapshot() {
     let place = Place::new();
     let log = place.open();
     (1..=100).for_each(|index| log.write(&[unsynced(index)]).unwrap());
@@ -306,7 +307,7 @@ fn both_logs_agree_on_random_changes() {
                 match rng.below(12) {
                     0 => (*term, first) = (*term + 1, *start + 1 + rng.below(*last - *start + 1)),
                     1 | 2 => *start += rng.below(*last - *start + 1),
-                    // A mark is installed, within the log or far beyond it.
+                    // A snapshot is installed, within the log or far beyond it.
                     3 => {
                         *start += 1 + rng.below(2 * (*last - *start) + 5);
                         (*term, first) = (*term + 1, *start + 1);
@@ -365,7 +366,7 @@ fn zeros_ahead_of_short_writes_are_neither_entries_nor_damage() {
         assert_eq!(image.contents("quarantine"), Vec::<Vec<u8>>::new());
         if count == 12 {
             image.edit(0, |bytes| bytes[5000..].fill(0));
-            assert_eq!(image.recover().0, Some(Evidence::LogTruncated), "zeros in place of synced entries");
+            assert_eq!(image.recover().0, Some(DataLossCause::LogTruncated), "zeros in place of synced entries");
         }
     }
 }

@@ -13,7 +13,7 @@ use clock::Rng;
 use disk::RealDisk;
 use raft_group::{Body, EngineLog, EngineSettings, LogPoint, Message, Payload, RaftLog, Settings, StoredLog};
 
-use crate::cluster::{Cluster, Observer, read_mark};
+use crate::cluster::{Cluster, Observer, read_snapshot};
 
 const STREAMS: usize = 4;
 
@@ -55,11 +55,11 @@ fn run_child(root: &Path) -> ! {
             let data = rng.next_u64().to_le_bytes().repeat(1 + rng.below(1000) as usize);
             cluster.lead(stream, |group, _| group.propose(data.into()).unwrap());
             if rng.below(10) == 0 {
-                cluster.lead(stream, |group, turn| group.transfer_leadership(turn, |_| true));
+                cluster.lead(stream, |group, context| group.transfer_leadership(context, |_| true));
             }
         }
         cluster.run(Duration::from_millis(10), &mut Reporter);
-        cluster.make_marks(30_000);
+        cluster.make_snapshots(30_000);
         cluster.servers[rng.below(3) as usize].log.purge().unwrap();
     }
 }
@@ -129,11 +129,11 @@ fn a_killed_process_loses_no_vote_and_no_entry() {
             directories.iter().zip(&servers).flat_map(|(at, logs)| logs.values().map(move |log| (at, log)))
         {
             let stream = log.state.identity.stream.0;
-            let marked = read_mark(directory, stream as usize).map_or(0, |mark| mark.point.index);
-            assert!(log.end().index == log.state.last && log.state.start.index <= marked, "a log has a gap");
+            let snapshotted = read_snapshot(directory, stream as usize).map_or(0, |snapshot| snapshot.point.index);
+            assert!(log.end().index == log.state.last && log.state.start.index <= snapshotted, "a log has a gap");
             for (&(_, index), &(term, checksum)) in acknowledged.range((stream, 0)..(stream + 1, 0)) {
                 let entry = index.checked_sub(log.state.start.index + 1).and_then(|at| log.entries.get(at as usize));
-                let is_held = entry.map_or(index <= marked, |entry| {
+                let is_held = entry.map_or(index <= snapshotted, |entry| {
                     entry.point.term == term
                         && matches!(&entry.payload, Payload::Data(data) if u64::from(crc32c::crc32c(data)) == checksum)
                 });

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use account::mqtt_subjects;
-use monitor::message_trace::not_delivered;
+use monitor_api::message_trace::not_delivered;
 use protocol::{PeerMessage, Queues, QueuesBuf, Word};
 use smallvec::SmallVec;
 use subject::subject::token_at;

@@ -1,4 +1,4 @@
-//! Other servers as receivers and senders of messages. The crate `peering` has their handshakes.
+//! Other servers as receivers and senders of messages. The crate `server-links` has their handshakes.
 
 mod deliver;
 mod domain;

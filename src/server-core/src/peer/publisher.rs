@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use account::mqtt_subjects::topic_of;
 use account::{AccountView, Mapped, PeerRules};
-use monitor::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceIngress};
+use monitor_api::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceIngress};
 use protocol::{PeerMessage, Word, queue_names};
 use subject::Shard;
 

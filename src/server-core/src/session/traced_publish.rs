@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use monitor::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceConnectionKind, TraceIngress};
+use monitor_api::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceConnectionKind, TraceIngress};
 use protocol::{Publish, ServerError};
 
 use super::publish::RAFT_SUBJECTS;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use monitor::{AccountConnectionsEvent, EventHeader, event_type, server_subject};
+use monitor_api::{AccountConnectionsEvent, EventHeader, event_type, server_subject};
 use server_core::{AccountEntry, AccountState, Batch, Published, ServerView};
 
 use super::{Events, event_id, publish_event};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use account::{AccountName, CalloutError, DenyReason};
 use clock::Timestamp;
-use monitor::{
+use monitor_api::{
     ClientConnection, ClientCredentials, ClientInfo, ConnectEvent, DataStats, DisconnectEvent, EventHeader, event_type,
     server_subject,
 };
@@ -93,7 +93,7 @@ impl Events {
     ) {
         let Some(system) = &view.system_account else { return };
         if connection.kind == server_core::ConnectionKind::Leafnode && view.gateways.is_some() {
-            let event = monitor::AccountConnectionsRequest {
+            let event = monitor_api::AccountConnectionsRequest {
                 server: self.server_info(batch.now.wall),
                 account: account.name.to_string(),
             };

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clock::{Clock, Rng, Timestamp};
-use monitor::{ServerInfo, server_subject, to_compact_json};
+use monitor_api::{ServerInfo, server_subject, to_compact_json};
 use options::Options;
 use parking_lot::Mutex;
 use serde::Serialize;

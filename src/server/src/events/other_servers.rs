@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use clock::{Moment, Now};
-use monitor::{AccountConnectionsEvent, ServerInfo};
+use monitor_api::{AccountConnectionsEvent, ServerInfo};
 use server_core::AccountState;
 
 /// Servers repeat their reports at least every 30 s; after this time without one, it no longer counts.

@@ -1,7 +1,7 @@
 //! The events of other servers, as the system thread handles them.
 
-use monitor::server_subject::{self, AccountRequest};
-use monitor::{AccountConnectionsEvent, ServerInfo, SubscriptionCountRequest};
+use monitor_api::server_subject::{self, AccountRequest};
+use monitor_api::{AccountConnectionsEvent, ServerInfo, SubscriptionCountRequest};
 use server_core::{InternalMessage, Message, join_remote_latency, publish_all};
 
 use super::SystemTask;

@@ -1,6 +1,6 @@
 //! The services of the system account and the subjects they stand under.
 
-use monitor::server_subject::{self, AccountRequest, ServerRequest};
+use monitor_api::server_subject::{self, AccountRequest, ServerRequest};
 
 /// What is asked for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

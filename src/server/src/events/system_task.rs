@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use clock::Rng;
 use data_encoding::BASE64;
-use monitor::server_subject::{self, AccountRequest, ServerRequest};
-use monitor::{
+use monitor_api::server_subject::{self, AccountRequest, ServerRequest};
+use monitor_api::{
     AccountzOptions, AccstatzOptions, AnswerEncoding, ConnectionRequest, ConnzOptions, Error, FilteredServer,
     GatewayzOptions, HealthzOptions, IpqueueszOptions, JszOptions, LeafzOptions, NoOptions, Profilez, ProfilezOptions,
     RaftzOptions, ReportOptions, RoutezOptions, ServerApiResponse, ServerFilter, ServerId, ServerRequestBody,
@@ -203,7 +203,7 @@ impl SystemTask {
                 });
             }
             AccountRequest::Info => self.report(message, |reports, _: NoOptions| {
-                monitor::account_info(&account, reports.account_info(&account)).map(Some)
+                monitor_api::account_info(&account, reports.account_info(&account)).map(Some)
             }),
             // `PING` is no account: its subject has a service of its own.
             AccountRequest::Statz if account == "PING" => {}
@@ -458,7 +458,7 @@ impl SystemTask {
 fn asking_account(message: &InternalMessage) -> Option<String> {
     match HeaderBlock::new(&message.headers).get(REQUEST_INFO) {
         Some(info) => {
-            let info: monitor::ClientConnection = serde_json::from_slice(info).ok()?;
+            let info: monitor_api::ClientConnection = serde_json::from_slice(info).ok()?;
             [info.service, info.account].into_iter().find(|name| !name.is_empty())
         }
         None => Some(message.from.as_ref()?.account()?.name.as_str().to_owned()),

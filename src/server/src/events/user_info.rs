@@ -1,7 +1,7 @@
 //! What a client may learn of itself: its user, its account and what it may do.
 
 use account::{Permissions, PermissionsConfig, SubjectRule};
-use monitor::{ResponsePermission, SubjectPermission, UserInfo, UserPermissions};
+use monitor_api::{ResponsePermission, SubjectPermission, UserInfo, UserPermissions};
 use server_core::Connection;
 
 /// Describes the client that asks.

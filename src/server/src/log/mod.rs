@@ -142,8 +142,8 @@ fn is_ours(metadata: &Metadata<'_>) -> bool {
     let target = metadata.target();
     *metadata.level() <= Level::WARN
         || target.starts_with("server")
-        || target.starts_with("stream_host")
         || target.starts_with("jetstream")
+        || target.starts_with("raft_node")
         || target == FATAL
         || target.starts_with("nats_rs")
 }

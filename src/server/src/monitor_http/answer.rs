@@ -1,6 +1,6 @@
 //! From a path and its options to an answer.
 
-use monitor::{
+use monitor_api::{
     AccountzOptions, AccstatzOptions, BodyKind, ConnzOptions, Endpoint, Error, GatewayzOptions, HealthzOptions,
     IpqueueszOptions, JszOptions, LeafzOptions, NO_GROUPS_REGISTERED, NOT_FOUND, Probe, Query, REFUSAL_CONTENT_TYPE,
     RaftzOptions, RoutezOptions, SubszOptions, index_page, to_compact_json, to_pretty_json, to_wide_json,

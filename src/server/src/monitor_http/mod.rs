@@ -20,7 +20,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use monitor::straight_path;
+use monitor_api::straight_path;
 use options::{MonitoringOptions, Options, Port};
 use rustls::ServerConfig;
 use tokio::io::{AsyncRead, AsyncWrite};

@@ -6,9 +6,9 @@ mod tunnel;
 
 use std::sync::Arc;
 
-use peering::ClusterFacts;
 use protocol::InfoLine;
 use server_core::{ConnectionCommand, ServerView};
+use server_links::ClusterFacts;
 use tokio::sync::Notify;
 
 use crate::network::{NetworkThread, Shared};
@@ -25,8 +25,8 @@ pub(crate) async fn follow_topology(shared: Arc<Shared>, threads: Arc<[NetworkTh
             shared.registry.open().iter().for_each(|connection| connection.send(ConnectionCommand::SendInfo));
         }
         let (dials, next) = shared.peering.poll_dials(shared.clock.mono());
-        let frame_host = shared.published.frame_host.lock().clone();
-        frame_host.into_iter().for_each(|host| shared.peering.inform(&*host));
+        let replication_host = shared.published.replication_host.lock().clone();
+        replication_host.into_iter().for_each(|host| shared.peering.inform(&*host));
         for dial in dials {
             threads::tasks::spawn_local("solicit", solicit::solicit(Arc::clone(&shared), Arc::clone(&threads), dial));
         }
@@ -47,8 +47,10 @@ pub(crate) fn publish_facts(shared: &Shared) -> bool {
         return false;
     }
     let source = &shared.published.event_source;
-    source
-        .configure(monitor::ServerInfo { cluster: facts.name.clone(), ..monitor::ServerInfo::clone(&source.server()) });
+    source.configure(monitor_api::ServerInfo {
+        cluster: facts.name.clone(),
+        ..monitor_api::ServerInfo::clone(&source.server())
+    });
     shared.published.publish(with_facts(ServerView::clone(&view), facts));
     true
 }

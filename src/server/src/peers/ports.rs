@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr, TcpListener};
 
 use options::{Options, ServerUrl};
-use peering::{Listener, OwnAddresses, PortKind};
+use server_links::{Listener, OwnAddresses, PortKind};
 
 use crate::client_port::{ClientPort, ClientPorts};
 use crate::hub::StartError;

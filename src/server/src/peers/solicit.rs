@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use clock::Rng;
 use options::{LEAFNODE_PORT, LeafIdentity, ServerUrl};
-use peering::{Credentials, Dial, PeerSetup, PortKind, Purpose};
+use server_links::{Credentials, Dial, PeerSetup, PortKind, Purpose};
 use tokio::net::TcpStream;
 
 use crate::connection::Accepted;
@@ -38,7 +38,7 @@ fn report(shared: &Shared, dial: &Dial, cause: &str) {
         Purpose::Route { .. } => "to route".to_owned(),
         Purpose::Gateway(name) => format!("to gateway {name:?}"),
         Purpose::Leafnode(_) => "as leafnode to remote server".to_owned(),
-        Purpose::Frames { .. } => "to a JetStream server".to_owned(),
+        Purpose::ReplicationLink { .. } => "to a JetStream server".to_owned(),
     };
     match shared.peering.dial_failed(dial, cause, shared.clock.mono()) {
         Some(attempt) => tracing::error!("Error trying to connect {what} (attempt {attempt}): {cause}"),
@@ -112,7 +112,7 @@ fn credentials(dial: &Dial) -> Result<Option<Credentials>, String> {
         }
         LeafIdentity::Credentials(path) => {
             let parse = || -> Result<_, Box<dyn std::error::Error>> {
-                Ok(Credentials::from_file(input::text(&std::fs::read(path)?)?)?)
+                Ok(Credentials::from_file(human_input::text(&std::fs::read(path)?)?)?)
             };
             parse().map_err(|error| format!("cannot use the credentials file {path}: {error}"))
         }

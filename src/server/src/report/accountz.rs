@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use account::{
     AccountName, AccountView, Export, ExportKind, ImportedService, ImportedStream, LatencyConfig, ResponseKind,
 };
-use monitor::{
+use monitor_api::{
     AccountClaims, AccountExport, AccountImport, AccountInfo, AccountStat, AccountStatus, Accountz, AccountzOptions,
     AccountzSource, Accstatz, AccstatzOptions, DataStats, Error, LatencySampling, MessageCount, SamplingRate,
     SharedKind,
@@ -31,7 +31,7 @@ impl Reports {
             accounts: view.accounts.keys().map(|name| name.as_str().to_owned()).collect(),
             account: self.account_info(&options.account),
         };
-        monitor::accountz(options, source)
+        monitor_api::accountz(options, source)
     }
 
     /// All about one account; `None` if it does not exist.
@@ -83,7 +83,7 @@ impl Reports {
     pub(crate) fn accstatz(&self, options: &AccstatzOptions) -> Accstatz {
         let view = self.shared.published.view();
         let all = view.accounts.values().map(account_stat).collect();
-        monitor::accstatz(options, self.server_id(), self.now(), all)
+        monitor_api::accstatz(options, self.server_id(), self.now(), all)
     }
 }
 

@@ -12,7 +12,7 @@ use x509_parser::parse_x509_certificate;
 pub(super) fn expiry(block: Option<&TlsOptions>) -> Option<Timestamp> {
     let pair = block?.certificates.first()?;
     let file = std::fs::read(&pair.cert_file).ok()?;
-    let certificate = CertificateDer::from_pem_slice(input::pem(&file).ok()?).ok()?;
+    let certificate = CertificateDer::from_pem_slice(human_input::pem(&file).ok()?).ok()?;
     let (_, parsed) = parse_x509_certificate(&certificate).ok()?;
     Some(Timestamp::from_nanos(parsed.validity().not_after.timestamp().saturating_mul(1_000_000_000)))
 }

@@ -2,7 +2,7 @@
 
 use account::TrustedAccount;
 use clock::Timestamp;
-use monitor::{AccountClaims, ClientCredentials, OrderedJson};
+use monitor_api::{AccountClaims, ClientCredentials, OrderedJson};
 use server_core::ConnectionDetails;
 
 /// The readable name of a client's account, and the issuer and tags of its user.

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use account::AccountName;
-use monitor::{
+use monitor_api::{
     ClientDescription, ClosedRecord, ConnectionCounters, ConnectionOwner, ConnectionRecord, SubscriptionInfo,
     TlsPeerCertificate, TlsRecord,
 };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use account::AccountName;
-use monitor::{
+use monitor_api::{
     ConnectionInfo, ConnectionRecord, ConnectionState, Connz, ConnzOptions, ConnzSource, Error, SubscriptionInfo,
 };
 use server_core::{AccountState, Connection, Matches, ServerView, SubscriptionRef};
@@ -21,7 +21,7 @@ impl Reports {
     /// Connections, open and closed, as the options ask.
     ///
     /// # Errors
-    /// Options that make no sense; see [`monitor::connz`].
+    /// Options that make no sense; see [`monitor_api::connz`].
     pub(crate) fn connz(&self, options: &ConnzOptions) -> Result<Connz, Error> {
         let view = self.shared.published.view();
         let bare = ConnzOptions { subscriptions: false, subscriptions_detail: false, ..options.clone() };
@@ -44,7 +44,7 @@ impl Reports {
             closed: closed.iter().map(|connection| closed_record(connection, filter.as_ref())).collect(),
             is_account_known: view.accounts.contains_key(&AccountName::new(&options.account)),
         };
-        let mut answer = monitor::connz(&bare, source)?;
+        let mut answer = monitor_api::connz(&bare, source)?;
         if options.subscriptions || options.subscriptions_detail {
             fill_subscriptions(options, &mut answer, &open, &closed);
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use account::Mapping;
-use monitor::MappingDestination;
+use monitor_api::MappingDestination;
 
 /// The whole of all shares, in per cent.
 const WHOLE: u8 = 100;

@@ -2,11 +2,11 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use monitor::metrics::{DEFAULT_ASSET_SERIES_MAX, Exposition, MetricKind, MetricsSource, exposition};
-use monitor::{AccstatzOptions, ConnzOptions, HealthzOptions, Jsz, JszOptions, OrderedJson, SubszOptions};
+use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, Exposition, MetricKind, MetricsSource, exposition};
+use monitor_api::{AccstatzOptions, ConnzOptions, HealthzOptions, Jsz, JszOptions, OrderedJson, SubszOptions};
 
 use super::Reports;
-use stream_host::ScrubCounts;
+use jetstream_server::ScrubCounts;
 
 impl Reports {
     /// The text for a scraper; series of single accounts are capped.

@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use clock::Timestamp;
-use monitor::{
+use monitor_api::{
     AccountDetail, Error, Expvarz, HealthFinding, HealthFindingKind, HealthScope, Healthz, HealthzOptions,
     HealthzSource, Ipqueuesz, IpqueueszOptions, JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Probe, ProbeSource,
     QueueStatus, Raftz, RaftzOptions,
@@ -35,7 +35,7 @@ use crate::identity::Identity;
 use crate::network::Shared;
 use crate::process_stats::ProcessStats;
 use crate::readiness::Readiness;
-use stream_host::JetStreamSwitch;
+use jetstream_server::JetStreamSwitch;
 
 pub(crate) use accountz::account_stat;
 pub(crate) use claims::user_claims;
@@ -65,7 +65,7 @@ struct Configured {
 impl Configured {
     fn new(digest: String, options: Arc<Options>, loaded_at: Timestamp) -> Self {
         let certificate_expiry = ClientPort::ALL.map(|port| certificate::expiry(port.tls(&options)));
-        let peer_certificate_expiry = peering::PortKind::ALL.map(|kind| certificate::expiry(kind.tls(&options)));
+        let peer_certificate_expiry = server_links::PortKind::ALL.map(|kind| certificate::expiry(kind.tls(&options)));
         Self { options, digest, loaded_at, certificate_expiry, peer_certificate_expiry }
     }
 }
@@ -155,7 +155,7 @@ impl Reports {
                 }
             },
         };
-        let health = monitor::healthz(options, HealthzSource { not_ready, jetstream, warnings });
+        let health = monitor_api::healthz(options, HealthzSource { not_ready, jetstream, warnings });
         if let Some(first) = health.errors.first() {
             tracing::warn!("Healthcheck failed: {} errors, the first: {first}", health.errors.len());
         } else if !health.error.is_empty() {
@@ -204,7 +204,7 @@ impl Reports {
     pub(crate) fn jsz(&self, options: &JszOptions) -> Result<Jsz, Error> {
         match self.jetstream.get() {
             Some(jetstream) => jetstream.jsz(options, &self.configured.load().options, self.server_id(), self.now()),
-            None => monitor::jsz_disabled(options, self.server_id(), self.now()),
+            None => monitor_api::jsz_disabled(options, self.server_id(), self.now()),
         }
     }
 
@@ -248,7 +248,7 @@ impl Reports {
             queues.insert("Routed JS API Requests", jetstream.requests_pending());
         }
         let status = |(name, pending): (&str, u64)| (name.to_owned(), QueueStatus { pending, in_progress: 0 });
-        monitor::ipqueuesz(options, queues.into_iter().map(status).collect())
+        monitor_api::ipqueuesz(options, queues.into_iter().map(status).collect())
     }
 
     /// Variables of the process. Of the command line only the program is told: arguments may be secrets.

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use account::AccountName;
-use monitor::{
+use monitor_api::{
     ClusterVarz, DenyRules, GatewayVarz, LeafnodeVarz, PeerLinkVarz, PeerPortVarz, RemoteGatewayVarz, RemoteLeafVarz,
 };
 use options::{RemoteLeafOptions, ServerUrl, TLS_TIMEOUT, TlsOptions, WriteTimeoutPolicy};
-use peering::PortKind;
 use server_core::ServerView;
+use server_links::PortKind;
 
 use super::Reports;
 use super::varz::write_timeout;

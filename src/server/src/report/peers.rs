@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use monitor::{
+use monitor_api::{
     AccountGateway, ConnectionKindCounts, DataStats, GatewayStat, Gatewayz, GatewayzOptions, LeafActivity,
     LeafIdentity, LeafInfo, Leafz, LeafzOptions, MessageCount, ProxyInfo, RemoteGateway, RouteActivity, RouteIdentity,
     RouteInfo, RouteStat, Routez, RoutezOptions, SubjectPermission, SubscriptionInfo, VarzConnections, rtt_text,
     uptime_text,
 };
-use peering::{PeerRecord, PortKind};
 use protocol::PeerPermission;
 use server_core::PeerTraffic;
+use server_links::{PeerRecord, PortKind};
 
 use super::{Reports, connection_record};
 

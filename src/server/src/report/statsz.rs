@@ -1,6 +1,6 @@
 //! The heartbeat's figures.
 
-use monitor::{
+use monitor_api::{
     ConnectionKindCounts, JetStreamVarz, ServerInfo, ServerStats, ServerTopology, ServerTraffic, ServerUsage,
     StatszMessage,
 };

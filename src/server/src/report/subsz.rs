@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use account::AccountName;
-use monitor::{Error, SublistCounts, Subsz, SubszOptions, SubszSource};
+use monitor_api::{Error, SublistCounts, Subsz, SubszOptions, SubszSource};
 use server_core::{AccountState, Matches, SubscriptionRef};
 
 use super::{Reports, sid_order, subscription_info};
@@ -35,7 +35,7 @@ impl Reports {
             }
         }
         let source = SubszSource { server_id: self.server_id(), now: self.now(), counts, subscriptions: listed };
-        monitor::subsz(
+        monitor_api::subsz(
             options,
             source,
             |listed| listed.subscription.subject(),

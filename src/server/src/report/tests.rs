@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::{Clock, Now, Rng, Timestamp};
-use monitor::{ConnectionState, Connz, ConnzOptions, HealthzOptions, SubszOptions};
+use monitor_api::{ConnectionState, Connz, ConnzOptions, HealthzOptions, SubszOptions};
 use options::{ConfigInputs, Loaded};
 use protocol::ClosedReason;
 use server_core::{Batch, ClientSession, Connection, ConnectionKind, Link, Outbound, Published, install_services};
@@ -60,11 +60,11 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let view = build_view(&options, &identity, &address, &mut Accounts::default(), &Arc::default(), clock.wall())
         .expect("accounts that fit together");
     install_services(&view);
-    let settings = peering::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
+    let settings = server_links::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
     let published = Arc::new(Published::new(view));
     let shared = Arc::new(Shared {
         mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), || 0)),
-        peering: Arc::new(peering::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
+        peering: Arc::new(server_links::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
         published,
         registry: Registry::new(10),
         newcomers: crate::newcomers::Newcomers::default(),
@@ -82,7 +82,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
             loaded.digest,
             options,
             readiness.subscribe(),
-            Arc::new(stream_host::JetStreamSwitch::new(|_| ())),
+            Arc::new(jetstream_server::JetStreamSwitch::new(|_| ())),
         )),
         readiness,
     )
@@ -115,7 +115,7 @@ fn asked(reports: &Reports, options: &ConnzOptions) -> Connz {
 /// Numbers of the listed connections with the subjects of their subscriptions.
 fn listed(answer: &Connz) -> Vec<(u64, Vec<&str>)> {
     let connections = answer.connections.iter().flatten();
-    let line = |connection: &'_ monitor::ConnectionInfo| connection.identity.cid;
+    let line = |connection: &'_ monitor_api::ConnectionInfo| connection.identity.cid;
     connections
         .map(|connection| (line(connection), connection.access.subscriptions_list.iter().map(String::as_str).collect()))
         .collect()

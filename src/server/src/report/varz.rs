@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use monitor::{
+use monitor_api::{
     ConnectionKindCounts, DiskIoWaitStats, MqttVarz, ProxiesVarz, ProxyInfo, Varz, VarzConfiguration, VarzConnections,
     VarzIdentity, VarzImplementation, VarzLimits, VarzListener, VarzMessages, VarzProcess, VarzStatistics, VarzTraffic,
     WebsocketVarz, uptime_text,

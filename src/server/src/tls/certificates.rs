@@ -107,7 +107,8 @@ impl ResolvesServerCert for Certificates {
 fn read(file: &str) -> Result<Vec<u8>, TlsError> {
     let fail = |source| TlsError::Read { file: file.to_owned(), source };
     let bytes = fs::read(file).map_err(fail)?;
-    let pem = input::pem(&bytes).map_err(|error| fail(std::io::Error::new(std::io::ErrorKind::InvalidData, error)))?;
+    let pem =
+        human_input::pem(&bytes).map_err(|error| fail(std::io::Error::new(std::io::ErrorKind::InvalidData, error)))?;
     Ok(pem.to_vec())
 }
 

@@ -6,9 +6,9 @@
 use std::borrow::Cow;
 
 use options::{Options, TlsOptions};
-use peering::{PortKind, Purpose};
 use protocol::ClosedReason;
 use server_core::{Connection, ConnectionCommand};
+use server_links::{PortKind, Purpose};
 
 use crate::client_port::ClientPort;
 use crate::network::Shared;
@@ -40,8 +40,8 @@ fn block_of<'a>(
     purpose: Option<&Purpose>,
 ) -> Option<Cow<'a, TlsOptions>> {
     let block = match purpose {
-        Some(Purpose::Route { .. } | Purpose::Frames { gateway: None, .. }) => PortKind::Route.tls(options),
-        Some(Purpose::Gateway(name) | Purpose::Frames { gateway: Some(name), .. }) => {
+        Some(Purpose::Route { .. } | Purpose::ReplicationLink { gateway: None, .. }) => PortKind::Route.tls(options),
+        Some(Purpose::Gateway(name) | Purpose::ReplicationLink { gateway: Some(name), .. }) => {
             return options.gateway.tls_for(name).map(Cow::Owned);
         }
         Some(Purpose::Leafnode(remote)) => {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use clock::Clock;
 use options::{ClientTlsOptions, HandshakeFirst, Options, TlsOptions};
-use peering::PortKind;
 use rustls::ServerConfig;
+use server_links::PortKind;
 use tokio::sync::mpsc;
 
 use super::ocsp::Renewed;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use ::certificates::{Presented, ServerTrust, ServerVerifier};
 use clock::Clock;
 use options::{OcspCacheOptions, OcspOptions, TlsOptions};
-use peering::{Dial, PortKind};
 use rustls::client::Resumption;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, Error};
+use server_links::{Dial, PortKind};
 
 use super::certificates::Certificates;
 use super::ocsp::{Staple, StapleCheck};

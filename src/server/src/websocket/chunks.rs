@@ -1,6 +1,6 @@
 //! The S2 stream of a leafnode over WebSocket. nats-server compresses the frames, so the stream is decoded before them.
 
-use peering::{Chunk, S2Error, decode_chunk};
+use server_links::{Chunk, S2Error, decode_chunk};
 
 /// The chunks that have arrived and are not decoded yet.
 #[derive(Debug, Default)]

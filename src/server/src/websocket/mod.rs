@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use account::PeerIdentity;
 use options::Options;
-use peering::{PeerSetup, PortKind};
 use server_core::{Connection, ConnectionCommand, SessionOutput};
+use server_links::{PeerSetup, PortKind};
 use websocket::{Acceptor, Cookies, Endpoint, OriginRules};
 
 use crate::session::ConnectionSetup;

@@ -4,9 +4,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use clock::{Moment, Rng};
-use peering::PeerSession;
 use protocol::ClosedReason;
 use server_core::{CookieCredentials, Greeting, LogLine};
+use server_links::PeerSession;
 use websocket::{Cookies, FrameWriter, Framing, Solicitation, Upgrade};
 
 use super::{FrameInput, WebsocketPort, setup_of};

@@ -16,7 +16,7 @@ use crate::consumer::ConsumerReader;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry};
 use crate::raft::{META_GROUP, assigned_streams};
-use crate::replica::{directory, guards, mark_path};
+use crate::replica::{directory, guards, snapshot_path};
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
 
@@ -99,7 +99,7 @@ fn check_account(account: &str) -> Result<()> {
 /// The store has no consensus groups, a stream is locked, or the disk fails.
 pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRing, now: Timestamp) -> Result<Plan> {
     let mut plan = Plan::new("adopt", root, now);
-    let (mut has_marks, mut has_offers) = (false, false);
+    let (mut has_snapshots, mut has_offers) = (false, false);
     let is_clustered = directory(root).is_clustered();
     for account in root.accounts()? {
         for entry in &account.streams {
@@ -128,7 +128,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
                     plan.push(Action::WriteMeta { asset, config: with_one_replica(config) }, does, "");
                 }
             }
-            has_marks |= plan_detach(&mut plan, cluster, root, entry, &reader)?;
+            has_snapshots |= plan_detach(&mut plan, cluster, root, entry, &reader)?;
             if let Some(config) = reader.meta().json().filter(|config| replicas(config) > 1) {
                 let asset = AssetRef::stream(&entry.account, &entry.name);
                 let does = format!("gives {} one replica", entry.name);
@@ -160,7 +160,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
     for guard in &guards {
         plan.push(Action::RemoveFile { file: root.relative(guard) }, "removes the guard against nats-server", "");
     }
-    if root.groups()?.is_empty() && !is_clustered && !has_marks && guards.is_empty() && !has_offers {
+    if root.groups()?.is_empty() && !is_clustered && !has_snapshots && guards.is_empty() && !has_offers {
         return Err(InspectError::refused("the store has no Raft groups: a single server can use it as it is"));
     }
     Ok(plan)
@@ -195,13 +195,13 @@ pub(super) fn plan_detach(
     entry: &StreamEntry,
     reader: &StreamReader,
 ) -> Result<bool> {
-    let mark = mark_path(root, entry);
-    // A young replica has a log, and no mark yet.
-    if !cluster.has(entry) && !root.disk.exists(&mark)? {
+    let snapshot = snapshot_path(root, entry);
+    // A young replica has a log, and no snapshot yet.
+    if !cluster.has(entry) && !root.disk.exists(&snapshot)? {
         return Ok(false);
     }
     let loses = cluster.plan_completion(plan, (root, entry, reader), &entry.account)?;
-    let action = Action::RemoveFile { file: root.relative(&mark) };
+    let action = Action::RemoveFile { file: root.relative(&snapshot) };
     plan.push(action, format!("detaches {} from its Raft log", entry.name), loses);
     Ok(true)
 }

@@ -1,4 +1,4 @@
-//! Makes the files of a nats-rs replica complete without its mark and its Raft log, and names what they still lack.
+//! Makes the files of a nats-rs replica complete without its snapshot and its Raft log, and names what they still lack.
 //!
 //! A replica writes its consumers to their directories only at a clean stop. After a kill, those are outdated or missing, and
 //! the last messages may be only in the log.
@@ -15,7 +15,7 @@ use crate::consumer::{ConsumerReader, StateFile};
 use crate::layout::{StoreRoot, StreamEntry};
 use crate::stream::StreamReader;
 
-/// What the marks and Raft logs of a store say. The caller reads them, since their formats belong to the server.
+/// What the snapshots and Raft logs of a store say. The caller reads them, since their formats belong to the server.
 #[derive(Clone, Debug, Default)]
 pub struct ClusterState {
     /// The replicas that have a directory, by account and name; `Err` has the reason why one cannot be read.
@@ -31,7 +31,7 @@ pub struct ReplicaState {
     pub consumers: BTreeMap<String, (Value, Option<ConsumerState>)>,
     /// The messages and tombstones that its blocks may lack, as records with any checksums.
     pub records: Vec<u8>,
-    /// Whether the log has a purge after the mark.
+    /// Whether the log has a purge after the snapshot.
     pub has_purge: bool,
     /// Whether the log was found, and could be read to its end.
     pub has_log: bool,
@@ -43,7 +43,7 @@ impl ClusterState {
         self.replicas.contains_key(&(entry.account.clone(), entry.name.clone()))
     }
 
-    /// Adds the steps that write what a replica's mark and log have to the stream of the same name in `account`. Returns what is lost.
+    /// Adds the steps that write what a replica's snapshot and log have to the stream of the same name in `account`. Returns what is lost.
     pub(super) fn plan_completion(
         &self,
         plan: &mut Plan,

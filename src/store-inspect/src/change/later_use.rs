@@ -1,7 +1,7 @@
 //! What undoing `store adopt` costs after a server has used the store.
 //!
 //! Other changes replace files, and undoing them is refused if one of those has changed. This one moves whole directories and
-//! removes marks. Putting them back touches no stream, but the next server then cuts replicas back to their old marks, or
+//! removes snapshots. Putting them back touches no stream, but the next server then cuts replicas back to their old snapshots, or
 //! deletes the streams that its old metadata does not list.
 
 use std::path::Path;
@@ -12,7 +12,7 @@ use store::{CLUSTER_DIRECTORIES, Label};
 use super::journal::Step;
 use crate::layout::{StoreRoot, StreamEntry};
 use crate::raft::META_GROUP;
-use crate::replica::mark_path;
+use crate::replica::snapshot_path;
 use crate::{InspectError, Result};
 
 /// Whether undoing these steps gives the store back to a cluster of nats-servers.
@@ -48,10 +48,10 @@ pub(super) fn loss(root: &StoreRoot, steps: &[Step], finished: Timestamp) -> Res
     let mut names = Vec::new();
     for entry in root.accounts()?.iter().flat_map(|account| &account.streams) {
         let dir = root.relative(&root.stream_dir(&entry.account, &entry.name));
-        let mark = root.relative(&mark_path(root, entry));
+        let snapshot = root.relative(&snapshot_path(root, entry));
         let concerns = |step: &Step| match step {
             Step::Move { to, .. } => *to == dir,
-            Step::Replace { file, .. } => *file == mark,
+            Step::Replace { file, .. } => *file == snapshot,
         };
         if (concerns_all || steps.iter().any(concerns)) && is_written_after(root, entry, finished)? {
             names.push(format!("{} of {}", entry.name, entry.account));
@@ -63,7 +63,7 @@ pub(super) fn loss(root: &StoreRoot, steps: &[Step], finished: Timestamp) -> Res
 
 fn is_written_after(root: &StoreRoot, entry: &StreamEntry, time: Timestamp) -> Result<bool> {
     let mut files = root.files_below(&root.stream_dir(&entry.account, &entry.name))?;
-    files.extend(root.files_below(&mark_path(root, entry).with_file_name("consumers"))?);
+    files.extend(root.files_below(&snapshot_path(root, entry).with_file_name("consumers"))?);
     for (path, _) in files {
         if root.disk.metadata(&path)?.modified > time {
             return Ok(true);

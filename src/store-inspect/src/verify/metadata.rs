@@ -6,8 +6,8 @@ use disk::Disk;
 use serde_json::Value;
 use store::CATCH_UP;
 use store::format::checksum::Hasher;
-use store::format::mark::Mark;
 use store::format::schedule::Schedules;
+use store::format::snapshot::StoreSnapshot;
 use store::format::sources::Sources;
 use store::format::ttl::Expiries;
 use store::reader::rules::before_damage;
@@ -38,11 +38,11 @@ impl Check<'_> {
         Ok(is_locked)
     }
 
-    /// Reads the mark of a replica.
-    pub(super) fn mark(&mut self, root: &StoreRoot) -> Result<()> {
-        let path = crate::replica::mark_path(root, self.entry);
+    /// Reads the snapshot of a replica.
+    pub(super) fn snapshot(&mut self, root: &StoreRoot) -> Result<()> {
+        let path = crate::replica::snapshot_path(root, self.entry);
         let Some(file) = read_or_none(self.reader.disk(), &path, u64::MAX)? else { return Ok(()) };
-        if let Err(error) = Mark::decode(&file, &Hasher::named(&self.entry.name), self.reader.state_key()?) {
+        if let Err(error) = StoreSnapshot::decode(&file, &Hasher::named(&self.entry.name), self.reader.state_key()?) {
             let place = FindingPlace { file: root.relative(&path), ..self.place("") };
             if error.is_newer() {
                 self.add(newer(&place, &error));

@@ -97,7 +97,7 @@ pub fn verify_stream(
     if !is_locked {
         let picture = Picture::of_index(&check.reader)?;
         check.seen.blocks = picture.numbers.len() as u64;
-        check.mark(root)?;
+        check.snapshot(root)?;
         check.read_told_expiries()?;
         let totals = check.blocks(picture, on_bytes)?;
         check.small_files(totals.as_ref())?;

@@ -8,9 +8,9 @@ use crate::file::StoreLocation;
 use crate::format::block_file::BlockFile;
 use crate::format::high_water::HighWater;
 use crate::format::index::Index;
-use crate::format::mark::Mark;
 use crate::format::message_ids::{KeptMessageIds, MessageId};
-use crate::mark_request::MarkRequest;
+use crate::format::snapshot::StoreSnapshot;
+use crate::snapshot_write::SnapshotWrite;
 use crate::sync_request::SyncRequest;
 
 /// Where the bytes of blocks are kept: in files, or nowhere but in the contents that the store holds in memory.
@@ -140,11 +140,11 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     /// The disk fails; the state before may be there.
     fn put_staged_state(&mut self) -> Result<bool>;
 
-    /// Takes what has to be synced for a mark, and returns the request that writes it; `None` if nothing is kept.
+    /// Takes what has to be synced for a snapshot, and returns the request that writes it; `None` if nothing is kept.
     ///
     /// # Errors
     /// There is no place for it; nothing was taken then.
-    fn request_mark(&mut self, _mark: Mark, _is_first: bool) -> Result<Option<MarkRequest>> {
+    fn request_snapshot(&mut self, _snapshot: StoreSnapshot, _is_first: bool) -> Result<Option<SnapshotWrite>> {
         Ok(None)
     }
 
@@ -371,7 +371,7 @@ impl Backing for NoBacking {
         Ok(false)
     }
 
-    fn note_high_water(&mut self, _mark: HighWater, _blocks: &[u64], _is_synced: bool) -> Result<()> {
+    fn note_high_water(&mut self, _snapshot: HighWater, _blocks: &[u64], _is_synced: bool) -> Result<()> {
         Ok(())
     }
 

@@ -43,7 +43,7 @@ impl<B: Backing> BlockStore<B> {
     /// # Errors
     /// The disk fails or is full. The blocks hold everything all the same.
     pub fn checkpoint(&mut self) -> Result<bool> {
-        if B::IS_VOLATILE || self.is_applying() || self.upkeep.checkpointed == Some(self.ledger.assigned()) {
+        if B::IS_VOLATILE || self.is_applying() || self.maintenance.checkpointed == Some(self.ledger.assigned()) {
             return Ok(true);
         }
         if self.ledger.is_syncing() {
@@ -60,9 +60,9 @@ impl<B: Backing> BlockStore<B> {
         self.backing.write_state(&index, &side)?;
         self.debts.obstacle = None;
         // Everything is synced, the files that a purge has removed as well.
-        self.upkeep.purging_below = 0;
+        self.maintenance.purging_below = 0;
         self.note_high_water(true);
-        self.upkeep.checkpointed = Some(self.ledger.assigned());
+        self.maintenance.checkpointed = Some(self.ledger.assigned());
         Ok(())
     }
 
@@ -84,54 +84,54 @@ impl<B: Backing> BlockStore<B> {
     /// Lets a sync write the state, too. Everything must be written, and `sync` make it durable.
     pub(super) fn stage_state(&mut self, sync: Option<SyncRequest>, now: Timestamp) -> Result<Option<SyncRequest>> {
         let Some((index, side)) = self.present_state()? else { return Ok(sync) };
-        self.upkeep.staged = Some((self.ledger.assigned(), now));
+        self.maintenance.staged = Some((self.ledger.assigned(), now));
         self.backing.stage_state(&index, &side, sync)
     }
 
     /// Puts a state in its place that a sync was to write, if it has and nothing speaks against it since. Else it is due as before.
     pub(super) fn put_staged_state(&mut self, is_written: bool) {
-        let Some((position, at)) = self.upkeep.staged.take() else { return };
+        let Some((position, at)) = self.maintenance.staged.take() else { return };
         if !is_written {
             self.backing.drop_staged_state();
-            self.upkeep.has_failed_aside = true;
+            self.maintenance.has_failed_aside = true;
         } else if self.backing.put_staged_state().is_ok_and(|is_put| is_put) {
-            (self.upkeep.checkpointed, self.upkeep.checkpointed_at) = (Some(position), Some(at));
+            (self.maintenance.checkpointed, self.maintenance.checkpointed_at) = (Some(position), Some(at));
             self.note_high_water(false);
         }
     }
 
     /// Notes that blocks look different from what the state says that is there, and from what is being written aside.
     pub(super) fn outdate_checkpoint(&mut self) {
-        (self.upkeep.checkpointed, self.upkeep.staged, self.upkeep.rewriting) = (None, None, None);
+        (self.maintenance.checkpointed, self.maintenance.staged, self.maintenance.rewriting) = (None, None, None);
         self.backing.drop_staged_state();
     }
 
     /// Whether the state is to be written, by time and because something has changed.
     pub(super) fn is_checkpoint_due(&self, now: Timestamp) -> bool {
-        let has_changed = !B::IS_VOLATILE && self.upkeep.checkpointed != Some(self.ledger.assigned());
+        let has_changed = !B::IS_VOLATILE && self.maintenance.checkpointed != Some(self.ledger.assigned());
         let due_at =
-            self.upkeep.checkpointed_at.zip(self.config.checkpoint_interval).map(|(at, interval)| at + interval);
+            self.maintenance.checkpointed_at.zip(self.config.checkpoint_interval).map(|(at, interval)| at + interval);
         has_changed && due_at.is_some_and(|due_at| due_at <= now)
     }
 
     /// Writes the state if that is due; whether it did.
     pub(super) fn checkpoint_if_due(&mut self, now: Timestamp) -> Result<bool> {
         // A clock that was set back starts the interval anew.
-        if self.upkeep.checkpointed_at.is_none_or(|since| since > now) {
-            self.upkeep.checkpointed_at = Some(now);
+        if self.maintenance.checkpointed_at.is_none_or(|since| since > now) {
+            self.maintenance.checkpointed_at = Some(now);
             return Ok(false);
         }
         if !self.is_checkpoint_due(now) || !self.checkpoint()? {
             return Ok(false);
         }
-        self.upkeep.checkpointed_at = Some(now);
+        self.maintenance.checkpointed_at = Some(now);
         Ok(true)
     }
 
     /// Notes how far the store has come, if it has come far enough since the last time: twice as far, so that a young stream is
     /// known from its first message on.
     pub(super) fn note_progress(&mut self) {
-        let noted = self.upkeep.high_water;
+        let noted = self.maintenance.high_water;
         let step = noted.clamp(1, self.config.high_water_interval.max(1));
         if !B::IS_VOLATILE && self.visible_last() >= noted.saturating_add(step) {
             self.note_high_water(false);
@@ -143,7 +143,7 @@ impl<B: Backing> BlockStore<B> {
     /// It only helps to notice what goes missing, so failing is no error.
     pub(super) fn note_high_water(&mut self, is_synced: bool) {
         let seq = self.visible_last();
-        self.upkeep.high_water = seq;
+        self.maintenance.high_water = seq;
         // What follows the last mark of a replica is cut off at its next start.
         if B::IS_VOLATILE || seq == 0 || self.is_applying() {
             return;
@@ -152,12 +152,12 @@ impl<B: Backing> BlockStore<B> {
         let mut anchors: Vec<u64> = newest.collect();
         let first = self.blocks.front().map(|block| block.number).filter(|number| !anchors.contains(number));
         anchors.extend(first);
-        let purging_below = self.upkeep.purging_below;
+        let purging_below = self.maintenance.purging_below;
         // Without syncs a power cut may leave an older mark than the blocks that are gone.
         let is_lazy = self.config.durability == Durability::Written;
         let first = self.blocks.iter().find(|block| !block.is_empty()).map(|block| (block.number, block.first.seq));
         let first = first.filter(|(_, first_seq)| !is_lazy && *first_seq <= seq);
-        self.upkeep.first_block = first.map_or(0, |(number, _)| number);
+        self.maintenance.first_block = first.map_or(0, |(number, _)| number);
         let mark = HighWater { seq, time: self.visible_last_time(), first, purging_below, ..HighWater::default() };
         let _ = self.backing.note_high_water(mark, &anchors, is_synced);
     }
@@ -165,7 +165,7 @@ impl<B: Backing> BlockStore<B> {
     /// Lets the mark tell of another first block, since this one is about to go: its absence would count as a loss. The next sync
     /// covers that, and the file stays until then.
     pub(super) fn leave_first_block(&mut self, number: u64) {
-        if number == self.upkeep.first_block {
+        if number == self.maintenance.first_block {
             self.note_high_water(false);
             self.backing.sync_high_water();
         }
@@ -173,13 +173,13 @@ impl<B: Backing> BlockStore<B> {
 
     /// Removes the mark, durably, and writes none until [`BlockStore::start_high_water`]: the last sequence is to go back.
     pub(super) fn pause_high_water(&mut self) -> Result<()> {
-        (self.upkeep.high_water, self.upkeep.first_block, self.upkeep.purging_below) = (u64::MAX, 0, 0);
+        (self.maintenance.high_water, self.maintenance.first_block, self.maintenance.purging_below) = (u64::MAX, 0, 0);
         self.backing.forget_high_water()
     }
 
     /// Goes on from a mark that is there.
     pub(crate) fn start_high_water(&mut self, seq: u64) {
-        self.upkeep.high_water = seq;
+        self.maintenance.high_water = seq;
     }
 
     /// Takes over which block the mark calls the first. A missing one is reported once.
@@ -187,7 +187,7 @@ impl<B: Backing> BlockStore<B> {
         if number == 0 {
             return;
         }
-        self.upkeep.first_block = number;
+        self.maintenance.first_block = number;
         if self.blocks.iter().all(|block| block.number != number) {
             self.note_high_water(false);
         }

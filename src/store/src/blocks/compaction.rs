@@ -1,4 +1,4 @@
-//! Upkeep of full blocks: compression, and rewriting those that are mostly dead.
+//! Maintenance of full blocks: compression, and rewriting those that are mostly dead.
 
 use clock::Timestamp;
 
@@ -8,7 +8,7 @@ use crate::format::checksum::Hasher;
 use crate::format::record::{RECORD_LEN_MIN, Record};
 
 impl<B: Backing> BlockStore<B> {
-    /// Does one piece of upkeep: writes a damaged block anew, or the state if that is due at `now`, compresses a full block, encrypts or compresses
+    /// Does one piece of maintenance: writes a damaged block anew, or the state if that is due at `now`, compresses a full block, encrypts or compresses
     /// one as configured since, or rewrites one of which less than half is live. Returns whether there may be more to
     /// do.
     ///
@@ -17,9 +17,9 @@ impl<B: Backing> BlockStore<B> {
     pub fn maintain(&mut self, now: Timestamp) -> Result<bool> {
         self.ledger.check_healthy()?;
         if !B::IS_VOLATILE && self.is_applying() {
-            return self.maintain_marked();
+            return self.maintain_replica();
         }
-        if self.visible_last() > self.upkeep.high_water {
+        if self.visible_last() > self.maintenance.high_water {
             self.note_high_water(false);
         }
         if self.mend_next(now)? || self.checkpoint_if_due(now)? {
@@ -59,8 +59,8 @@ impl<B: Backing> BlockStore<B> {
         Ok(false)
     }
 
-    /// Whether the next upkeep syncs what was written: for the state, or before a block is written anew.
-    pub(super) fn is_upkeep_slow(&self, now: Timestamp) -> bool {
+    /// Whether the next maintenance syncs what was written: for the state, or before a block is written anew.
+    pub(super) fn is_maintenance_slow(&self, now: Timestamp) -> bool {
         let is_unsealed = self.config.is_compressed && !self.debts.unsealed.is_empty();
         is_unsealed || self.is_checkpoint_due(now) || self.blocks.iter().take(self.blocks.len() - 1).any(is_mostly_dead)
     }
@@ -198,13 +198,15 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Puts a block in its place that a sync was to write anew, if it has and the block is as it was but for removals. If that
-    /// fails, the next upkeep does it itself.
+    /// fails, the next maintenance does it itself.
     pub(super) fn put_rewritten(&mut self, is_written: bool) {
-        let Some(Rewriting { number, bytes, is_same }) = self.upkeep.rewriting.take().map(|it| *it) else { return };
+        let Some(Rewriting { number, bytes, is_same }) = self.maintenance.rewriting.take().map(|it| *it) else {
+            return;
+        };
         let full = self.blocks.len() - 1;
         let Some(index) = self.blocks.iter().take(full).position(|block| block.number == number) else { return };
         if !is_written || self.backing.put_staged_block(number).is_err() {
-            self.upkeep.has_failed_aside = true;
+            self.maintenance.has_failed_aside = true;
             return;
         }
         self.debts.unsealed.retain(|unsealed| *unsealed != number);

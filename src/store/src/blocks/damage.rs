@@ -66,7 +66,7 @@ impl<B: Backing> BlockStore<B> {
     /// Does for one block, while the store goes on, what [`BlockStore::prepare_for_go`] does for all: whoever opens the store after a
     /// kill loses nothing more by the damage. Whether there was one.
     pub(super) fn mend_next(&mut self, now: Timestamp) -> Result<bool> {
-        let is_waiting = self.upkeep.mending_failed_at.is_some_and(|at| at <= now && now < at + MENDING_PAUSE);
+        let is_waiting = self.maintenance.mending_failed_at.is_some_and(|at| at <= now && now < at + MENDING_PAUSE);
         let damaged = self.blocks.iter().find(|block| block.is_damaged).map(|block| block.number);
         let Some(number) = damaged.filter(|_| !is_waiting) else { return Ok(false) };
         match self.mend(number) {
@@ -74,13 +74,13 @@ impl<B: Backing> BlockStore<B> {
                 // Only the state tells what limits took before the last start, so it is written at once, or as soon as no sync is
                 // under way.
                 if !self.checkpoint()? {
-                    self.upkeep.checkpointed_at = Some(Timestamp::EPOCH);
+                    self.maintenance.checkpointed_at = Some(Timestamp::EPOCH);
                 }
                 Ok(true)
             }
             Err(error) if !error.is_disk_full() => Err(error),
             Ok(false) | Err(_) => {
-                self.upkeep.mending_failed_at = Some(now);
+                self.maintenance.mending_failed_at = Some(now);
                 Ok(false)
             }
         }

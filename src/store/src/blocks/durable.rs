@@ -148,16 +148,16 @@ impl<B: Backing> BlockStore<B> {
         }
     }
 
-    /// Starts a sync of a store that does not wait for the device otherwise, if its upkeep is about to: the caller runs it while
+    /// Starts a sync of a store that does not wait for the device otherwise, if its maintenance is about to: the caller runs it while
     /// the store goes on. It writes the state, too, if that is due or `wants_state`, else a block that is mostly dead. `None` if
     /// there is nothing of that kind, or if it has failed: the rest is for [`BlockStore::maintain`].
     ///
     /// # Errors
     /// As [`BlockStore::flush`].
-    pub fn start_upkeep_sync(&mut self, now: Timestamp, wants_state: bool) -> Result<Option<SyncRequest>> {
+    pub fn start_maintenance_sync(&mut self, now: Timestamp, wants_state: bool) -> Result<Option<SyncRequest>> {
         let is_lazy = !B::IS_VOLATILE && !self.is_applying() && self.config.durability == Durability::Written;
-        let has_failed = std::mem::take(&mut self.upkeep.has_failed_aside);
-        if !is_lazy || has_failed || self.ledger.is_syncing() || !(wants_state || self.is_upkeep_slow(now)) {
+        let has_failed = std::mem::take(&mut self.maintenance.has_failed_aside);
+        if !is_lazy || has_failed || self.ledger.is_syncing() || !(wants_state || self.is_maintenance_slow(now)) {
             return Ok(None);
         }
         let is_state_due = wants_state || self.is_checkpoint_due(now);
@@ -172,9 +172,9 @@ impl<B: Backing> BlockStore<B> {
         } else if let Some(rewriting) = rewriting {
             request =
                 self.backing.stage_block(rewriting.number, &rewriting.bytes, self.config.is_compressed, request)?;
-            self.upkeep.rewriting = Some(Box::new(rewriting));
+            self.maintenance.rewriting = Some(Box::new(rewriting));
         }
-        self.upkeep.has_failed_aside = self.upkeep.staged.is_none() && self.upkeep.rewriting.is_none();
+        self.maintenance.has_failed_aside = self.maintenance.staged.is_none() && self.maintenance.rewriting.is_none();
         let request = request.map(|request| request.covering(self.ledger.assigned()));
         self.ledger.set_syncing(request.is_some());
         Ok(request)

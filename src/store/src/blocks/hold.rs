@@ -1,4 +1,4 @@
-//! Keeping the blocks of a state for a transfer, and checking blocks against the mark of that state.
+//! Keeping the blocks of a state for a transfer, and checking blocks against the snapshot of that state.
 
 use std::sync::{Arc, Weak};
 
@@ -6,8 +6,8 @@ use super::load::missing_ranges;
 use super::{Backing, Block, BlockStore, Parsed};
 use crate::error::{Error, Result};
 use crate::format::FormatError;
-use crate::format::mark::Mark;
-use crate::held_mark::{HeldMark, Hold};
+use crate::format::snapshot::StoreSnapshot;
+use crate::held_snapshot::{HeldSnapshot, Hold};
 
 /// The holds on a store's blocks, including some that have ended.
 #[derive(Debug, Default)]
@@ -27,19 +27,24 @@ impl Holds {
 }
 
 impl<B: Backing> BlockStore<B> {
-    /// Returns a mark of the present state, with the bytes that the replica adds, and keeps its blocks readable. It syncs nothing.
+    /// Returns a snapshot of the present state, with the bytes that the replica adds, and keeps its blocks readable. It syncs nothing.
     ///
     /// # Errors
     /// The disk fails or is full, or the store is poisoned.
-    pub fn hold_mark(&mut self, replica: Vec<u8>) -> Result<HeldMark> {
-        let mark = self.present_mark(replica)?;
-        let hold = self.marks.get_or_insert_default().holds.add(mark.index.last_block);
-        Ok(HeldMark { mark, stream: self.config.name.clone(), hold, location: self.backing.location().cloned() })
+    pub fn hold_snapshot(&mut self, replica: Vec<u8>) -> Result<HeldSnapshot> {
+        let snapshot = self.present_snapshot(replica)?;
+        let hold = self.snapshots.get_or_insert_default().holds.add(snapshot.index.last_block);
+        Ok(HeldSnapshot {
+            snapshot,
+            stream: self.config.name.clone(),
+            hold,
+            location: self.backing.location().cloned(),
+        })
     }
 
-    /// Stops upkeep from removing and rewriting block files while the result exists.
+    /// Stops maintenance from removing and rewriting block files while the result exists.
     pub fn hold_files(&mut self) -> Arc<Hold> {
-        self.marks.get_or_insert_default().holds.add(0)
+        self.snapshots.get_or_insert_default().holds.add(0)
     }
 
     /// The bytes of a block of a store in memory; `None` for files, which other threads read themselves.
@@ -50,21 +55,22 @@ impl<B: Backing> BlockStore<B> {
 
     /// Gives the transfers of a store in memory the bytes of a block that is about to be changed or dropped.
     pub(super) fn save_for_holds(&self, index: usize) {
-        let Some((marks, block)) = self.marks.as_ref().zip(self.blocks.get(index)).filter(|_| B::IS_VOLATILE) else {
+        let Some((snapshots, block)) = self.snapshots.as_ref().zip(self.blocks.get(index)).filter(|_| B::IS_VOLATILE)
+        else {
             return;
         };
-        for hold in marks.holds.0.iter().filter_map(Weak::upgrade).filter(|hold| block.number <= hold.last_block) {
+        for hold in snapshots.holds.0.iter().filter_map(Weak::upgrade).filter(|hold| block.number <= hold.last_block) {
             hold.saved.lock().entry(block.number).or_insert_with(|| self.copy_block(block.number).unwrap_or_default());
         }
     }
 }
 
-/// Checks that a block has no damage and all messages that a mark lists in it. The last file must also end as the mark says.
-pub(crate) fn verify_block(mark: &Mark, number: u64, parsed: &Parsed, is_file: bool) -> Result<()> {
-    let (index, bytes) = (&mark.index, parsed.content.bytes());
+/// Checks that a block has no damage and all messages that a snapshot lists in it. The last file must also end as the snapshot says.
+pub(crate) fn verify_block(snapshot: &StoreSnapshot, number: u64, parsed: &Parsed, is_file: bool) -> Result<()> {
+    let (index, bytes) = (&snapshot.index, parsed.content.bytes());
     let listed = index.blocks.binary_search_by_key(&number, |block| block.number).ok();
     let ends_right =
-        || bytes.len() as u64 == mark.tail_len && (bytes.is_empty() || bytes.ends_with(&index.last_checksum));
+        || bytes.len() as u64 == snapshot.tail_len && (bytes.is_empty() || bytes.ends_with(&index.last_checksum));
     let what = match listed.and_then(|place| index.blocks.get(place)) {
         None => "the mark does not list it",
         Some(_) if !parsed.damage.is_empty() => "it is damaged",

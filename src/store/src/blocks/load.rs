@@ -75,12 +75,12 @@ impl<B: Backing> BlockStore<B> {
         block.places = None;
         let missing = missing_ranges(block, &parsed);
         let is_torn_only = missing.is_empty() && parsed.damage.iter().all(|damage| damage.before_seq.is_none());
-        if let Some(marks) = &mut self.marks {
-            marks.repair.has_damaged_blocks |=
+        if let Some(snapshots) = &mut self.snapshots {
+            snapshots.repair.has_damaged_blocks |=
                 !missing.is_empty() || !parsed.damage.is_empty() || parsed.has_damaged_form;
         }
         // A replica has lost nothing as long as another one may have the messages.
-        for damage in parsed.damage.iter().filter(|_| !is_torn_only && self.marks.is_none()) {
+        for damage in parsed.damage.iter().filter(|_| !is_torn_only && self.snapshots.is_none()) {
             self.lost.note_place(block.number, damage.offset, damage.len);
         }
         if missing.is_empty() {
@@ -98,7 +98,7 @@ impl<B: Backing> BlockStore<B> {
         self.msgs = self.msgs.saturating_sub(block.msgs().saturating_sub(rebuilt.msgs()));
         self.bytes = self.bytes.saturating_sub(block.bytes.saturating_sub(rebuilt.bytes));
         *block = rebuilt;
-        let seqs = self.marks.as_mut().map_or(&mut self.lost.seqs, |marks| &mut marks.repair.missing);
+        let seqs = self.snapshots.as_mut().map_or(&mut self.lost.seqs, |snapshots| &mut snapshots.repair.missing);
         for (first, last) in missing {
             seqs.insert_range(first, last);
         }

@@ -19,7 +19,6 @@ mod filter_counts;
 mod hold;
 mod load;
 mod losses;
-mod mark;
 mod places;
 mod purge;
 mod purge_room;
@@ -28,6 +27,7 @@ mod reform;
 mod remove;
 mod repair;
 mod side_state;
+mod snapshot;
 mod subject_hashes;
 mod tally;
 mod truncate;
@@ -77,23 +77,23 @@ pub struct BlockStore<B> {
     /// The hasher of the last block's records, with its number.
     tail_hasher: (u64, Hasher),
     usage: Usage,
-    upkeep: Upkeep,
+    maintenance: Maintenance,
     /// Present while the entries of a log are applied to the store.
-    marks: Option<Box<mark::Marks>>,
+    snapshots: Option<Box<snapshot::Snapshots>>,
 }
 
 /// What has been written about the store, and when.
 #[derive(Debug, Default)]
-struct Upkeep {
+struct Maintenance {
     /// The change up to which the state is written.
     checkpointed: Option<Position>,
-    /// When it was, or when upkeep began.
+    /// When it was, or when maintenance began.
     checkpointed_at: Option<Timestamp>,
     /// The same of a state that a sync is writing.
     staged: Option<(Position, Timestamp)>,
     /// A block that a sync is writing anew.
     rewriting: Option<Box<compaction::Rewriting>>,
-    /// Whether a sync could do nothing of that kind, or has failed, so that the next upkeep does what is due itself.
+    /// Whether a sync could do nothing of that kind, or has failed, so that the next maintenance does what is due itself.
     has_failed_aside: bool,
     /// When a damaged block could not be written anew.
     mending_failed_at: Option<Timestamp>,
@@ -220,8 +220,8 @@ impl<B: Backing> BlockStore<B> {
             cache: Cache { needs_recount, ..Cache::default() },
             tail_hasher,
             usage: Usage::default(),
-            upkeep: Upkeep::default(),
-            marks: None,
+            maintenance: Maintenance::default(),
+            snapshots: None,
         }
     }
 

@@ -71,9 +71,9 @@ impl<B: Backing> BlockStore<B> {
         if !B::IS_VOLATILE && last.seq > 0 {
             pin.encode(&Hasher::for_block(&self.config.name, number), &mut bytes);
         }
-        if self.upkeep.first_block > 0 {
+        if self.maintenance.first_block > 0 {
             // Else the first block would count as lost after a crash.
-            self.upkeep.purging_below = last.seq + 1;
+            self.maintenance.purging_below = last.seq + 1;
             self.note_high_water(true);
         }
         let replaced = match self.backing.replace_all(number, &bytes) {
@@ -122,7 +122,7 @@ impl<B: Backing> BlockStore<B> {
         self.subjects.clear();
         self.side.clear();
         self.ledger.revoke_from(0);
-        self.upkeep.rewriting = None;
+        self.maintenance.rewriting = None;
         self.cache.forget_sequences();
     }
 
@@ -131,7 +131,7 @@ impl<B: Backing> BlockStore<B> {
     ///
     /// A crash may leave some of the blocks. The next start removes them.
     fn replace_one_by_one(&mut self, number: u64, bytes: &mut Vec<u8>, last: Edge) -> Result<()> {
-        self.upkeep.purging_below = last.seq + 1;
+        self.maintenance.purging_below = last.seq + 1;
         self.note_high_water(true);
         self.backing.remove_state()?;
         let numbers: Vec<u64> = self.blocks.iter().map(|block| block.number).collect();
@@ -189,7 +189,7 @@ impl<B: Backing> BlockStore<B> {
         }
         self.outdate_index(seq - 1, self.last.time)?;
         // A power cut may bring back some of the files and not others. Whoever opens the store then finishes this.
-        self.upkeep.purging_below = seq;
+        self.maintenance.purging_below = seq;
         self.note_high_water(true);
         for _ in 0..whole {
             self.discard_block(0)?;

@@ -11,7 +11,7 @@ impl<B: Backing> BlockStore<B> {
     /// about to be added to it. (Were a new block begun instead, it could stay empty, and nats-server gives up a stream with an
     /// empty encrypted block when the key changes.)
     pub(crate) fn start_reforming(&mut self) -> Result<()> {
-        self.upkeep.reform_from = Some(0);
+        self.maintenance.reform_from = Some(0);
         let last = self.blocks.len() - 1;
         let number = self.blocks.get(last).map_or(0, |block| block.number);
         if !self.backing.needs_encryption(number)? {
@@ -33,27 +33,27 @@ impl<B: Backing> BlockStore<B> {
 
     /// Notes that compression was switched.
     pub(super) fn start_resealing(&mut self) {
-        self.upkeep.reform_from = Some(0);
-        self.upkeep.reforms_compression = true;
+        self.maintenance.reform_from = Some(0);
+        self.maintenance.reforms_compression = true;
     }
 
     /// Brings one block into the configured form, or looks at some that have it. Returns whether there may be more.
     pub(super) fn reform_next(&mut self) -> Result<bool> {
-        let Some(from) = self.upkeep.reform_from else { return Ok(false) };
+        let Some(from) = self.maintenance.reform_from else { return Ok(false) };
         let full = self.changeable_blocks();
         let numbers = self.blocks.iter().take(full).map(|block| block.number).filter(|number| *number >= from);
         let numbers: Vec<u64> = numbers.take(LOOKS_MAX).collect();
         if numbers.is_empty() {
             // Others may wait for a mark.
             if full + 1 == self.blocks.len() {
-                (self.upkeep.reform_from, self.upkeep.reforms_compression) = (None, false);
+                (self.maintenance.reform_from, self.maintenance.reforms_compression) = (None, false);
             }
             return Ok(false);
         }
         for number in numbers {
             let outcome = self.reform(number);
             if !matches!(&outcome, Err(error) if error.is_disk_full()) {
-                self.upkeep.reform_from = Some(number + 1);
+                self.maintenance.reform_from = Some(number + 1);
             }
             if outcome? {
                 // The state that is there tells of a block that looks different now.
@@ -70,7 +70,7 @@ impl<B: Backing> BlockStore<B> {
             self.backing.encrypt_block(number)?;
             return Ok(true);
         }
-        if !self.upkeep.reforms_compression || self.backing.is_compressed(number)? == self.config.is_compressed {
+        if !self.maintenance.reforms_compression || self.backing.is_compressed(number)? == self.config.is_compressed {
             return Ok(false);
         }
         let Some(index) = self.blocks.iter().position(|block| block.number == number) else { return Ok(false) };

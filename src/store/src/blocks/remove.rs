@@ -34,9 +34,9 @@ impl<B: Backing> BlockStore<B> {
         }
         let position = self.change()?;
         if how == Removal::Erase
-            && let Some(marks) = self.marks.as_mut().filter(|_| !B::IS_VOLATILE)
+            && let Some(snapshots) = self.snapshots.as_mut().filter(|_| !B::IS_VOLATILE)
         {
-            marks.owe_erasure(number, position);
+            snapshots.owe_erasure(number, position);
             return Ok(Some(position));
         }
         let is_told_by_noise = how == Removal::Erase && self.erase(number, seq)?;
@@ -74,9 +74,9 @@ impl<B: Backing> BlockStore<B> {
         } else {
             record.encode(&Hasher::for_block(&self.config.name, number), &mut erased);
         }
-        if self.upkeep.rewriting.as_ref().is_some_and(|rewriting| rewriting.number == number) {
+        if self.maintenance.rewriting.as_ref().is_some_and(|rewriting| rewriting.number == number) {
             // It would bring the message back.
-            self.upkeep.rewriting = None;
+            self.maintenance.rewriting = None;
         }
         let offset = slot.offset();
         let is_full = index + 1 < self.blocks.len();

@@ -27,24 +27,26 @@ impl<B: Backing> BlockStore<B> {
     /// The messages whose records are damaged, in a store to which a log is applied; `None` if there are none.
     #[inline]
     pub fn missing(&self) -> Option<&SequenceSet> {
-        self.marks.as_ref().map(|marks| &marks.repair.missing).filter(|missing| !missing.is_empty())
+        self.snapshots.as_ref().map(|snapshots| &snapshots.repair.missing).filter(|missing| !missing.is_empty())
     }
 
     /// Whether [`BlockStore::mend_blocks`] has work.
     pub fn has_damaged_blocks(&self) -> bool {
-        self.marks.as_ref().is_some_and(|marks| marks.repair.has_damaged_blocks)
+        self.snapshots.as_ref().is_some_and(|snapshots| snapshots.repair.has_damaged_blocks)
     }
 
     /// Lets reads succeed although messages are missing, or makes them fail again.
     pub fn set_allows_gaps(&mut self, allows_gaps: bool) {
-        self.marks.iter_mut().for_each(|marks| marks.repair.allows_gaps = allows_gaps);
+        self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.allows_gaps = allows_gaps);
     }
 
     /// Checks that a read has not skipped a missing message.
     #[inline]
     pub(crate) fn check_complete(&self) -> Result<()> {
-        let Some(marks) = self.marks.as_ref().filter(|marks| !marks.repair.allows_gaps) else { return Ok(()) };
-        marks.repair.missing.first().map_or(Ok(()), |seq| Err(Error::Missing { seq }))
+        let Some(snapshots) = self.snapshots.as_ref().filter(|snapshots| !snapshots.repair.allows_gaps) else {
+            return Ok(());
+        };
+        snapshots.repair.missing.first().map_or(Ok(()), |seq| Err(Error::Missing { seq }))
     }
 
     /// Reads one block from its file, as the scrub does. Returns its length.
@@ -64,8 +66,8 @@ impl<B: Backing> BlockStore<B> {
         self.blocks.get(index.checked_sub(1)?).map(|block| block.number)
     }
 
-    /// Whether a mark has to follow the damage first: the block in which the last one ends is never rewritten.
-    pub fn is_mending_after_mark(&self) -> bool {
+    /// Whether a snapshot has to follow the damage first: the block in which the last one ends is never rewritten.
+    pub fn is_mending_after_snapshot(&self) -> bool {
         self.needs_mending_from(self.changeable_blocks())
     }
 
@@ -77,17 +79,17 @@ impl<B: Backing> BlockStore<B> {
 
     /// Notes that the log has removed these messages, so those that are missing need not be fetched.
     pub(super) fn note_removed_if_missing(&mut self, first: u64, last: u64) {
-        if let Some(marks) = self.marks.as_mut().filter(|marks| !marks.repair.missing.is_empty()) {
-            marks.repair.missing.remove_range(first, last);
+        if let Some(snapshots) = self.snapshots.as_mut().filter(|snapshots| !snapshots.repair.missing.is_empty()) {
+            snapshots.repair.missing.remove_range(first, last);
         }
     }
 
     /// Stops waiting for missing messages: the log has removed them, or they are lost on every replica.
     pub fn forget_missing(&mut self, seqs: &SequenceSet, is_lost: bool) {
-        let Some(marks) = &mut self.marks else { return };
-        let forgotten: Vec<u64> = marks.repair.missing.iter().filter(|seq| seqs.contains(*seq)).collect();
+        let Some(snapshots) = &mut self.snapshots else { return };
+        let forgotten: Vec<u64> = snapshots.repair.missing.iter().filter(|seq| seqs.contains(*seq)).collect();
         for seq in forgotten {
-            marks.repair.missing.remove(seq);
+            snapshots.repair.missing.remove(seq);
             self.side.remove(seq);
             if is_lost {
                 self.lost.seqs.insert(seq);
@@ -96,7 +98,7 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Puts missing messages back, given in ascending order, and rewrites damaged blocks without the damage. Their files are copied
-    /// to the quarantine first. It is durable on return, and the next mark lists the messages again.
+    /// to the quarantine first. It is durable on return, and the next snapshot lists the messages again.
     ///
     /// # Errors
     /// The disk fails or is full, or the store is poisoned.
@@ -114,7 +116,7 @@ impl<B: Backing> BlockStore<B> {
             rest = after;
         }
         let has_damaged_blocks = self.blocks.iter().any(|block| block.is_damaged);
-        self.marks.iter_mut().for_each(|marks| marks.repair.has_damaged_blocks = has_damaged_blocks);
+        self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.has_damaged_blocks = has_damaged_blocks);
         // The limits have not counted them meanwhile.
         self.enforce_limits()?;
         self.change().map(|_| ())
@@ -136,8 +138,8 @@ impl<B: Backing> BlockStore<B> {
             self.backing.replace_block(number, &bytes)?;
         }
         // Its key may have been lost.
-        self.upkeep.reform_from = Some(0);
-        self.marks.iter_mut().for_each(|marks| marks.postpone_rewriting(number));
+        self.maintenance.reform_from = Some(0);
+        self.snapshots.iter_mut().for_each(|snapshots| snapshots.postpone_rewriting(number));
         let before = self.edge_before(index);
         let Some(block) = self.blocks.get_mut(index) else { return Ok(()) };
         let is_live = |seq| block.is_live(seq) || messages.binary_search_by_key(&seq, |message| message.seq).is_ok();
@@ -153,7 +155,7 @@ impl<B: Backing> BlockStore<B> {
     }
 
     fn note_restored(&mut self, number: u64, message: &StoredMessage) {
-        self.marks.iter_mut().for_each(|marks| _ = marks.repair.missing.remove(message.seq));
+        self.snapshots.iter_mut().for_each(|snapshots| _ = snapshots.repair.missing.remove(message.seq));
         let share = self.subjects.get(&message.subject).unwrap_or(SubjectShare::new(0, number, number));
         let (first_block, last_block) = (share.first_block().min(number), share.last_block().max(number));
         self.subjects.set(&message.subject, SubjectShare::new(share.total + 1, first_block, last_block));

@@ -15,10 +15,10 @@ use clock::Timestamp;
 use super::{Backing, BlockStore, Edge};
 use crate::error::Result;
 use crate::expiry::{ExpiryQueue, has_ttl, is_told_right, message_ttl, own_expiry};
-use crate::format::mark::MarkedSide;
 use crate::format::message_ids::{KeptMessageIds, MessageId};
 use crate::format::record::Record;
 use crate::format::schedule::{ScheduleEntry, Schedules};
+use crate::format::snapshot::SnapshotSide;
 use crate::format::sources::{SourceEntry, Sources};
 use crate::format::ttl::Expiries;
 use crate::message::header_value;
@@ -206,10 +206,10 @@ impl SideState {
     }
 
     /// All of it, for the mark of a store that ends with `last_seq`.
-    pub(super) fn to_mark(&self, last_seq: u64) -> MarkedSide {
+    pub(super) fn to_snapshot(&self, last_seq: u64) -> SnapshotSide {
         let Self { aging, are_expiries_told: _, expiries, schedules, sources } = self;
         let (of_schedules, of_sources) = (schedules.coverage, sources.coverage);
-        MarkedSide {
+        SnapshotSide {
             aging: (aging.seq, aging.time),
             expiries: expiries.iter().collect(),
             schedules: (
@@ -223,8 +223,8 @@ impl SideState {
         }
     }
 
-    pub(super) fn from_mark(marked: &MarkedSide) -> Self {
-        let MarkedSide { aging: (seq, time), expiries, schedules, sources } = marked;
+    pub(super) fn from_snapshot(snapshotted: &SnapshotSide) -> Self {
+        let SnapshotSide { aging: (seq, time), expiries, schedules, sources } = snapshotted;
         let coverage = |stamp, is_current| if is_current { Coverage::Current } else { Coverage::Below(stamp) };
         let mut side = Self { aging: Edge { seq: *seq, time: *time }, ..Self::default() };
         expiries.iter().for_each(|(due_at, seq)| side.expiries.insert(*seq, *due_at));

@@ -26,7 +26,7 @@ impl<B: Backing> BlockStore<B> {
         }
         self.bury_ghosts()?;
         // Numbers of blocks are given out again, too.
-        self.upkeep.rewriting = None;
+        self.maintenance.rewriting = None;
         if !B::IS_VOLATILE {
             self.sync_now()?;
             self.backing.remove_state()?;

@@ -120,7 +120,7 @@ pub struct FileConsumerStore {
     has_state_file: bool,
     /// Whether a power cut may leave the `o.dat` before.
     is_name_unsynced: bool,
-    /// When `o.dat` is to be written; `None` before upkeep has seen that it is behind.
+    /// When `o.dat` is to be written; `None` before maintenance has seen that it is behind.
     fold_pace: Option<FoldPace>,
     /// The state that is being written aside. The log names it.
     writing: Option<Writing>,
@@ -737,7 +737,7 @@ impl ConsumerStore for FileConsumerStore {
         Ok(true)
     }
 
-    fn next_upkeep(&self) -> Option<Timestamp> {
+    fn next_maintenance(&self) -> Option<Timestamp> {
         self.ledger.check_healthy().ok()?;
         let state = self.is_state_file_old.then(|| self.fold_pace.map_or(Timestamp::EPOCH, FoldPace::due_at));
         let log = self.is_log_long().then_some(self.log_rests_until);

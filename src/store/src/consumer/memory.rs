@@ -102,7 +102,7 @@ impl ConsumerStore for MemoryConsumerStore {
         Ok(false)
     }
 
-    fn next_upkeep(&self) -> Option<Timestamp> {
+    fn next_maintenance(&self) -> Option<Timestamp> {
         None
     }
 

@@ -48,7 +48,7 @@ pub(super) fn sync(store: &mut dyn ConsumerStore) -> crate::Result<()> {
     Ok(())
 }
 
-/// Does the upkeep that is due; whether anything was done.
+/// Does the maintenance that is due; whether anything was done.
 pub(super) fn maintain(store: &mut dyn ConsumerStore, now: Option<Timestamp>) -> crate::Result<bool> {
     let write = store.start_state_write(now)?;
     if let Some(write) = &write {
@@ -545,7 +545,7 @@ fn other_servers_read_what_an_idle_consumer_had_before_a_kill() {
     let (disk, config) = (SimDisk::new(1), ConsumerStoreConfig::new(AckPolicy::Explicit));
     let mut store = create(&disk, config);
     let written = || Some(ConsumerState::decode(&disk.contents(Path::new("/js/A/streams/S/obs/C/o.dat"))?));
-    assert_eq!(store.next_upkeep(), None, "nothing has happened");
+    assert_eq!(store.next_maintenance(), None, "nothing has happened");
     for seq in 1..=10 {
         deliver(&mut store, &[(seq, seq, 1)]);
         store.update_acks(seq, seq).expect("it is out");
@@ -553,17 +553,17 @@ fn other_servers_read_what_an_idle_consumer_had_before_a_kill() {
         assert!(!maintain(&mut store, Some(at(100 + seq.cast_signed()))).expect("the disk works"), "it is busy");
     }
     assert!(written().is_none());
-    let due_at = store.next_upkeep().expect("the file is behind");
+    let due_at = store.next_maintenance().expect("the file is behind");
     assert!(due_at > at(110) && due_at <= at(113), "{due_at}");
     let path_part = "o.dat".to_owned();
     disk.add_fault(Fault { operation: Operation::Write, path_part, skip: 0, times: 1, kind: FaultKind::Full });
     assert!(maintain(&mut store, Some(due_at)).expect("it is tried again"));
     assert!(written().is_none());
-    let due_at = store.next_upkeep().expect("the file is behind");
+    let due_at = store.next_maintenance().expect("the file is behind");
     assert!(due_at > at(120), "not at once again");
     assert!(maintain(&mut store, Some(due_at)).expect("the disk works"));
     assert_eq!(written().expect("it is there").expect("it is whole").ack_floor.stream_seq, 10);
-    assert_eq!(store.next_upkeep(), None);
+    assert_eq!(store.next_maintenance(), None);
     // One that never rests.
     let is_written = (11_u64..=75).any(|seq| {
         deliver(&mut store, &[(seq, seq, 1)]);

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use super::{FoundAsset, StoreDirectory, check_name, found, own_stream_dir};
 use crate::error::Result;
-use crate::mark_request::MARK;
 use crate::meta_pair::{MetaProblem, create_dir_durably};
+use crate::snapshot_write::SNAPSHOT;
 
 /// Where a server of a cluster has its Raft log, and its copy of the cluster's table, relative to `store_dir`.
 pub const CLUSTER_DIRECTORIES: [&str; 2] = ["nats-rs/raft", "nats-rs/meta"];
@@ -46,17 +46,17 @@ impl StoreDirectory {
 
     /// Whether a run has begun to enter the directory's streams into a cluster, and has not finished.
     #[must_use]
-    pub fn is_entering(&self) -> bool {
+    pub fn is_adopting(&self) -> bool {
         self.disk.exists(&self.root.join(ENTERING)).unwrap_or(false)
     }
 
-    /// Sets what [`StoreDirectory::is_entering`] returns. Durable on return.
+    /// Sets what [`StoreDirectory::is_adopting`] returns. Durable on return.
     ///
     /// # Errors
     /// The disk fails.
-    pub fn set_entering(&self, is_entering: bool) -> Result<()> {
+    pub fn set_adopting(&self, is_adopting: bool) -> Result<()> {
         let (dir, path) = (self.root.join(CLUSTER_DIRECTORIES[1]), self.root.join(ENTERING));
-        if is_entering {
+        if is_adopting {
             create_dir_durably(&*self.disk, &dir)?;
             return Ok(self.disk.replace(&path, b"")?);
         }
@@ -80,10 +80,10 @@ impl StoreDirectory {
         Ok((!is_unmade).then(|| found(read, stream.to_owned())))
     }
 
-    /// Returns the file of a stream's mark, which only replicas have.
+    /// Returns the file of a stream's snapshot, which only replicas have.
     #[must_use]
-    pub fn mark_path(&self, account: &str, stream: &str) -> PathBuf {
-        self.own_stream_dir(account, stream).join(MARK)
+    pub fn snapshot_path(&self, account: &str, stream: &str) -> PathBuf {
+        self.own_stream_dir(account, stream).join(SNAPSHOT)
     }
 
     /// Returns the text of a label, or `None` if the stream does not have it.
@@ -129,7 +129,7 @@ impl StoreDirectory {
                 break;
             }
         }
-        // Our own files go first: a mark that stayed behind could be taken for that of the next stream.
+        // Our own files go first: a snapshot that stayed behind could be taken for that of the next stream.
         let own = (self.own_stream_dir(account, stream), aside.own_stream_dir(account, stream));
         for (from, to) in [own, (self.streams_dir(account).join(stream), aside.streams_dir(account).join(stream))] {
             if let (true, Some(from_dir), Some(to_dir)) = (self.disk.exists(&from)?, from.parent(), to.parent()) {

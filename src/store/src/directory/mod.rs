@@ -28,9 +28,9 @@ use crate::file::{Evidence, HIGH_WATER, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, Stor
 use crate::format::cipher::{Cipher, ServerKey};
 use crate::journal::CreationJournal;
 use crate::key_copy::STREAM_KEY;
-use crate::mark_request::MARK;
 use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir, create_dir_durably};
 use crate::own_name::own_name;
+use crate::snapshot_write::SNAPSHOT;
 
 const JETSTREAM: &str = "jetstream";
 const OWN: &str = "nats-rs";
@@ -366,7 +366,9 @@ impl StoreDirectory {
         }
         self.remove_own_dir(&own.join(OWN_CONSUMERS), &format!("{account}.{stream}"))?;
         // The new stream has neither the sequences nor the message ids of the old one.
-        for file in [MARK, OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS].map(|name| own.join(name)) {
+        for file in
+            [SNAPSHOT, OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS].map(|name| own.join(name))
+        {
             if self.disk.exists(&file)? {
                 self.disk.remove_file(&file)?;
                 self.sync_dir(&own)?;

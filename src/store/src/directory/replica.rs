@@ -1,11 +1,11 @@
-//! The directory of a replica, whose metadata follows from its mark or its leader.
+//! The directory of a replica, whose metadata follows from its snapshot or its leader.
 
 use super::{StoreDirectory, check_name};
 use crate::error::Result;
 use crate::file::{MSGS, QUARANTINE};
 use crate::key_copy::STREAM_KEY;
-use crate::mark_request::MARK;
 use crate::meta_pair::create_dir_durably;
+use crate::snapshot_write::SNAPSHOT;
 
 impl StoreDirectory {
     /// Makes a replica's directory exist with this metadata, whatever is missing or damaged. With `replaces_key`, a key that cannot be
@@ -49,21 +49,21 @@ impl StoreDirectory {
             || !self.list(&dir.join(super::CONSUMERS))?.is_empty())
     }
 
-    /// Whether a stream is a replica with a mark.
+    /// Whether a stream is a replica with a snapshot.
     ///
     /// # Errors
     /// The disk fails.
-    pub fn has_mark(&self, account: &str, stream: &str) -> Result<bool> {
-        Ok(self.disk.exists(&self.own_stream_dir(account, stream).join(MARK))?)
+    pub fn has_snapshot(&self, account: &str, stream: &str) -> Result<bool> {
+        Ok(self.disk.exists(&self.own_stream_dir(account, stream).join(SNAPSHOT))?)
     }
 
-    /// Removes a stream's mark, durably. Its files are those of a stream with one replica from then on.
+    /// Removes a stream's snapshot, durably. Its files are those of a stream with one replica from then on.
     ///
     /// # Errors
     /// The disk fails.
-    pub fn remove_mark(&self, account: &str, stream: &str) -> Result<()> {
+    pub fn remove_snapshot(&self, account: &str, stream: &str) -> Result<()> {
         let own = self.own_stream_dir(account, stream);
-        match self.disk.remove_file(&own.join(MARK)) {
+        match self.disk.remove_file(&own.join(SNAPSHOT)) {
             Err(error) if error.is_not_found() => Ok(()),
             removed => Ok(removed.and_then(|()| self.disk.sync_dir(&own))?),
         }

@@ -20,13 +20,13 @@ use crate::format::cipher::AssetKey;
 use crate::format::compression;
 use crate::format::high_water::HighWater;
 use crate::format::index::Index;
-use crate::format::mark::Mark;
 use crate::format::message_ids::{KeptMessageIds, MessageId};
 use crate::format::schedule::Schedules;
+use crate::format::snapshot::StoreSnapshot;
 use crate::format::sources::Sources;
 use crate::format::ttl::Expiries;
-use crate::mark_request::MarkRequest;
 use crate::permit::Permit;
+use crate::snapshot_write::SnapshotWrite;
 use crate::staged::{Staged, sealed};
 use crate::sync_request::{SyncRequest, staging_path, sync_at_once, sync_closed};
 
@@ -640,11 +640,11 @@ impl Backing for FileBacking {
         self.put_staged()
     }
 
-    fn request_mark(&mut self, mark: Mark, is_first: bool) -> Result<Option<MarkRequest>> {
-        let (disk, dir) = (Arc::clone(&self.location.disk), super::mark::dir_of(&self.location)?);
+    fn request_snapshot(&mut self, snapshot: StoreSnapshot, is_first: bool) -> Result<Option<SnapshotWrite>> {
+        let (disk, dir) = (Arc::clone(&self.location.disk), super::snapshot::dir_of(&self.location)?);
         let (stream, key, permit) = (self.stream.clone(), self.stream_key.as_deref().cloned(), Permit::default());
         let (stream_dir, blocks) = (self.location.dir.clone(), self.take_unsynced());
-        Ok(Some(MarkRequest { disk, dir, stream_dir, stream, key, blocks, mark, is_first, permit }))
+        Ok(Some(SnapshotWrite { disk, dir, stream_dir, stream, key, blocks, snapshot, is_first, permit }))
     }
 
     fn location(&self) -> Option<&StoreLocation> {

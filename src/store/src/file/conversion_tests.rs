@@ -23,7 +23,7 @@ fn payload(seq: u64) -> [u8; 24] {
     [seq as u8; 24]
 }
 
-fn upkeep(store: &mut FileStore) -> crate::Result<()> {
+fn maintenance(store: &mut FileStore) -> crate::Result<()> {
     while store.maintain(Timestamp::EPOCH)? {}
     Ok(())
 }
@@ -36,7 +36,7 @@ fn filled(keys: Option<&StoreKeys>, is_compressed: bool, is_stopped: bool) -> Si
         store.append(message, Timestamp::from_nanos(1)).expect("the disk works");
     }
     store.sync_now().expect("the disk works");
-    upkeep(&mut store).expect("the disk works");
+    maintenance(&mut store).expect("the disk works");
     if is_stopped {
         store.stop().expect("the disk works");
     }
@@ -72,7 +72,7 @@ fn plain_stores_and_those_of_the_other_cipher_are_converted_whatever_operation_i
         let start = filled(before, is_compressed, true);
         let turn = |disk: &SimDisk| -> crate::Result<()> {
             let mut store = open(disk, Some(&after), is_compressed)?;
-            upkeep(&mut store)?;
+            maintenance(&mut store)?;
             store.stop()
         };
         let reference = start.after_crash(CrashOutcome::Kept);
@@ -93,7 +93,7 @@ fn plain_stores_and_those_of_the_other_cipher_are_converted_whatever_operation_i
                 let mut store =
                     open(&left, Some(&after), is_compressed).unwrap_or_else(|error| panic!("{what}: {error}"));
                 check_whole(&mut store, &what);
-                upkeep(&mut store).expect("the disk works");
+                maintenance(&mut store).expect("the disk works");
                 store.stop().expect("the disk works");
                 drop(store);
                 check_whole(&mut open(&left, Some(&alone), is_compressed).expect("opens"), &what);
@@ -123,7 +123,7 @@ fn a_block_that_cannot_be_read_is_not_converted() {
     let noise = vec![0x5a; 399];
     disk.insert(&block, &noise);
     let mut store = open(&disk, Some(&keys(Cipher::Aes, "one", None)), false).expect("opens");
-    upkeep(&mut store).expect("the disk works");
+    maintenance(&mut store).expect("the disk works");
     assert_eq!(disk.contents(&block), Some(noise));
     assert!(disk.contents(&Path::new(DIR).join("msgs/1.key")).is_some());
     assert!(!disk.exists(&Path::new(DIR).join("msgs/2.key")).expect("the disk works"));
@@ -138,7 +138,7 @@ fn compression_that_is_switched_reaches_the_blocks_that_were_full() {
     for is_compressed in [true, false, true] {
         let config = StoreConfig { is_compressed, ..store.config().clone() };
         store.update_config(config).expect("the disk works");
-        upkeep(&mut store).expect("the disk works");
+        maintenance(&mut store).expect("the disk works");
         assert!(heads().all(|head| crate::format::compression::is_compressed(&head) == is_compressed));
         check_whole(&mut store, "switched");
         store.drop_caches();
@@ -177,7 +177,7 @@ fn a_damaged_key_costs_its_block_alone() {
         assert!(kept.contains(&before) && kept.contains(&damaged), "{what}");
         let message = NewMessage { subject: b"s.a", headers: b"", payload: b"new" };
         assert_eq!(store.append(message, Timestamp::from_nanos(1)).expect("the disk works").seq, COUNT + 1, "{what}");
-        upkeep(&mut store).expect("the disk works");
+        maintenance(&mut store).expect("the disk works");
         store.stop().expect("the disk works");
         drop(store);
         let mut store = open(&disk, Some(&keys), false).expect("opens");

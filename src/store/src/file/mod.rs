@@ -8,12 +8,12 @@ mod conversion;
 mod current_block;
 mod evidence;
 mod keys;
-mod mark;
 mod message_ids;
 mod names;
 mod open;
 mod quarantine;
 mod recovery;
+mod snapshot;
 pub(crate) mod sources_copy;
 mod staged_files;
 mod state_files;
@@ -120,6 +120,8 @@ mod damage_tests;
 #[cfg(test)]
 mod evidence_tests;
 #[cfg(test)]
+mod maintenance_tests;
+#[cfg(test)]
 mod open_files_tests;
 #[cfg(test)]
 mod purge_tests;
@@ -127,5 +129,3 @@ mod purge_tests;
 mod side_tests;
 #[cfg(test)]
 mod tests;
-#[cfg(test)]
-mod upkeep_tests;

@@ -10,14 +10,14 @@ use disk::{Advice, Disk, OpenMode};
 
 use super::StoreLocation;
 use super::backing::{FileBacking, INDEX};
-use super::mark::dir_of;
 use super::open::stream_key;
+use super::snapshot::dir_of;
 use crate::blocks::{Backing, Parsed};
 use crate::error::{Error, Result};
 use crate::format::checksum::Hasher;
-use crate::format::mark::Mark;
-use crate::mark_request::MARK;
+use crate::format::snapshot::StoreSnapshot;
 use crate::meta_pair::create_dir_durably;
+use crate::snapshot_write::SNAPSHOT;
 use crate::staged::sealed;
 use crate::staging::{Base, Origin};
 
@@ -142,17 +142,17 @@ impl StagedFiles {
         disk.rename(&unfinished, path)
     }
 
-    pub(crate) fn put_mark(&self, mark: &Mark) -> Result<()> {
-        let bytes = mark.encode(&Hasher::named(&self.stream), stream_key(&self.location, &self.stream)?.as_ref());
-        let bytes = bytes.map_err(|source| Error::Format { file: MARK.to_owned(), source })?;
+    pub(crate) fn put_snapshot(&self, snapshot: &StoreSnapshot) -> Result<()> {
+        let bytes = snapshot.encode(&Hasher::named(&self.stream), stream_key(&self.location, &self.stream)?.as_ref());
+        let bytes = bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })?;
         self.disk().sync_dir(&self.staged().msgs_dir())?;
         self.disk().sync_dir(&self.stored().msgs_dir())?;
-        Ok(self.disk().replace(&self.dir().join(MARK), &bytes)?)
+        Ok(self.disk().replace(&self.dir().join(SNAPSHOT), &bytes)?)
     }
 
-    /// Makes the fetched mark and blocks those of the store; returns where that is.
+    /// Makes the fetched snapshot and blocks those of the store; returns where that is.
     pub(crate) fn install(&self) -> Result<StoreLocation> {
-        self.disk().rename(&self.dir().join(MARK), &self.dir().join(INSTALLING))?;
+        self.disk().rename(&self.dir().join(SNAPSHOT), &self.dir().join(INSTALLING))?;
         self.finish_installation()?;
         Ok(self.location.clone())
     }
@@ -160,7 +160,7 @@ impl StagedFiles {
     /// Moves the files of an installation that has begun to their places. It can be repeated after a crash at any point.
     pub(super) fn finish_installation(&self) -> Result<()> {
         let (disk, staged, mut stored) = (self.disk(), self.staged(), self.stored());
-        let mark = match disk.read(&self.dir().join(INSTALLING), u64::MAX) {
+        let snapshot = match disk.read(&self.dir().join(INSTALLING), u64::MAX) {
             Err(error) if error.is_not_found() => return Ok(()),
             read => read?,
         };
@@ -183,7 +183,7 @@ impl StagedFiles {
         disk.sync_dir(&stored.msgs_dir())?;
         let own = dir_of(&self.location)?;
         create_dir_durably(disk, &own)?;
-        disk.replace(&own.join(MARK), &mark)?;
+        disk.replace(&own.join(SNAPSHOT), &snapshot)?;
         disk.remove_file(&self.dir().join(INSTALLING))?;
         disk.sync_dir(&self.dir())?;
         Ok(disk.remove_tree(&self.dir())?)

@@ -10,6 +10,7 @@ use clock::Timestamp;
 use serde_json::{Value, json};
 
 use crate::FileConsumerStore;
+use crate::backup::invalid;
 use crate::config::{Limits, StoreConfig};
 use crate::consumer_store::{AckPolicy, ConsumerStore, ConsumerStoreConfig};
 use crate::directory::StoreDirectory;
@@ -23,7 +24,6 @@ use crate::message::NewMessage;
 use crate::reader::InspectError;
 use crate::reader::backup::{Backup, CREATED, HAS_STATE};
 use crate::reader::messages::Selection;
-use crate::snapshot::invalid;
 use crate::stream_store::StreamStore;
 
 /// After as many bytes what was restored is synced.

@@ -491,7 +491,7 @@ impl App {
     }
 
     fn set_limit(&mut self, text: &str) -> Result<(), String> {
-        let limit = ::input::count(text).ok().and_then(|limit| u32::try_from(limit).ok());
+        let limit = human_input::count(text).ok().and_then(|limit| u32::try_from(limit).ok());
         let limit = limit.filter(|limit| (1..=LIMIT_MAX).contains(limit));
         self.query.limit = limit.ok_or_else(|| format!("the limit must be a number from 1 to {LIMIT_MAX}"))?;
         Ok(())

@@ -127,7 +127,7 @@ fn unknown<F>(kind: &str, name: &str, fields: &[(&'static str, F)]) -> String {
 #[allow(clippy::cast_precision_loss, reason = "typed by a person")]
 fn parse_number(text: &str) -> Option<f64> {
     let plain = text.trim_end_matches('%').parse::<f64>().ok().filter(|number| number.is_finite());
-    plain.or_else(|| input::size(text).ok().map(|size| size as f64))
+    plain.or_else(|| human_input::size(text).ok().map(|size| size as f64))
 }
 
 #[cfg(test)]

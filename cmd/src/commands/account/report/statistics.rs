@@ -5,7 +5,7 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use client::{ServerAnswer, ask_about_accounts};
-use monitor::Accstatz;
+use monitor_api::Accstatz;
 use serde::Serialize;
 
 /// Where every account may ask about itself.

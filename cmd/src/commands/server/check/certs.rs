@@ -6,8 +6,8 @@ use cli_base::argument;
 use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use client::{Bounds, Check, Limits, Metric, ServerAnswer, ServerSelection, ask_servers, judge_certificate};
-use monitor::server_subject::ServerRequest;
-use monitor::{NoOptions, Varz};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{NoOptions, Varz};
 
 use crate::commands::server::system_error;
 
@@ -81,7 +81,7 @@ fn judge(args: &Args, answers: &[ServerAnswer<Varz>], check: &mut Check) {
 mod tests {
     use client::CheckStatus;
     use clock::Timestamp;
-    use monitor::ServerInfo;
+    use monitor_api::ServerInfo;
 
     use super::*;
 

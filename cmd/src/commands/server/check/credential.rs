@@ -56,7 +56,7 @@ fn end_of(path: &Path) -> Result<i64, String> {
         return Err("credential not accessible: not a credentials file".to_owned());
     }
     let bytes = std::fs::read(path).map_err(inaccessible)?;
-    let text = input::text(&bytes).map_err(|error| format!("invalid credential: {error}"))?;
+    let text = human_input::text(&bytes).map_err(|error| format!("invalid credential: {error}"))?;
     let claims = claims(text).ok_or("invalid credential: no user JWT in it")?;
     Ok(claims.exp)
 }

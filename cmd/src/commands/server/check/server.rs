@@ -8,8 +8,8 @@ use cli_base::invocation::Invocation;
 use client::{
     Check, Limits, ServerAnswer, ServerDemands, ServerFacts, ServerSelection, ask_servers, is_server_id, judge_server,
 };
-use monitor::server_subject::ServerRequest;
-use monitor::{NoOptions, Varz};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{NoOptions, Varz};
 
 use crate::commands::server::system_error;
 

@@ -8,8 +8,8 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use client::{AccountRow, Connection, ConnectionRow, ServerSource, account_rows, ask_about_accounts, connection_rows};
-use monitor::server_subject::{ACCOUNT_PING_STATZ, ServerRequest};
-use monitor::{AccstatzOptions, ConnzOptions, NoOptions, OrderedJson};
+use monitor_api::server_subject::{ACCOUNT_PING_STATZ, ServerRequest};
+use monitor_api::{AccstatzOptions, ConnzOptions, NoOptions, OrderedJson};
 
 use super::ReportArgs;
 use crate::commands::server::system_error;

@@ -10,7 +10,7 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use client::{ConnectionRow, Expression, ServerSource, connection_rows};
-use monitor::{ConnectionState, ConnzOptions};
+use monitor_api::{ConnectionState, ConnzOptions};
 use serde_json::Value;
 
 use super::ReportArgs;

@@ -6,8 +6,8 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table, View};
 use client::{ServerAnswer, ServerSource};
-use monitor::server_subject::ServerRequest;
-use monitor::{Jsz, JszOptions};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{Jsz, JszOptions};
 use serde::Serialize;
 use serde_json::Value;
 

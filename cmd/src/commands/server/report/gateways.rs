@@ -5,8 +5,8 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use client::{GatewayRow, ServerSource, gateway_rows};
-use monitor::GatewayzOptions;
-use monitor::server_subject::ServerRequest;
+use monitor_api::GatewayzOptions;
+use monitor_api::server_subject::ServerRequest;
 
 use super::ReportArgs;
 use crate::commands::server::system_error;

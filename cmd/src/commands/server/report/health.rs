@@ -4,8 +4,8 @@ use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use client::{HealthRow, ServerSource, health_rows};
-use monitor::HealthzOptions;
-use monitor::server_subject::ServerRequest;
+use monitor_api::HealthzOptions;
+use monitor_api::server_subject::ServerRequest;
 
 use super::ReportArgs;
 use crate::commands::server::{no_answer, system_error};

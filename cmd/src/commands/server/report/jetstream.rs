@@ -7,8 +7,8 @@ use cli_base::quantity;
 use cli_cluster::meta::{peer_table, verdict};
 use client::survey::{MetaGroup, Survey};
 use client::{JetStreamRow, RowServer, ServerSelection, ServerSource, jetstream_rows};
-use monitor::JszOptions;
-use monitor::server_subject::ServerRequest;
+use monitor_api::JszOptions;
+use monitor_api::server_subject::ServerRequest;
 
 use super::ReportArgs;
 use crate::commands::server::{CompactFlags, system_error};

@@ -5,8 +5,8 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use client::{LeafRow, ServerSource, leaf_rows};
-use monitor::LeafzOptions;
-use monitor::server_subject::ServerRequest;
+use monitor_api::LeafzOptions;
+use monitor_api::server_subject::ServerRequest;
 
 use super::ReportArgs;
 use crate::commands::server::system_error;

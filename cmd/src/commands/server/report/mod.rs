@@ -20,7 +20,7 @@ use cli_base::invocation::Invocation;
 use client::{ServerSelection, ServerSource};
 
 pub(in crate::commands) use self::connections::{ConnectionFlags, show_connections};
-use monitor::ServerFilter;
+use monitor_api::ServerFilter;
 use serde::Serialize;
 
 use super::source::SourceArgs;

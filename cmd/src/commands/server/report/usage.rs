@@ -7,8 +7,8 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use client::{ServerRow, ServerSource, server_rows};
-use monitor::NoOptions;
-use monitor::server_subject::ServerRequest;
+use monitor_api::NoOptions;
+use monitor_api::server_subject::ServerRequest;
 use serde::Serialize;
 use serde_json::Value;
 

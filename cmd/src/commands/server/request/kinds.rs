@@ -2,8 +2,8 @@
 
 use clap::builder::PossibleValue;
 use clap::{Subcommand, ValueEnum};
-use monitor::SortKey;
-use monitor::server_subject::ServerRequest;
+use monitor_api::SortKey;
+use monitor_api::server_subject::ServerRequest;
 use serde_json::{Value, json};
 
 use super::profile;

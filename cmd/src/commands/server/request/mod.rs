@@ -7,8 +7,8 @@ use cli_base::error::{CommandError, CommandErrorKind};
 use cli_base::invocation::Invocation;
 use cli_base::output::Block;
 use client::ServerAnswer;
-use monitor::server_subject::ServerRequest;
-use monitor::{OrderedJson, ServerApiError, ServerInfo};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{OrderedJson, ServerApiError, ServerInfo};
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
 

@@ -11,8 +11,8 @@ use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use client::ServerAnswer;
 use data_encoding::BASE64;
-use monitor::server_subject::ServerRequest;
-use monitor::{Profilez, ProfilezOptions};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{Profilez, ProfilezOptions};
 use serde::Serialize;
 
 use crate::commands::server::{no_answer, system_error};

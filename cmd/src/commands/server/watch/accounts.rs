@@ -8,8 +8,8 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use client::{AccountRow, ServerAnswer, account_rows};
-use monitor::server_subject::ACCOUNT_PING_STATZ;
-use monitor::{AccountConnectionsEvent, AccountStat, Accstatz, ServerApiResponse, ServerInfo};
+use monitor_api::server_subject::ACCOUNT_PING_STATZ;
+use monitor_api::{AccountConnectionsEvent, AccountStat, Accstatz, ServerApiResponse, ServerInfo};
 
 use super::{Known, Load, LoadOrder, WatchArgs, Watched, follow};
 

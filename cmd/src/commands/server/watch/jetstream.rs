@@ -9,8 +9,8 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
-use monitor::server_subject::{SERVER_PING, statsz_event};
-use monitor::{JetStreamStats, StatszMessage};
+use monitor_api::server_subject::{SERVER_PING, statsz_event};
+use monitor_api::{JetStreamStats, StatszMessage};
 use serde::Serialize;
 
 use super::{Known, WatchArgs, Watched, follow};

@@ -10,8 +10,8 @@ use cli_base::error::CommandError;
 use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
-use monitor::StatszMessage;
-use monitor::server_subject::{SERVER_PING, statsz_event};
+use monitor_api::StatszMessage;
+use monitor_api::server_subject::{SERVER_PING, statsz_event};
 
 use super::{Known, Load, LoadOrder, WatchArgs, Watched, follow};
 

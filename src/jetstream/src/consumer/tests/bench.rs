@@ -12,14 +12,14 @@ use clock::{Moment, Now, Rng, Timestamp};
 use disk::{CrashOutcome, SimDisk};
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::{ConsumerConfig, ConsumerInfo, RetentionPolicy, StreamConfig};
-use jetstream_cluster::LeaderStore;
+use jetstream_replica::LeaderStore;
 use store::{
     ConsumerLocation, ConsumerStore, Durability, FileConsumerStore, Filter, MemoryStore, NewMessage, Purge, Removal,
     StreamStore,
 };
 
 use crate::consumer::{Consumer, ConsumerParts, Delivered, Lifetime, Upstream, consumer_store_config};
-use crate::environment::{Environment, Turn};
+use crate::environment::{Environment, StreamContext};
 use crate::instant_log::InstantLog;
 use crate::outputs::Outputs;
 use crate::stream::store_config;
@@ -91,12 +91,12 @@ pub(super) struct Bench {
 
 /// Runs a call with everything that it is lent, then notes what was sent and takes what was released.
 macro_rules! call {
-    ($bench:expr, |$consumer:ident, $upstream:ident, $turn:ident| $body:expr) => {{
+    ($bench:expr, |$consumer:ident, $upstream:ident, $context:ident| $body:expr) => {{
         let bench: &mut Bench = $bench;
         let (mut outputs, mut released) = (Outputs::default(), Vec::new());
         let result = {
             let $upstream = &mut upstream(&mut bench.stream, bench.retention, &mut released);
-            let $turn = &mut turn(bench.now, &mut outputs, &mut bench.rng, &bench.ears);
+            let $context = &mut context(bench.now, &mut outputs, &mut bench.rng, &bench.ears);
             let $consumer = &mut bench.consumer;
             $body
         };
@@ -112,8 +112,8 @@ fn upstream<'a>(stream: &'a mut Messages, retention: RetentionPolicy, released: 
     Upstream { account: "A", name: "S", domain: None, retention, message_bytes_max: 1 << 20, store, released }
 }
 
-fn turn<'a>(now: Now, outputs: &'a mut Outputs, rng: &'a mut Rng, ears: &'a Ears) -> Turn<'a> {
-    Turn { now, outputs, rng, environment: ears }
+fn context<'a>(now: Now, outputs: &'a mut Outputs, rng: &'a mut Rng, ears: &'a Ears) -> StreamContext<'a> {
+    StreamContext { now, outputs, rng, environment: ears }
 }
 
 fn location(disk: &SimDisk) -> ConsumerLocation {
@@ -173,7 +173,7 @@ impl Bench {
             }
         }
         if !released.is_empty() {
-            call!(self, |consumer, upstream, turn| consumer.answer_acks(upstream, turn));
+            call!(self, |consumer, upstream, context| consumer.answer_acks(upstream, context));
         }
     }
 
@@ -191,22 +191,22 @@ impl Bench {
         let Some(message) = self.stream.store.load_seq(seq).expect("memory") else { return };
         self.stream.store.remove(seq, Removal::Mark).expect("memory");
         self.stream.commit();
-        call!(self, |consumer, upstream, turn| consumer.handle_removed(seq, &message.subject, upstream, turn));
+        call!(self, |consumer, upstream, context| consumer.handle_removed(seq, &message.subject, upstream, context));
     }
 
     pub(super) fn purge(&mut self, what: &Purge) {
         self.stream.store.purge(what).expect("memory");
         self.stream.commit();
-        call!(self, |consumer, upstream, turn| consumer.handle_purged(upstream, turn));
+        call!(self, |consumer, upstream, context| consumer.handle_purged(upstream, context));
     }
 
     pub(super) fn deliver(&mut self) {
-        while call!(self, |consumer, upstream, turn| consumer.deliver(7, upstream, turn)) == Delivered::More {}
+        while call!(self, |consumer, upstream, context| consumer.deliver(7, upstream, context)) == Delivered::More {}
         if self.consumer.wants_sync() {
-            let request = call!(self, |consumer, upstream, turn| consumer.start_sync(upstream, turn));
+            let request = call!(self, |consumer, upstream, context| consumer.start_sync(upstream, context));
             if let Some(request) = request {
                 let outcome = request.run();
-                call!(self, |consumer, upstream, turn| consumer.handle_synced(outcome, upstream, turn));
+                call!(self, |consumer, upstream, context| consumer.handle_synced(outcome, upstream, context));
             }
         }
         assert!(self.consumer.take_failure().is_none(), "no store fails here");
@@ -223,31 +223,31 @@ impl Bench {
     }
 
     pub(super) fn pull(&mut self, reply: &str, body: &str) {
-        call!(self, |consumer, upstream, turn| {
+        call!(self, |consumer, upstream, context| {
             consumer.count_pending(upstream);
-            consumer.handle_pull(reply.as_bytes(), body.as_bytes(), turn);
+            consumer.handle_pull(reply.as_bytes(), body.as_bytes(), context);
         });
         self.deliver();
     }
 
     pub(super) fn ack(&mut self, subject: &str, body: &str, reply: &str) {
         let ack = AckSubject::parse(subject).expect("an acknowledgement subject");
-        call!(self, |consumer, upstream, turn| consumer.handle_ack(
+        call!(self, |consumer, upstream, context| consumer.handle_ack(
             &ack,
             body.as_bytes(),
             reply.as_bytes(),
             upstream,
-            turn
+            context
         ));
         self.deliver();
     }
 
     pub(super) fn flow_reply(&mut self, subject: &str, headers: &str) {
-        call!(self, |consumer, upstream, turn| consumer.handle_flow_reply(
+        call!(self, |consumer, upstream, context| consumer.handle_flow_reply(
             subject.as_bytes(),
             headers.as_bytes(),
             upstream,
-            turn
+            context
         ));
         self.deliver();
     }
@@ -280,26 +280,26 @@ impl Bench {
     }
 
     pub(super) fn run_timer(&mut self) {
-        let lifetime = call!(self, |consumer, upstream, turn| consumer.handle_timer(upstream, turn));
+        let lifetime = call!(self, |consumer, upstream, context| consumer.handle_timer(upstream, context));
         self.is_over |= lifetime == Lifetime::IsOver;
         self.deliver();
     }
 
     pub(super) fn update(&mut self, config: ConsumerConfig) -> Result<(), String> {
-        let updated = call!(self, |consumer, upstream, turn| consumer.update(config, META, upstream, turn));
+        let updated = call!(self, |consumer, upstream, context| consumer.update(config, META, upstream, context));
         self.deliver();
         updated.map_err(|error| error.to_string())
     }
 
     pub(super) fn pause(&mut self, until: Option<Timestamp>) -> String {
-        let paused = call!(self, |consumer, upstream, turn| consumer.pause(until, META, upstream, turn));
+        let paused = call!(self, |consumer, upstream, context| consumer.pause(until, META, upstream, context));
         self.deliver();
         let paused = paused.expect("a whole disk");
         format!("paused {} for {}", paused.is_paused, paused.remaining)
     }
 
     pub(super) fn unpin(&mut self, group: &str) -> Result<(), String> {
-        let unpinned = call!(self, |consumer, upstream, turn| consumer.unpin(group, upstream, turn));
+        let unpinned = call!(self, |consumer, upstream, context| consumer.unpin(group, upstream, context));
         self.deliver();
         unpinned.map_err(|error| error.to_string())
     }
@@ -311,15 +311,15 @@ impl Bench {
     }
 
     pub(super) fn delete(&mut self) {
-        call!(self, |consumer, upstream, turn| consumer.delete(upstream, turn)).expect("a whole disk");
+        call!(self, |consumer, upstream, context| consumer.delete(upstream, context)).expect("a whole disk");
     }
 
     pub(super) fn stop(&mut self) {
-        call!(self, |consumer, _upstream, turn| consumer.stop(turn)).expect("a whole disk");
+        call!(self, |consumer, _upstream, context| consumer.stop(context)).expect("a whole disk");
     }
 
     pub(super) fn info(&mut self) -> ConsumerInfo {
-        call!(self, |consumer, upstream, turn| consumer.info(upstream, turn))
+        call!(self, |consumer, upstream, context| consumer.info(upstream, context))
     }
 
     /// Opens the consumer from what a crash leaves on the disk.
@@ -344,9 +344,9 @@ impl Bench {
 
     /// Makes everything so far durable.
     pub(super) fn sync(&mut self) {
-        if let Some(request) = call!(self, |consumer, upstream, turn| consumer.start_sync(upstream, turn)) {
+        if let Some(request) = call!(self, |consumer, upstream, context| consumer.start_sync(upstream, context)) {
             let outcome = request.run();
-            call!(self, |consumer, upstream, turn| consumer.handle_synced(outcome, upstream, turn));
+            call!(self, |consumer, upstream, context| consumer.handle_synced(outcome, upstream, context));
         }
     }
 
@@ -393,7 +393,8 @@ fn open(
     let (mut outputs, mut released) = (Outputs::default(), Vec::new());
     let parts = ConsumerParts { config, created, store };
     let upstream = &mut upstream(stream, retention, &mut released);
-    let consumer = Consumer::new(parts, upstream, &mut turn(now, &mut outputs, rng, ears)).expect("stores that work");
+    let consumer =
+        Consumer::new(parts, upstream, &mut context(now, &mut outputs, rng, ears)).expect("stores that work");
     stream.commit();
     consumer
 }

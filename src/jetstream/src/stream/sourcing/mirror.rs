@@ -10,7 +10,7 @@ use store::Purge;
 use super::request::Start;
 use super::upstream::Upstream;
 use super::{Stream, is_of_origin, rewind, start_at, stored_block};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::input::Input;
 use crate::stream::in_flight::Outcome;
 use crate::stream::ingest::{Message, Place, Refused, store_error};
@@ -65,7 +65,7 @@ impl Stream {
         &mut self,
         upstream: &mut Upstream,
         delivered_seq: u64,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<u64, ApiError> {
         upstream.origin.handle_response(&upstream.progress.identity, delivered_seq, self.last.seq)?;
         let is_empty = self.in_flight.is_empty() && self.store.state().msgs == 0;
@@ -76,7 +76,7 @@ impl Stream {
             self.last.advance(delivered_seq, b"");
             self.in_flight.push((delivered_seq, purged.position), (b"", b""), Outcome::Skipped, None);
         }
-        self.skip_to(delivered_seq, turn.now.wall)?;
+        self.skip_to(delivered_seq, context.now.wall)?;
         Ok(self.last.seq)
     }
 
@@ -98,16 +98,16 @@ impl Stream {
         upstream: &Upstream,
         input: &Input<'_>,
         ack: &AckSubject<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<u64, Refused> {
         let block = stored_block(input.headers, is_of_origin);
-        let subject = upstream.transformed(input.subject, turn).map_or(Cow::Borrowed(input.subject), Cow::Owned);
+        let subject = upstream.transformed(input.subject, context).map_or(Cow::Borrowed(input.subject), Cow::Owned);
         let mut message = Message::new(subject, &block, input.payload);
-        self.transform_subject(&mut message, turn);
-        let extra = self.check_fed(&mut message, turn)?;
+        self.transform_subject(&mut message, context);
+        let extra = self.check_fed(&mut message, context)?;
         let timestamp = Timestamp::from_nanos(ack.timestamp_ns);
         self.skip_to(ack.stream_seq - 1, timestamp)?;
-        Ok(self.store_as(message, extra, Place::At { seq: ack.stream_seq, timestamp }, turn)?)
+        Ok(self.store_as(message, extra, Place::At { seq: ack.stream_seq, timestamp }, context)?)
     }
 
     /// Gives the sequences of messages that a full disk has taken back to the messages that they belong to.

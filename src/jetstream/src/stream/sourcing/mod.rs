@@ -32,7 +32,7 @@ use upstream::{Accepted, Ask, Upstream, Verdict};
 use super::header_block::{self, text};
 use super::ingest::Refused;
 use super::{LastMessage, Stream};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::input::Input;
 
 pub use subscription_change::{Listener, SubscriptionChange};
@@ -88,9 +88,9 @@ impl Sourcing {
     }
 
     /// Answers flow control where what was taken is durable.
-    pub(super) fn answer_flow(&mut self, durable: store::Position, turn: &mut Turn<'_>) {
+    pub(super) fn answer_flow(&mut self, durable: store::Position, context: &mut StreamContext<'_>) {
         for upstream in &mut self.sourcing {
-            upstream.answer_flow(durable, turn);
+            upstream.answer_flow(durable, context);
         }
     }
 
@@ -161,10 +161,10 @@ impl Stream {
     ///
     /// # Errors
     /// The store can't be read.
-    pub fn start_sourcing(&mut self, turn: &mut Turn<'_>) -> Result<(), store::Error> {
+    pub fn start_sourcing(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
         self.stop_sourcing();
         let mut sourcing: Vec<Upstream> =
-            configured(&self.config).map(|(role, source)| Upstream::new(role, source.clone(), turn)).collect();
+            configured(&self.config).map(|(role, source)| Upstream::new(role, source.clone(), context)).collect();
         let mut sources: Vec<&mut Upstream> =
             sourcing.iter_mut().filter(|upstream| upstream.role == Role::Source).collect();
         let known = self.store.sources();
@@ -192,18 +192,18 @@ impl Stream {
 
     /// Asks the servers of other streams to delete the consumers that feed this one, which is about to be deleted. Those that
     /// users have made stay.
-    pub fn leave_origins(&mut self, turn: &mut Turn<'_>) {
+    pub fn leave_origins(&mut self, context: &mut StreamContext<'_>) {
         for (role, source) in configured(&self.config) {
-            self.leave_origin(role, source, &self.config, turn);
+            self.leave_origin(role, source, &self.config, context);
         }
     }
 
-    fn leave_origin(&self, role: Role, source: &StreamSource, config: &StreamConfig, turn: &mut Turn<'_>) {
+    fn leave_origin(&self, role: Role, source: &StreamSource, config: &StreamConfig, context: &mut StreamContext<'_>) {
         if source.consumer.is_none() {
             let consumer = request::consumer_name(role, self.asker(), source, needs_index(config, source));
             let subject = request::delete_subject(source, &consumer);
-            let reply = request::reply_subject(turn.rng);
-            turn.outputs.request(subject.as_bytes(), reply.as_bytes(), b"", b"");
+            let reply = request::reply_subject(context.rng);
+            context.outputs.request(subject.as_bytes(), reply.as_bytes(), b"", b"");
         }
     }
 
@@ -226,7 +226,7 @@ impl Stream {
     }
 
     /// Takes what came on a subject that the stream listens to.
-    pub(super) fn handle_heard(&mut self, listener: Listener, input: &Input<'_>, turn: &mut Turn<'_>) {
+    pub(super) fn handle_heard(&mut self, listener: Listener, input: &Input<'_>, context: &mut StreamContext<'_>) {
         let mut sourcing = std::mem::take(&mut self.sourcing);
         let Sourcing { sourcing: all, subscription_changes, has_unsaved_origin, .. } = &mut sourcing;
         let (mut is_caught_up, mut is_in_doubt) = (false, false);
@@ -234,23 +234,23 @@ impl Stream {
             let checks_origin =
                 upstream.role == Role::Mirror && (upstream.is_asking() || upstream.origin.awaited.is_some());
             if upstream.is_resting() {
-                upstream.handle_probe(subscription_changes, turn);
+                upstream.handle_probe(subscription_changes, context);
             } else if upstream.is_asking() {
                 let ask = self.ask_for(upstream);
-                let answer = upstream.take_answer(input, &ask, subscription_changes, turn);
+                let answer = upstream.take_answer(input, &ask, subscription_changes, context);
                 if let Some((accepted, info)) = answer {
-                    match self.begin(upstream, &accepted, turn) {
-                        Ok(seq) => upstream.follow(info, seq, subscription_changes, turn),
+                    match self.begin(upstream, &accepted, context) {
+                        Ok(seq) => upstream.follow(info, seq, subscription_changes, context),
                         Err(error) if upstream.origin.is_in_doubt() => {
-                            upstream.back_off(error, subscription_changes, turn)
+                            upstream.back_off(error, subscription_changes, context)
                         }
-                        Err(error) => upstream.refuse(error, subscription_changes, turn),
+                        Err(error) => upstream.refuse(error, subscription_changes, context),
                     }
                     is_caught_up = upstream.role == Role::Mirror && accepted.pending < CAUGHT_UP_BELOW;
                 }
             } else {
-                upstream.note_heard(turn.now.mono);
-                is_caught_up = self.take_fed(upstream, input, subscription_changes, turn);
+                upstream.record_heard(context.now.mono);
+                is_caught_up = self.take_fed(upstream, input, subscription_changes, context);
             }
             *has_unsaved_origin |= checks_origin && self.keep_origin(upstream);
             is_in_doubt = upstream.origin.is_in_doubt();
@@ -272,9 +272,14 @@ impl Stream {
     }
 
     /// Where the stream is when a consumer begins to send.
-    fn begin(&mut self, upstream: &mut Upstream, accepted: &Accepted, turn: &mut Turn<'_>) -> Result<u64, ApiError> {
+    fn begin(
+        &mut self,
+        upstream: &mut Upstream,
+        accepted: &Accepted,
+        context: &mut StreamContext<'_>,
+    ) -> Result<u64, ApiError> {
         match upstream.role {
-            Role::Mirror => self.begin_mirror(upstream, accepted.delivered_seq, turn),
+            Role::Mirror => self.begin_mirror(upstream, accepted.delivered_seq, context),
             Role::Source => Ok(upstream.progress.stream_seq.max(accepted.delivered_seq)),
         }
     }
@@ -285,13 +290,13 @@ impl Stream {
         upstream: &mut Upstream,
         input: &Input<'_>,
         subscription_changes: &mut SubscriptionChanges,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> bool {
         if Upstream::is_control(input) {
             if upstream.take_control(input, self.store.assigned()) {
-                upstream.retry(subscription_changes, turn);
+                upstream.retry(subscription_changes, context);
             }
-            upstream.answer_flow(self.store.durable(), turn);
+            upstream.answer_flow(self.store.durable(), context);
             return false;
         }
         let Some(ack) = AckSubject::parse(text(input.reply)) else { return false };
@@ -299,7 +304,7 @@ impl Stream {
         if upstream.role == Role::Mirror {
             upstream.progress.stream_seq = self.last.seq;
             if let Err(error) = upstream.origin.handle_delivery(&ack) {
-                upstream.back_off(error, subscription_changes, turn);
+                upstream.back_off(error, subscription_changes, context);
                 return false;
             }
         }
@@ -307,14 +312,14 @@ impl Stream {
             // The message that ends the doubt may be the only one.
             Verdict::Old => return was_in_doubt && ack.pending < CAUGHT_UP_BELOW,
             Verdict::TooFar => {
-                upstream.retry(subscription_changes, turn);
+                upstream.retry(subscription_changes, context);
                 return false;
             }
             Verdict::Next => {}
         }
         let stored = match upstream.role {
-            Role::Mirror => self.take_mirrored(upstream, input, &ack, turn),
-            Role::Source => self.take_sourced(upstream, input, &ack, turn),
+            Role::Mirror => self.take_mirrored(upstream, input, &ack, context),
+            Role::Source => self.take_sourced(upstream, input, &ack, context),
         };
         match stored {
             // What was there already under its message id needs no storing.
@@ -322,38 +327,43 @@ impl Stream {
                 upstream.advance(&ack);
                 self.keep_position(upstream);
             }
-            Err(Refused::Because(error)) => upstream.refuse(error, subscription_changes, turn),
+            Err(Refused::Because(error)) => upstream.refuse(error, subscription_changes, context),
         }
         upstream.role == Role::Mirror && ack.pending < CAUGHT_UP_BELOW
     }
 
     /// Sends requests that are due, and gives up on what doesn't come.
-    pub(super) fn run_upstream_timers(&mut self, turn: &mut Turn<'_>) {
-        if self.sourcing.next_deadline().is_none_or(|due_at| due_at > turn.now.mono) {
+    pub(super) fn run_upstream_timers(&mut self, context: &mut StreamContext<'_>) {
+        if self.sourcing.next_deadline().is_none_or(|due_at| due_at > context.now.mono) {
             return;
         }
         let mut sourcing = std::mem::take(&mut self.sourcing);
         for upstream in &mut sourcing.sourcing {
-            if !upstream.is_due(&mut sourcing.subscription_changes, turn) {
+            if !upstream.is_due(&mut sourcing.subscription_changes, context) {
                 continue;
             }
             if !upstream.is_resting() {
-                upstream.give_up(&mut sourcing.subscription_changes, turn);
+                upstream.give_up(&mut sourcing.subscription_changes, context);
                 continue;
             }
             if upstream.role == Role::Mirror
                 && let Err(error) = self.prepare_mirror(upstream, &mut sourcing.revoked_from)
             {
-                upstream.refuse(super::ingest::store_error(&error), &mut sourcing.subscription_changes, turn);
+                upstream.refuse(super::ingest::store_error(&error), &mut sourcing.subscription_changes, context);
                 continue;
             }
-            upstream.ask(&self.ask_for(upstream), &mut sourcing.subscription_changes, turn);
+            upstream.ask(&self.ask_for(upstream), &mut sourcing.subscription_changes, context);
         }
         self.sourcing = sourcing;
     }
 
     /// Begins anew from what the store holds, since it doesn't hold everything that was taken.
-    pub(super) fn restart_sourcing(&mut self, revoked_from: Option<u64>, error: &ApiError, turn: &mut Turn<'_>) {
+    pub(super) fn restart_sourcing(
+        &mut self,
+        revoked_from: Option<u64>,
+        error: &ApiError,
+        context: &mut StreamContext<'_>,
+    ) {
         let mut sourcing = std::mem::take(&mut self.sourcing);
         if self.config.mirror.is_some() {
             sourcing.revoked_from = [sourcing.revoked_from, revoked_from].into_iter().flatten().min();
@@ -365,21 +375,21 @@ impl Stream {
         let _ = self.recover_positions(&mut sources, &settled);
         self.keep_positions(&sourcing.sourcing);
         for upstream in &mut sourcing.sourcing {
-            upstream.refuse(error.clone(), &mut sourcing.subscription_changes, turn);
+            upstream.refuse(error.clone(), &mut sourcing.subscription_changes, context);
         }
         self.sourcing = sourcing;
     }
 
     /// Takes over what an update changes; `old` is the configuration that was in force.
-    pub(super) fn update_sourcing(&mut self, old: &StreamConfig, turn: &mut Turn<'_>) {
+    pub(super) fn update_sourcing(&mut self, old: &StreamConfig, context: &mut StreamContext<'_>) {
         if !self.sourcing.is_running {
             if configured(old).next().is_none() && configured(&self.config).next().is_some() {
                 // A stream without mirror or sources is not started. One that can't be read takes nothing before it is opened anew.
-                let _ = self.start_sourcing(turn);
+                let _ = self.start_sourcing(context);
             }
             return;
         }
-        self.leave_unused(old, turn);
+        self.leave_unused(old, context);
         let mut sourcing = std::mem::take(&mut self.sourcing);
         let mut before = std::mem::take(&mut sourcing.sourcing);
         let mut added = BTreeSet::new();
@@ -394,7 +404,7 @@ impl Stream {
                 }
                 None => {
                     added.insert(index_name);
-                    Upstream::new(role, source.clone(), turn)
+                    Upstream::new(role, source.clone(), context)
                 }
             });
         }
@@ -416,7 +426,7 @@ impl Stream {
     }
 
     /// Deletes the consumers that fed the stream under its old configuration and don't under the new one.
-    fn leave_unused(&self, old: &StreamConfig, turn: &mut Turn<'_>) {
+    fn leave_unused(&self, old: &StreamConfig, context: &mut StreamContext<'_>) {
         let subject = |config: &StreamConfig, (role, source): (Role, &StreamSource)| {
             let name = request::consumer_name(role, self.asker(), source, needs_index(config, source));
             request::delete_subject(source, &name)
@@ -424,7 +434,7 @@ impl Stream {
         let used: BTreeSet<String> = configured(&self.config).map(|feeding| subject(&self.config, feeding)).collect();
         for (role, source) in configured(old) {
             if !used.contains(&subject(old, (role, source))) {
-                self.leave_origin(role, source, old, turn);
+                self.leave_origin(role, source, old, context);
             }
         }
     }

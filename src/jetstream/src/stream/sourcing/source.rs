@@ -8,7 +8,7 @@ use jetstream_api::headers::{self, SourceHeader};
 use super::request::Start;
 use super::upstream::Upstream;
 use super::{Stream, is_of_origin, start_at};
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::input::Input;
 use crate::stream::header_block::{self, text};
 use crate::stream::ingest::{Message, Place, Refused};
@@ -39,16 +39,16 @@ impl Stream {
         upstream: &Upstream,
         input: &Input<'_>,
         ack: &AckSubject<'_>,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Result<u64, Refused> {
         let is_unwanted = |name: &[u8]| is_of_origin(name) || name == headers::STREAM_SOURCE.as_bytes();
         let mut block = header_block::without(input.headers, is_unwanted);
         header_block::add(&mut block, headers::STREAM_SOURCE, source_header(upstream, input, ack).as_bytes());
-        let subject = upstream.transformed(input.subject, turn).map_or(Cow::Borrowed(input.subject), Cow::Owned);
+        let subject = upstream.transformed(input.subject, context).map_or(Cow::Borrowed(input.subject), Cow::Owned);
         let mut message = Message::new(subject, &block, input.payload);
-        self.transform_subject(&mut message, turn);
-        let extra = self.check_fed(&mut message, turn)?;
-        Ok(self.store_as(message, extra, Place::Next, turn)?)
+        self.transform_subject(&mut message, context);
+        let extra = self.check_fed(&mut message, context)?;
+        Ok(self.store_as(message, extra, Place::Next, context)?)
     }
 }
 

@@ -18,7 +18,7 @@ use super::SubscriptionChanges;
 use super::origin::{self, Origin};
 use super::request::{self, Asker, Offer, Role, Start, Wanted};
 use super::subscription_change::Listener;
-use crate::environment::Turn;
+use crate::environment::StreamContext;
 use crate::input::Input;
 
 /// Requests of one upstream are at least so far apart.
@@ -147,7 +147,7 @@ pub(super) struct Upstream {
 }
 
 impl Upstream {
-    pub(super) fn new(role: Role, config: StreamSource, turn: &mut Turn<'_>) -> Self {
+    pub(super) fn new(role: Role, config: StreamSource, context: &mut StreamContext<'_>) -> Self {
         let rules = config.subject_transforms.iter().filter(|rule| !rule.dest.is_empty());
         // They were checked with the configuration; what does not parse after all changes nothing.
         let transforms = rules.filter_map(|rule| SubjectTransform::new(&rule.src, &rule.dest).ok()).collect();
@@ -158,7 +158,7 @@ impl Upstream {
             progress: Progress::default(),
             origin: Origin::default(),
             transforms,
-            state: State::Resting { due_at: turn.now.mono, probe: None },
+            state: State::Resting { due_at: context.now.mono, probe: None },
             flow: Flow::default(),
             requested_at: None,
             unreached: None,
@@ -166,7 +166,7 @@ impl Upstream {
             failures: 0,
             error: None,
         };
-        upstream.state = State::Resting { due_at: upstream.next_request(turn), probe: None };
+        upstream.state = State::Resting { due_at: upstream.next_request(context), probe: None };
         upstream
     }
 
@@ -176,11 +176,15 @@ impl Upstream {
     }
 
     /// Whether a request or the end of patience is due. Once the other server is reachable, a request is due at once.
-    pub(super) fn is_due(&mut self, subscription_changes: &mut SubscriptionChanges, turn: &Turn<'_>) -> bool {
-        let now = turn.now.mono;
+    pub(super) fn is_due(
+        &mut self,
+        subscription_changes: &mut SubscriptionChanges,
+        context: &StreamContext<'_>,
+    ) -> bool {
+        let now = context.now.mono;
         if let Some((subject, check_at)) = self.unreached.as_mut().filter(|(_, check_at)| *check_at <= now) {
             *check_at = now + REACH_CHECK;
-            if turn.environment.is_reachable(subject.as_bytes()) {
+            if context.environment.is_reachable(subject.as_bytes()) {
                 self.stop(subscription_changes);
                 (self.state, self.unreached, self.failures) = (State::Resting { due_at: now, probe: None }, None, 0);
             }
@@ -214,13 +218,13 @@ impl Upstream {
     }
 
     /// Gives up on what doesn't come: an answer, or messages.
-    pub(super) fn give_up(&mut self, subscription_changes: &mut SubscriptionChanges, turn: &mut Turn<'_>) {
+    pub(super) fn give_up(&mut self, subscription_changes: &mut SubscriptionChanges, context: &mut StreamContext<'_>) {
         let is_asking = self.is_asking();
         if is_asking {
             self.failures += 1;
             self.error = Some(self.setup_failed("no answer to the request for a consumer"));
         }
-        self.retry(subscription_changes, turn);
+        self.retry(subscription_changes, context);
         // A durable consumer that is heard is worth asking again.
         if let (true, Some(durable), State::Resting { probe, .. }) = (is_asking, &self.config.consumer, &mut self.state)
         {
@@ -229,15 +233,19 @@ impl Upstream {
     }
 
     /// A durable consumer that didn't answer was heard.
-    pub(super) fn handle_probe(&mut self, subscription_changes: &mut SubscriptionChanges, turn: &mut Turn<'_>) {
+    pub(super) fn handle_probe(
+        &mut self,
+        subscription_changes: &mut SubscriptionChanges,
+        context: &mut StreamContext<'_>,
+    ) {
         self.failures = 0;
-        self.retry(subscription_changes, turn);
+        self.retry(subscription_changes, context);
     }
 
     /// Ends the conversation; the next one begins after a pause.
-    pub(super) fn retry(&mut self, subscription_changes: &mut SubscriptionChanges, turn: &mut Turn<'_>) {
+    pub(super) fn retry(&mut self, subscription_changes: &mut SubscriptionChanges, context: &mut StreamContext<'_>) {
         self.stop(subscription_changes);
-        self.state = State::Resting { due_at: self.next_request(turn), probe: None };
+        self.state = State::Resting { due_at: self.next_request(context), probe: None };
     }
 
     /// As [`Upstream::retry`], because messages can't be stored.
@@ -245,10 +253,10 @@ impl Upstream {
         &mut self,
         error: ApiError,
         subscription_changes: &mut SubscriptionChanges,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) {
         self.error = Some(error);
-        self.retry(subscription_changes, turn);
+        self.retry(subscription_changes, context);
     }
 
     /// As [`Upstream::refuse`], with the longer pause of a failure that is unlikely to pass soon.
@@ -256,10 +264,10 @@ impl Upstream {
         &mut self,
         error: ApiError,
         subscription_changes: &mut SubscriptionChanges,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) {
         self.failures += 1;
-        self.refuse(error, subscription_changes, turn);
+        self.refuse(error, subscription_changes, context);
     }
 
     /// Listens to nothing any more.
@@ -275,19 +283,24 @@ impl Upstream {
         }
     }
 
-    fn next_request(&self, turn: &mut Turn<'_>) -> Moment {
-        let now = turn.now.mono;
+    fn next_request(&self, context: &mut StreamContext<'_>) -> Moment {
+        let now = context.now.mono;
         let pause = self.requested_at.map_or(Duration::ZERO, |at| REQUEST_PAUSE.saturating_sub(now.since(at)));
         let backoff = FAILURE_PAUSE.saturating_mul(self.failures).min(FAILURE_PAUSE_MAX);
         let jitter = u64::try_from(JITTER.as_nanos()).unwrap_or(0);
-        now + pause + backoff + JITTER + Duration::from_nanos(turn.rng.below(jitter))
+        now + pause + backoff + JITTER + Duration::from_nanos(context.rng.below(jitter))
     }
 
     /// Sends the request that is due.
-    pub(super) fn ask(&mut self, ask: &Ask<'_>, subscription_changes: &mut SubscriptionChanges, turn: &mut Turn<'_>) {
+    pub(super) fn ask(
+        &mut self,
+        ask: &Ask<'_>,
+        subscription_changes: &mut SubscriptionChanges,
+        context: &mut StreamContext<'_>,
+    ) {
         self.stop(subscription_changes);
-        self.requested_at = Some(turn.now.mono);
-        self.send_request(ask, Offer::first(self.role), subscription_changes, turn);
+        self.requested_at = Some(context.now.mono);
+        self.send_request(ask, Offer::first(self.role), subscription_changes, context);
     }
 
     fn send_request(
@@ -295,9 +308,9 @@ impl Upstream {
         ask: &Ask<'_>,
         offer: Offer,
         subscription_changes: &mut SubscriptionChanges,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) {
-        let reply = request::reply_subject(turn.rng);
+        let reply = request::reply_subject(context.rng);
         let mut headers = request::headers(self.role, offer, &self.progress.identity);
         let (subject, body, deliver_subject, wait) = match &self.config.consumer {
             Some(durable) => {
@@ -308,19 +321,19 @@ impl Upstream {
                 (subject, Vec::new(), durable.deliver_subject.clone(), RESET_WAIT)
             }
             None => {
-                let deliver_subject = request::deliver_subject(self.role, &self.config, turn.rng);
+                let deliver_subject = request::deliver_subject(self.role, &self.config, context.rng);
                 let Ask { asker, needs_index, start } = *ask;
                 let (role, source, subject) = (self.role, &self.config, deliver_subject.as_str());
                 let wanted = Wanted { role, asker, source, needs_index, start, offer, deliver_subject: subject };
-                let request::Creation { subject, body } = wanted.request(turn.rng);
+                let request::Creation { subject, body } = wanted.request(context.rng);
                 (subject, body, deliver_subject, CREATION_WAIT)
             }
         };
         let answers = subscription_changes.listen(reply.clone());
-        turn.outputs.request(subject.as_bytes(), reply.as_bytes(), &headers, &body);
-        self.unreached =
-            (!turn.environment.is_reachable(subject.as_bytes())).then_some((subject, turn.now.mono + REACH_CHECK));
-        self.state = State::Asking { answers, until: turn.now.mono + wait, deliver_subject, offer };
+        context.outputs.request(subject.as_bytes(), reply.as_bytes(), &headers, &body);
+        self.unreached = (!context.environment.is_reachable(subject.as_bytes()))
+            .then_some((subject, context.now.mono + REACH_CHECK));
+        self.state = State::Asking { answers, until: context.now.mono + wait, deliver_subject, offer };
     }
 
     /// Takes the answer to a request. If it is good, [`Upstream::follow`] is next.
@@ -329,7 +342,7 @@ impl Upstream {
         input: &Input<'_>,
         ask: &Ask<'_>,
         subscription_changes: &mut SubscriptionChanges,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) -> Option<(Accepted, ConsumerInfo)> {
         let State::Asking { offer, .. } = &self.state else { return None };
         let offer = *offer;
@@ -350,7 +363,7 @@ impl Upstream {
             Ok(None) => self.setup_failed("invalid consumer create response"),
             Err(refusal) => refusal,
         };
-        self.take_refusal(refusal, offer, ask, subscription_changes, turn);
+        self.take_refusal(refusal, offer, ask, subscription_changes, context);
         None
     }
 
@@ -384,20 +397,20 @@ impl Upstream {
         offer: Offer,
         ask: &Ask<'_>,
         subscription_changes: &mut SubscriptionChanges,
-        turn: &mut Turn<'_>,
+        context: &mut StreamContext<'_>,
     ) {
         if refusal.is(ErrorCode::ConsumerStreamIdentityMismatch) {
             self.progress.start_over();
-            self.retry(subscription_changes, turn);
+            self.retry(subscription_changes, context);
             return;
         }
         let is_too_new = refusal.is(ErrorCode::RequiredApiLevel) || refusal.is(ErrorCode::InvalidJson);
         if let Some(next) = offer.next().filter(|_| is_too_new) {
             self.stop(subscription_changes);
-            self.send_request(ask, next, subscription_changes, turn);
+            self.send_request(ask, next, subscription_changes, context);
             return;
         }
-        self.back_off(refusal, subscription_changes, turn);
+        self.back_off(refusal, subscription_changes, context);
     }
 
     /// Listens to the consumer that was promised, from `stream_seq` on.
@@ -406,7 +419,7 @@ impl Upstream {
         info: ConsumerInfo,
         stream_seq: u64,
         subscription_changes: &mut SubscriptionChanges,
-        turn: &Turn<'_>,
+        context: &StreamContext<'_>,
     ) {
         let State::Asking { deliver_subject, .. } = &self.state else { return };
         let promised = info.config.map(|config| config.deliver_subject).filter(|subject| !subject.is_empty());
@@ -416,13 +429,13 @@ impl Upstream {
         self.progress.is_start |= stream_seq > self.progress.stream_seq;
         self.progress.stream_seq = stream_seq;
         self.progress.consumer_seq = 0;
-        self.heard_at = Some(turn.now.mono);
+        self.heard_at = Some(context.now.mono);
         self.failures = 0;
         self.error = None;
     }
 
     /// Notes that the consumer was heard.
-    pub(super) fn note_heard(&mut self, now: Moment) {
+    pub(super) fn record_heard(&mut self, now: Moment) {
         self.heard_at = Some(now);
     }
 
@@ -477,7 +490,7 @@ impl Upstream {
 
     /// Answers a flow control request once everything before it is durable. The answer acknowledges it where the other
     /// stream keeps messages until they are stored here.
-    pub(super) fn answer_flow(&mut self, durable: Position, turn: &mut Turn<'_>) {
+    pub(super) fn answer_flow(&mut self, durable: Position, context: &mut StreamContext<'_>) {
         let Some(request) = self.flow.open.take_if(|open| open.position <= durable) else { return };
         if self.origin.is_in_doubt() {
             return;
@@ -487,9 +500,9 @@ impl Upstream {
         let headers = format!("NATS/1.0\r\n{consumer}: {consumer_seq}\r\n{stream}: {stream_seq}\r\n\r\n");
         // The other stream has named the subject. If that is no answer to flow control, it must not become a request of ours.
         if reply.starts_with(FLOW_CONTROL_PREFIX.as_bytes()) {
-            turn.outputs.request(&reply, b"", headers.as_bytes(), b"");
+            context.outputs.request(&reply, b"", headers.as_bytes(), b"");
         } else {
-            turn.outputs.send(&reply, b"", headers.as_bytes(), b"");
+            context.outputs.send(&reply, b"", headers.as_bytes(), b"");
         }
         if self.flow.answered != reply {
             self.flow.answered = reply;
@@ -536,9 +549,9 @@ impl Upstream {
     }
 
     /// The subject under which a message is stored here, if it is another one.
-    pub(super) fn transformed(&self, subject: &[u8], turn: &mut Turn<'_>) -> Option<Vec<u8>> {
+    pub(super) fn transformed(&self, subject: &[u8], context: &mut StreamContext<'_>) -> Option<Vec<u8>> {
         let mut result = Vec::new();
-        let mut random = || turn.rng.next_u64();
+        let mut random = || context.rng.next_u64();
         let matching = self.transforms.iter().find(|rule| rule.match_into(subject, &mut result, &mut random).is_ok());
         matching.map(|_| result)
     }

@@ -17,7 +17,7 @@ use store::{
 
 use super::{Stream, StreamParts, store_config};
 use crate::consumer::{Consumer, ConsumerParts, Delivered, consumer_store_config};
-use crate::environment::{Environment, Footprint, Turn};
+use crate::environment::{Environment, Footprint, StreamContext};
 use crate::input::{Input, InputKind};
 use crate::instant_log::{InstantLog, as_leader};
 use crate::outputs::Outputs;
@@ -87,14 +87,15 @@ impl Bench {
         }
     }
 
-    fn turn(&mut self, act: impl FnOnce(&mut Stream, &mut Turn<'_>)) -> Published {
+    fn context(&mut self, act: impl FnOnce(&mut Stream, &mut StreamContext<'_>)) -> Published {
         let mut outputs = Outputs::default();
-        let mut turn = Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &self.account };
-        act(&mut self.stream, &mut turn);
-        self.log.iter_mut().for_each(|log| log.settle(&mut self.stream, &mut turn));
-        assert!(self.stream.start_sync(&mut turn).is_none());
-        assert_eq!(self.stream.deliver(100, &mut turn), Delivered::Idle);
-        self.log.iter_mut().for_each(|log| log.settle(&mut self.stream, &mut turn));
+        let mut context =
+            StreamContext { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &self.account };
+        act(&mut self.stream, &mut context);
+        self.log.iter_mut().for_each(|log| log.settle(&mut self.stream, &mut context));
+        assert!(self.stream.start_sync(&mut context).is_none());
+        assert_eq!(self.stream.deliver(100, &mut context), Delivered::Idle);
+        self.log.iter_mut().for_each(|log| log.settle(&mut self.stream, &mut context));
         let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("text");
         outputs.iter().map(|message| (text(message.to), text(message.headers()), text(message.payload()))).collect()
     }
@@ -108,18 +109,18 @@ impl Bench {
             headers: headers.as_bytes(),
             payload: payload.as_bytes(),
         };
-        self.turn(|stream, turn| stream.handle(&input, turn))
+        self.context(|stream, context| stream.handle(&input, context))
     }
 
     fn handle(&mut self, kind: InputKind, subject: &str, payload: &str) -> Published {
         let (subject, payload) = (subject.as_bytes(), payload.as_bytes());
         let input = Input { kind, subject, reply: b"reply", headers: b"", payload };
-        self.turn(|stream, turn| stream.handle(&input, turn))
+        self.context(|stream, context| stream.handle(&input, context))
     }
 
     fn wait(&mut self, span: Duration) -> Published {
         self.now = Now { wall: self.now.wall + span, mono: self.now.mono + span };
-        self.turn(|stream, turn| assert!(stream.handle_timer(turn).expect("memory doesn't fail").is_empty()))
+        self.context(|stream, context| assert!(stream.handle_timer(context).expect("memory doesn't fail").is_empty()))
     }
 
     fn add_consumer(&mut self, name: &str, filter: &str) {
@@ -144,7 +145,7 @@ impl Bench {
         };
         let store_config = consumer_store_config(&config, Durability::Synced);
         let store: Box<dyn store::ConsumerStore> = match disk {
-            None => match self.stream.store_as_mut::<jetstream_cluster::LeaderStore>() {
+            None => match self.stream.store_as_mut::<jetstream_replica::LeaderStore>() {
                 Some(leader) => leader.put_consumer(config.clone(), created).1.store,
                 None => Box::new(MemoryConsumerStore::new(store_config)),
             },
@@ -155,14 +156,14 @@ impl Bench {
             }
         };
         let parts = ConsumerParts { created, config, store };
-        self.turn(|stream, turn| stream.add_consumer(parts, turn).expect("memory doesn't fail"));
+        self.context(|stream, context| stream.add_consumer(parts, context).expect("memory doesn't fail"));
     }
 
     fn add_consumer_to_disk(&mut self, name: &str) {
         let config = ConsumerConfig { name: name.to_owned(), max_waiting: 512, ..ConsumerConfig::default() };
         let store = Box::new(MemoryConsumerStore::new(consumer_store_config(&config, Durability::Synced)));
         let parts = ConsumerParts { created: self.now.wall, config, store };
-        say(self, |stream, turn| stream.add_consumer(parts, turn).expect("memory doesn't fail"));
+        say(self, |stream, context| stream.add_consumer(parts, context).expect("memory doesn't fail"));
     }
 
     /// Fetches one message and acknowledges it; returns its payload.
@@ -171,10 +172,14 @@ impl Bench {
         let request = format!("$JS.API.CONSUMER.MSG.NEXT.S.{consumer}");
         let (subject, payload) = (request.as_bytes(), b"{\"batch\":1,\"no_wait\":true}".as_slice());
         let pull = Input { kind: InputKind::Pull, subject, reply: b"pull", headers: b"", payload };
-        let mut turn =
-            Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &Everybody(u64::MAX) };
-        self.stream.handle(&pull, &mut turn);
-        assert_eq!(self.stream.deliver(100, &mut turn), Delivered::Idle);
+        let mut context = StreamContext {
+            now: self.now,
+            outputs: &mut outputs,
+            rng: &mut self.rng,
+            environment: &Everybody(u64::MAX),
+        };
+        self.stream.handle(&pull, &mut context);
+        assert_eq!(self.stream.deliver(100, &mut context), Delivered::Idle);
         let message = outputs.iter().find(|message| !message.reply.is_empty())?;
         let (ack, payload) = (message.reply.to_vec(), String::from_utf8(message.payload().to_vec()).expect("text"));
         self.handle(InputKind::Ack, std::str::from_utf8(&ack).expect("text"), "+ACK");
@@ -315,8 +320,9 @@ fn only_consumers_that_may_want_a_message_are_asked() {
     assert_eq!(asked(&bench, "s.other.subject"), ["all"]);
     bench.publish("s.7", "", "it");
     for (name, pending) in [("c7", 1), ("wild", 1), ("all", 1), ("c8", 0)] {
-        bench.turn(|stream, turn| {
-            let info = stream.with_consumer(name, turn, |consumer, upstream, turn| consumer.info(upstream, turn));
+        bench.context(|stream, context| {
+            let info =
+                stream.with_consumer(name, context, |consumer, upstream, context| consumer.info(upstream, context));
             assert_eq!(info.expect("it was added").num_pending, pending, "{name}");
         });
     }
@@ -356,7 +362,7 @@ fn the_states_of_consumers_are_written_together_and_those_that_go_on_are_written
     let writes = write(&mut bench).expect("one has gone on");
     bench.stream.handle_state_writes(writes.run());
     assert_eq!((other_servers_read(&names[7]), other_servers_read(&names[8])), (2, 1));
-    assert_eq!(bench.stream.next_consumer_upkeep(), None);
+    assert_eq!(bench.stream.next_consumer_maintenance(), None);
 }
 
 #[test]
@@ -367,15 +373,15 @@ fn the_sync_of_a_deleted_consumer_confirms_nothing_for_the_next_of_its_name() {
     let mut take_and_start_sync = |bench: &mut Bench| {
         bench.add_consumer_on(Some(&disk), bench.now.wall, "c", "");
         assert_eq!(bench.take("c").as_deref(), Some("one"));
-        bench.turn(|stream, turn| syncs = stream.start_consumer_syncs(turn));
+        bench.context(|stream, context| syncs = stream.start_consumer_syncs(context));
         let (id, request) = syncs.pop().expect("the acknowledgement waits for a sync");
         (id, request.run())
     };
     let (old, outcome) = take_and_start_sync(&mut bench);
-    bench.turn(|stream, turn| assert!(stream.delete_consumer("c", turn).expect("the disk works")));
+    bench.context(|stream, context| assert!(stream.delete_consumer("c", context).expect("the disk works")));
     let (new, own_outcome) = take_and_start_sync(&mut bench);
-    assert_eq!(bench.turn(|stream, turn| stream.handle_consumer_synced(old, outcome, turn)), []);
-    assert_eq!(bench.turn(|stream, turn| stream.handle_consumer_synced(new, own_outcome, turn)).len(), 1);
+    assert_eq!(bench.context(|stream, context| stream.handle_consumer_synced(old, outcome, context)), []);
+    assert_eq!(bench.context(|stream, context| stream.handle_consumer_synced(new, own_outcome, context)).len(), 1);
 }
 
 #[test]
@@ -388,11 +394,13 @@ fn a_message_that_is_deleted_is_not_waited_for_although_the_filters_are_others_b
     assert_eq!(out(&bench), 1);
     let config = bench.stream.consumer("c").expect("it was added").config().clone();
     let config = ConsumerConfig { filter_subject: "s.b".to_owned(), ..config };
-    bench.turn(|stream, turn| stream.update_consumer(config, b"", turn).expect("it is there").expect("no disk"));
+    bench.context(|stream, context| {
+        stream.update_consumer(config, b"", context).expect("it is there").expect("no disk")
+    });
     bench.publish("s.b", "", "another");
     assert_eq!(bench.take("c").as_deref(), Some("another"), "it is found by its new filter");
     let request = MsgDeleteRequest { seq: 1, ..MsgDeleteRequest::default() };
-    bench.turn(|stream, turn| assert!(stream.delete_message(request, turn).is_ok()));
+    bench.context(|stream, context| assert!(stream.delete_message(request, context).is_ok()));
     assert_eq!(out(&bench), 0);
 }
 
@@ -410,7 +418,7 @@ fn interest_keeps_what_somebody_needs() {
     assert_eq!(bench.take("one").as_deref(), Some("both"));
     assert_eq!(bench.stream.state(false).messages, 1);
     // What only a deleted consumer needed goes with it.
-    bench.turn(|stream, turn| assert!(stream.delete_consumer("all", turn).expect("memory doesn't fail")));
+    bench.context(|stream, context| assert!(stream.delete_consumer("all", context).expect("memory doesn't fail")));
     assert_eq!(bench.stream.state(false).messages, 0);
 }
 
@@ -441,19 +449,19 @@ fn a_counter_does_not_go_on_from_what_is_no_number() {
 }
 
 /// Lets the stream do something while syncs take their time; returns what it says.
-fn say(bench: &mut Bench, act: impl FnOnce(&mut Stream, &mut Turn<'_>)) -> (String, Option<SyncRequest>) {
+fn say(bench: &mut Bench, act: impl FnOnce(&mut Stream, &mut StreamContext<'_>)) -> (String, Option<SyncRequest>) {
     let mut outputs = Outputs::default();
-    let mut turn =
-        Turn { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody(u64::MAX) };
-    act(&mut bench.stream, &mut turn);
-    let request = bench.stream.start_sync(&mut turn);
+    let mut context =
+        StreamContext { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody(u64::MAX) };
+    act(&mut bench.stream, &mut context);
+    let request = bench.stream.start_sync(&mut context);
     (outputs.iter().map(|message| String::from_utf8_lossy(message.payload())).collect(), request)
 }
 
 /// Runs a sync; returns what the stream says of it.
 fn sync(bench: &mut Bench, request: Option<SyncRequest>) -> String {
     let outcome = request.expect("there is something to be synced").run();
-    say(bench, |stream, turn| stream.handle_synced(outcome, turn)).0
+    say(bench, |stream, context| stream.handle_synced(outcome, context)).0
 }
 
 /// A stream whose syncs take their time.
@@ -476,10 +484,12 @@ fn a_message_can_be_read_until_its_marker_is_durable() {
         config.max_age = Nanos::from_secs(10);
     });
     let input = Input { kind: InputKind::Publish, subject: b"s.a", reply: b"", headers: b"", payload: b"1" };
-    let (_, request) = say(&mut bench, |stream, turn| stream.handle(&input, turn));
+    let (_, request) = say(&mut bench, |stream, context| stream.handle(&input, context));
     sync(&mut bench, request);
     bench.now = Now { wall: bench.now.wall + Duration::from_secs(11), mono: bench.now.mono + Duration::from_secs(11) };
-    let expire = |stream: &mut Stream, turn: &mut Turn<'_>| _ = stream.handle_timer(turn).expect("the disk works");
+    let expire = |stream: &mut Stream, context: &mut StreamContext<'_>| {
+        _ = stream.handle_timer(context).expect("the disk works")
+    };
     let last = |bench: &mut Bench| {
         let found = bench.stream.store.load_last(&store::Filter::new(b"s.a")).expect("the disk works");
         found.map(|message| message.seq)
@@ -498,7 +508,7 @@ fn what_follows_a_fast_batch_is_refused_while_its_end_is_synced() {
         let reply = format!("_I.b.u.10.fail.{place}.$FI");
         let (kind, reply) = (InputKind::Publish, reply.as_bytes());
         let input = Input { kind, subject: b"s.a", reply, headers: b"", payload: b"x" };
-        say(bench, |stream, turn| stream.handle(&input, turn))
+        say(bench, |stream, context| stream.handle(&input, context))
     };
     let (_, first) = take(&mut bench, "1.0");
     sync(&mut bench, first);
@@ -518,13 +528,17 @@ fn the_end_of_a_fast_batch_is_acknowledged_where_it_wants_to_be() {
         let reply = format!("_I.b.u.10.fail.{place}.$FI");
         let (kind, reply) = (InputKind::Publish, reply.as_bytes());
         let input = Input { kind, subject: b"s.a", reply, headers: b"", payload: b"x" };
-        request = request.or(say(&mut bench, |stream, turn| stream.handle(&input, turn)).1);
+        request = request.or(say(&mut bench, |stream, context| stream.handle(&input, context)).1);
     }
     while let Some(outcome) = request.map(SyncRequest::run) {
-        let mut turn =
-            Turn { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody(u64::MAX) };
-        bench.stream.handle_synced(outcome, &mut turn);
-        request = bench.stream.start_sync(&mut turn);
+        let mut context = StreamContext {
+            now: bench.now,
+            outputs: &mut outputs,
+            rng: &mut bench.rng,
+            environment: &Everybody(u64::MAX),
+        };
+        bench.stream.handle_synced(outcome, &mut context);
+        request = bench.stream.start_sync(&mut context);
     }
     let last = outputs.iter().last().expect("the end is acknowledged");
     assert!(String::from_utf8_lossy(last.payload()).contains(r#""batch":"u","count":3"#), "{last:?}");
@@ -537,13 +551,15 @@ fn the_next_message_follows_when_one_that_is_out_leaves_the_stream() {
     bench.add_consumer("c", "");
     let config = bench.stream.consumer("c").expect("it was added").config().clone();
     let config = ConsumerConfig { max_ack_pending: 1, ..config };
-    bench.turn(|stream, turn| stream.update_consumer(config, b"", turn).expect("it is there").expect("no disk"));
+    bench.context(|stream, context| {
+        stream.update_consumer(config, b"", context).expect("it is there").expect("no disk")
+    });
     bench.handle(InputKind::Pull, "$JS.API.CONSUMER.MSG.NEXT.S.c", r#"{"batch":9}"#);
     let payloads = |published: Published| published.into_iter().map(|(_, _, payload)| payload).collect::<String>();
     assert!(payloads(bench.publish("s.a", "", "first")).ends_with("first"));
     bench.publish("s.a", "", "second");
     let delete = MsgDeleteRequest { seq: 1, ..MsgDeleteRequest::default() };
-    let published = bench.turn(|stream, turn| assert!(stream.delete_message(delete, turn).is_ok()));
+    let published = bench.context(|stream, context| assert!(stream.delete_message(delete, context).is_ok()));
     assert!(payloads(published).ends_with("second"));
     bench.wait(Duration::from_secs(5));
     bench.publish("s.a", "", "third");
@@ -578,10 +594,10 @@ impl IdBench {
     }
 
     /// Lets the stream do something and waits for the device; returns what it says.
-    fn say(&mut self, act: impl FnOnce(&mut Stream, &mut Turn<'_>)) -> String {
+    fn say(&mut self, act: impl FnOnce(&mut Stream, &mut StreamContext<'_>)) -> String {
         let (mut said, mut request) = say(&mut self.bench, act);
         while let Some(outcome) = request.take().map(SyncRequest::run) {
-            let (more, next) = say(&mut self.bench, |stream, turn| stream.handle_synced(outcome, turn));
+            let (more, next) = say(&mut self.bench, |stream, context| stream.handle_synced(outcome, context));
             (said, request) = (said + &more, next);
         }
         said
@@ -592,7 +608,7 @@ impl IdBench {
         let headers = format!("NATS/1.0\r\nNats-Msg-Id: {id}\r\n{headers}\r\n");
         let (kind, headers) = (InputKind::Publish, headers.as_bytes());
         let input = Input { kind, subject: subject.as_bytes(), reply: b"reply", headers, payload: b"x" };
-        let said = self.say(|stream, turn| stream.handle(&input, turn));
+        let said = self.say(|stream, context| stream.handle(&input, context));
         assert!(said.contains(r#""seq":"#), "{said}");
         said.contains("duplicate")
     }
@@ -600,7 +616,7 @@ impl IdBench {
     /// Purges; whether that is acknowledged.
     fn purge(&mut self, request: &PurgeRequest) -> bool {
         let mut purged = None;
-        self.say(|stream, turn| purged = stream.purge(request, turn).ok());
+        self.say(|stream, context| purged = stream.purge(request, context).ok());
         purged.is_some_and(|purged| self.bench.stream.is_durable(purged.position))
     }
 
@@ -621,7 +637,7 @@ fn remove(bench: &mut IdBench, how: &str) {
         "delete" => {
             for seq in [2, 1] {
                 let request = MsgDeleteRequest { seq, ..MsgDeleteRequest::default() };
-                bench.say(|stream, turn| assert!(stream.delete_message(request, turn).is_ok()));
+                bench.say(|stream, context| assert!(stream.delete_message(request, context).is_ok()));
             }
         }
         "rollup" => assert!(!bench.is_duplicate("s.a", "new", "Nats-Rollup: sub\r\n")),
@@ -635,13 +651,13 @@ fn remove(bench: &mut IdBench, how: &str) {
             };
             let store = Box::new(MemoryConsumerStore::new(consumer_store_config(&config, Durability::Synced)));
             let parts = ConsumerParts { created: bench.bench.now.wall, config, store };
-            bench.say(|stream, turn| stream.add_consumer(parts, turn).expect("memory doesn't fail"));
+            bench.say(|stream, context| stream.add_consumer(parts, context).expect("memory doesn't fail"));
             let input = |kind, subject, payload| Input { kind, subject, reply: b"reply", headers: b"", payload };
-            bench.say(|stream, turn| {
-                stream.handle(&input(InputKind::Pull, b"$JS.API.CONSUMER.MSG.NEXT.S.c", b"2"), turn);
-                assert_eq!(stream.deliver(100, turn), Delivered::Idle);
+            bench.say(|stream, context| {
+                stream.handle(&input(InputKind::Pull, b"$JS.API.CONSUMER.MSG.NEXT.S.c", b"2"), context);
+                assert_eq!(stream.deliver(100, context), Delivered::Idle);
                 for ack in [b"$JS.ACK.S.c.1.1.1.0.0", b"$JS.ACK.S.c.1.2.2.0.0"] {
-                    stream.handle(&input(InputKind::Ack, ack, b""), turn);
+                    stream.handle(&input(InputKind::Ack, ack, b""), context);
                 }
             });
         }
@@ -713,12 +729,12 @@ fn kept_ids_take_no_more_room_than_the_window_needs() {
         assert!(!bench.is_duplicate("s.a", &format!("id {round}"), ""));
         assert!(bench.purge(&PurgeRequest::default()));
         bench.bench.now.wall = bench.bench.now.wall + Duration::from_secs(1);
-        bench.say(|stream, turn| assert!(stream.handle_timer(turn).is_ok()));
+        bench.say(|stream, context| assert!(stream.handle_timer(context).is_ok()));
         largest = largest.max(bench.file_bytes());
     }
     assert!(largest > 120 * 10 && largest < 250 * 50, "{largest} bytes for 120 ids that count");
     bench.bench.now.wall = bench.bench.now.wall + Duration::from_secs(121);
-    bench.say(|stream, turn| assert!(stream.handle_timer(turn).is_ok()));
+    bench.say(|stream, context| assert!(stream.handle_timer(context).is_ok()));
     assert_eq!(bench.file_bytes(), 0);
 }
 
@@ -730,12 +746,12 @@ fn what_is_asked_after_a_message_was_published_does_not_miss_it() {
         Input { kind, subject, reply: b"reply", headers: b"", payload }
     }
     let publish = input(InputKind::Publish, b"s.a", b"it");
-    let (_, first) = say(&mut bench, |stream, turn| stream.handle(&publish, turn));
+    let (_, first) = say(&mut bench, |stream, context| stream.handle(&publish, context));
     let mut ask = |subject: &str, payload: &str| {
         let is_pull = subject.contains("NEXT");
         let kind = if is_pull { InputKind::Pull } else { InputKind::DirectGet };
         let input = input(kind, subject.as_bytes(), payload.as_bytes());
-        say(&mut bench, |stream, turn| stream.handle(&input, turn)).0
+        say(&mut bench, |stream, context| stream.handle(&input, context)).0
     };
     assert_eq!(ask("$JS.API.DIRECT.GET.S.s.a", ""), "");
     assert_eq!(ask("$JS.API.DIRECT.GET.S", r#"{"seq":1}"#), "");
@@ -743,17 +759,17 @@ fn what_is_asked_after_a_message_was_published_does_not_miss_it() {
     assert_eq!(ask("$JS.API.CONSUMER.MSG.NEXT.S.c", r#"{"batch":1,"no_wait":true}"#), "");
     let outcome = first.expect("a message to be synced").run();
     let mut outputs = Outputs::default();
-    let mut turn =
-        Turn { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody(u64::MAX) };
-    bench.stream.handle_synced(outcome, &mut turn);
-    let _ = bench.stream.deliver(100, &mut turn);
+    let mut context =
+        StreamContext { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &Everybody(u64::MAX) };
+    bench.stream.handle_synced(outcome, &mut context);
+    let _ = bench.stream.deliver(100, &mut context);
     let found = outputs.iter().filter(|message| message.payload() == b"it").count();
     assert_eq!(found, 4, "{:?}", outputs.iter().map(|message| message.body).collect::<Vec<_>>());
     // Others don't wait.
     let publish = input(InputKind::Publish, b"s.b", b"another");
-    say(&mut bench, |stream, turn| stream.handle(&publish, turn));
+    say(&mut bench, |stream, context| stream.handle(&publish, context));
     let get = input(InputKind::DirectGet, b"$JS.API.DIRECT.GET.S.s.a", b"");
-    assert_eq!(say(&mut bench, |stream, turn| stream.handle(&get, turn)).0, "it");
+    assert_eq!(say(&mut bench, |stream, context| stream.handle(&get, context)).0, "it");
 }
 
 #[test]
@@ -763,13 +779,13 @@ fn an_update_takes_effect_at_once() {
         bench.publish("s.a", "", payload);
     }
     let config = StreamConfig { max_msgs: 1, ..bench.stream.config().clone() };
-    bench.turn(|stream, turn| {
-        stream.update(config, turn).expect("memory doesn't fail");
+    bench.context(|stream, context| {
+        stream.update(config, context).expect("memory doesn't fail");
     });
     assert_eq!(bench.stream.state(false).messages, 1);
     let config = StreamConfig { discard: DiscardPolicy::New, ..bench.stream.config().clone() };
-    bench.turn(|stream, turn| {
-        stream.update(config, turn).expect("memory doesn't fail");
+    bench.context(|stream, context| {
+        stream.update(config, context).expect("memory doesn't fail");
     });
     assert!(bench.publish("s.a", "", "4")[0].2.contains("maximum messages exceeded"));
 }
@@ -785,8 +801,8 @@ fn what_is_acknowledged_goes_once_interest_counts() {
     let taken = ["C", "C", "D"].map(|consumer| bench.take(consumer).expect("there are messages"));
     assert_eq!((taken.concat().as_str(), bench.stream.state(false).messages), ("121", 3));
     let config = StreamConfig { retention: RetentionPolicy::Interest, ..bench.stream.config().clone() };
-    bench.turn(|stream, turn| {
-        stream.update(config, turn).expect("memory doesn't fail");
+    bench.context(|stream, context| {
+        stream.update(config, context).expect("memory doesn't fail");
     });
     let state = bench.stream.state(false);
     assert_eq!((state.messages, state.first_seq), (2, 2), "D hasn't had the second one");

@@ -47,7 +47,9 @@ fn schedules_are_forgotten_with_their_messages() {
         bench.publish("s.b", "", "");
         assert_eq!(bench.stream.next_deadline(bench.now), None);
         bench.publish("s.a", &at(1, "s.t"), "");
-        bench.turn(|stream, turn| _ = stream.purge(&PurgeRequest::default(), turn).expect("memory doesn't fail"));
+        bench.context(|stream, context| {
+            _ = stream.purge(&PurgeRequest::default(), context).expect("memory doesn't fail")
+        });
         assert_eq!(bench.stream.next_deadline(bench.now), None);
     };
     test();
@@ -62,7 +64,7 @@ fn an_update_that_allows_schedules_starts_those_that_are_stored() {
         let mut store = |subject: &str, headers: &str| {
             let block = format!("NATS/1.0\r\n{headers}\r\n\r\n");
             let message = (subject.as_bytes(), block.as_bytes(), b"".as_slice());
-            bench.turn(|stream, turn| _ = stream.publish_internal(message, 0, turn).expect("there is room"));
+            bench.context(|stream, context| _ = stream.publish_internal(message, 0, context).expect("there is room"));
         };
         for name in ["open", "fired", "cancelled"] {
             store(&format!("s.{name}"), &at(0, &format!("s.to.{name}")));
@@ -73,7 +75,7 @@ fn an_update_that_allows_schedules_starts_those_that_are_stored() {
         store("s.to.fired", "Nats-Scheduler: s.fired\r\nNats-Schedule-Next: purge");
         let mut config = bench.stream.config().clone();
         allow(&mut config);
-        bench.turn(|stream, turn| _ = stream.update(config, turn).expect("memory doesn't fail"));
+        bench.context(|stream, context| _ = stream.update(config, context).expect("memory doesn't fail"));
         bench.wait(Duration::ZERO);
         bench.publish("s.cancelled", "", "");
         bench.publish("s.replaced", "", "");

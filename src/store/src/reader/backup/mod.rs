@@ -26,9 +26,9 @@ use super::layout::{Scope, StoreRoot, StreamEntry, read_or_none};
 use super::messages::{FoundMessage, Selection, for_each};
 use super::picture::{Picture, Totals};
 use super::stream::StreamReader;
+use crate::backup::{BackupDamage, BackupItem, BackupVersion, read_backup_within, salvage_backup};
 use crate::format::record::{Record, RecordKind};
 use crate::message::StoredMessage;
-use crate::snapshot::{BackupDamage, BackupItem, BackupVersion, read_backup_within, salvage_backup};
 
 /// Our addition to a consumer, which nats-server ignores: false if its state is only a placeholder.
 pub(crate) const HAS_STATE: &str = "has_state";

@@ -10,7 +10,7 @@ use disk::{CrashOutcome, SimDisk};
 use jetstream_api::{StreamConfig, StreamInfo};
 use store::{Durability, FileStore, StoreLocation, StoredMessage, StreamStore};
 
-use crate::environment::{Environment, Turn};
+use crate::environment::{Environment, StreamContext};
 use crate::input::{Input, InputKind};
 use crate::instant_log::InstantLog;
 use crate::outputs::Outputs;
@@ -108,21 +108,22 @@ impl Host {
     }
 
     fn start(&mut self) {
-        self.turn(|stream, turn| stream.start_sourcing(turn).expect("the disk is well"));
+        self.context(|stream, context| stream.start_sourcing(context).expect("the disk is well"));
     }
 
     /// Runs a call, then does what an owner does afterwards.
-    pub(super) fn turn<T>(&mut self, act: impl FnOnce(&mut Stream, &mut Turn<'_>) -> T) -> T {
+    pub(super) fn context<T>(&mut self, act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T) -> T {
         let mut outputs = Outputs::default();
-        let mut turn = Turn { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &self.ears };
-        let result = act(&mut self.stream, &mut turn);
-        self.log.iter_mut().filter(|_| !self.holds_syncs).for_each(|log| log.settle(&mut self.stream, &mut turn));
+        let mut context =
+            StreamContext { now: self.now, outputs: &mut outputs, rng: &mut self.rng, environment: &self.ears };
+        let result = act(&mut self.stream, &mut context);
+        self.log.iter_mut().filter(|_| !self.holds_syncs).for_each(|log| log.settle(&mut self.stream, &mut context));
         while !self.holds_syncs
-            && let Some(request) = self.stream.start_sync(&mut turn)
+            && let Some(request) = self.stream.start_sync(&mut context)
         {
-            self.stream.handle_synced(request.run(), &mut turn);
+            self.stream.handle_synced(request.run(), &mut context);
         }
-        let _ = self.stream.deliver(BUDGET, &mut turn);
+        let _ = self.stream.deliver(BUDGET, &mut context);
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         self.sent.extend(outputs.iter().map(|message| Sent {
             to: text(message.to),
@@ -174,7 +175,7 @@ impl Host {
             headers: headers.as_bytes(),
             payload: payload.as_bytes(),
         };
-        self.turn(|stream, turn| stream.handle(&input, turn));
+        self.context(|stream, context| stream.handle(&input, context));
     }
 
     pub(super) fn publish(&mut self, subject: &str, headers: &str, payload: &str) {
@@ -194,7 +195,7 @@ impl Host {
             self.now = Now { wall: self.now.wall + wait, mono: self.now.mono + wait };
             let is_due = due_at.is_some_and(|due_at| due_at <= self.now.wall);
             if is_due {
-                self.turn(|stream, turn| stream.handle_timer(turn).expect("the disk is well"));
+                self.context(|stream, context| stream.handle_timer(context).expect("the disk is well"));
             }
             if wait == left && !is_due {
                 return;
@@ -214,7 +215,7 @@ impl Host {
 
     /// Stops and starts again.
     pub(super) fn restart(&mut self) {
-        self.turn(|stream, turn| stream.stop(turn).expect("the disk is well"));
+        self.context(|stream, context| stream.stop(context).expect("the disk is well"));
         self.crash(CrashOutcome::Kept);
     }
 

@@ -85,7 +85,7 @@ impl World {
         let from_copy: Vec<Sent> = self.copy.sent.drain(..).collect();
         for sent in from_origin {
             if sent.to == "_R" {
-                self.note_ack(&sent);
+                self.record_ack(&sent);
             } else {
                 self.send(false, sent);
             }
@@ -95,7 +95,7 @@ impl World {
         }
     }
 
-    fn note_ack(&mut self, sent: &Sent) {
+    fn record_ack(&mut self, sent: &Sent) {
         let answer: serde_json::Value = serde_json::from_str(&sent.payload).expect("an acknowledgement");
         if let Some(seq) = answer["seq"].as_u64() {
             let found = self.origin.stream.store.load_seq(seq).expect("the disk is well").expect("it is durable");
@@ -151,23 +151,24 @@ impl World {
         let (name, now) = (config.name.clone(), self.origin.now.wall);
         let is_there = self.origin.stream.consumer(&name).is_some();
         self.origin.ears.0 = self.copy.listeners.values().map(|subject| subject.as_bytes().to_vec()).collect();
-        self.origin.turn(|stream, turn| {
+        self.origin.context(|stream, context| {
             if is_there {
-                let updated = stream.with_consumer(&name, turn, |consumer, upstream, turn| {
+                let updated = stream.with_consumer(&name, context, |consumer, upstream, context| {
                     let config = ConsumerConfig {
                         deliver_policy: consumer.config().deliver_policy,
                         opt_start_seq: consumer.config().opt_start_seq,
                         ..config.clone()
                     };
-                    consumer.update(config, b"{}", upstream, turn).expect("memory doesn't fail");
+                    consumer.update(config, b"{}", upstream, context).expect("memory doesn't fail");
                     consumer.reset(0, upstream)
                 });
                 updated.expect("it is there")?;
             } else {
                 let store = Box::new(MemoryConsumerStore::new(consumer_store_config(&config, Durability::Synced)));
-                stream.add_consumer(ConsumerParts { created: now, config, store }, turn)?;
+                stream.add_consumer(ConsumerParts { created: now, config, store }, context)?;
             }
-            let info = stream.with_consumer(&name, turn, |consumer, upstream, turn| consumer.info(upstream, turn));
+            let info =
+                stream.with_consumer(&name, context, |consumer, upstream, context| consumer.info(upstream, context));
             info.ok_or_else(|| ErrorCode::ConsumerNotFound.error())
         })
     }
@@ -185,7 +186,7 @@ impl World {
                 let seq = 1 + self.below(self.origin.stream.last_seq());
                 let request = MsgDeleteRequest { seq, no_erase: true };
                 // It may be gone already.
-                let _ = self.origin.turn(|stream, turn| stream.delete_message(request, turn).map(drop));
+                let _ = self.origin.context(|stream, context| stream.delete_message(request, context).map(drop));
             }
             170..173 => {
                 let outcome = OUTCOMES[usize::try_from(self.below(3)).expect("small")];
@@ -210,7 +211,7 @@ impl World {
         }
         self.is_calm = true;
         self.copy.holds_syncs = false;
-        self.copy.turn(|_, _| ());
+        self.copy.context(|_, _| ());
         for _ in 0..CALM.as_millis() / 10 {
             self.tick();
         }

@@ -82,7 +82,7 @@ impl Runner {
             "hold" => self.host().holds_syncs = true,
             "sync" => {
                 self.host().holds_syncs = false;
-                self.host().turn(|_, _| ());
+                self.host().context(|_, _| ());
             }
             "full" => self.host().disk.set_capacity(Some(0)),
             "heal" => self.host().disk.set_capacity(None),
@@ -90,13 +90,13 @@ impl Runner {
             "restart" => self.host().restart(),
             "update" => {
                 let config = named(rest);
-                self.host().turn(|stream, turn| stream.update(config, turn).expect("the disk is well"));
+                self.host().context(|stream, context| stream.update(config, context).expect("the disk is well"));
             }
             "purge" => {
                 let purge = PurgeRequest::default();
-                self.host().turn(|stream, turn| stream.purge(&purge, turn).expect("the disk is well"));
+                self.host().context(|stream, context| stream.purge(&purge, context).expect("the disk is well"));
             }
-            "leave" => self.host().turn(|stream, turn| stream.leave_origins(turn)),
+            "leave" => self.host().context(|stream, context| stream.leave_origins(context)),
             "info" => notes = self.info(),
             "show" => notes = self.show(),
             other => panic!("no such step: {other}"),

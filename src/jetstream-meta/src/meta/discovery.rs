@@ -1,0 +1,223 @@
+//! [`Discovery`]: to which cluster this server belongs, and whether it begins one.
+//!
+//! A server joins the cluster of any peer. If no peer has one, the server with the lowest name begins it, when all
+//! routes are connected and every peer has agreed. A peer agrees to one server at a time.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::{Moment, Rng};
+use level::Level;
+use raft_group::ServerId;
+
+use crate::change::Head;
+use crate::message::{ClusterIdentity, Hello, MetaMessage};
+use crate::peers::Peers;
+use crate::settings::{MetaContext, Routes};
+
+/// The time in which all peers must agree. Their agreement binds them for twice as long.
+const ROUND: Duration = Duration::from_secs(1);
+
+/// How long an operator's request to begin is in force, and how long a rescue counts as the response to another request.
+const REQUEST_SPAN: Duration = Duration::from_secs(5);
+
+#[derive(Default)]
+pub(super) struct Discovery {
+    pub(super) peers: Peers,
+    /// The cluster that this server belongs to or joins.
+    pub(super) head: Option<Head>,
+    /// Whether the metadata is one of that cluster.
+    pub(super) has_metadata: bool,
+    routes: Option<Routes>,
+    /// The names of connected servers of another JetStream domain.
+    strangers: BTreeMap<ServerId, String>,
+    /// The servers that were sent the current hello.
+    greeted: BTreeSet<ServerId>,
+    round: Option<Round>,
+    /// The server that this one has agreed to, and until when.
+    promise: Option<(ServerId, Moment)>,
+    forced_until: Moment,
+    rescued_until: Moment,
+}
+
+struct Round {
+    number: u64,
+    end: Moment,
+    agreed: BTreeSet<ServerId>,
+}
+
+impl Discovery {
+    pub(super) fn handle_routes(&mut self, routes: Routes, own: ServerId) {
+        self.peers.retain(|server| server == own || routes.linked.contains(&server));
+        self.strangers.retain(|server, _| routes.linked.contains(server));
+        self.greeted.retain(|server| routes.linked.contains(server));
+        self.routes = Some(routes);
+    }
+
+    /// Notes that notes to or from `server` may have been lost.
+    pub(super) fn handle_connected(&mut self, server: ServerId) {
+        self.greeted.remove(&server);
+    }
+
+    pub(super) fn handle_restarted(&mut self, server: ServerId) {
+        self.greeted.remove(&server);
+        self.peers.retain(|other| other != server);
+    }
+
+    /// Returns whether the hello is news.
+    pub(super) fn handle_hello(&mut self, from: ServerId, hello: Arc<Hello>, is_request: bool, domain: &str) -> bool {
+        if is_request {
+            self.greeted.remove(&from);
+        }
+        if hello.info.domain == domain {
+            self.strangers.remove(&from);
+            return self.peers.insert(from, hello);
+        }
+        if self.strangers.insert(from, hello.info.name.clone()).is_none() {
+            tracing::error!("JetStream cluster refuses server {}: it has another JetStream domain", hello.info.name);
+        }
+        false
+    }
+
+    /// Returns the hellos that are due, and whether this server's has changed. With `repeats`, all are due.
+    pub(super) fn greet(&mut self, own: ServerId, hello: Hello, repeats: bool) -> (Vec<(ServerId, MetaMessage)>, bool) {
+        let hello = Arc::new(hello);
+        let is_news = self.peers.insert(own, hello.clone());
+        if is_news {
+            self.greeted.clear();
+        }
+        let linked = self.routes.iter().flat_map(|routes| &routes.linked).copied();
+        let known = self.peers.iter().map(|(server, _)| server).chain(self.strangers.keys().copied());
+        let mut controls = Vec::new();
+        for server in linked.chain(known).filter(|server| *server != own).collect::<BTreeSet<_>>() {
+            let is_request = !self.has_heard(server);
+            if self.greeted.insert(server) || repeats {
+                controls.push((server, MetaMessage::Hello { hello: hello.clone(), is_request }));
+            }
+        }
+        (controls, is_news)
+    }
+
+    pub(super) fn cluster_identity(&self, is_provisional: bool) -> Option<ClusterIdentity> {
+        let Head { cluster, group, former, .. } = self.head.clone()?;
+        Some(ClusterIdentity { id: cluster, group, former, has_metadata: self.has_metadata, is_provisional })
+    }
+
+    /// Follows the cluster of a peer if this server should, and returns whether it does so from now on.
+    pub(super) fn choose_cluster(&mut self, context: MetaContext<'_>, is_provisional: bool, has_streams: bool) -> bool {
+        let offered =
+            || self.metadata_versions().filter(|(server, _)| *server != context.own()).map(|(_, cluster)| cluster);
+        let current = || offered().filter(|it| offered().all(|other| !other.former.contains(&it.id)));
+        let best = || current().min_by_key(|it| (it.is_provisional, it.id));
+        let rescued = self.head.as_ref().and_then(|own| current().find(|it| it.former.contains(&own.cluster)));
+        let chosen = rescued.or_else(|| match &self.head {
+            None => best(),
+            Some(own) if self.has_metadata => best()
+                .filter(|it| is_provisional && it.id != own.cluster && (!it.is_provisional || it.id < own.cluster))
+                .filter(|it| !own.former.contains(&it.id)),
+            Some(own) if has_streams || offered().any(|it| it.id == own.cluster) => None,
+            Some(_) => best(),
+        });
+        let Some(ClusterIdentity { id, group, former, .. }) = chosen.cloned() else { return false };
+        if rescued.is_some() {
+            self.record_rescue(context.now.mono);
+        }
+        (self.head, self.has_metadata) = (Some(Head { cluster: id, group, former, level: Level::FIRST }), false);
+        true
+    }
+
+    /// Returns the connected servers that have metadata, with its cluster.
+    pub(super) fn metadata_versions(&self) -> impl Iterator<Item = (ServerId, &ClusterIdentity)> {
+        self.peers
+            .iter()
+            .filter_map(|(server, hello)| Some((server, hello.cluster.as_ref().filter(|it| it.has_metadata)?)))
+    }
+
+    /// Returns whether this server begins the cluster now. Until then, it adds its questions to `notes`.
+    pub(super) fn may_bootstrap(
+        &mut self,
+        context: MetaContext<'_>,
+        repeats: bool,
+        rng: &mut Rng,
+        controls: &mut Vec<(ServerId, MetaMessage)>,
+    ) -> bool {
+        let (own, now) = (context.own(), context.now.mono);
+        if !self.accepts_bootstrap_server(own, context) {
+            self.round = None;
+            return false;
+        }
+        let is_new = self.round.take_if(|round| now >= round.end).is_some() || self.round.is_none();
+        let new = || Round { number: rng.next_u64(), end: now + ROUND, agreed: BTreeSet::from([own]) };
+        let round = self.round.get_or_insert_with(new);
+        let others: Vec<_> =
+            self.peers.iter().map(|(server, _)| server).filter(|it| !round.agreed.contains(it)).collect();
+        if is_new || repeats {
+            controls.extend(others.iter().map(|server| (*server, MetaMessage::MayBootstrap { round: round.number })));
+        }
+        others.is_empty()
+    }
+
+    /// Returns whether this server agrees that `bootstrap_server` begins the cluster.
+    pub(super) fn agree(&mut self, bootstrap_server: ServerId, context: MetaContext<'_>) -> bool {
+        let agrees = self.accepts_bootstrap_server(bootstrap_server, context);
+        if agrees {
+            self.promise = Some((bootstrap_server, context.now.mono + ROUND * 2));
+        }
+        agrees
+    }
+
+    pub(super) fn handle_agreed(&mut self, from: ServerId, number: u64) {
+        self.round.iter_mut().filter(|round| round.number == number).for_each(|round| _ = round.agreed.insert(from));
+    }
+
+    pub(super) fn force(&mut self, now: Moment) {
+        self.forced_until = now + REQUEST_SPAN;
+    }
+
+    pub(super) fn is_forced(&self, now: Moment) -> bool {
+        now < self.forced_until
+    }
+
+    pub(super) fn record_rescue(&mut self, now: Moment) {
+        self.rescued_until = now + REQUEST_SPAN;
+    }
+
+    pub(super) fn is_just_rescued(&self, now: Moment) -> bool {
+        now < self.rescued_until
+    }
+
+    /// Returns the routes that a first start waits for.
+    pub(super) fn missing(&self) -> Vec<String> {
+        self.routes.as_ref().map(|routes| routes.missing.clone()).unwrap_or_default()
+    }
+
+    /// Returns a sentence for each connected server that belongs elsewhere.
+    pub(super) fn refused(&self) -> impl Iterator<Item = String> {
+        let strangers = self.strangers.values().map(|name| format!("server {name} has another JetStream domain"));
+        let foreign = self.peers.iter().filter_map(|(_, hello)| {
+            let (own, its) = (self.head.as_ref()?, hello.cluster.as_ref().filter(|it| it.has_metadata)?);
+            (its.id != own.cluster && !its.is_provisional && !own.former.contains(&its.id)).then(|| {
+                let (name, own) = (&hello.info.name, own.cluster);
+                format!("server {name} belongs to the JetStream cluster {}, and this server to {own}", its.id)
+            })
+        });
+        strangers.chain(foreign)
+    }
+
+    fn has_heard(&self, server: ServerId) -> bool {
+        self.peers.hello(server).is_some() || self.strangers.contains_key(&server)
+    }
+
+    fn accepts_bootstrap_server(&self, bootstrap_server: ServerId, context: MetaContext<'_>) -> bool {
+        let Some(routes) = self.routes.as_ref().filter(|_| !self.has_metadata) else { return false };
+        let is_forced = self.peers.iter().any(|(_, hello)| hello.is_forced);
+        let is_free = |hello: &Hello| hello.cluster.as_ref().is_none_or(|cluster| is_forced && !cluster.has_metadata);
+        let lowest = self.peers.iter().min_by_key(|(server, hello)| (&hello.info.name, *server));
+        (is_forced || (routes.missing.is_empty() && self.head.is_none()))
+            && routes.linked.iter().all(|server| self.has_heard(*server))
+            && self.peers.iter().all(|(_, hello)| is_free(hello))
+            && lowest.is_some_and(|(server, _)| server == bootstrap_server)
+            && self.promise.is_none_or(|(server, end)| server == bootstrap_server || context.now.mono >= end)
+    }
+}

@@ -1,0 +1,465 @@
+//! [`Applied`]: the state of a replica, and the only function that changes it.
+
+mod digest;
+mod snapshot;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use clock::Timestamp;
+use jetstream::{DirectGets, Input, StreamContext, consumer_store_config, store_config};
+use jetstream_api::{ConsumerConfig, StreamConfig, json, read_consumer_config, read_stream_config};
+use store::format::consumer::ConsumerState;
+use store::format::message_ids::MessageId;
+use store::{
+    AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, Durability, MemoryConsumerStore, Removal, ReplicaStore,
+    StoreConfig, StoredMessage, StreamStore,
+};
+
+use crate::change::{Change, ConsumerChange, StreamEntry};
+use crate::error::LocalFault;
+use crate::message_ids::MessageIds;
+use digest::Digests;
+use snapshot::SnapshotPace;
+
+pub use digest::Digest;
+pub(crate) use digest::hash;
+pub use snapshot::{FoundSnapshot, Group};
+pub(crate) use snapshot::{describe_snapshot, snapshotted_consumers};
+
+/// The place of an entry in a log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct EntryId {
+    /// Its index; the first is 1.
+    pub index: u64,
+    /// The term of the leader that proposed it.
+    pub term: u64,
+}
+
+/// The messages, consumers and message IDs of a replica, after some entry of its log.
+#[derive(Debug)]
+pub struct Applied {
+    config: Arc<StreamConfig>,
+    config_version: Option<u64>,
+    store: Box<dyn ReplicaStore>,
+    consumers: BTreeMap<u64, AppliedConsumer>,
+    slots: BTreeMap<String, u64>,
+    ids: MessageIds,
+    time: Timestamp,
+    /// The last entry that was given.
+    last: EntryId,
+    /// The last entry that is not part of an incomplete round.
+    settled: EntryId,
+    /// The entries after that one.
+    incomplete: Vec<Vec<u8>>,
+    /// How many messages each purge of the last round has removed.
+    purge_counts: Vec<u64>,
+    snapshots: SnapshotPace,
+    digests: Digests,
+    /// The last entry that may have removed a message which was missing then; 0 if there is none.
+    purged_index: u64,
+    /// The last entry for whose limits messages were missing, until the other replicas have shown what it removes.
+    inexact_index: Option<u64>,
+    failure: Option<String>,
+    loaded: StoredMessage,
+}
+
+/// A consumer of a replica.
+#[derive(Debug)]
+pub struct AppliedConsumer {
+    /// Its name.
+    pub name: String,
+    /// When it was created.
+    pub created: Timestamp,
+    /// Its configuration.
+    pub json: Vec<u8>,
+    pub(crate) store: MemoryConsumerStore,
+}
+
+impl AppliedConsumer {
+    /// What was delivered and acknowledged.
+    #[must_use]
+    pub fn state(&self) -> &ConsumerState {
+        self.store.state()
+    }
+
+    /// Whether it continues from that state, instead of starting by its policy.
+    #[must_use]
+    pub fn has_state(&self) -> bool {
+        self.store.has_state()
+    }
+
+    /// Makes a change; the leader's newer state of the consumer goes through here too. A refusal may still have an effect.
+    pub(crate) fn apply(&mut self, change: &ConsumerChange<'_>) -> store::Result<()> {
+        let store = &mut self.store;
+        match change {
+            ConsumerChange::Config(config, json) => {
+                store.update_config(*config, json)?;
+                self.json = json.to_vec();
+            }
+            ConsumerChange::Delivered(first, len) => {
+                for step in 0..*len {
+                    let (consumer_seq, stream_seq) = (first.consumer_seq + step, first.stream_seq + step);
+                    store.update_delivered(Delivery { consumer_seq, stream_seq, ..*first })?;
+                }
+            }
+            ConsumerChange::Acked { consumer_seq, stream_seq } => _ = store.update_acks(*consumer_seq, *stream_seq)?,
+            ConsumerChange::Starting(seq) => _ = store.set_starting(*seq)?,
+            ConsumerChange::StartingRaised(seq) => _ = store.update_starting(*seq)?,
+            ConsumerChange::RedeliveredRemoved(seq) => _ = store.remove_redelivered_below(*seq)?,
+            ConsumerChange::Reset(seq) => _ = store.reset(*seq)?,
+            ConsumerChange::Replaced(state) => _ = store.force_update(ConsumerState::clone(state))?,
+        }
+        Ok(())
+    }
+
+    /// Its configuration.
+    ///
+    /// # Errors
+    /// The JSON cannot be read. With [`LocalFault::Unsupported`] the consumer stays offline, and keeps its JSON and its state.
+    pub fn config(&self) -> Result<ConsumerConfig, LocalFault> {
+        let name = self.name.clone();
+        match read_consumer_config(&self.json) {
+            Ok((config, None)) => Ok(ConsumerConfig { name, ..config }),
+            Ok((_, Some(reason))) => Err(LocalFault::Unsupported { name, reason }),
+            Err(problem) => Err(LocalFault::Config { name, problem: problem.to_string() }),
+        }
+    }
+
+    /// A consumer of a stream that had one replica.
+    pub(crate) fn of(config: &ConsumerConfig, created: Timestamp, state: Option<ConsumerState>) -> Self {
+        let (rules, is_set) = (consumer_store_config(config, Durability::Synced), state.is_some());
+        let store = MemoryConsumerStore::with_state(rules, state.unwrap_or_default(), is_set);
+        Self { name: config.name.clone(), created, json: json::encode(config), store }
+    }
+
+    pub(crate) fn new(name: &str, created: Timestamp) -> Self {
+        let store = MemoryConsumerStore::new(ConsumerStoreConfig::new(AckPolicy::None));
+        Self { name: name.to_owned(), created, json: Vec::new(), store }
+    }
+}
+
+impl Clone for AppliedConsumer {
+    fn clone(&self) -> Self {
+        let store = MemoryConsumerStore::with_state(*self.store.config(), self.state().clone(), self.store.is_set());
+        Self { name: self.name.clone(), created: self.created, json: self.json.clone(), store }
+    }
+}
+
+impl Applied {
+    /// A replica before the first entry of its log, without consumers and message IDs. The store must have the limits of `config`.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub fn new(config: StreamConfig, mut store: Box<dyn ReplicaStore>) -> Result<Self, LocalFault> {
+        store.begin_applying()?;
+        Ok(Self {
+            config: Arc::new(config),
+            config_version: None,
+            store,
+            consumers: BTreeMap::new(),
+            slots: BTreeMap::new(),
+            ids: MessageIds::default(),
+            time: Timestamp::EPOCH,
+            last: EntryId::default(),
+            settled: EntryId::default(),
+            incomplete: Vec::new(),
+            purge_counts: Vec::new(),
+            snapshots: SnapshotPace::default(),
+            digests: Digests::default(),
+            purged_index: 0,
+            inexact_index: None,
+            failure: None,
+            loaded: StoredMessage::default(),
+        })
+    }
+
+    /// Applies the next committed entry. Entries that the log has for itself are passed without bytes. Returns whether the entry
+    /// has completed a round.
+    ///
+    /// The entries of a round take effect with its last one. If an entry of another term comes first, they are discarded.
+    ///
+    /// # Errors
+    /// The entry is not the next or cannot be read, or the store fails. The replica accepts no more entries then.
+    pub fn apply(&mut self, id: EntryId, bytes: &[u8]) -> Result<bool, LocalFault> {
+        self.check_running()?;
+        self.apply_next(id, bytes).inspect_err(|fault| self.failure = Some(fault.to_string()))
+    }
+
+    /// Passes the entries that the log has for itself, up to `id`. It does nothing if that entry is not ahead.
+    pub fn skip_to(&mut self, id: EntryId) {
+        if id.index <= self.last.index {
+            return;
+        }
+        if id.term != self.last.term {
+            self.incomplete.clear();
+        }
+        self.last = id;
+        if self.incomplete.is_empty() {
+            self.settled = id;
+        }
+    }
+
+    /// Makes the state that after entry `id` of a new log. An incomplete round is discarded.
+    pub fn rebase(&mut self, id: EntryId) {
+        self.incomplete.clear();
+        (self.last, self.settled, self.digests.checked) = (id, id, None);
+        self.inexact_index = None;
+        self.record_purged();
+    }
+
+    /// Takes the consumers and message IDs of a stream that had one replica.
+    pub(crate) fn take_over(&mut self, consumers: impl Iterator<Item = AppliedConsumer>, ids: &[MessageId]) {
+        self.store.set_reports_removed(false);
+        while self.store.next_removed().is_some() {}
+        (1..).zip(consumers).for_each(|(slot, consumer)| self.put_consumer(slot, consumer));
+        for id in ids {
+            self.time = self.time.max(id.time);
+            self.ids.push(&id.id, id.seq, self.time);
+        }
+    }
+
+    pub(crate) fn into_store(self) -> Box<dyn ReplicaStore> {
+        self.store
+    }
+
+    fn apply_next(&mut self, id: EntryId, bytes: &[u8]) -> Result<bool, LocalFault> {
+        if self.last.index.checked_add(1) != Some(id.index) {
+            return Err(LocalFault::OutOfOrder { got: id.index, last: self.last.index });
+        }
+        if id.term != self.last.term {
+            self.incomplete.clear();
+        }
+        self.last = id;
+        self.snapshots.record_entry(bytes.len());
+        let decode = |bytes| StreamEntry::decode(bytes).map_err(|source| LocalFault::Entry { index: id.index, source });
+        if bytes.is_empty() {
+            if self.incomplete.is_empty() {
+                self.settled = id;
+            }
+            return Ok(false);
+        }
+        let earlier = std::mem::take(&mut self.incomplete);
+        let entry = decode(bytes)?;
+        if entry.is_continued {
+            self.incomplete = earlier;
+            self.incomplete.push(bytes.to_vec());
+            return Ok(false);
+        }
+        self.purge_counts.clear();
+        for bytes in &earlier {
+            self.apply_entry(&decode(bytes)?)?;
+            self.digests.record_entry(bytes);
+        }
+        self.apply_entry(&entry)?;
+        self.digests.record_entry(bytes);
+        self.ids.expire(self.time, self.config.duplicate_window.to_duration());
+        self.settled = id;
+        self.record_if_inexact();
+        self.digests.has_changes = !std::mem::take(&mut self.digests.is_check_due);
+        if !self.digests.has_changes {
+            self.digests.checked = Some(self.digest());
+        }
+        Ok(true)
+    }
+
+    fn apply_entry(&mut self, entry: &StreamEntry<'_>) -> Result<(), LocalFault> {
+        self.time = self.time.max(entry.time);
+        entry.changes.iter().try_for_each(|change| self.apply_change(change))
+    }
+
+    fn apply_change(&mut self, change: &Change<'_>) -> Result<(), LocalFault> {
+        let store = &mut self.store;
+        match change {
+            Change::Append { message, place: None } => _ = store.append(*message, self.time)?,
+            Change::Append { message, place: Some((seq, time)) } => _ = store.append_at(*message, *seq, *time)?,
+            Change::Time(time) => self.time = self.time.max(*time),
+            Change::Skip { count, time } => _ = store.skip(*count, *time)?,
+            Change::Remove(seq, how) => {
+                store.remove(*seq, *how)?;
+                self.snapshots.erasures += u64::from(*how == Removal::Erase);
+            }
+            Change::Purge(what) => {
+                self.purge_counts.push(store.purge(what)?.msgs);
+                self.record_purged();
+            }
+            Change::Check => self.digests.is_check_due = true,
+            Change::Expire { time, msgs_max, last_seq } => {
+                store.expire_up_to(*time, *msgs_max, *last_seq)?;
+                self.record_purged();
+            }
+            Change::MessageId(id) => self.ids.push(id, store.last_seq(), self.time),
+            Change::RevokeIds(from) => self.ids.revoke_from(*from),
+            Change::ClearSchedules => store.set_schedules(Vec::new()),
+            Change::Schedule(subject, Some((seq, due_at))) if store.contains(*seq) => {
+                store.set_schedule(subject, *seq, *due_at);
+            }
+            Change::Schedule(subject, _) => store.remove_schedule(subject),
+            Change::ClearSources => store.set_sources(Vec::new()),
+            Change::Source { name, seq, identity } => store.set_source(name, *seq, identity),
+            Change::Config(json) => {
+                let config = read_config(&self.config.name, json)?;
+                store.update_config(configured(store.config(), &config))?;
+                self.config = Arc::new(config);
+            }
+            Change::ConfigVersion(version) => self.config_version = Some(*version),
+            Change::PutConsumer { slot, created, name } => {
+                self.put_consumer(*slot, AppliedConsumer::new(name, *created))
+            }
+            Change::DropConsumer(slot) => self.drop_consumer(*slot),
+            Change::Consumer(_, ConsumerChange::Acked { .. })
+                if raft_group::Bug::AcknowledgementsNotApplied.is_on() => {}
+            Change::Consumer(slot, change) => {
+                let consumer = self.consumers.get_mut(slot).ok_or(LocalFault::NoConsumer { slot: *slot })?;
+                match consumer.apply(change) {
+                    // The leader's store has refused the same.
+                    Ok(()) | Err(store::Error::ConsumerRefused(_)) => {}
+                    Err(error) => return Err(error.into()),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes a removal that goes by the subject or the time of messages, which are unknown for missing ones.
+    fn record_purged(&mut self) {
+        self.purged_index = if self.store.missing().is_some() { self.last.index } else { 0 };
+    }
+
+    fn record_if_inexact(&mut self) {
+        if self.store.missing().is_some() {
+            self.record_inexact_up_to(self.settled.index);
+        }
+    }
+
+    /// Notes that the limits do not count all messages in the entries up to this one.
+    pub(crate) fn record_inexact_up_to(&mut self, index: u64) {
+        self.inexact_index = self.inexact_index.max(Some(index));
+    }
+
+    /// Notes that the store has no message that the entries up to this one have removed.
+    pub(crate) fn record_exact_up_to(&mut self, index: u64) {
+        self.inexact_index.take_if(|inexact| *inexact <= index);
+    }
+
+    /// Whether the store has exactly the messages that follow from the entries. It has not while it is being repaired.
+    #[must_use]
+    pub fn is_exact(&self) -> bool {
+        self.inexact_index.is_none() && self.store.missing().is_none()
+    }
+
+    fn put_consumer(&mut self, slot: u64, consumer: AppliedConsumer) {
+        self.drop_consumer(slot);
+        if let Some(replaced) = self.slots.insert(consumer.name.clone(), slot) {
+            self.consumers.remove(&replaced);
+        }
+        self.consumers.insert(slot, consumer);
+    }
+
+    fn drop_consumer(&mut self, slot: u64) {
+        if let Some(consumer) = self.consumers.remove(&slot) {
+            self.slots.remove(&consumer.name);
+        }
+    }
+
+    fn check_running(&self) -> Result<(), LocalFault> {
+        self.failure.clone().map_or(Ok(()), |reason| Err(LocalFault::Stopped { reason }))
+    }
+
+    /// The last entry that was applied, or that waits for the rest of its round.
+    #[must_use]
+    pub fn last(&self) -> EntryId {
+        self.last
+    }
+
+    /// The last entry that is not part of an incomplete round: the state is the one after it.
+    #[must_use]
+    pub fn settled(&self) -> EntryId {
+        self.settled
+    }
+
+    /// The time of the last round.
+    #[must_use]
+    pub fn time(&self) -> Timestamp {
+        self.time
+    }
+
+    /// The stream's configuration.
+    #[must_use]
+    pub fn config(&self) -> &StreamConfig {
+        &self.config
+    }
+
+    /// Frees its copy of the configuration if `other` is equal to it.
+    pub(crate) fn share_config(&mut self, other: &Arc<StreamConfig>) {
+        if self.config == *other {
+            self.config = Arc::clone(other);
+        }
+    }
+
+    /// The version that the configuration has in the meta log; `None` before the first leader has recorded it.
+    #[must_use]
+    pub fn config_version(&self) -> Option<u64> {
+        self.config_version
+    }
+
+    /// The messages.
+    #[must_use]
+    pub fn store(&self) -> &dyn ReplicaStore {
+        self.store.as_ref()
+    }
+
+    /// The messages, for reads and maintenance. The caller must not change them.
+    pub fn store_mut(&mut self) -> &mut dyn ReplicaStore {
+        self.store.as_mut()
+    }
+
+    /// The consumers with their slots, oldest first.
+    pub fn consumers(&self) -> impl DoubleEndedIterator<Item = (u64, &AppliedConsumer)> {
+        self.consumers.iter().map(|(slot, consumer)| (*slot, consumer))
+    }
+
+    /// The message IDs of the duplicate window, oldest first.
+    pub fn message_ids(&self) -> impl Iterator<Item = MessageId> + '_ {
+        self.ids.iter()
+    }
+
+    /// Why the replica has stopped, if it has.
+    #[must_use]
+    pub fn failure(&self) -> Option<String> {
+        self.failure.clone().or_else(|| self.store.failure())
+    }
+
+    /// Responds to a direct get on a follower. A replica that has stopped does not respond.
+    pub fn answer_direct_get(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
+        if self.failure.is_none() && !input.reply.is_empty() {
+            let store: &mut dyn StreamStore = self.store.as_mut();
+            DirectGets { config: &self.config, store, loaded: &mut self.loaded }.answer(input, context);
+        }
+    }
+
+    /// The entry up to which another replica must have come for its messages to be those that exist here.
+    pub(crate) fn purged_index(&self) -> u64 {
+        self.purged_index
+    }
+
+    /// How many messages each purge of the last round has removed.
+    pub(crate) fn purge_counts(&self) -> &[u64] {
+        &self.purge_counts
+    }
+}
+
+fn read_config(name: &str, json: &[u8]) -> Result<StreamConfig, LocalFault> {
+    match read_stream_config(json) {
+        Ok((config, None)) => Ok(config),
+        Ok((_, Some(reason))) => Err(LocalFault::Unsupported { name: name.to_owned(), reason }),
+        Err(problem) => Err(LocalFault::Config { name: name.to_owned(), problem: problem.to_string() }),
+    }
+}
+
+/// What the stream's configuration decides for all replicas, with the rest as this server has it.
+pub(crate) fn configured(local: &StoreConfig, config: &StreamConfig) -> StoreConfig {
+    let StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, .. } =
+        store_config(config, false, local.durability);
+    StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, ..local.clone() }
+}

@@ -1,0 +1,418 @@
+//! Snapshots of a replica: making one, when one is due, and continuing from one.
+//!
+//! The store writes the file ([`store::format::snapshot`]). The replica adds these bytes, with numbers, times and bytes as in entries:
+//!
+//! | field | type |
+//! |---|---|
+//! | the lowest level that can express the snapshot, plus 128 during a repair | u8 |
+//! | only during a repair: the last entry for whose limits messages were missing | number |
+//! | the group; its members | number; bytes |
+//! | index and term of the last entry; the time of the last round | numbers; time |
+//! | the stream's configuration | bytes of JSON |
+//! | its version plus 1, or 0 | number |
+//! | the hash of all entries; how many messages were erased | numbers |
+//! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, u8 (1 if the state was set), state |
+//! | message IDs | count, then sequence, time, bytes |
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use clock::{Moment, Timestamp};
+use jetstream_api::{StreamConfig, json};
+use level::Level;
+use raft_group::{Bug, GroupId, LogPoint, Membership};
+use store::format::FormatError;
+use store::format::consumer::ConsumerState;
+use store::format::cursor::{Cursor, put_counted, put_uvarint};
+use store::format::snapshot::StoreSnapshot;
+use store::{
+    ConsumerStore, FileStore, HeldSnapshot, MemoryConsumerStore, ReplicaStore, SequenceSet, SnapshotOutcome,
+    SnapshotWrite, StoreConfig, StoreLocation,
+};
+
+use super::{Applied, AppliedConsumer, EntryId, configured, read_config};
+use crate::change::{check_level, consumer_config, name, number, put_consumer_config, put_time, time};
+use crate::error::LocalFault;
+use crate::message_ids::MessageIds;
+
+/// A snapshot is due after so many bytes of entries, or after [`LEN_FACTOR`] times its own length if that is more.
+const ENTRY_BYTES_MAX: u64 = 64 << 20;
+const LEN_FACTOR: u64 = 4;
+/// It is also due when so many blocks wait for it, or when any does and the last one is [`WAIT_MAX`] old.
+const WAITING_BLOCKS_MAX: usize = 64;
+const WAIT_MAX: Duration = Duration::from_secs(60);
+
+/// The flag of a snapshot that was made while the replica was not [exact](Applied::is_exact).
+const INEXACT: u8 = 0x80;
+
+/// The Raft group whose log a snapshot refers to.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Group {
+    /// Its number.
+    pub number: u64,
+    /// Its members after the snapshot's entry, as the group encodes them.
+    pub members: Vec<u8>,
+}
+
+impl Group {
+    /// The group and members of a Raft snapshot.
+    #[must_use]
+    pub fn of(snapshot: &raft_group::RaftSnapshot) -> Self {
+        let mut members = Vec::new();
+        snapshot.membership.encode(&mut members);
+        Self { number: snapshot.group.0, members }
+    }
+
+    /// Reverses [`Group::of`]; `None` without members.
+    pub(crate) fn raft_snapshot(&self, EntryId { index, term }: EntryId) -> Option<raft_group::RaftSnapshot> {
+        let membership = Membership::decode(&self.members).ok().filter(|membership| !membership.members.is_empty())?;
+        Some(raft_group::RaftSnapshot { group: GroupId(self.number), point: LogPoint { term, index }, membership })
+    }
+}
+
+/// What has happened since the last snapshot.
+#[derive(Debug, Default)]
+pub(super) struct SnapshotPace {
+    entry_bytes: u64,
+    /// The same without an end at each snapshot.
+    applied_bytes: u64,
+    /// How many messages were erased, and how many of them before the last snapshot that was started.
+    pub(super) erasures: u64,
+    snapshotted_erasures: u64,
+    started_at: Moment,
+    /// The length of the last snapshot.
+    len: u64,
+    /// The entry of the snapshot that is being written, and how many of `entry_bytes` it covers.
+    making: Option<(EntryId, u64)>,
+    /// `None` until a snapshot has damaged messages.
+    damage: Option<Box<SnapshottedDamage>>,
+}
+
+/// The missing and lost messages that snapshots have recorded.
+#[derive(Debug, Default)]
+struct SnapshottedDamage {
+    /// In the snapshot that is being written.
+    making: SequenceSet,
+    /// In the last one that this run has made durable.
+    durable: SequenceSet,
+}
+
+impl SnapshotPace {
+    pub(super) fn record_entry(&mut self, len: usize) {
+        self.entry_bytes = self.entry_bytes.saturating_add(len as u64);
+        self.applied_bytes = self.applied_bytes.saturating_add(len as u64);
+    }
+}
+
+impl Applied {
+    /// Whether a snapshot is due because of the entries since the last one, or because removed and erased messages wait for it. The
+    /// owner also makes one before the first entry, when the log needs space, and before a catch-up. A stream in memory has none.
+    #[must_use]
+    pub fn is_snapshot_due(&self, now: Moment) -> bool {
+        let SnapshotPace { entry_bytes, started_at, len, making, .. } = self.snapshots;
+        let waiting = self.store.blocks_awaiting_snapshot();
+        making.is_none()
+            && self.config.storage == jetstream_api::StorageType::File
+            && (entry_bytes >= ENTRY_BYTES_MAX.max(len.saturating_mul(LEN_FACTOR))
+                || waiting >= WAITING_BLOCKS_MAX
+                || (waiting > 0 && started_at + WAIT_MAX <= now))
+    }
+
+    /// Starts a snapshot of the state after [`Applied::settled`], so never within a round. Any thread may run it while entries are
+    /// applied; its outcome goes to [`Applied::handle_snapshot_written`]. `None` while another one is under way, and in memory.
+    ///
+    /// # Errors
+    /// The store fails, or the replica has stopped.
+    pub fn start_snapshot(&mut self, group: &Group, now: Moment) -> Result<Option<SnapshotWrite>, LocalFault> {
+        self.check_running()?;
+        if self.snapshots.making.is_some() {
+            return Ok(None);
+        }
+        let request = self.store.start_snapshot(self.encode(group))?;
+        if request.is_some() {
+            (self.snapshots.making, self.snapshots.started_at) =
+                (Some((self.settled, self.snapshots.entry_bytes)), now);
+            let damaged = self.damaged();
+            if !damaged.is_empty() || self.snapshots.damage.is_some() {
+                self.snapshots.damage.get_or_insert_default().making = damaged;
+            }
+        }
+        Ok(request)
+    }
+
+    /// Takes the outcome of a snapshot. Returns its entry: the log may be compacted up to it. Maintenance of the store is due afterwards.
+    ///
+    /// # Errors
+    /// The snapshot before still counts. The replica can continue unless [`Applied::failure`] says otherwise.
+    pub fn handle_snapshot_written(&mut self, outcome: SnapshotOutcome) -> Result<EntryId, LocalFault> {
+        let (entry, entry_bytes) = self.snapshots.making.take().unwrap_or_default();
+        self.snapshots.len = self.store.handle_snapshot_written(outcome)?;
+        self.snapshots.entry_bytes -= entry_bytes;
+        if let Some(damage) = &mut self.snapshots.damage {
+            damage.durable = std::mem::take(&mut damage.making);
+        }
+        Ok(entry)
+    }
+
+    /// Returns the messages that are missing or lost.
+    pub(crate) fn damaged(&self) -> SequenceSet {
+        let mut damaged = self.store.lost().seqs.clone();
+        let missing = self.store.missing().into_iter().flat_map(SequenceSet::ranges);
+        missing.for_each(|(first, last)| damaged.insert_range(first, last));
+        damaged
+    }
+
+    /// Whether a restart would know that a message is damaged. Otherwise the limits would count it again, or the log would restore it.
+    pub(crate) fn is_snapshotted_as_damaged(&self, seq: u64) -> bool {
+        self.snapshots.damage.as_ref().is_some_and(|damage| damage.durable.contains(seq))
+    }
+
+    /// Stops cleanly: makes a snapshot, and writes `index.db` for nats-server and the offline commands. It writes neither while
+    /// another snapshot is under way.
+    ///
+    /// # Errors
+    /// The store fails, or the replica has stopped. The last durable snapshot is good all the same.
+    pub fn stop(mut self, group: &Group) -> Result<(), LocalFault> {
+        self.snapshot_now(group)?;
+        Ok(self.store.stop()?)
+    }
+
+    /// Takes the state after [`Applied::settled`] for a transfer, and keeps its blocks. It writes no snapshot.
+    pub(crate) fn hold_snapshot(&mut self, group: &Group) -> Result<HeldSnapshot, LocalFault> {
+        self.check_running()?;
+        Ok(self.store.hold_snapshot(self.encode(group))?)
+    }
+
+    /// Passes the log's own entries up to that of a snapshot. Returns whether the state is the one of the snapshot: not within a round.
+    pub(crate) fn settles_at(&mut self, snapshot: &raft_group::RaftSnapshot) -> bool {
+        self.skip_to(EntryId { index: snapshot.point.index, term: snapshot.point.term });
+        self.settled.index == snapshot.point.index
+    }
+
+    /// Continues from the bytes that a replica has added to a snapshot, on a store in the state of that snapshot.
+    ///
+    /// # Errors
+    /// The bytes are damaged or from a newer version, or the store fails.
+    pub fn at_snapshot(stream: &str, bytes: &[u8], store: Box<dyn ReplicaStore>) -> Result<Self, LocalFault> {
+        let (_, entry, config, rest) = decode(bytes).map_err(LocalFault::Snapshot)?;
+        Self::resume(read_config(stream, config)?, store, entry, rest)
+    }
+
+    fn resume(
+        config: StreamConfig,
+        store: Box<dyn ReplicaStore>,
+        entry: EntryId,
+        rest: Rest,
+    ) -> Result<Self, LocalFault> {
+        let mut applied = Self::new(config, store)?;
+        (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
+        (applied.config_version, applied.digests.hash) = (rest.config_version, rest.hash);
+        applied.inexact_index = rest.inexact_index;
+        applied.record_purged();
+        applied.record_if_inexact();
+        (applied.snapshots.erasures, applied.snapshots.snapshotted_erasures) = (rest.erasures, rest.erasures);
+        rest.consumers
+            .into_iter()
+            .filter(|_| !Bug::ConsumersNotInSnapshot.is_on())
+            .for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
+        Ok(applied)
+    }
+
+    /// How many bytes of entries were applied since the replica was opened.
+    pub(crate) fn applied_bytes(&self) -> u64 {
+        self.snapshots.applied_bytes
+    }
+
+    /// How many erased messages the log no longer has to lose.
+    pub(crate) fn cleared_erasures(&self) -> u64 {
+        self.snapshots.snapshotted_erasures
+    }
+
+    /// Whether a message was erased since the last call, so that the log must not keep the entries before the next snapshot.
+    pub(crate) fn take_erasures(&mut self) -> bool {
+        std::mem::replace(&mut self.snapshots.snapshotted_erasures, self.snapshots.erasures) != self.snapshots.erasures
+    }
+
+    /// Makes a snapshot on this thread, unless another one is under way.
+    pub(crate) fn snapshot_now(&mut self, group: &Group) -> Result<(), LocalFault> {
+        let Some(request) = self.start_snapshot(group, self.snapshots.started_at)? else { return Ok(()) };
+        self.handle_snapshot_written(request.run()).map(|_| ())
+    }
+
+    fn encode(&self, group: &Group) -> Vec<u8> {
+        let mut bytes = vec![Level::FIRST.0 | self.inexact_index.map_or(0, |_| INEXACT)];
+        let out = &mut bytes;
+        self.inexact_index.into_iter().for_each(|index| put_uvarint(out, index));
+        put_uvarint(out, group.number);
+        put_counted(out, &group.members);
+        put_uvarint(out, self.settled.index);
+        put_uvarint(out, self.settled.term);
+        put_time(out, self.time);
+        put_counted(out, &json::encode(self.config()));
+        put_uvarint(out, self.config_version.map_or(0, |version| version.saturating_add(1)));
+        put_uvarint(out, self.digests.hash);
+        put_uvarint(out, self.snapshots.erasures);
+        put_uvarint(out, self.consumers.len() as u64);
+        for (slot, consumer) in &self.consumers {
+            put_uvarint(out, *slot);
+            put_counted(out, consumer.name.as_bytes());
+            put_time(out, consumer.created);
+            put_counted(out, &consumer.json);
+            put_consumer_config(out, consumer.store.config());
+            out.push(consumer.store.is_set().into());
+            consumer.state().encode_exact(out);
+        }
+        if Bug::IdsNotInSnapshot.is_on() {
+            MessageIds::default().encode(out)
+        } else {
+            self.ids.encode(out)
+        }
+        bytes
+    }
+}
+
+/// The snapshot that a replica finds when it starts. Nothing is cut off before [`FoundSnapshot::open`].
+#[derive(Debug)]
+pub struct FoundSnapshot {
+    /// The group whose log it refers to.
+    pub group: Group,
+    /// The last entry that it includes.
+    pub entry: EntryId,
+    /// The stream's configuration after that entry.
+    pub config: StreamConfig,
+    location: StoreLocation,
+    snapshot: StoreSnapshot,
+    rest: Rest,
+}
+
+/// What only [`Applied`] needs of a snapshot.
+#[derive(Debug)]
+struct Rest {
+    inexact_index: Option<u64>,
+    hash: u64,
+    erasures: u64,
+    config_version: Option<u64>,
+    time: Timestamp,
+    consumers: Vec<(u64, AppliedConsumer)>,
+    ids: MessageIds,
+}
+
+impl FoundSnapshot {
+    /// Reads the snapshot of a stream; `None` if it has none.
+    ///
+    /// # Errors
+    /// It is damaged or from a newer version, the key does not fit, or the disk fails.
+    pub fn read(location: StoreLocation, stream: &str) -> Result<Option<Self>, LocalFault> {
+        let Some(mut snapshot) = FileStore::read_snapshot(&location, stream)? else { return Ok(None) };
+        let bytes = std::mem::take(&mut snapshot.replica);
+        let (group, entry, config, rest) = decode(&bytes).map_err(LocalFault::Snapshot)?;
+        Ok(Some(Self { group, entry, config: read_config(stream, config)?, location, snapshot, rest }))
+    }
+
+    /// The mark as its group knows it; `None` if it was made before the replica knew its group.
+    #[must_use]
+    pub fn raft_snapshot(&self) -> Option<raft_group::RaftSnapshot> {
+        self.group.raft_snapshot(self.entry)
+    }
+
+    /// Opens the replica in the state of the snapshot, and cuts off what its blocks hold after that. So the caller must have checked that
+    /// the log continues from [`FoundSnapshot::entry`] without a gap. `local` has this server's settings for the store.
+    ///
+    /// # Errors
+    /// The blocks do not fit the snapshot, and nothing was cut off; or the disk fails.
+    pub fn open(self, local: &StoreConfig) -> Result<Applied, LocalFault> {
+        let Self { entry, config, location, snapshot, rest, .. } = self;
+        let store = FileStore::open_at_snapshot(location, configured(local, &config), snapshot)?;
+        Applied::resume(config, Box::new(store), entry, rest)
+    }
+
+    /// As [`FoundSnapshot::open`], but the messages of blocks that do not fit count as missing.
+    pub(crate) fn salvage(self, local: &StoreConfig) -> Result<Applied, LocalFault> {
+        let Self { entry, config, location, snapshot, rest, .. } = self;
+        let store = FileStore::salvage_at_snapshot(location, configured(local, &config), snapshot)?;
+        Applied::resume(config, Box::new(store), entry, rest)
+    }
+}
+
+/// Returns the Raft snapshot and the configuration in the bytes that a replica has added to a snapshot.
+pub(crate) fn describe_snapshot(
+    stream: &str,
+    bytes: &[u8],
+) -> Result<(raft_group::RaftSnapshot, StreamConfig), LocalFault> {
+    let (group, entry, config, _) = decode(bytes).map_err(LocalFault::Snapshot)?;
+    let snapshot = group
+        .raft_snapshot(entry)
+        .ok_or(LocalFault::Snapshot(FormatError::Inconsistent { what: "it has no members" }))?;
+    Ok((snapshot, read_config(stream, config)?))
+}
+
+/// Returns the group, the last entry and the consumers in the bytes that a replica has added to a snapshot.
+pub(crate) fn snapshotted_consumers(
+    bytes: &[u8],
+) -> Result<(GroupId, EntryId, BTreeMap<u64, AppliedConsumer>), FormatError> {
+    let (group, entry, _, rest) = decode(bytes)?;
+    Ok((GroupId(group.number), entry, rest.consumers.into_iter().collect()))
+}
+
+fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
+    let cursor = &mut Cursor::new(bytes);
+    let first = cursor.u8("the level")?;
+    let level = first & !INEXACT;
+    check_level(level)?;
+    let inexact_index = (first != level).then(|| number(cursor)).transpose()?;
+    let group = Group { number: number(cursor)?, members: cursor.counted("the members")?.to_vec() };
+    let (entry, last_time) = (EntryId { index: number(cursor)?, term: number(cursor)? }, time(cursor)?);
+    let config = cursor.counted("the configuration")?;
+    let config_version = number(cursor)?.checked_sub(1);
+    let (hash, erasures, mut consumers) = (number(cursor)?, number(cursor)?, Vec::new());
+    for _ in 0..number(cursor)? {
+        let (slot, name) = (number(cursor)?, name(cursor.counted("a consumer's name")?)?.to_owned());
+        let (created, json) = (time(cursor)?, cursor.counted("a consumer's configuration")?.to_vec());
+        let (config, is_set) = (consumer_config(cursor)?, cursor.u8("a consumer")? != 0);
+        let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?, is_set);
+        consumers.push((slot, AppliedConsumer { name, created, json, store }));
+    }
+    Ok((
+        group,
+        entry,
+        config,
+        Rest {
+            inexact_index,
+            hash,
+            erasures,
+            config_version,
+            time: last_time,
+            consumers,
+            ids: MessageIds::decode(cursor)?,
+        },
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use store::MemoryStore;
+
+    use super::*;
+
+    #[test]
+    fn the_bytes_that_a_replica_adds_to_a_snapshot_stay() {
+        let mut config = Vec::new();
+        put_counted(&mut config, &json::encode(&StreamConfig { name: "S".to_owned(), ..StreamConfig::default() }));
+        let consumer = [7, 1, b'C', 4, 2, b'{', b'}', 1, 9, 1, 1, 2, 3, 4, 1, 4, 3, 6, 1, 4, 5];
+        for first in [&[1][..], &[0x81, 8]] {
+            let bytes =
+                [first, &[21, 1, b'm', 9, 5, 6], &config, &[11, 12, 13, 1], &consumer, &[1, 14, 6, 1, b'i']].concat();
+            let applied =
+                Applied::at_snapshot("S", &bytes, Box::new(MemoryStore::new(StoreConfig::new("S")))).expect("known");
+            let (slot, found) = applied.consumers().next().expect("it has one");
+            assert_eq!((applied.settled(), applied.time().nanos()), (EntryId { index: 9, term: 5 }, 3));
+            assert_eq!(
+                (applied.config_version(), applied.digests.hash, applied.snapshots.erasures),
+                (Some(10), 12, 13)
+            );
+            assert_eq!((slot, found.name.as_str(), found.state().delivered.stream_seq), (7, "C", 4));
+            assert_eq!(applied.encode(&Group { number: 21, members: b"m".to_vec() }), bytes);
+        }
+        assert!(decode(&[Level::SUPPORTED.0 + 1]).is_err_and(|error| error.is_newer()));
+    }
+}

@@ -1,0 +1,392 @@
+//! [`ReplicaFiles`]: the files of a replica from their creation to their deletion, and the change between one replica and several.
+//!
+//! **Invariant:** the snapshot decides. With one, the files are a replica's, and everything except the blocks is written from it. Without
+//! one, they are complete as those of a stream with one replica.
+
+use std::any::Any;
+
+use clock::Timestamp;
+use jetstream::{ConsumerParts, Stream, StreamContext, StreamParts, SubscriptionChange, consumer_store_config};
+use jetstream_api::{ConsumerConfig, StorageType, StreamConfig, read_stored_consumer};
+use store::{
+    ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, FoundAsset, MemoryStore, Purge,
+    ReplicaStore, StoreConfig, StoreDirectory, StoreLocation, StreamStore,
+};
+
+use crate::applied::{Applied, AppliedConsumer, FoundSnapshot, Group, configured};
+use crate::error::LocalFault;
+use crate::meta_file::{consumer_meta, stream_meta, unsupported_consumer_meta};
+
+/// A snapshot and its maintenance can leave more blocks that wait for a snapshot; a release repeats both this many times at most.
+const RELEASE_SNAPSHOTS_MAX: usize = 8;
+
+/// Where a replica is kept on this server. Its methods wait for the disk; a stream in memory has no files.
+#[derive(Clone, Debug)]
+pub struct ReplicaFiles {
+    /// The server's store directory.
+    pub directory: StoreDirectory,
+    /// The stream's account.
+    pub account: String,
+    /// When the stream was created.
+    pub created: Timestamp,
+    /// Whether it has files.
+    pub storage: StorageType,
+    /// The stream's name, and this server's settings for its store.
+    pub local: StoreConfig,
+}
+
+/// What a server has of a stream when it starts.
+#[derive(Debug)]
+pub enum FoundFiles {
+    /// No message and no consumer.
+    Nothing,
+    /// A snapshot.
+    WithSnapshot(Box<FoundSnapshot>),
+    /// Messages or consumers without a snapshot.
+    WithoutSnapshot,
+    /// A snapshot that cannot be read.
+    Damaged(LocalFault),
+}
+
+impl ReplicaFiles {
+    /// Looks at the files. It finishes an installation that a crash has cut, and restores metadata from its second copy.
+    #[must_use]
+    pub fn find(&self) -> FoundFiles {
+        let Some(location) = self.location() else { return FoundFiles::Nothing };
+        // Without the stream's key the snapshot cannot be read, which is reported below.
+        let _ = self.directory.repair_stream(&self.account, self.name());
+        match FoundSnapshot::read(location, self.name()) {
+            Ok(Some(snapshot)) => FoundFiles::WithSnapshot(Box::new(snapshot)),
+            Ok(None) => match self.directory.has_contents(&self.account, self.name()) {
+                Ok(true) => FoundFiles::WithoutSnapshot,
+                Ok(false) => FoundFiles::Nothing,
+                Err(error) => FoundFiles::Damaged(error.into()),
+            },
+            Err(fault) => FoundFiles::Damaged(fault),
+        }
+    }
+
+    /// Opens the replica as [`FoundSnapshot::open`] does, and writes its metadata if that is damaged or outdated.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn open(&self, snapshot: FoundSnapshot) -> Result<Applied, LocalFault> {
+        self.write_meta(&snapshot.config)?;
+        snapshot.open(&self.local)
+    }
+
+    /// Creates an empty replica, after [`FoundFiles::Nothing`] or [`ReplicaFiles::delete`]. Nothing of it is durable before its first snapshot.
+    ///
+    /// # Errors
+    /// The disk fails or is full, or the stream has files with contents.
+    pub fn create(&self, config: StreamConfig) -> Result<Applied, LocalFault> {
+        let (local, account, name) = (configured(&self.local, &config), &self.account, self.name());
+        let store: Box<dyn ReplicaStore> = match self.location() {
+            None => Box::new(MemoryStore::new(local)),
+            Some(location) => {
+                if location.disk.exists(&location.dir).map_err(store::Error::from)?
+                    && !self.directory.has_contents(account, name)?
+                {
+                    self.delete()?;
+                }
+                let directory = self.directory.with_durability(Durability::Written);
+                let location = directory.create_stream(account, name, &stream_meta(&config, self.created))?;
+                Box::new(FileStore::create(location, local)?)
+            }
+        };
+        let first_seq = config.first_seq;
+        let mut applied = Applied::new(config, store)?;
+        if first_seq > 1 {
+            applied.store_mut().purge(&Purge::Below(first_seq))?;
+        }
+        Ok(applied)
+    }
+
+    /// Makes a replica of files that no usable snapshot describes, as a single server would recover them. The consumers are those of the
+    /// last clean stop.
+    ///
+    /// # Errors
+    /// The disk fails, or the keys do not fit.
+    pub fn salvage(&self, config: StreamConfig, context: &mut StreamContext<'_>) -> Result<Applied, LocalFault> {
+        if self.storage == StorageType::Memory {
+            return self.create(config);
+        }
+        self.write_meta(&config)?;
+        let stream = self.open_standalone(config, None, context)?;
+        self.adopt(stream, context).map(|(applied, _)| applied)
+    }
+
+    /// Makes a replica of a running stream, with its consumers, message IDs, schedules and sources. No sync may be under way.
+    /// Also returns the subscriptions of mirrors and sources that end. Until the first snapshot, a crash leaves the stream as it was.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub fn adopt(
+        &self,
+        stream: Stream,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(Applied, Vec<SubscriptionChange>), LocalFault> {
+        let unsupported = self.unsupported_consumers(&stream)?;
+        let mut handed = stream.hand_over(context)?;
+        let store: Box<dyn ReplicaStore> = match (handed.store as Box<dyn Any>).downcast::<FileStore>() {
+            Ok(files) => files,
+            Err(other) => other.downcast::<MemoryStore>().expect("a stream with one replica is in files or in memory"),
+        };
+        let mut applied = Applied::new(handed.config, store)?;
+        handed.consumers.sort_by(|a, b| (a.1, &a.0.name).cmp(&(b.1, &b.0.name)));
+        let consumers = handed.consumers.into_iter();
+        applied.take_over(
+            consumers.map(|(config, created, state)| AppliedConsumer::of(&config, created, state)).chain(unsupported),
+            &handed.ids,
+        );
+        Ok((applied, handed.subscription_changes))
+    }
+
+    /// Makes a stream with one replica of the only voter, which has applied its whole log. No snapshot may be under way. The snapshot is
+    /// removed last, so a crash leaves the replica or the stream. The caller removes the logs afterwards.
+    ///
+    /// # Errors
+    /// The store fails, or a consumer cannot be opened.
+    pub fn release(
+        &self,
+        mut applied: Applied,
+        group: &Group,
+        domain: Option<String>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<Stream, LocalFault> {
+        let (config, ids): (_, Vec<_>) = (applied.config().clone(), applied.message_ids().collect());
+        let mut unfiled = Vec::new();
+        for (_, consumer) in applied.consumers() {
+            let config = match consumer.config() {
+                Err(LocalFault::Unsupported { .. }) if self.storage == StorageType::File => continue,
+                // Only a restart brings a newer version, and that ends a stream in memory with one replica.
+                Err(fault @ LocalFault::Unsupported { .. }) => {
+                    tracing::warn!("Stream '{} > {}' continues without a consumer: {fault}", self.account, self.name());
+                    continue;
+                }
+                config => config?,
+            };
+            if !self.has_files(&config) {
+                unfiled.push(ConsumerParts {
+                    config,
+                    created: consumer.created,
+                    store: Box::new(consumer.clone().store),
+                });
+            }
+        }
+        let mut stream = match self.location() {
+            None => {
+                let mut store = applied.into_store();
+                store.end_applying();
+                let (created, account) = (self.created, self.account.clone());
+                let mut stream =
+                    Stream::open(StreamParts { config, created, account, domain, store }, context.now.wall)?;
+                stream.set_message_ids(&ids);
+                stream
+            }
+            Some(_) => {
+                // A single server finishes no erasures, and would recover blocks that were only waiting for a snapshot.
+                for _ in 0..RELEASE_SNAPSHOTS_MAX {
+                    applied.snapshot_now(group)?;
+                    while applied.store_mut().maintain(context.now.wall)? {}
+                    if applied.store().blocks_awaiting_snapshot() == 0 {
+                        break;
+                    }
+                }
+                let store = applied.store_mut();
+                let mut left: Vec<_> = ids.into_iter().filter(|id| !store.contains(id.seq)).collect();
+                // The stream ignores IDs from before its creation, which another server's clock has dated.
+                left.iter_mut().for_each(|id| id.time = id.time.max(self.created));
+                store.age_message_ids().and_then(|()| store.age_message_ids())?;
+                if !left.is_empty() {
+                    store.append_message_ids(&left, context.now.wall, true)?;
+                }
+                self.write_consumers(&applied, Durability::Synced)?;
+                self.write_meta(&config)?;
+                // A replica that was installed has never synced its metadata, and no log vouches for it from now on.
+                let directory = self.directory.with_durability(Durability::Synced);
+                directory.update_stream(&self.account, self.name(), &stream_meta(&config, self.created))?;
+                // Only the snapshot records them.
+                let lost = applied.store().lost().seqs.clone();
+                applied.stop(group)?;
+                self.directory.remove_snapshot(&self.account, self.name())?;
+                let mut stream = self.open_standalone(config, domain, context)?;
+                if let Some(store) = stream.store_as_mut::<FileStore>().filter(|_| !lost.is_empty()) {
+                    store.note_lost(&lost);
+                }
+                stream
+            }
+        };
+        for parts in unfiled {
+            let name = parts.config.name.clone();
+            stream
+                .add_consumer(parts, context)
+                .map_err(|error| LocalFault::Config { name, problem: error.description })?;
+        }
+        Ok(stream)
+    }
+
+    /// Writes the stream's `meta.inf`, unless it has this configuration.
+    ///
+    /// # Errors
+    /// The disk fails or is full.
+    pub fn write_meta(&self, config: &StreamConfig) -> Result<(), LocalFault> {
+        Ok(self.mend_directory(config, false)?)
+    }
+
+    /// Stops cleanly, as [`Applied::stop`], and writes the metadata and the consumers for nats-server and the offline commands.
+    ///
+    /// # Errors
+    /// The disk fails or is full, or the replica has stopped. The last durable snapshot is good all the same.
+    pub fn stop(&self, applied: Applied, group: &Group) -> Result<(), LocalFault> {
+        if self.storage == StorageType::Memory || applied.failure().is_some() {
+            return applied.stop(group);
+        }
+        let written =
+            self.write_meta(applied.config()).and_then(|()| self.write_consumers(&applied, Durability::Written));
+        applied.stop(group).and(written)
+    }
+
+    /// Deletes the files, durably. The replica's [`Applied`] must be dropped.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn delete(&self) -> Result<(), LocalFault> {
+        self.location().map_or(Ok(()), |_| Ok(self.directory.delete_stream(&self.account, self.name())?))
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.local.name
+    }
+
+    pub(crate) fn location(&self) -> Option<StoreLocation> {
+        (self.storage == StorageType::File).then(|| self.directory.stream_location(&self.account, self.name()))
+    }
+
+    /// As [`StoreDirectory::mend_stream`].
+    pub(crate) fn mend_directory(&self, config: &StreamConfig, replaces_key: bool) -> store::Result<()> {
+        let mend = |_| {
+            self.directory.mend_stream(&self.account, self.name(), &stream_meta(config, self.created), replaces_key)
+        };
+        self.location().map_or(Ok(()), mend)
+    }
+
+    fn has_files(&self, consumer: &ConsumerConfig) -> bool {
+        self.storage == StorageType::File && !consumer.mem_storage && !consumer.direct
+    }
+
+    /// Reads the consumers that a stream with one replica does not run because a newer version has written them. A replica
+    /// removes the files of consumers that it does not have, so it takes these along.
+    fn unsupported_consumers(&self, stream: &Stream) -> Result<Vec<AppliedConsumer>, LocalFault> {
+        let on_disk =
+            self.location().map_or(Ok(Vec::new()), |_| self.directory.consumers(&self.account, self.name()))?;
+        let mut consumers = Vec::new();
+        for found in on_disk.into_iter().filter(|found| stream.consumer(&found.name).is_none()) {
+            let (account, stream, name) = (&self.account, self.name(), found.name.clone());
+            match read_unsupported(&self.directory, (account, stream), found)? {
+                Some(consumer) => consumers.push(consumer),
+                None => tracing::error!(
+                    "Stream '{account} > {stream}' continues without its consumer '{name}', whose files are damaged"
+                ),
+            }
+        }
+        Ok(consumers)
+    }
+
+    /// Makes the consumers on disk those of the replica.
+    fn write_consumers(&self, applied: &Applied, durability: Durability) -> Result<(), LocalFault> {
+        let location = |name: &str| self.directory.consumer_location(&self.account, self.name(), name);
+        let mut found = self.directory.consumers(&self.account, self.name())?;
+        for (_, consumer) in applied.consumers() {
+            let (meta, rules) = match consumer.config() {
+                Ok(config) if !self.has_files(&config) => continue,
+                Ok(config) => (consumer_meta(&config, consumer.created), consumer_store_config(&config, durability)),
+                Err(LocalFault::Unsupported { .. }) => (
+                    unsupported_consumer_meta(&consumer.json, &consumer.name, consumer.created),
+                    ConsumerStoreConfig { durability, ..*consumer.store.config() },
+                ),
+                Err(fault) => return Err(fault),
+            };
+            let before = found.binary_search_by(|found| found.name.cmp(&consumer.name)).ok().map(|at| found.remove(at));
+            // Files from a clean stop were never synced.
+            let is_same =
+                durability == Durability::Written && before.as_ref().is_some_and(|it| it.meta.as_ref() == Ok(&meta));
+            let opened = is_same.then(|| FileConsumerStore::open(location(&consumer.name), rules).ok()).flatten();
+            let mut store = match opened {
+                Some((store, _)) => store,
+                None => {
+                    before.map_or(Ok(()), |_| FileConsumerStore::remove(&location(&consumer.name)))?;
+                    FileConsumerStore::create(location(&consumer.name), rules, &meta)?
+                }
+            };
+            if store.state() != consumer.state() || (consumer.has_state() && !store.has_state()) {
+                store.force_update(consumer.state().clone())?;
+            }
+            store.stop()?;
+        }
+        Ok(found.iter().try_for_each(|deleted| FileConsumerStore::remove(&location(&deleted.name)))?)
+    }
+
+    /// Opens the files as those of a stream with one replica. A consumer that cannot be read is logged and left out.
+    ///
+    /// # Errors
+    /// The disk fails, or the keys do not fit.
+    pub fn open_standalone(
+        &self,
+        config: StreamConfig,
+        domain: Option<String>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<Stream, LocalFault> {
+        let location = self.directory.stream_location(&self.account, self.name());
+        let local = configured(&self.local, &config);
+        let durability = local.durability;
+        // The stream expires messages itself, with their delete markers.
+        let store: Box<dyn StreamStore> = Box::new(FileStore::open(location, local, Timestamp::EPOCH)?);
+        let (created, account) = (self.created, self.account.clone());
+        let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, context.now.wall)?;
+        for found in self.directory.consumers(&self.account, self.name())? {
+            let location = self.directory.consumer_location(&self.account, self.name(), &found.name);
+            let added = ConsumerParts::open(&found, location, durability)
+                .and_then(|parts| stream.add_consumer(parts, context).map_err(|error| error.description));
+            if let Err(reason) = added {
+                tracing::warn!(
+                    "Consumer '{} > {} > {}' cannot be opened: {reason}",
+                    self.account,
+                    self.name(),
+                    found.name
+                );
+                stream.record_absent_consumer();
+            }
+        }
+        stream.remove_settled(context);
+        Ok(stream)
+    }
+}
+
+/// Reads an offline consumer as a replica would have it; `None` if it is offline because its files are damaged.
+fn read_unsupported(
+    directory: &StoreDirectory,
+    (account, stream): (&str, &str),
+    found: FoundAsset,
+) -> Result<Option<AppliedConsumer>, LocalFault> {
+    let Some((Ok(stored), json)) = found.meta.ok().map(|json| (read_stored_consumer(&json), json)) else {
+        return Ok(None);
+    };
+    let location = directory.consumer_location(account, stream, &found.name);
+    match FileConsumerStore::open(location, consumer_store_config(&stored.config, Durability::Synced)) {
+        Ok((store, _)) if stored.unsupported.is_some() => {
+            let state = store.has_state().then(|| store.state().clone());
+            let known = AppliedConsumer::of(&stored.config, stored.created, state);
+            Ok(Some(AppliedConsumer { name: found.name, json, ..known }))
+        }
+        Err(error) if error.is_newer() => Err(error.into()),
+        Ok(_) | Err(_) => Ok(None),
+    }
+}
+
+/// Whether [`ReplicaFiles::adopt`] can take an offline consumer of a stream with one replica along. It reads the consumer's files.
+#[must_use]
+pub fn can_replicate(directory: &StoreDirectory, (account, stream): (&str, &str), consumer: &str) -> bool {
+    let found = directory.consumers(account, stream).unwrap_or_default().into_iter().find(|it| it.name == consumer);
+    found.is_none_or(|found| matches!(read_unsupported(directory, (account, stream), found), Ok(Some(_))))
+}

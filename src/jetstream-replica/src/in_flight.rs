@@ -1,0 +1,159 @@
+//! [`InFlight`]: what the changes of a leader will add and remove once they are applied.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::hash::BuildHasher;
+
+use hashbrown::hash_map::Entry;
+use hashbrown::{DefaultHashBuilder, HashMap};
+use store::format::record::encoded_len;
+use store::{Ahead, Filter, NewMessage, Position, Purge};
+use subject::overlap::filters_overlap;
+
+/// What a message takes under the limits.
+#[derive(Clone, Copy, Debug)]
+struct Share {
+    /// The hash of its subject.
+    subject: u64,
+    len: i64,
+}
+
+#[derive(Debug)]
+struct Removing {
+    position: Position,
+    seq: u64,
+    /// The room that it frees, if that is counted.
+    share: Option<Share>,
+}
+
+#[derive(Debug)]
+struct Purging {
+    filter: Filter,
+    /// No message after this one is affected.
+    last_seq: u64,
+    position: Position,
+    is_requested: bool,
+}
+
+/// The changes that are recorded and not applied.
+///
+/// The room that purges, expiry and limits will free is not counted, so a limit may refuse a message a little early, but is never
+/// exceeded.
+#[derive(Debug, Default)]
+pub(crate) struct InFlight {
+    hasher: DefaultHashBuilder,
+    messages: VecDeque<(Position, Share)>,
+    removals: VecDeque<Removing>,
+    removed_seqs: BTreeSet<u64>,
+    purges: VecDeque<Purging>,
+    added: Totals,
+    freed: Totals,
+}
+
+#[derive(Debug, Default)]
+struct Totals {
+    msgs: i64,
+    bytes: i64,
+    by_subject: HashMap<u64, i64>,
+}
+
+impl Totals {
+    fn add(&mut self, share: Share) {
+        self.msgs += 1;
+        self.bytes += share.len;
+        *self.by_subject.entry(share.subject).or_default() += 1;
+    }
+
+    fn subtract(&mut self, share: Share) {
+        self.msgs -= 1;
+        self.bytes -= share.len;
+        if let Entry::Occupied(mut count) = self.by_subject.entry(share.subject) {
+            *count.get_mut() -= 1;
+            if *count.get() == 0 {
+                count.remove();
+            }
+        }
+    }
+
+    fn on(&self, subject: u64) -> i64 {
+        self.by_subject.get(&subject).copied().unwrap_or(0)
+    }
+}
+
+impl InFlight {
+    fn share(&self, message: NewMessage<'_>) -> Share {
+        let len = encoded_len(message.subject.len(), message.headers.len(), message.payload.len());
+        Share { subject: self.hasher.hash_one(message.subject), len: (len as u64).cast_signed() }
+    }
+
+    pub(crate) fn add_message(&mut self, position: Position, message: NewMessage<'_>) {
+        let share = self.share(message);
+        self.added.add(share);
+        self.messages.push_back((position, share));
+    }
+
+    /// Notes a removal; with the message, if the room that it frees is to be counted.
+    pub(crate) fn add_removal(&mut self, position: Position, seq: u64, message: Option<NewMessage<'_>>) {
+        let share = message.map(|message| self.share(message));
+        share.into_iter().for_each(|share| self.freed.add(share));
+        self.removals.push_back(Removing { position, seq, share });
+        self.removed_seqs.insert(seq);
+    }
+
+    /// Notes a purge of a stream that ends with `last_seq`.
+    pub(crate) fn add_purge(&mut self, position: Position, what: &Purge, last_seq: u64, is_requested: bool) {
+        let (filter, below) = match what {
+            Purge::All => (Filter::all(), None),
+            Purge::Below(seq) => (Filter::all(), Some(*seq)),
+            Purge::Matching { filter, below } => (filter.clone(), *below),
+            Purge::Keeping { filter, .. } => (filter.clone(), None),
+        };
+        let last_seq = below.map_or(last_seq, |below| last_seq.min(below.saturating_sub(1)));
+        self.purges.push_back(Purging { filter, last_seq, position, is_requested });
+    }
+
+    /// What comes before the next message on a subject.
+    pub(crate) fn ahead(&self, subject: &[u8]) -> Ahead {
+        let (Self { added, freed, .. }, subject) = (self, self.hasher.hash_one(subject));
+        let on_subject = added.on(subject) - freed.on(subject);
+        Ahead { msgs: added.msgs - freed.msgs, bytes: added.bytes - freed.bytes, on_subject }
+    }
+
+    pub(crate) fn added_bytes(&self) -> u64 {
+        self.added.bytes.cast_unsigned()
+    }
+
+    /// Whether a message on a subject may be in flight.
+    pub(crate) fn may_add_to(&self, subject: &[u8]) -> bool {
+        self.added.msgs > 0 && self.added.on(self.hasher.hash_one(subject)) > 0
+    }
+
+    pub(crate) fn has_removal(&self, seq: u64) -> bool {
+        self.removed_seqs.contains(&seq)
+    }
+
+    /// See [`store::StreamStore::is_removing`].
+    pub(crate) fn is_removing(&self, seq: u64, subject: &Filter) -> bool {
+        let is_affected = |purge: &Purging| seq <= purge.last_seq && filters_overlap(&purge.filter, subject);
+        self.has_removal(seq) || self.purges.iter().any(is_affected)
+    }
+
+    /// Takes the first purge, which was applied; returns its position if a request waits for it.
+    pub(crate) fn pop_purge(&mut self) -> Option<Position> {
+        self.purges.pop_front().filter(|purge| purge.is_requested).map(|purge| purge.position)
+    }
+
+    /// Forgets the messages and removals up to a position. `exists` says whether the applied state has a message.
+    pub(crate) fn settle(&mut self, applied: Position, exists: impl Fn(u64) -> bool) {
+        while let Some((_, share)) = self.messages.pop_front_if(|(position, _)| *position <= applied) {
+            self.added.subtract(share);
+        }
+        if self.freed.msgs > 0 {
+            // Also where something else was faster than the removal: the room must not count twice.
+            let deleted = self.removals.iter_mut().filter(|removal| !exists(removal.seq));
+            deleted.filter_map(|removal| removal.share.take()).for_each(|share| self.freed.subtract(share));
+        }
+        while let Some(removal) = self.removals.pop_front_if(|removal| removal.position <= applied) {
+            self.removed_seqs.remove(&removal.seq);
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! [`StreamLeader`]: a replica that runs the stream.
+
+use std::collections::BTreeMap;
+
+use clock::Timestamp;
+use jetstream::{Stream, StreamContext, StreamParts, SubscriptionChange};
+use jetstream_api::{ApiError, ConsumerConfig, StreamConfig};
+use store::Position;
+
+use crate::applied::{Applied, EntryId};
+use crate::change::Change;
+use crate::error::LocalFault;
+use crate::leader_store::LeaderStore;
+
+const ITS_STORE: &str = "a leader's stream is opened on a LeaderStore";
+
+/// What a leader is made of.
+#[derive(Debug)]
+pub struct LeaderParts {
+    /// The replica, after the first entry of its own term.
+    pub applied: Applied,
+    /// When the stream was created.
+    pub created: Timestamp,
+    /// The account, which some advisories name.
+    pub account: String,
+    /// The domain that acknowledgements name.
+    pub domain: Option<String>,
+    /// The position before its first change.
+    pub start: Position,
+}
+
+/// A [`Stream`] on the applied state of a replica.
+///
+/// Its owner runs the stream as any other, but needs no syncs. Instead it proposes what [`StreamLeader::take_entries`] returns, and passes
+/// committed entries to [`StreamLeader::apply`]. Everything that is durable on return elsewhere, such as a new consumer, is durable here
+/// when [`Stream::is_durable`] says so of [`Stream::assigned`].
+#[derive(Debug)]
+pub struct StreamLeader {
+    stream: Stream,
+    /// The consumers that a newer version has configured, by name: the slot, and what this version does not know.
+    offline: BTreeMap<String, (u64, String)>,
+}
+
+impl StreamLeader {
+    /// Opens the stream and its consumers. [`Stream::start_sourcing`] is due once the stream can be reached.
+    ///
+    /// # Errors
+    /// The store fails, or a consumer cannot be opened.
+    pub fn new(parts: LeaderParts, context: &mut StreamContext<'_>) -> Result<Self, LocalFault> {
+        let LeaderParts { mut applied, created, account, domain, start } = parts;
+        let config = applied.config().clone();
+        // Damage that the stream finds while it is opened is repaired before it delivers.
+        applied.store_mut().set_allows_gaps(true);
+        let log_time = applied.time();
+        let store = Box::new(LeaderStore::starting_at(applied, start));
+        let consumers = store.consumers().collect::<Vec<_>>();
+        let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, context.now.wall)?;
+        let mut offline = BTreeMap::new();
+        for (slot, parts) in consumers {
+            let parts = match parts {
+                Err(LocalFault::Unsupported { name, reason }) => {
+                    // Otherwise a stream with interest retention would remove the messages that only this consumer needs.
+                    stream.record_absent_consumer();
+                    offline.insert(name, (slot, reason));
+                    continue;
+                }
+                parts => parts?,
+            };
+            let name = parts.config.name.clone();
+            // A leader whose clock was ahead may have delivered in this server's future. The consumer starts at that time, and then
+            // moves its stored times as if the clock was set back. Only the delay of a `-NAK` leads beyond the time of the log.
+            let delivered_at = parts.store.state().pending.values().map(|pending| pending.delivered_at).max();
+            let wall = context.now.wall;
+            context.now.wall = delivered_at.map_or(wall, |time| time.min(log_time).max(wall));
+            let added = stream.add_consumer(parts, context);
+            context.now.wall = wall;
+            added.map_err(|error| LocalFault::Config { name, problem: error.description })?;
+        }
+        let mut leader = Self { stream, offline };
+        leader.applied_mut().store_mut().set_allows_gaps(false);
+        Ok(leader)
+    }
+
+    /// The stream. Consumers must be created with [`StreamLeader::add_consumer`].
+    pub fn stream(&mut self) -> &mut Stream {
+        &mut self.stream
+    }
+
+    /// The applied state.
+    #[must_use]
+    pub fn applied(&self) -> &Applied {
+        self.stream.store_as_ref::<LeaderStore>().expect(ITS_STORE).applied()
+    }
+
+    /// The applied state, for reads and maintenance. Entries must go through [`StreamLeader::apply`].
+    pub fn applied_mut(&mut self) -> &mut Applied {
+        self.store().applied_mut()
+    }
+
+    /// Creates a consumer; one of the same name is replaced.
+    ///
+    /// # Errors
+    /// As [`Stream::add_consumer`]. There is no consumer of this name then.
+    pub fn add_consumer(
+        &mut self,
+        config: ConsumerConfig,
+        created: Timestamp,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), ApiError> {
+        let name = config.name.clone();
+        let (slot, parts) = self.store().put_consumer(config, created);
+        self.stream.add_consumer(parts, context).inspect_err(|_| {
+            self.store().record(&Change::DropConsumer(slot));
+            // The replicas have replaced it. Deleting only records a change, which cannot fail.
+            let _ = self.stream.delete_consumer(&name, context);
+        })
+    }
+
+    /// Returns the names of the consumers that this version cannot run, each with the reason.
+    pub fn offline_consumers(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.offline.iter().map(|(name, (_, reason))| (name.as_str(), reason.as_str()))
+    }
+
+    /// Deletes one of them. Returns whether there was one of this name.
+    pub fn delete_offline_consumer(&mut self, name: &str, context: &mut StreamContext<'_>) -> bool {
+        let Some((slot, _)) = self.offline.remove(name) else { return false };
+        self.store().record(&Change::DropConsumer(slot));
+        if self.offline.is_empty() {
+            self.stream.record_no_absent_consumer(context);
+        }
+        true
+    }
+
+    /// Records a configuration of the meta log with its version, as [`Stream::update`].
+    ///
+    /// # Errors
+    /// The store fails.
+    pub fn configure(
+        &mut self,
+        config: StreamConfig,
+        version: u64,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), LocalFault> {
+        let name = config.name.clone();
+        self.stream.update(config, context).map_err(|error| LocalFault::Config { name, problem: error.description })?;
+        self.store().record(&Change::ConfigVersion(version));
+        Ok(())
+    }
+
+    /// Records a [`Change::Check`].
+    pub fn check(&mut self) {
+        self.store().record(&Change::Check);
+    }
+
+    /// About how many bytes the changes since the last round have; 0 if there are none.
+    pub fn recorded_bytes(&mut self) -> usize {
+        self.stream.end_round();
+        self.store().recorded_bytes()
+    }
+
+    /// Ends the round, as [`LeaderStore::take_entries`].
+    pub fn take_entries(&mut self, now: Timestamp) -> Vec<Vec<u8>> {
+        self.stream.end_round();
+        self.store().take_entries(now)
+    }
+
+    /// Applies the next committed entry and acknowledges what it makes durable. [`Stream::deliver`] is due afterwards.
+    ///
+    /// # Errors
+    /// As [`LeaderStore::apply`].
+    pub fn apply(&mut self, id: EntryId, bytes: &[u8], context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
+        if self.store().apply(id, bytes)? {
+            self.stream.handle_applied(context);
+        }
+        Ok(())
+    }
+
+    /// Frees the memory that only a busy stream needs.
+    pub fn rest(&mut self) {
+        self.stream.rest_if_idle(Some(self.stream.assigned()));
+        self.store().shrink();
+    }
+
+    /// Ends the leadership, as [`Stream::resign`]. Returns the replica, and the subscriptions of mirrors and sources that end.
+    pub fn resign(mut self, context: &mut StreamContext<'_>) -> (Applied, Vec<SubscriptionChange>) {
+        self.stream.resign(context);
+        let changes = std::iter::from_fn(|| self.stream.next_subscription_change()).collect();
+        (self.stream.into_store::<LeaderStore>().expect(ITS_STORE).into_applied(), changes)
+    }
+
+    fn store(&mut self) -> &mut LeaderStore {
+        self.stream.store_as_mut().expect(ITS_STORE)
+    }
+}

@@ -1,0 +1,157 @@
+//! [`Leading`]: when the changes of a leader's stream become entries.
+//!
+//! A round is proposed while fewer than two entries are in flight, or once it is large. A round that no client waits for, such as
+//! deliveries and acknowledgements without a reply subject, first waits a moment for other changes: each entry costs a sync on
+//! every replica.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::{Moment, Now, Timestamp};
+use jetstream::{Delivered, StreamContext};
+use level::Level;
+use raft_group::{RaftGroup, Refusal};
+use store::Position;
+
+use super::{ReplicaOutput, StreamSpec};
+use crate::change::level_of;
+use crate::{LocalFault, StreamLeader};
+
+/// Messages that one consumer may deliver before others get their turn.
+const DELIVERY_BUDGET: usize = 256;
+const ENTRIES_IN_FLIGHT_MAX: u64 = 2;
+/// A round of this size is proposed at once.
+const ROUND_BYTES_MAX: usize = 64 << 10;
+/// How long a round is held back if no client waits for it.
+const ROUND_DELAY: Duration = Duration::from_millis(10);
+
+/// A replica for the time of one leadership.
+#[derive(Debug)]
+pub(super) struct Leading {
+    pub(super) leader: StreamLeader,
+    pub(super) since: Timestamp,
+    /// The position before the first change of this leadership.
+    pub(super) start: Position,
+    /// Entries that the group did not take because it hands the leadership over.
+    unproposed: VecDeque<Bytes>,
+    /// Whether an API request waits for the recorded changes.
+    is_hurried: bool,
+    /// When the recorded changes are proposed at the latest, unless entries are in flight.
+    round_due: Option<Moment>,
+    /// The stream's own deadline, as it was last returned.
+    timer_due: Option<Timestamp>,
+    /// The newest version of the configuration that was recorded.
+    config_version: Option<u64>,
+    /// What was reported in this leadership.
+    reported_version: Option<u64>,
+}
+
+impl Leading {
+    pub(super) fn new(leader: StreamLeader, start: Position, now: Timestamp) -> Self {
+        Self {
+            since: now,
+            start,
+            unproposed: VecDeque::new(),
+            is_hurried: true,
+            round_due: None,
+            timer_due: None,
+            config_version: leader.applied().config_version(),
+            reported_version: None,
+            leader,
+        }
+    }
+
+    pub(super) fn propose_now(&mut self) {
+        self.is_hurried = true;
+    }
+
+    /// Records the configuration of the meta log, unless the stream's log has it or a newer one.
+    ///
+    /// The first leader always does, so the log does not depend on the configuration with which a replica was created.
+    pub(super) fn configure(&mut self, spec: &StreamSpec, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
+        if self.config_version < Some(spec.config_version) {
+            self.leader.configure((*spec.config).clone(), spec.config_version, context)?;
+            (self.config_version, self.is_hurried) = (Some(spec.config_version), true);
+        }
+        Ok(())
+    }
+
+    /// Runs the stream's timers, and lets its consumers deliver.
+    pub(super) fn run(&mut self, context: &mut StreamContext<'_>) -> Result<Delivered, LocalFault> {
+        let stream = self.leader.stream();
+        if self.timer_due.take_if(|due| *due <= context.now.wall).is_some() {
+            let before = stream.assigned();
+            stream.handle_timer(context)?;
+            // The next step of an expiry waits for this one.
+            self.is_hurried |= stream.assigned() != before;
+        }
+        if stream.has_waiting() {
+            // Neither store returns a request. The calls respond to duplicates and acknowledgements that change nothing.
+            stream.start_sync(context);
+            stream.start_consumer_syncs(context);
+        }
+        Ok(stream.deliver(DELIVERY_BUDGET, context))
+    }
+
+    /// Proposes the round if it is due; with `must`, whenever it has changes. `allowed` is the level of the cluster.
+    pub(super) fn propose(
+        &mut self,
+        group: &mut RaftGroup,
+        allowed: Level,
+        now: Now,
+        must: bool,
+    ) -> Result<(), LocalFault> {
+        let bytes = self.leader.recorded_bytes();
+        if bytes == 0 {
+            self.is_hurried = false;
+        } else {
+            let due = *self.round_due.get_or_insert(now.mono + ROUND_DELAY);
+            let has_room = group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX;
+            if must
+                || bytes >= ROUND_BYTES_MAX
+                || (has_room && (self.is_hurried || due <= now.mono || self.leader.stream().has_waiting()))
+            {
+                self.unproposed.extend(self.leader.take_entries(now.wall).into_iter().map(Bytes::from));
+                (self.is_hurried, self.round_due) = (false, None);
+            }
+        }
+        while let Some(entry) = self.unproposed.front() {
+            if level_of(entry) > allowed {
+                return Err(LocalFault::AboveLevel { needed: level_of(entry), allowed });
+            }
+            match group.propose(entry.clone()) {
+                Ok(_) => _ = self.unproposed.pop_front(),
+                Err(Refusal::TooLarge) => return Err(LocalFault::Stopped { reason: Refusal::TooLarge.to_string() }),
+                // Either the leadership ends, or the transfer does and they are proposed then.
+                Err(_) => break,
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether all changes are applied, and so is the configuration of the meta log.
+    pub(super) fn is_idle(&mut self, spec: &StreamSpec) -> bool {
+        let assigned = self.leader.stream().assigned();
+        self.config_version >= Some(spec.config_version)
+            && self.leader.recorded_bytes() == 0
+            && self.leader.stream().is_durable(assigned)
+    }
+
+    /// Passes on the subscriptions of mirrors and sources, and what the meta group must learn.
+    pub(super) fn report(&mut self, outputs: &mut VecDeque<ReplicaOutput>) {
+        let version = self.leader.applied().config_version();
+        let stream = self.leader.stream();
+        outputs.extend(std::iter::from_fn(|| stream.next_subscription_change()).map(ReplicaOutput::Subscription));
+        if std::mem::replace(&mut self.reported_version, version) != version {
+            outputs.extend(version.map(ReplicaOutput::Configured));
+        }
+    }
+
+    /// Returns when [`Self::run`] or [`Self::propose`] is due without an input.
+    pub(super) fn next_deadline(&mut self, group: &RaftGroup, now: Now) -> Option<Timestamp> {
+        self.timer_due = self.leader.stream().next_deadline(now).map(|(at, _)| at);
+        let round = self.round_due.filter(|_| group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX);
+        self.timer_due.into_iter().chain(round.map(|due| now.wall + due.since(now.mono))).min()
+    }
+}

@@ -1,0 +1,103 @@
+//! Maintenance of a replica's store: the same on a leader and a follower. It ends when the replica is idle, and leaves no timer.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use clock::{Moment, Now};
+
+use super::ending::Stage;
+use super::snapshots::CHECK_BYTES;
+use super::{Maintenance, ReplicaOutput, StreamReplica};
+use crate::LocalFault;
+
+/// After so long without a change, a replica frees its caches.
+const REST_DELAY: Duration = Duration::from_secs(10);
+/// The interval in which a replica checks again whether blocks have waited long enough for a snapshot.
+const SNAPSHOT_POLL: Duration = Duration::from_secs(10);
+
+/// What has happened since the last maintenance.
+#[derive(Debug, Default)]
+pub(super) struct MaintenancePace {
+    is_asked: bool,
+    /// The term of the last step. An election fills buffers, also if no entry with changes follows.
+    term: raft_group::Term,
+    /// Bytes of entries since the store was last written and asked whether a snapshot is due.
+    unchecked_bytes: u64,
+    /// When the caches are freed unless an entry comes first.
+    rest_at: Option<Moment>,
+}
+
+impl MaintenancePace {
+    pub(super) fn ask(&mut self, outputs: &mut VecDeque<ReplicaOutput>) {
+        if !std::mem::replace(&mut self.is_asked, true) {
+            outputs.push_back(ReplicaOutput::MaintenanceDue);
+        }
+    }
+}
+
+impl StreamReplica {
+    /// Does one piece of maintenance, which may wait for the disk. [`StreamReplica::advance`] is due afterwards.
+    pub fn maintain(&mut self, now: Now) -> Maintenance {
+        self.maintenance.is_asked = false;
+        self.maintain_store(now).unwrap_or_else(|fault| {
+            match self.applied().and_then(crate::Applied::failure) {
+                Some(reason) => self.stage = Stage::Failing(reason),
+                None => tracing::error!("JetStream stream '{}': {fault}", self.label()),
+            }
+            Maintenance::At(now.wall + SNAPSHOT_POLL)
+        })
+    }
+
+    fn maintain_store(&mut self, now: Now) -> Result<Maintenance, LocalFault> {
+        let Some(applied) = self.contents.applied_mut() else { return Ok(Maintenance::Done) };
+        if applied.store_mut().maintain(now.wall)? {
+            return Ok(Maintenance::More);
+        }
+        if applied.is_snapshot_due(now.mono) {
+            self.snapshots.want_one();
+        }
+        let awaits_snapshot = applied.store().blocks_awaiting_snapshot() > 0;
+        if self.maintenance.rest_at.take_if(|at| *at <= now.mono).is_some() {
+            applied.store_mut().drop_caches();
+            applied.share_config(&self.spec.config);
+            if let Some(leading) = self.contents.leading() {
+                leading.leader.rest();
+                leading.leader.stream().share_config(&self.spec.config);
+            }
+            self.group_mut().into_iter().for_each(raft_group::RaftGroup::rest);
+            self.outputs.shrink_to_fit();
+            self.follower_reads.shrink();
+        }
+        let wait = self
+            .maintenance
+            .rest_at
+            .map(|at| at.since(now.mono))
+            .into_iter()
+            .chain(awaits_snapshot.then_some(SNAPSHOT_POLL));
+        Ok(wait.min().map_or(Maintenance::Done, |wait| Maintenance::At(now.wall + wait)))
+    }
+
+    /// Has the buffers of an election freed.
+    pub(super) fn record_term(&mut self, now: Moment) {
+        let term = self.group().map_or(0, raft_group::RaftGroup::term);
+        if std::mem::replace(&mut self.maintenance.term, term) != term {
+            self.maintenance.ask(&mut self.outputs);
+            self.maintenance.rest_at = Some(now + REST_DELAY);
+        }
+    }
+
+    /// Counts an entry that was applied. After many bytes, writes them and checks whether a snapshot is due.
+    pub(super) fn record_applied(&mut self, len: usize, now: Moment) -> Result<(), LocalFault> {
+        self.maintenance.ask(&mut self.outputs);
+        self.maintenance.rest_at = Some(now + REST_DELAY);
+        self.maintenance.unchecked_bytes += len as u64;
+        if let Some(applied) = self.contents.applied_mut().filter(|_| self.maintenance.unchecked_bytes >= CHECK_BYTES) {
+            self.maintenance.unchecked_bytes = 0;
+            applied.store_mut().flush()?;
+            if applied.is_snapshot_due(now) {
+                self.snapshots.want_one();
+            }
+        }
+        Ok(())
+    }
+}

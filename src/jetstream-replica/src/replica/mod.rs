@@ -1,0 +1,522 @@
+//! [`StreamReplica`]: one server's part of a replicated stream, without clock, thread or socket.
+//!
+//! It joins a [`LocalPeer`], which decides what is committed and who leads, with the [`Applied`] state or the [`StreamLeader`] on it.
+//! After any batch of inputs, the caller runs [`StreamReplica::advance`], performs every output of [`StreamReplica::poll_output`], publishes
+//! the outputs of the turn, and control messages [`StreamReplica::next_deadline`].
+
+mod advance;
+mod contents;
+mod ending;
+mod follower_reads;
+mod last_copy;
+mod leading;
+mod maintenance;
+mod output;
+mod snapshots;
+mod transfers;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use clock::{Moment, Now, Rng, Timestamp};
+use jetstream::{Input, InputKind, StreamContext, store_config};
+use jetstream_api::{ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
+use level::Level;
+use raft_group::{
+    Assignment, Body, HostEffect, HostInput, Liveness, LocalPeer, LogTrust, Message, RaftGroup, RaftMessage, ReadId,
+    Recovered, Refusal, Retention, ServerChange, ServerId, Store, StoredLog,
+};
+use store::{Durability, Position, StoreDirectory};
+
+use crate::store_sync::{StoreSync, SyncInput};
+use crate::{Applied, LocalFault, ReplicaFiles, StreamLeader, SyncSettings};
+use contents::Contents;
+use ending::Stage;
+use follower_reads::FollowerReads;
+use last_copy::LastCopyCheck;
+use maintenance::MaintenancePace;
+use output::Done;
+use snapshots::Snapshots;
+
+pub use output::{Maintenance, ReplicaOutput, ReplicaRole, ReplicaStatus, Work, WorkDone};
+
+/// What all replicas of a server share.
+#[derive(Clone, Debug)]
+pub struct ReplicaSettings {
+    /// The limits of their groups.
+    pub raft: Arc<raft_group::Settings>,
+    /// Where their files are.
+    pub directory: StoreDirectory,
+    /// Whether that directory has keys.
+    pub is_encrypted: bool,
+    /// The domain that acknowledgements name.
+    pub domain: Option<String>,
+    /// The size of blocks; `None` for the one that the stream's configuration calls for.
+    pub block_len: Option<usize>,
+    /// A snapshot is due after so many bytes of entries, if that is before [`Applied::is_snapshot_due`].
+    pub snapshot_bytes: Option<u64>,
+    /// The limits of catch-up, comparison and repair.
+    pub sync: SyncSettings,
+}
+
+/// What the meta log says of a stream.
+#[derive(Clone, Debug)]
+pub struct StreamSpec {
+    /// Its account.
+    pub account: String,
+    /// When it was created.
+    pub created: Timestamp,
+    /// Its configuration. It takes effect when the leader has written it to the stream's log.
+    pub config: Arc<StreamConfig>,
+    /// Increases with each update of the configuration.
+    pub config_version: u64,
+    /// The level of the cluster. The replica writes and sends nothing above it.
+    pub level: Level,
+    /// Where it is, and where it should be.
+    pub assignment: Arc<Assignment>,
+    /// Whether its group, which is down to one member, ends. [`ReplicaOutput::Standalone`] follows.
+    pub is_standalone: bool,
+}
+
+/// What a replica is made of.
+#[derive(Debug)]
+pub struct ReplicaParts<'a> {
+    /// The settings of the server.
+    pub settings: Arc<ReplicaSettings>,
+    /// The stream.
+    pub spec: StreamSpec,
+    /// Which logs are untrusted.
+    pub log_trust: &'a LogTrust,
+    /// All logs whose identity names the stream.
+    pub logs: Vec<StoredLog>,
+    /// A stream that has run without a group until now, from [`ReplicaFiles::adopt`]. Without it, the replica looks for files.
+    pub contents: Option<Applied>,
+}
+
+/// One server's part of a replicated stream.
+#[derive(Debug)]
+pub struct StreamReplica {
+    settings: Arc<ReplicaSettings>,
+    spec: StreamSpec,
+    files: ReplicaFiles,
+    /// `None` once the replica has ended.
+    local_peer: Option<LocalPeer>,
+    contents: Contents,
+    stage: Stage,
+    snapshots: Snapshots,
+    sync: Box<StoreSync>,
+    follower_reads: FollowerReads,
+    maintenance: MaintenancePace,
+    /// The last position that a leadership has used. The next one continues after it, so a position names its leadership.
+    position: Position,
+    /// Whether this server or a quorum lacks disk space, so that the leader rejects publishers.
+    lacks_space: bool,
+    /// Exists while this replica is about to be the only one.
+    last_copy: Option<Box<LastCopyCheck>>,
+    /// How many snapshots are being written.
+    works: usize,
+    outputs: VecDeque<ReplicaOutput>,
+}
+
+impl ReplicaSettings {
+    /// Returns where the replica of a stream has its files on this server.
+    #[must_use]
+    pub fn files(&self, spec: &StreamSpec) -> ReplicaFiles {
+        let durability = if self.raft.syncs_entries { Durability::Synced } else { Durability::Written };
+        let mut local = store_config(&spec.config, self.is_encrypted, durability);
+        local.block_len = self.block_len.unwrap_or(local.block_len);
+        let (directory, account) = (self.directory.clone(), spec.account.clone());
+        ReplicaFiles { directory, account, created: spec.created, storage: spec.config.storage, local }
+    }
+}
+
+impl StreamReplica {
+    /// Opens the replica of a stream that is new, that this server joins, or that it had before a restart.
+    ///
+    /// Files that are damaged, or from which the log does not continue, stay as they are, and the replica is untrusted.
+    ///
+    /// # Errors
+    /// The disk fails, or the snapshot is from a newer version. Nothing is recorded then.
+    pub fn open(parts: ReplicaParts<'_>, rng: &mut Rng) -> Result<Self, LocalFault> {
+        let ReplicaParts { settings, spec, log_trust, logs, contents } = parts;
+        let files = settings.files(&spec);
+        let is_closed = spec.is_standalone && log_trust.closed(spec.assignment.stream) >= spec.assignment.group;
+        let replayable = if is_closed { &[] } else { &logs[..] };
+        let mut contents = match contents {
+            Some(applied) => Contents::Following(Box::new(applied)),
+            None => Contents::find(&files, replayable)?,
+        };
+        let (local_peer, store) = loop {
+            let store = contents.store();
+            let recovered = Recovered { store: store.clone(), logs: logs.clone() };
+            let mut local_peer =
+                LocalPeer::new(settings.raft.clone(), log_trust, spec.assignment.clone(), recovered, rng);
+            let is_resumed = |group: &RaftGroup| logs.iter().any(|log| log.state.identity == group.identity());
+            if local_peer.group().is_some_and(|group| is_resumed(group) || (logs.is_empty() && store == Store::Empty)) {
+                match contents.open_known(&files, &spec.config) {
+                    Ok(()) => {}
+                    Err(fault) if store != Store::Empty && contents::is_damage(&fault) => {
+                        tracing::warn!(
+                            "JetStream stream '{} > {}' is damaged: {fault}",
+                            spec.account,
+                            spec.config.name
+                        );
+                        contents = Contents::without_snapshot(replayable);
+                        if !matches!(contents, Contents::WithoutSnapshot) || !contents::is_damage_to_blocks(&fault) {
+                            continue;
+                        }
+                        // The snapshot is good, so the other blocks can serve a repair, and a group can begin from them.
+                        contents = Contents::find(&files, &[])?;
+                        local_peer.handle_data_loss(raft_group::DataLossCause::SnapshotDoesNotFit);
+                    }
+                    Err(fault) => return Err(fault),
+                }
+            }
+            break (local_peer, store);
+        };
+        let (mut snapshots, mut maintenance, mut outputs) =
+            (Snapshots::default(), MaintenancePace::default(), VecDeque::new());
+        if let Store::WithSnapshot(snapshot) = store {
+            snapshots.reset(Some(snapshot));
+            // Removals and erasures may have waited for this snapshot.
+            maintenance.ask(&mut outputs);
+        }
+        // No file says whether the log was rewritten after the last erasure.
+        if contents.applied_mut().is_some_and(|applied| applied.cleared_erasures() > 0) {
+            snapshots.record_erased();
+            snapshots.want_one();
+        }
+        Ok(Self {
+            settings,
+            spec,
+            sync: Box::new(StoreSync::open(&files)),
+            files,
+            local_peer: Some(local_peer),
+            contents,
+            stage: if is_closed { Stage::Closed } else { Stage::Running },
+            snapshots,
+            follower_reads: FollowerReads::default(),
+            maintenance,
+            position: Position::default(),
+            lacks_space: false,
+            last_copy: None,
+            works: 0,
+            outputs,
+        })
+    }
+
+    /// Takes something from the links or the log.
+    pub fn handle_host(&mut self, input: HostInput, servers: &Liveness, now: Moment) {
+        let Some(local_peer) = &mut self.local_peer else {
+            if let HostInput::Message(from, Message::Raft(RaftMessage { group, to: peer, body, .. })) = input
+                && matches!(body, Body::Append { .. } | Body::Heartbeat { .. })
+                && self.role() == ReplicaRole::Failed
+            {
+                // Otherwise the leader would count on this replica for as long as its server runs.
+                self.outputs.push_back(ReplicaOutput::Host(HostEffect::Send(from, Message::Absent { group, peer })));
+            }
+            return;
+        };
+        match input {
+            HostInput::Message(from, message) => {
+                if let Message::Raft(RaftMessage { body: Body::Append { commit, .. }, .. }) = &message {
+                    self.follower_reads.handle_append(*commit, now);
+                }
+                local_peer.handle_message(raft_group::RaftContext { now, servers }, from, message);
+            }
+            HostInput::Control(from, control) if follower_reads::is_own_control(&control) => {
+                let response =
+                    local_peer.group_mut().and_then(|it| self.follower_reads.handle_control(it, (from, &control), now));
+                self.outputs.extend(response);
+            }
+            HostInput::Control(from, control) => self.sync.push(SyncInput::Control(from, control)),
+            HostInput::Leaders(from, leaders) => local_peer.handle_leaders(from, &leaders),
+            HostInput::Server(change) => {
+                if let ServerChange::Connected(server) = change {
+                    self.follower_reads.handle_connected(server);
+                }
+                if let ServerChange::Connected(server) | ServerChange::Restarted(server) = change {
+                    self.sync.push(SyncInput::Interrupted(server));
+                }
+                local_peer.handle_server(change);
+            }
+            HostInput::Written(peer, number) => local_peer.handle_written(peer, number),
+            HostInput::Read(read, entries) => local_peer.handle_read(&read, entries),
+            HostInput::SnapshotWanted => self.snapshots.want(Retention::Nothing),
+            HostInput::EarlierLogsUntrusted => local_peer.handle_earlier_logs_untrusted(),
+            // Without a successor it continues to lead.
+            HostInput::StepDown => _ = self.step_down(servers, now, |server| !servers.avoids_leadership(server)),
+            HostInput::LogFailed => self.stage = Stage::Failing("the Raft log has failed".to_owned()),
+        }
+    }
+
+    /// Takes a newer assignment or configuration.
+    pub fn handle_spec(&mut self, spec: StreamSpec) {
+        if let Some(local_peer) = &mut self.local_peer {
+            local_peer.handle_assignment(spec.assignment.clone());
+        }
+        self.spec = spec;
+    }
+
+    /// Takes doubt that was found after the start.
+    pub fn handle_log_trust(&mut self, log_trust: &LogTrust) {
+        self.local_peer.iter_mut().for_each(|local_peer| local_peer.handle_log_trust(log_trust));
+    }
+
+    /// Takes the result of a [`ReplicaOutput::Work`].
+    pub fn handle_done(&mut self, done: WorkDone, now: Moment) {
+        match done.0 {
+            Done::Sync(done) if self.local_peer.is_some() => self.sync.push(SyncInput::Done(*done)),
+            Done::Sync(_) => {}
+            Done::Snapshot(number, outcome) => {
+                self.works = self.works.saturating_sub(1);
+                let (Some(applied), Some(local_peer)) = (self.contents.applied_mut(), &mut self.local_peer) else {
+                    return;
+                };
+                if let Err(fault) = self.snapshots.handle_outcome((applied, local_peer), (number, outcome), now) {
+                    tracing::warn!("Cannot write the Raft snapshot of JetStream stream '{}': {fault}", self.label());
+                }
+                self.maintenance.ask(&mut self.outputs);
+            }
+        }
+    }
+
+    /// Whether [`Self::handle`] may be called. If not, messages wait: too much is in flight, or the leadership is about to end.
+    ///
+    /// The caller asks before each batch of messages.
+    pub fn is_accepting(&mut self, servers: &Liveness, now: Moment) -> bool {
+        if self.contents.leading().is_none() {
+            return true;
+        }
+        let context = raft_group::RaftContext { now, servers };
+        self.lacks_space = !self.is_in_memory() && self.group().is_some_and(|group| !group.has_space(context));
+        !self.is_ending() && self.group().is_some_and(|group| group.check_accepting(context).is_ok())
+    }
+
+    /// Takes a message of a client. A follower responds to direct gets, and turns away what is meant for the leader.
+    pub fn handle(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
+        // With `no_ack`, the reply subject of a message belongs to a service that listens on the stream's subjects.
+        let may_respond = !(input.reply.is_empty() || (input.kind == InputKind::Publish && self.spec.config.no_ack));
+        match &mut self.contents {
+            Contents::Leading(_) if self.lacks_space && input.kind == InputKind::Publish => {
+                if may_respond {
+                    let error = ErrorCode::StorageResourcesExceeded.error();
+                    let response = json::encode(&PubAckResponse::refused(&self.spec.config.name, error));
+                    context.outputs.send(input.reply, b"", b"", &response);
+                }
+            }
+            Contents::Leading(leading) => leading.leader.stream().handle(input, context),
+            Contents::Following(applied)
+                if input.kind == InputKind::DirectGet && self.follower_reads.is_current() && applied.is_exact() =>
+            {
+                let group = self.local_peer.as_ref().and_then(LocalPeer::group);
+                let (is_behind, last) = group.map_or((false, 0), |it| (it.entries_in_flight() > 0, it.last_index()));
+                self.outputs.extend(self.follower_reads.handle_get(applied, (input, is_behind, last), context));
+            }
+            Contents::Empty
+            | Contents::WithSnapshot(_)
+            | Contents::WithoutSnapshot
+            | Contents::Following(_)
+            | Contents::Ended => {
+                if may_respond {
+                    turn_away(input, context);
+                }
+            }
+        }
+    }
+
+    /// Returns the next effect.
+    pub fn poll_output(&mut self) -> Option<ReplicaOutput> {
+        self.outputs.pop_front()
+    }
+
+    /// Whether a message may leave some milliseconds later, together with others: it has entries that no commit waits for.
+    ///
+    /// Followers that respond to direct gets need each entry at once, and so do those whose memory may be the last copy.
+    #[must_use]
+    pub fn may_delay(&self, message: &Message, servers: &Liveness, now: Moment) -> bool {
+        let Message::Raft(RaftMessage { to, body: Body::Append { entries, .. }, .. }) = message else { return false };
+        let config = &self.spec.config;
+        !(entries.is_empty() || config.allow_direct || config.mirror_direct || self.is_in_memory())
+            && self.group().is_some_and(|group| group.is_spare(*to, raft_group::RaftContext { now, servers }))
+    }
+
+    /// Returns when [`Self::advance`] is due without an input; `None` while the replica is idle.
+    pub fn next_deadline(&mut self, now: Now) -> Option<Timestamp> {
+        let (local_peer, is_ending) = (self.local_peer.as_ref()?, self.is_ending() || self.lacks_messages());
+        let group = local_peer.group().filter(|group| !group.is_handing_over() && !group.is_holding() && !is_ending);
+        let stream = self.contents.leading().zip(group).and_then(|(leading, group)| leading.next_deadline(group, now));
+        let own = [
+            local_peer.next_deadline(),
+            self.snapshots.next_deadline(),
+            self.sync.next_deadline(),
+            self.follower_reads.next_deadline(),
+            self.last_copy.as_ref().and_then(|check| check.next_deadline()),
+        ];
+        own.into_iter().flatten().map(|due| now.wall + due.since(now.mono)).chain(stream).min()
+    }
+
+    /// Returns the leader for a request, unless this replica does not serve or has not heard from a quorum for a second.
+    pub fn leader(&mut self, servers: &Liveness, now: Moment) -> Option<&mut StreamLeader> {
+        self.group()
+            .filter(|_| self.stage == Stage::Running)?
+            .check_serving(raft_group::RaftContext { now, servers })
+            .ok()?;
+        Some(&mut self.contents.leading()?.leader)
+    }
+
+    /// Returns [`StreamLeader::offline_consumers`]; none on a follower.
+    pub fn offline_consumers(&mut self) -> impl Iterator<Item = (&str, &str)> {
+        self.contents.leading().into_iter().flat_map(|leading| leading.leader.offline_consumers())
+    }
+
+    /// Notes that an API request waits for the changes so far. Otherwise, they may be held back for a moment.
+    pub fn propose_now(&mut self) {
+        self.contents.leading().into_iter().for_each(leading::Leading::propose_now);
+    }
+
+    /// Returns whether a change of the leader's stream is durable: `None` while it is in flight, and `Some(false)` if the leadership
+    /// has ended, so that this replica does not know.
+    pub fn durability(&mut self, position: Position) -> Option<bool> {
+        match self.contents.leading().filter(|leading| position >= leading.start) {
+            Some(leading) => leading.leader.stream().is_durable(position).then_some(true),
+            None => Some(false),
+        }
+    }
+
+    /// Begins a linearizable read, which [`ReplicaOutput::ReadReady`] or [`ReplicaOutput::Resigned`] ends.
+    ///
+    /// # Errors
+    /// As [`RaftGroup::request_read`].
+    pub fn request_read(&mut self, servers: &Liveness, now: Moment) -> Result<ReadId, Refusal> {
+        self.group_mut().ok_or(Refusal::NotLeader)?.request_read(raft_group::RaftContext { now, servers })
+    }
+
+    /// Finishes what is in flight, then hands the leadership to the most up-to-date voter that qualifies. Returns its server.
+    ///
+    /// # Errors
+    /// As [`RaftGroup::transfer_leadership`].
+    pub fn step_down(
+        &mut self,
+        servers: &Liveness,
+        now: Moment,
+        qualifies: impl Fn(ServerId) -> bool,
+    ) -> Result<ServerId, Refusal> {
+        self.group_mut()
+            .ok_or(Refusal::NotLeader)?
+            .transfer_leadership(raft_group::RaftContext { now, servers }, qualifies)
+    }
+
+    /// Returns what the replica does for clients.
+    #[must_use]
+    pub fn role(&self) -> ReplicaRole {
+        match (&self.stage, &self.contents) {
+            (Stage::Failed(_), _) => ReplicaRole::Failed,
+            (_, Contents::Ended) => ReplicaRole::Released,
+            (_, Contents::Leading(_)) => ReplicaRole::Leading,
+            (_, Contents::Following(_)) => {
+                ReplicaRole::Following { is_current: self.follower_reads.is_current() && !self.lacks_messages() }
+            }
+            (_, Contents::Empty | Contents::WithSnapshot(_) | Contents::WithoutSnapshot) => {
+                ReplicaRole::Following { is_current: false }
+            }
+        }
+    }
+
+    /// Describes the replica.
+    #[must_use]
+    pub fn status(&self, servers: &Liveness, now: Moment) -> ReplicaStatus {
+        let is_member = |group: &RaftGroup| group.membership().member(group.identity().peer).is_some();
+        ReplicaStatus {
+            role: self.role(),
+            group: self.spec.assignment.group,
+            raft: self.group().map(|group| group.status(raft_group::RaftContext { now, servers })),
+            is_joining: self.group().is_some_and(|group| !is_member(group)),
+            config_version: self.applied().and_then(Applied::config_version),
+            sync: self.sync.status(self.applied()),
+            last_copy_check: self.last_copy.as_ref().map(|check| check.progress()),
+            leader_since: if let Contents::Leading(leading) = &self.contents { Some(leading.since) } else { None },
+            failure: if let Stage::Failed(reason) = &self.stage { Some(reason.clone()) } else { None },
+        }
+    }
+
+    /// Returns what the meta log has last said of the stream.
+    #[must_use]
+    pub fn spec(&self) -> &StreamSpec {
+        &self.spec
+    }
+
+    /// Returns the local peer, unless the replica has ended.
+    #[must_use]
+    pub fn local_peer(&self) -> Option<&LocalPeer> {
+        self.local_peer.as_ref()
+    }
+
+    /// Returns the applied state, also on a leader; `None` while the files are closed.
+    #[must_use]
+    pub fn applied(&self) -> Option<&Applied> {
+        self.contents.applied()
+    }
+
+    /// Returns the applied state for reads. The caller must not change it.
+    pub fn applied_mut(&mut self) -> Option<&mut Applied> {
+        self.contents.applied_mut()
+    }
+
+    /// Returns the configuration in force here. On a leader, it includes an update that is in flight.
+    pub fn config(&mut self) -> &StreamConfig {
+        match &mut self.contents {
+            Contents::Leading(leading) => leading.leader.stream().config(),
+            Contents::Following(applied) => applied.config(),
+            Contents::Empty | Contents::WithSnapshot(_) | Contents::WithoutSnapshot | Contents::Ended => {
+                &self.spec.config
+            }
+        }
+    }
+
+    /// Returns what the replica counts against limits; on a leader, also what is in flight or in memory.
+    pub fn footprint(&mut self) -> jetstream::Footprint {
+        match &mut self.contents {
+            Contents::Leading(leading) => leading.leader.stream().footprint(),
+            Contents::Following(applied) => jetstream::Footprint::of_messages(applied.store().held_bytes()),
+            Contents::Empty | Contents::WithSnapshot(_) | Contents::WithoutSnapshot | Contents::Ended => {
+                jetstream::Footprint::default()
+            }
+        }
+    }
+
+    /// Whether the [`Work`] for a snapshot has no result yet. [`Self::stop`] makes no snapshot then.
+    #[must_use]
+    pub fn is_working(&self) -> bool {
+        self.works > 0
+    }
+
+    fn group(&self) -> Option<&RaftGroup> {
+        self.local_peer.as_ref()?.group()
+    }
+
+    fn group_mut(&mut self) -> Option<&mut RaftGroup> {
+        self.local_peer.as_mut()?.group_mut()
+    }
+
+    fn is_in_memory(&self) -> bool {
+        self.spec.config.storage == StorageType::Memory
+    }
+
+    /// Returns the stream's name for the log.
+    #[must_use]
+    pub fn label(&self) -> String {
+        format!("{} > {}", self.spec.account, self.spec.config.name)
+    }
+}
+
+/// Responds to a message that has reached a replica which cannot handle it, so that the client tries again without a timeout.
+fn turn_away(input: &Input<'_>, context: &mut StreamContext<'_>) {
+    let status: &[u8] = match input.kind {
+        InputKind::Publish | InputKind::DirectGet => b"NATS/1.0 503\r\n\r\n",
+        InputKind::Pull => b"NATS/1.0 409 Leadership Change\r\n\r\n",
+        // Clients take any response to an acknowledgement as its confirmation.
+        InputKind::Ack | InputKind::FlowReply | InputKind::Heard(_) => return,
+    };
+    context.outputs.send(input.reply, b"", status, b"");
+}

@@ -1,0 +1,197 @@
+//! [`Snapshots`]: when a replica makes a snapshot, and the compaction of the log that follows.
+//!
+//! A stream in memory has nothing to write, so each of its snapshots is durable at once.
+
+use std::time::Duration;
+
+use clock::Moment;
+use jetstream_api::StorageType;
+use raft_group::{Bug, LocalPeer, RaftGroup, RaftSnapshot, Retention};
+use store::SnapshotOutcome;
+
+use super::output::{Job, Work};
+use crate::{Applied, EntryId, Group, LocalFault};
+
+/// After so many bytes of entries, a replica checks whether a snapshot is due, and one in memory compacts its log.
+pub(super) const CHECK_BYTES: u64 = 1 << 20;
+/// The pause after a snapshot that could not be written.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// How long erased messages stay in a leader's log for a member that lags and is not catching up from a snapshot.
+const ERASURE_WAIT: Duration = Duration::from_secs(5);
+
+/// The snapshots of one replica.
+#[derive(Debug, Default)]
+pub(super) struct Snapshots {
+    /// The last one that is durable.
+    latest: Option<Box<RaftSnapshot>>,
+    /// The one that is being written.
+    making: Option<Box<(RaftSnapshot, Retention)>>,
+    /// How many were started. The outcome of an earlier one is ignored.
+    started: u64,
+    wanted: Option<Retention>,
+    /// Whether blocks were found damaged or were repaired since the last one was started.
+    is_outdated: bool,
+    /// The snapshot from which a new group begins, until it is durable.
+    beginning: Option<Box<RaftSnapshot>>,
+    retry_at: Option<Moment>,
+    erasure: Erasure,
+}
+
+/// The steps by which erased messages leave the log.
+#[derive(Clone, Copy, Debug, Default)]
+struct Erasure {
+    /// Whether some were erased since the last durable snapshot.
+    awaits_snapshot: bool,
+    /// Since when a durable snapshot is after them, and the log waits for members.
+    snapshotted_at: Option<Moment>,
+    /// Whether the log was compacted since, so that its files are to be rewritten.
+    is_compacted: bool,
+}
+
+impl Snapshots {
+    /// Continues from a snapshot that was found or installed. One that is being written is abandoned.
+    pub(super) fn reset(&mut self, latest: Option<RaftSnapshot>) {
+        *self = Self { latest: latest.map(Box::new), started: self.started, erasure: self.erasure, ..Self::default() };
+    }
+
+    pub(super) fn latest(&self) -> Option<&RaftSnapshot> {
+        self.latest.as_deref()
+    }
+
+    /// Asks for a mark as soon as one can be made.
+    pub(super) fn want(&mut self, retention: Retention) {
+        if self.wanted != Some(Retention::Nothing) {
+            self.wanted = Some(retention);
+        }
+    }
+
+    /// Asks for a snapshot unless one is being written.
+    pub(super) fn want_one(&mut self) {
+        if self.making.is_none() {
+            self.want(Retention::ForMembers);
+        }
+    }
+
+    /// Asks for another snapshot, also if the last one is at the same entry: the blocks have changed.
+    pub(super) fn want_anew(&mut self) {
+        self.is_outdated = true;
+        self.want(Retention::ForMembers);
+    }
+
+    /// Notes that the log has the bytes of erased messages before the next snapshot.
+    pub(super) fn record_erased(&mut self) {
+        self.erasure.awaits_snapshot = true;
+    }
+
+    /// Whether the log was compacted after an erasure since the last call.
+    pub(super) fn take_erased(&mut self) -> bool {
+        std::mem::take(&mut self.erasure.is_compacted)
+    }
+
+    /// Makes the present state the beginning of a new group. Its snapshot follows one that is being written.
+    pub(super) fn begin(&mut self, applied: &mut Applied, snapshot: RaftSnapshot) {
+        applied.rebase(EntryId { index: snapshot.point.index, term: snapshot.point.term });
+        (self.latest, self.beginning, self.wanted) = (None, Some(Box::new(snapshot)), Some(Retention::Nothing));
+    }
+
+    /// Starts the snapshot that is wanted. The local peer has no outputs left, and may have new ones afterwards.
+    pub(super) fn start(
+        &mut self,
+        applied: &mut Applied,
+        local_peer: &mut LocalPeer,
+        now: Moment,
+    ) -> Result<Option<Work>, LocalFault> {
+        self.retry_at.take_if(|at| *at <= now);
+        self.review_erasure(local_peer, now);
+        let Some(retention) = self.wanted.filter(|_| self.making.is_none() && self.retry_at.is_none()) else {
+            return Ok(None);
+        };
+        let Some(snapshot) = self.beginning.as_deref().cloned().or_else(|| present(applied, local_peer)) else {
+            return Ok(None);
+        };
+        self.wanted = None;
+        self.erasure.awaits_snapshot |= applied.take_erasures();
+        let is_same = !std::mem::take(&mut self.is_outdated) && self.latest.as_deref() == Some(&snapshot);
+        if applied.config().storage == StorageType::Memory || is_same {
+            self.handle_durable(local_peer, snapshot, retention, now);
+            return Ok(None);
+        }
+        match applied.start_snapshot(&Group::of(&snapshot), now) {
+            Ok(Some(request)) => {
+                if Bug::CompactsBeforeSnapshotIsDurable.is_on() {
+                    local_peer.handle_snapshot_durable(&snapshot, retention);
+                }
+                (self.making, self.started) = (Some(Box::new((snapshot, retention))), self.started + 1);
+                Ok(Some(Work(Job::Snapshot(self.started, Box::new(request)))))
+            }
+            Ok(None) => {
+                self.retry(retention, now);
+                Ok(None)
+            }
+            Err(fault) => Err(fault),
+        }
+    }
+
+    /// Takes the outcome of a snapshot.
+    ///
+    /// # Errors
+    /// It was not written. The last one still counts, and another attempt follows.
+    pub(super) fn handle_outcome(
+        &mut self,
+        (applied, local_peer): (&mut Applied, &mut LocalPeer),
+        (number, outcome): (u64, SnapshotOutcome),
+        now: Moment,
+    ) -> Result<(), LocalFault> {
+        let Some((snapshot, retention)) = self.making.take_if(|_| number == self.started).map(|it| *it) else {
+            return Ok(());
+        };
+        applied.handle_snapshot_written(outcome).inspect_err(|_| self.retry(retention, now))?;
+        self.handle_durable(local_peer, snapshot, retention, now);
+        Ok(())
+    }
+
+    fn handle_durable(
+        &mut self,
+        local_peer: &mut LocalPeer,
+        snapshot: RaftSnapshot,
+        retention: Retention,
+        now: Moment,
+    ) {
+        local_peer.handle_snapshot_durable(&snapshot, retention);
+        self.beginning.take_if(|beginning| **beginning == snapshot);
+        self.latest = Some(Box::new(snapshot));
+        if std::mem::take(&mut self.erasure.awaits_snapshot) {
+            self.erasure.snapshotted_at.get_or_insert(now);
+        }
+        self.review_erasure(local_peer, now);
+    }
+
+    /// Compacts the log up to the last snapshot after an erasure, unless that would cost a member a transfer.
+    fn review_erasure(&mut self, local_peer: &mut LocalPeer, now: Moment) {
+        let (Some(snapshotted_at), Some(snapshot)) = (self.erasure.snapshotted_at, &self.latest) else { return };
+        let group = local_peer.group();
+        // The group is ticked while a member lags.
+        if group.is_some_and(RaftGroup::is_log_claimed) {
+            self.erasure.snapshotted_at = Some(now);
+        } else if now >= snapshotted_at + ERASURE_WAIT
+            || !group.is_some_and(|it| it.is_entry_needed(snapshot.point.index))
+        {
+            local_peer.handle_snapshot_durable(snapshot, Retention::Nothing);
+            (self.erasure.snapshotted_at, self.erasure.is_compacted) = (None, true);
+        }
+    }
+
+    fn retry(&mut self, retention: Retention, now: Moment) {
+        self.want(retention);
+        self.retry_at = Some(now + RETRY_PAUSE);
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Moment> {
+        self.retry_at
+    }
+}
+
+/// Returns the snapshot of the applied state; `None` within a round, and while the replica is not a member of a group.
+pub(super) fn present(applied: &mut Applied, local_peer: &LocalPeer) -> Option<RaftSnapshot> {
+    local_peer.group()?.snapshot().filter(|snapshot| applied.settles_at(snapshot))
+}

@@ -1,0 +1,249 @@
+//! [`Receiver`]: the transfer from the leader to this replica, and the installation of what has arrived.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Moment;
+use raft_group::{PeerId, RaftSnapshot, ServerId};
+use store::format::compression::BLOCK_LEN_MAX;
+use store::{Base, Hold, Staging};
+
+use super::message::{Chunk, SNAPSHOT_PART, Step};
+use super::settings::Slot;
+use super::work::{Fetching, Job, Progressed, Stored};
+use super::{BLOCKS_AHEAD_MAX, Context, Progress, SILENCE_MAX, SyncOutput};
+use crate::applied::configured;
+use crate::{Applied, LocalFault, ReplicaFiles};
+
+/// How long the blocks of an interrupted transfer wait for the next one.
+const RESUME_WAIT: Duration = Duration::from_secs(600);
+/// After a local fault, such as a full disk, offers are refused for this long.
+const FAULT_PAUSE: Duration = Duration::from_secs(2);
+/// The number of the work that removes staged blocks. Transfers count from 1.
+const DISCARDING: u64 = 0;
+/// The most memory that the first chunk of a part takes for those that follow.
+const RESERVED_MAX: u64 = 16 << 20;
+/// The longest snapshot.
+const SNAPSHOT_LEN_MAX: u64 = 16 << 30;
+
+/// The incoming transfer of one replica, and what earlier ones have left.
+#[derive(Debug)]
+pub(super) struct Receiver {
+    staging: Staging,
+    incoming: Option<Incoming>,
+    /// What happens to the staged blocks while there is no transfer.
+    leftovers: Leftovers,
+    refuses_until: Moment,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Leftovers {
+    New,
+    KeptUntil(Moment),
+    Discarding,
+    Discarded,
+}
+
+#[derive(Debug)]
+struct Incoming {
+    /// The sender, and its number for the transfer.
+    origin: (ServerId, u64),
+    /// The number of its work on this server.
+    id: u64,
+    peer: PeerId,
+    /// `None` once everything is fetched: the leader may have ended before it has had that installed.
+    slot: Option<Slot>,
+    /// The blocks of this replica that the new store takes over must stay as they are.
+    hold: Option<Arc<Hold>>,
+    deadline: Moment,
+    /// `None` until the snapshot has arrived and was read.
+    fetching: Option<Arc<Fetching>>,
+    /// The parts that were requested, with what this server had of them and what has arrived.
+    awaited: BTreeMap<u64, (Base, Vec<u8>)>,
+    /// How many of the snapshot's blocks were begun, and how many are stored.
+    blocks: (usize, usize),
+    received_bytes: u64,
+    progress: Progress,
+    is_fetched: bool,
+}
+
+impl Receiver {
+    pub(super) fn new(staging: Staging) -> Self {
+        Self { staging, incoming: None, leftovers: Leftovers::New, refuses_until: Moment::default() }
+    }
+
+    /// Accepts a transfer in place of any other, unless the server has too many. `id` is new for this replica.
+    pub(super) fn handle_offer(&mut self, origin: (ServerId, u64), (id, bytes): (u64, u64), context: &mut Context<'_>) {
+        self.end(context);
+        let mut slot = Slot::new(&context.settings.slots.incoming, bytes, context.settings);
+        if context.turn.now < self.refuses_until || !slot.try_run(context.settings) {
+            return context.send_step(origin.0, origin.1, Step::Refuse);
+        }
+        context.send_step(origin.0, origin.1, Step::Accept);
+        self.leftovers = Leftovers::New;
+        self.incoming = Some(Incoming {
+            origin,
+            id,
+            peer: context.group.identity().peer,
+            slot: Some(slot),
+            hold: context.applied.as_mut().map(|applied| applied.store_mut().hold_files()),
+            deadline: context.turn.now + SILENCE_MAX,
+            fetching: None,
+            awaited: BTreeMap::from([(SNAPSHOT_PART, Default::default())]),
+            blocks: (0, 0),
+            received_bytes: 0,
+            progress: Progress { done_bytes: 0, total_bytes: bytes },
+            is_fetched: false,
+        });
+    }
+
+    pub(super) fn handle_cancel(&mut self, origin: (ServerId, u64), context: &mut Context<'_>) {
+        if self.incoming.as_ref().is_some_and(|incoming| incoming.origin == origin) {
+            self.end(context);
+        }
+    }
+
+    /// Ends a transfer from a server, because control messages may have been lost.
+    pub(super) fn handle_interruption(&mut self, server: ServerId, context: &mut Context<'_>) {
+        if self.incoming.as_ref().is_some_and(|incoming| incoming.origin.0 == server && !incoming.is_fetched) {
+            self.end(context);
+        }
+    }
+
+    pub(super) fn handle_data(&mut self, origin: (ServerId, u64), chunk: Chunk<'_>, context: &mut Context<'_>) {
+        let Some(incoming) = self.incoming.as_mut().filter(|incoming| incoming.origin == origin) else {
+            return context.send_step(origin.0, origin.1, Step::Refuse);
+        };
+        let len_max = if chunk.part == SNAPSHOT_PART { SNAPSHOT_LEN_MAX } else { BLOCK_LEN_MAX as u64 };
+        let fits = |(base, rest): &(Base, Vec<u8>)| {
+            chunk.offset == rest.len() as u64
+                && (chunk.offset + chunk.bytes.len() as u64..=len_max).contains(&chunk.len)
+                && chunk.kept <= base.bytes.len() as u64
+        };
+        let Some((base, mut rest)) = incoming.awaited.remove(&chunk.part).filter(fits) else {
+            return self.end(context);
+        };
+        // Growing step by step would copy the block again and again, on a thread that clients need.
+        if rest.is_empty() {
+            rest.reserve_exact(chunk.len.min(RESERVED_MAX) as usize);
+        }
+        rest.extend_from_slice(chunk.bytes);
+        incoming.deadline = context.turn.now + SILENCE_MAX;
+        incoming.received_bytes += chunk.bytes.len() as u64;
+        context.send_step(origin.0, origin.1, Step::Credit(incoming.received_bytes));
+        if (rest.len() as u64) < chunk.len {
+            incoming.awaited.insert(chunk.part, (base, rest));
+            return;
+        }
+        let job = match incoming.fetching.clone() {
+            None => Job::Begin { files: Box::new(context.files.clone()), access: self.staging.grant(), snapshot: rest },
+            Some(fetching) => Job::PutBlock { fetching, block: chunk.part, base, kept: chunk.kept, rest },
+        };
+        context.work(incoming.id, job);
+    }
+
+    pub(super) fn handle_stored(&mut self, id: u64, stored: Result<Stored, LocalFault>, context: &mut Context<'_>) {
+        if id == DISCARDING && self.leftovers == Leftovers::Discarding {
+            self.leftovers = Leftovers::Discarded;
+        }
+        let Some(incoming) = self.incoming.as_mut().filter(|incoming| incoming.id == id) else { return };
+        let (from, transfer) = incoming.origin;
+        incoming.deadline = context.turn.now + SILENCE_MAX;
+        match (stored.map(|stored| stored.0), &incoming.fetching) {
+            (Ok(Progressed::Begun(fetching)), _) => incoming.fetching = Some(fetching),
+            (Ok(Progressed::Base(block, base, hash)), _) => {
+                context.send_step(from, transfer, Step::Want { block, len: base.bytes.len() as u64, hash });
+                incoming.awaited.insert(block, (base, Vec::new()));
+            }
+            (Ok(Progressed::Put(block)), Some(fetching)) => {
+                incoming.progress.add(fetching.fetch.snapshot(), block);
+                incoming.blocks.1 += 1;
+                if incoming.blocks.1 == fetching.fetch.snapshot().index.blocks.len() {
+                    context.work(id, Job::Finish(Arc::clone(fetching)));
+                }
+            }
+            (Ok(Progressed::Finished), Some(fetching)) => {
+                (incoming.is_fetched, incoming.slot) = (true, None);
+                context.group.handle_snapshot_fetched(fetching.snapshot.clone());
+                context.send_step(from, transfer, Step::Fetched);
+            }
+            (Ok(Progressed::Put(_) | Progressed::Finished), None) => {}
+            (Err(fault), _) => {
+                tracing::warn!("JetStream stream '{}' cannot be fetched from its leader: {fault}", context.label());
+                self.refuses_until = context.turn.now + FAULT_PAUSE;
+                self.end(context);
+            }
+        }
+    }
+
+    /// Requests more blocks, or ends the transfer. Returns whether there is a transfer or something that the next one can use.
+    pub(super) fn review(&mut self, context: &mut Context<'_>) -> bool {
+        let now = context.turn.now;
+        let peer = context.group.identity().peer;
+        if self
+            .incoming
+            .as_ref()
+            .is_some_and(|it| now >= it.deadline || it.peer != peer || !context.is_live(it.origin.0))
+        {
+            self.end(context);
+        }
+        let Some(incoming) = &mut self.incoming else {
+            match self.leftovers {
+                Leftovers::New => self.leftovers = Leftovers::KeptUntil(now + RESUME_WAIT),
+                Leftovers::KeptUntil(end) if end <= now => {
+                    self.leftovers = Leftovers::Discarding;
+                    context.work(DISCARDING, Job::Discard(self.staging.grant()));
+                }
+                Leftovers::KeptUntil(_) | Leftovers::Discarding | Leftovers::Discarded => {}
+            }
+            return self.leftovers != Leftovers::Discarded;
+        };
+        if incoming.hold.is_none() {
+            incoming.hold = context.applied.as_mut().map(|applied| applied.store_mut().hold_files());
+        }
+        while let Some(fetching) = incoming.fetching.clone()
+            && incoming.blocks.0 - incoming.blocks.1 < BLOCKS_AHEAD_MAX
+            && let Some(block) =
+                fetching.fetch.snapshot().index.blocks.get(incoming.blocks.0).map(|listed| listed.number)
+        {
+            incoming.blocks.0 += 1;
+            let copy = context.applied.as_ref().and_then(|applied| applied.store().copy_block(block));
+            context.work(incoming.id, Job::FindBase { fetching, block, copy });
+        }
+        true
+    }
+
+    /// Ends the transfer and all timers of a replica that is in no group.
+    pub(super) fn pause(&mut self) {
+        (self.incoming, self.leftovers) = (None, Leftovers::New);
+    }
+
+    /// Replaces the store by the one that was fetched for `mark`; `None` if there is none.
+    pub(super) fn install(
+        mut self,
+        files: &ReplicaFiles,
+        snapshot: &RaftSnapshot,
+    ) -> Option<Result<Applied, LocalFault>> {
+        let incoming = self.incoming.take().filter(|incoming| incoming.is_fetched)?;
+        let Fetching { fetch, config, .. } = &*incoming.fetching.filter(|fetching| fetching.snapshot == *snapshot)?;
+        let store = self.staging.install(fetch, configured(&files.local, config)).map_err(LocalFault::from);
+        Some(store.and_then(|store| Applied::at_snapshot(files.name(), &fetch.snapshot().replica, store)))
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Moment> {
+        let kept_until = if let Leftovers::KeptUntil(end) = self.leftovers { Some(end) } else { None };
+        self.incoming.as_ref().map(|incoming| incoming.deadline).or(kept_until)
+    }
+
+    pub(super) fn progress(&self) -> Option<Progress> {
+        self.incoming.as_ref().map(|incoming| incoming.progress)
+    }
+
+    fn end(&mut self, context: &mut Context<'_>) {
+        let Some(Incoming { origin: (from, transfer), .. }) = self.incoming.take() else { return };
+        context.group.forget_fetched_snapshot();
+        context.send_step(from, transfer, Step::Refuse);
+        context.outputs.push(SyncOutput::MaintenanceDue);
+    }
+}

@@ -1,0 +1,23 @@
+//! Replicas of one stream over a log that the tests commit as they like.
+//!
+//! `REPLICA_SEEDS` multiplies the number of runs.
+
+mod catch_up;
+mod clients;
+mod cluster;
+mod conversion;
+mod failover;
+mod formats;
+mod healing;
+mod in_flight;
+mod installation;
+mod model;
+mod picture;
+mod sizes;
+mod snapshots;
+mod trio;
+
+/// How many seeds a test runs.
+fn seeds(usual: u64) -> u64 {
+    usual * std::env::var("REPLICA_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(1)
+}

@@ -1,0 +1,153 @@
+//! Whole servers, made of the real cores, in one thread and from one seed: see "Simulation" in docs/testing.md.
+//!
+//! `CLUSTER_SEEDS=10000` runs more seeds, from `CLUSTER_FIRST_SEED` on. `CLUSTER_SEED=7` runs only that one, with its log.
+//! `CLUSTER_TRIALS=10000` runs more of the seeds that have a [`Trial`].
+
+mod bugs;
+mod clients;
+mod faults;
+mod history;
+mod network;
+mod operator;
+mod oracle;
+mod owner;
+mod reconciliation;
+mod scenario;
+mod server;
+mod trials;
+mod world;
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::panic::catch_unwind;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use scenario::{Outcome, run};
+use trials::{FIRST_TRIAL_SEED, Trial};
+
+const SEEDS: u64 = 200;
+const TRIALS: u64 = Trial::ALL.len() as u64;
+
+/// What the seeds must reach often, or they prove little.
+const PATHS: [&str; 10] = [
+    "closings",
+    "confirmed acknowledgements",
+    "doubts",
+    "duplicates",
+    "groups ended",
+    "joint changes",
+    "linearizable reads",
+    "marks installed",
+    "reads of old entries",
+    "replicas deleted",
+];
+
+/// What 1,000 trials must reach 50 times.
+const TRIAL_PATHS: [&str; 19] = [
+    "acknowledgements of all earlier messages",
+    "different records damaged on all replicas",
+    "direct gets after an earlier one",
+    "last deliveries",
+    "losses reported by all replicas",
+    "meta log deleted on a majority",
+    "meta log flipped on a majority",
+    "meta log old on a majority",
+    "meta log truncated on a majority",
+    "meta mark deleted on a majority",
+    "meta mark flipped on a majority",
+    "meta mark old on a majority",
+    "meta mark truncated on a majority",
+    "new leaders with AckAll",
+    "new leaders with MaxDeliver",
+    "new leaders with interest retention",
+    "rescues of streams",
+    "rescues of the meta group",
+    "streams forgotten by a rescue",
+];
+
+fn variable(name: &str) -> Option<u64> {
+    std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} is a number, not {text:?}")))
+}
+
+/// Returns the violation, if there is one.
+fn attempt(seed: u64, is_verbose: bool) -> Result<Outcome, String> {
+    catch_unwind(|| run(seed, is_verbose)).map_err(|panic| match panic.downcast::<String>() {
+        Ok(text) => *text,
+        Err(other) => other.downcast_ref::<&str>().map_or_else(String::new, |text| (*text).to_owned()),
+    })
+}
+
+/// Calls `each` with all numbers, on as many threads as there are cores.
+fn side_by_side<T: Send>(numbers: Range<u64>, each: impl Fn(u64) -> T + Sync) -> BTreeMap<u64, T> {
+    let next = AtomicU64::new(numbers.start);
+    let take = || Some(next.fetch_add(1, Ordering::Relaxed)).filter(|number| numbers.contains(number));
+    let work = || std::iter::from_fn(take).map(|number| (number, each(number))).collect::<Vec<_>>();
+    std::thread::scope(|scope| {
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let threads: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
+        threads.into_iter().flat_map(|thread| thread.join().expect("violations are caught")).collect()
+    })
+}
+
+#[test]
+fn every_seed_keeps_the_invariants() {
+    let (only, first) = (variable("CLUSTER_SEED"), variable("CLUSTER_FIRST_SEED").unwrap_or(0));
+    let seeds = only.map_or(first..first + variable("CLUSTER_SEEDS").unwrap_or(SEEDS), |seed| seed..seed + 1);
+    if only.is_some() {
+        tracing_subscriber::fmt().without_time().with_ansi(false).with_writer(std::io::stderr).init();
+    }
+    let counts = run_all(seeds.clone(), only.is_some());
+    let upgrades = counts.get("finished upgrades").copied().unwrap_or(0);
+    assert!(seeds.end - seeds.start < 1000 || upgrades >= (seeds.end - seeds.start) / 5, "few upgrades finish");
+    for path in PATHS.iter().filter(|_| seeds.end - seeds.start >= SEEDS) {
+        assert!(counts.get(path).is_some_and(|count| *count >= 10), "the seeds hardly reach: {path}");
+    }
+}
+
+#[test]
+fn every_trial_keeps_the_invariants() {
+    let first = FIRST_TRIAL_SEED + variable("CLUSTER_FIRST_SEED").unwrap_or(0);
+    let count = variable("CLUSTER_TRIALS").unwrap_or(TRIALS);
+    let counts = run_all(first..first + count, false);
+    for path in TRIAL_PATHS.iter().filter(|_| count >= 1000) {
+        assert!(counts.get(path).is_some_and(|times| *times >= count / 20), "the trials hardly reach: {path}");
+    }
+}
+
+/// Runs seeds, and prints and returns how often each fault and each path was reached.
+fn run_all(seeds: Range<u64>, is_verbose: bool) -> BTreeMap<&'static str, u64> {
+    let results = side_by_side(seeds.clone(), |seed| {
+        let outcome = attempt(seed, is_verbose)?;
+        // The normal run repeats one seed. Every 50th trial would always be of the same kind.
+        let interval = match seed {
+            ..SEEDS => SEEDS,
+            SEEDS..FIRST_TRIAL_SEED => 50,
+            FIRST_TRIAL_SEED.. => 49,
+        };
+        let is_repeatable = seed % interval != 0 || attempt(seed, false).as_ref() == Ok(&outcome);
+        if is_repeatable { Ok(outcome) } else { Err("two runs differ".to_owned()) }
+    });
+    let (mut faults, mut counts, mut failures, mut failovers) =
+        (BTreeMap::new(), BTreeMap::new(), Vec::new(), Vec::new());
+    for (seed, result) in results {
+        match result {
+            Ok(outcome) => {
+                outcome.faults.into_iter().for_each(|(name, count)| *faults.entry(name).or_insert(0) += count);
+                outcome.counts.into_iter().for_each(|(name, count)| *counts.entry(name).or_insert(0) += count);
+                failovers.extend(outcome.failover.map(|micros| micros / world::MS));
+            }
+            Err(violation) => failures.push(format!("CLUSTER_SEED={seed}: {violation:.400}")),
+        }
+    }
+    failovers.sort_unstable();
+    let [median, worst] = [failovers.get(failovers.len() / 2), failovers.last()].map(|it| it.copied().unwrap_or(0));
+    eprintln!("seeds {seeds:?} with {} faults and operations: {faults:?}", faults.values().sum::<u64>());
+    eprintln!("they have caused: {counts:?}");
+    eprintln!(
+        "from a kill to the next acknowledgement, {} times: median {median} ms, worst {worst} ms",
+        failovers.len()
+    );
+    assert!(failures.is_empty(), "{} seeds fail:\n{}", failures.len(), failures.join("\n"));
+    counts.extend(faults);
+    counts
+}

@@ -1,0 +1,365 @@
+//! The invariants of consensus and of the replicas. They judge effects, disks and applied states.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use clock::Timestamp;
+use jetstream_api::request::MsgGetRequest;
+use jetstream_api::{RetentionPolicy, StorageType};
+use jetstream_meta::{ClusterMetadata, Phase, StoredStream, StreamRecord};
+use jetstream_replica::Applied;
+use raft_group::{
+    Body, CommittedMembership, DataLossCause, GroupId, HostEffect, LogChange, LogIndex, Member, Message, PeerId,
+    RaftMessage, ServerId, StreamId, Term, TrustRecord,
+};
+
+use crate::clients::{CONSUMER, number_of};
+use crate::history::Epoch;
+use crate::owner::Held;
+use crate::server::Server;
+use crate::world::{MS, World, hash};
+
+/// What must be equal on all replicas after the same entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Fingerprint {
+    /// Messages, bytes, first and last sequence.
+    store: [u64; 4],
+    time: Timestamp,
+    config_version: Option<u64>,
+    /// Last delivery, floor and number of the pending messages.
+    consumer: Option<[u64; 4]>,
+}
+
+#[derive(Default)]
+pub(crate) struct Oracle {
+    /// Since when there has been no fault, and all replicas have been current.
+    pub(crate) healthy_since: Option<u64>,
+    /// Peers whose logs or snapshots have lost something.
+    pub(crate) untrusted: BTreeSet<(StreamId, PeerId)>,
+    /// Those that can know it.
+    pub(crate) banned: BTreeSet<(StreamId, PeerId)>,
+    /// The last group that each server has reported as closed.
+    pub(crate) closed: BTreeMap<(ServerId, StreamId), GroupId>,
+    /// All such reports, also those that an old image has made a server forget.
+    ever_closed: BTreeSet<(ServerId, GroupId)>,
+    /// When something has last arrived at a server from another.
+    pub(crate) heard: BTreeMap<(usize, ServerId), u64>,
+    pub(crate) memory_streams: BTreeSet<StreamId>,
+    /// The newest entry that any replica has applied.
+    pub(crate) newest: BTreeMap<StreamId, (GroupId, Term, LogIndex)>,
+    /// A stream that a rescue of the meta group has forgotten, with its servers.
+    pub(crate) forgotten: Option<(StreamRecord, Vec<usize>)>,
+    /// Name and creation time of all streams that have existed.
+    streams: BTreeMap<StreamId, (String, Timestamp)>,
+    /// Servers that metadata has released from a stream.
+    released: BTreeSet<(usize, StreamId)>,
+    /// Logs that were to be removed. A power failure can bring one back after its snapshot was deleted.
+    removed: BTreeSet<(StreamId, PeerId)>,
+    /// Servers that have begun to delete a replica. A crash can leave its log without its files.
+    deleting: BTreeSet<(usize, StreamId)>,
+    /// The group in the last query that each server has received.
+    queried: BTreeMap<(ServerId, StreamId), GroupId>,
+    /// The last snapshot that each peer was sent for installation.
+    installed: BTreeMap<PeerId, LogIndex>,
+    leaders: BTreeMap<(StreamId, Epoch), usize>,
+    votes: BTreeMap<(StreamId, PeerId, Term), PeerId>,
+    /// By entry, and by the records without a good copy that the replica has given up.
+    applied: BTreeMap<(StreamId, GroupId, LogIndex, Vec<u64>), Fingerprint>,
+    metadata_versions: BTreeMap<u64, Arc<ClusterMetadata>>,
+    /// The revision that each server has followed last.
+    pub(crate) revisions: BTreeMap<ServerId, u64>,
+}
+
+impl Oracle {
+    pub(crate) fn name(&self, stream: StreamId) -> &str {
+        self.streams.get(&stream).map_or("meta", |(name, _)| name)
+    }
+
+    pub(crate) fn record_received(&mut self, server: ServerId, stream: StreamId, message: &Message) {
+        if let Message::Query { group, .. } = message {
+            self.queried.insert((server, stream), *group);
+        } else if let Message::Raft(RaftMessage { to, body: Body::Install(snapshot), .. }) = message {
+            self.installed.insert(*to, snapshot.point.index);
+        }
+    }
+}
+
+impl Fingerprint {
+    fn of(applied: &Applied) -> Self {
+        let (state, consumer) = (applied.store().state(), applied.consumers().next().map(|(_, it)| it.state()));
+        Self {
+            store: [state.msgs, state.bytes, state.first_seq, state.last_seq],
+            time: applied.time(),
+            config_version: applied.config_version(),
+            consumer: consumer.map(|it| {
+                [it.delivered.consumer_seq, it.delivered.stream_seq, it.ack_floor.stream_seq, it.pending.len() as u64]
+            }),
+        }
+    }
+}
+
+impl World {
+    pub(crate) fn check_metadata(&mut self, slot: usize, metadata: &Arc<ClusterMetadata>, changed: &[StreamId]) {
+        let (revision, oracle) = (metadata.revision(), &mut self.oracle);
+        let before = oracle.revisions.insert(self.servers[slot].id, revision);
+        assert!(before <= Some(revision), "a server follows an older table than before");
+        let first = oracle.metadata_versions.entry(revision).or_insert_with(|| metadata.clone());
+        assert!(
+            first.streams().eq(metadata.streams()) && first.servers().eq(metadata.servers()),
+            "tables differ at {revision}"
+        );
+        assert!(first.cluster_id() == metadata.cluster_id(), "two clusters have begun");
+        let is_read = |server: &Server| metadata.server(server.id).is_none() || server.level >= metadata.level();
+        assert!(self.servers.iter().all(is_read), "the level rises before all servers are upgraded");
+        if self.metadata.as_ref().is_some_and(|newest| newest.revision() >= revision) {
+            return;
+        }
+        if self.metadata.as_ref().is_some_and(|newest| newest.level() < metadata.level()) {
+            self.count("levels raised");
+        }
+        for old in self.records() {
+            let Some(new) = metadata.stream(old.id) else {
+                assert!(self.operator.may_be_deleted(&old), "the stream {} disappears without a request", old.name());
+                continue;
+            };
+            // One metadata can both end a group of one and begin the next.
+            let was_standalone = old.is_standalone
+                || (old.assignment.voters == [new.assignment.bootstrap_server.server]
+                    && new.assignment.reported_membership().is_some_and(|reported| reported.index == 0));
+            let is_replaced = new.assignment.group != old.assignment.group && !was_standalone;
+            let is_closed =
+                self.oracle.ever_closed.contains(&(new.assignment.bootstrap_server.server, old.assignment.group));
+            let is_new = matches!(old.phase, Phase::Bootstrapping { .. });
+            assert!(!is_replaced || is_closed || is_new, "the old group is still open on the founder");
+        }
+        self.metadata = Some(metadata.clone());
+        for record in metadata.streams().filter(|record| changed.contains(&record.id)) {
+            self.log_line(format_args!(
+                "table {revision} {} {:?} solo {} {:?}",
+                record.name(),
+                record.phase,
+                record.is_standalone,
+                record.assignment
+            ));
+            self.history(record.id).record_config(&record.config);
+            self.oracle.streams.insert(record.id, (record.name().to_owned(), record.created));
+            self.oracle.memory_streams.extend((record.config.storage == StorageType::Memory).then_some(record.id));
+            // Judged here without the rule that the servers use.
+            let reported = record.assignment.reported_membership();
+            let is_released = |id: &ServerId| {
+                !record.assignment.wants(*id) && reported.is_some_and(|it| it.members.iter().all(|it| it.server != *id))
+            };
+            let released = self.servers.iter().enumerate().filter(|(_, server)| server.ids.iter().all(is_released));
+            self.oracle.released.extend(released.map(|(slot, _)| (slot, record.id)));
+        }
+    }
+
+    pub(crate) fn check_deletion(&mut self, slot: usize, stream: StreamId) {
+        let is_dropped = self.metadata.as_ref().is_some_and(|metadata| metadata.stream(stream).is_none());
+        let is_released = self.oracle.released.contains(&(slot, stream));
+        assert!(is_dropped || is_released, "files are deleted without evidence");
+        self.oracle.deleting.insert((slot, stream));
+        self.count("replicas deleted");
+    }
+
+    pub(crate) fn check_deletion_of_files(&mut self, slot: usize, stored: &StoredStream) {
+        let key = stored.meta.as_ref().ok().map(|(_, created)| (stored.name.clone(), *created));
+        let stream = self.oracle.streams.iter().find(|(_, known)| Some(*known) == key.as_ref());
+        self.check_deletion(slot, *stream.expect("files are deleted without evidence: their stream is unknown").0);
+    }
+
+    /// Compares a replica with the others at the same entry, and learns of new messages.
+    pub(crate) fn check_applied(&mut self, slot: usize, stream: StreamId) {
+        let (server, history) = (&mut self.servers[slot], self.histories.entry(stream).or_default());
+        let Some(owner) = server.process.as_mut().and_then(|process| process.owners.get_mut(&stream)) else { return };
+        let Held::Replica(replica) = &mut owner.held else { return };
+        let Some(group) = replica.local_peer().and_then(|it| it.group()) else { return };
+        let (identity, index) = (group.identity(), group.applied_index());
+        // A new peer keeps the store of the old one until it has installed a snapshot.
+        let Some(applied) = replica.applied_mut().filter(|it| index > 0 && it.last().index <= index) else { return };
+        let (id, own) = (applied.settled(), Fingerprint::of(applied));
+        // One that has found damage knows what it lacks, and is compared when it has fetched that.
+        if applied.is_exact() {
+            let lost = history.ruined.iter().copied().filter(|seq| applied.store().lost().seqs.contains(*seq));
+            let key = (stream, identity.group, id.index, lost.collect());
+            let first = *self.oracle.applied.entry(key).or_insert(own);
+            assert!(first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", self.oracle.name(stream));
+        }
+        let newest = self.oracle.newest.entry(stream).or_default();
+        *newest = (identity.group, id.term, id.index).max(*newest);
+        applied.store_mut().set_allows_gaps(true);
+        for seq in history.last_seq() + 1..=own.store[3] {
+            if let Ok(Some(message)) = applied.store_mut().load_seq(seq) {
+                history.record_stored(seq, number_of(&message.payload));
+            }
+        }
+        applied.store_mut().set_allows_gaps(false);
+        history.record_last_seq(own.store[3]);
+    }
+
+    /// Checks that a new leader has all that earlier ones have promised.
+    pub(crate) fn check_serving(&mut self, slot: usize, stream: StreamId, epoch: Epoch) {
+        let (history, is_bad) = (self.histories.entry(stream).or_default(), self.servers[slot].is_disk_bad);
+        let Some(owner) = self.servers[slot].process.as_mut().and_then(|it| it.owners.get_mut(&stream)) else { return };
+        let has_consumer = match &mut owner.held {
+            Held::Replica(replica) => {
+                let reported = self
+                    .metadata
+                    .as_ref()
+                    .and_then(|metadata| metadata.stream(stream))
+                    .map(|it| &it.assignment.reported);
+                let is_reported =
+                    reported.is_none_or(|reported| reported.as_ref().is_some_and(|it| it.group >= epoch.0));
+                assert!(is_reported, "a group serves before it is placed");
+                let Some(applied) = replica.applied() else { return };
+                // A leader that is being repaired responds to no read of what it lacks, and is checked at the end.
+                if applied.is_exact() {
+                    history.check_contents(epoch, |seq| applied.store().contains(seq));
+                }
+                applied.consumers().next().is_some()
+            }
+            Held::Standalone(standalone) => {
+                let state = standalone.state(true);
+                // Messages whose acknowledgement a crash has prevented count for the limits too.
+                for seq in state.first_seq..=state.last_seq {
+                    if let Ok(message) = standalone.message(&MsgGetRequest { seq, ..MsgGetRequest::default() }) {
+                        history.record_stored(seq, number_of(&message.data));
+                    }
+                }
+                history.check_contents(epoch, |seq| {
+                    (state.first_seq..=state.last_seq).contains(&seq) && !state.deleted.contains(&seq)
+                });
+                standalone.consumer(CONSUMER).is_some() || is_bad
+            }
+        };
+        assert!(has_consumer || history.consumer.is_none_or(|by| by >= epoch), "a consumer is lost");
+        let cases = [
+            (owner.record.config.retention == RetentionPolicy::Interest, "new leaders with interest retention"),
+            (history.acks_all, "new leaders with AckAll"),
+            (history.deliver_max.is_some(), "new leaders with MaxDeliver"),
+        ];
+        cases.into_iter().filter(|(is_case, _)| *is_case && has_consumer).for_each(|(_, name)| self.count(name));
+    }
+
+    /// Checks that a leader which delivers has heard from a quorum within a second of its clock.
+    pub(crate) fn check_delivering(&self, slot: usize, stream: StreamId) {
+        let Some(group) = self.servers[slot].local_peer(stream).and_then(|it| it.group()) else { return };
+        let is_heard = |member: &Member| {
+            let heard = self.oracle.heard.get(&(slot, member.server));
+            member.server == self.servers[slot].id || heard.is_some_and(|time| self.now - time <= 1021 * MS)
+        };
+        assert!(group.membership().has_quorum(is_heard), "a leader delivers without a quorum");
+    }
+
+    pub(crate) fn check_reported(&self, stream: StreamId, reported: &CommittedMembership) {
+        let knows = |member: &Member| {
+            let state = self.slot_of(member.server).and_then(|it| self.servers[it].files.log.synced_state(member.peer));
+            // A log that was lost or removed since may have known it.
+            self.oracle.untrusted.contains(&(stream, member.peer))
+                || state.is_none_or(|it| it.commit >= reported.membership.index)
+        };
+        let is_exempt = !self.profile.syncs_entries || reported.membership.index == 0;
+        assert!(is_exempt || reported.membership.has_quorum(knows), "members are placed that no quorum knows durably");
+    }
+
+    pub(crate) fn check_effect(&mut self, slot: usize, stream: StreamId, effect: &HostEffect) {
+        let (key, oracle) = ((self.servers[slot].id, stream), &mut self.oracle);
+        match effect {
+            HostEffect::Send(_, Message::Raft(message)) => self.check_message(slot, stream, message),
+            HostEffect::Report(_, report) if report.is_closed => {
+                let (group, closed) = (oracle.queried.get(&key).copied(), oracle.closed.entry(key).or_default());
+                *closed = group.unwrap_or_default().max(*closed);
+                let recorded = self.servers[slot].process.as_ref().map(|process| process.log_trust.closed(stream));
+                assert!(recorded >= group, "a closing is reported before its sync");
+                oracle.ever_closed.insert((key.0, group.unwrap_or_default()));
+            }
+            HostEffect::Announce(it) if it.leads => {
+                let leader = *oracle.leaders.entry((stream, (it.group, it.term))).or_insert(slot);
+                assert!(leader == slot, "two leaders in a term");
+                self.count("elections");
+            }
+            HostEffect::Record(TrustRecord::Untrusted(peer, cause)) => {
+                // A crash can leave the installed snapshot of a new group beside the log of the group before.
+                let current =
+                    self.metadata.as_ref().and_then(|metadata| Some(metadata.stream(stream)?.assignment.group));
+                let log = self.servers[slot].files.log.synced_state(*peer);
+                let has_cause = log.is_some_and(|log| Some(log.identity.group) < current)
+                    || oracle.untrusted.contains(&(stream, *peer))
+                    || oracle.removed.contains(&(stream, *peer))
+                    || oracle.deleting.contains(&(slot, stream))
+                    || (self.servers[slot].is_disk_bad && *cause != DataLossCause::ImpossibleMembership);
+                assert!(has_cause, "doubt without a cause: {cause}");
+                self.count("doubts");
+            }
+            HostEffect::Record(TrustRecord::Closed(..)) => self.count("closings"),
+            HostEffect::Log(LogChange::Remove(peer)) => _ = oracle.removed.insert((stream, *peer)),
+            HostEffect::Send(..)
+            | HostEffect::Control(..)
+            | HostEffect::Report(..)
+            | HostEffect::Log(_)
+            | HostEffect::Read(_)
+            | HostEffect::Announce(_)
+            | HostEffect::Record(_) => {}
+        }
+    }
+
+    fn check_message(&mut self, slot: usize, stream: StreamId, message: &RaftMessage) {
+        let (server, oracle, RaftMessage { group, from, to, term, body }) =
+            (&self.servers[slot], &mut self.oracle, message);
+        assert!(!oracle.banned.contains(&(stream, *from)), "a peer takes part that should be in doubt");
+        let is_open = oracle.closed.get(&(server.id, stream)).is_none_or(|closed| closed < group);
+        assert!(is_open, "a server takes part in a group that it has closed");
+        let is_in_memory = oracle.memory_streams.contains(&stream);
+        let synced = || server.files.log.synced_state(*from);
+        let candidate = match body {
+            Body::Vote { is_pre_vote: false, is_granted: true, .. } => *to,
+            Body::VoteRequest { is_pre_vote: false, .. } | Body::Append { .. } => *from,
+            Body::Appended { index, .. }
+                if !is_in_memory && (self.profile.syncs_entries || stream == StreamId::META) =>
+            {
+                let is_snapshotted = oracle.installed.get(from).unwrap_or(&0) >= index;
+                let is_synced = synced().is_some_and(|state| state.term > *term || state.last >= *index);
+                return assert!(is_synced || is_snapshotted, "an acknowledgement before its sync");
+            }
+            Body::Vote { .. }
+            | Body::VoteRequest { .. }
+            | Body::Appended { .. }
+            | Body::Rejected { .. }
+            | Body::Heartbeat { .. }
+            | Body::HeartbeatResponse { .. }
+            | Body::Install(_)
+            | Body::TimeoutNow => return,
+        };
+        let is_synced = synced().is_some_and(|it| it.term > *term || (it.term, it.vote) == (*term, Some(candidate)));
+        assert!(is_synced || is_in_memory, "a vote before its sync");
+        assert!(*oracle.votes.entry((stream, *from, *term)).or_insert(candidate) == candidate, "two votes in a term");
+    }
+
+    /// Reads all of a replica, checks it against the history, and returns a hash of it.
+    pub(crate) fn read_replica(&mut self, slot: usize, stream: StreamId) -> Option<u64> {
+        let history = self.histories.get_mut(&stream)?;
+        let Held::Replica(replica) = &mut self.servers[slot].process.as_mut()?.owners.get_mut(&stream)?.held else {
+            return None;
+        };
+        let applied = replica.applied_mut()?;
+        let (mut sum, mut next) = (0, 1);
+        while let Some(message) = applied.store_mut().load_next(&[], next).ok()? {
+            history.record_stored(message.seq, number_of(&message.payload));
+            let place = [message.seq.to_le_bytes(), message.timestamp.nanos().to_le_bytes()].concat();
+            sum = [&place, &message.subject, &message.headers, &message.payload]
+                .iter()
+                .fold(sum, |sum, it| hash(sum, it));
+            next = message.seq + 1;
+        }
+        let consumers: Vec<_> =
+            applied.consumers().map(|(slot, it)| (slot, &it.json, it.created, it.state())).collect();
+        let ids: Vec<_> = applied.message_ids().collect();
+        let rest = format!(
+            "{:?} {:?} {:?} {consumers:?} {ids:?}",
+            applied.digest().hash,
+            Fingerprint::of(applied),
+            applied.config()
+        );
+        Some(hash(sum, rest.as_bytes()))
+    }
+}

@@ -1,0 +1,375 @@
+//! One run: a cluster begins, suffers faults under load, heals under load, and is examined.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use clock::Rng;
+use jetstream_api::RetentionPolicy;
+use jetstream_meta::{ClusterMetadata, Request, StreamRecord};
+use jetstream_replica::ReplicaRole;
+use raft_group::GroupId;
+
+use crate::clients::ClientRequest;
+use crate::operator::KINDS;
+use crate::server::{Input, NEXT_LEVEL};
+use crate::trials::{FIRST_TRIAL_SEED, Trial};
+use crate::world::{MS, Profile, SECOND, World};
+
+/// What a run has done. Two runs of a seed must be equal in it.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Outcome {
+    pub(crate) faults: BTreeMap<&'static str, u64>,
+    pub(crate) counts: BTreeMap<&'static str, u64>,
+    /// Microseconds from a kill of a leader to the next acknowledgement.
+    pub(crate) failover: Option<u64>,
+    trace: u64,
+}
+
+pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
+    let mut rng = Rng::seeded(seed);
+    let mut choose = |from: &[u64]| from[rng.below(from.len() as u64) as usize];
+    let mut profile = Profile {
+        is_short: seed < crate::SEEDS || (FIRST_TRIAL_SEED..FIRST_TRIAL_SEED + crate::TRIALS).contains(&seed),
+        servers: choose(&[3, 3, 3, 3, 4, 5]) as usize,
+        syncs_entries: choose(&[0, 1, 1, 1, 1]) == 1,
+        loses_data: choose(&[0, 1]) == 1,
+        moves: choose(&[0, 1]) == 1,
+        loses_resignations: choose(&[0, 1]) == 1,
+        upgrades: seed.is_multiple_of(3),
+        snapshot_bytes: choose(&[2500, 8000, 1 << 20]),
+        window_bytes: choose(&[1500, 1 << 20]),
+        lag_bytes: choose(&[0, 3000, 1 << 20]),
+        trial: Trial::of(seed),
+        acks_all: false,
+        deliver_max: None,
+    };
+    match profile.trial {
+        None => {}
+        Some(Trial::Deliveries) => {
+            (profile.acks_all, profile.deliver_max) =
+                (choose(&[0, 1]) == 1, Some(choose(&[0, 2, 3])).filter(|it| *it > 0))
+        }
+        // No further fault may take the last good copy.
+        Some(Trial::ScatteredDamage | Trial::RuinedRecords) => {
+            (profile.syncs_entries, profile.loses_data, profile.moves) = (true, false, false)
+        }
+        Some(Trial::LostMeta | Trial::LostQuorum) => profile.syncs_entries = true,
+    }
+    let mut world = World::new(rng, profile, is_verbose);
+    world.log_line(format_args!("{profile:?}"));
+    world.begin();
+    // The seeds of the normal run are short, so that a debug build has time for all of them.
+    let span = if profile.is_short { 3 * SECOND } else { world.between(2 * SECOND, 10 * SECOND) };
+    match profile.trial {
+        None | Some(Trial::Deliveries) => world.suffer(span),
+        Some(Trial::ScatteredDamage | Trial::RuinedRecords) => {
+            world.load = Some(20 * MS);
+            world.run_for(SECOND);
+            world.damage_records();
+            world.suffer(span / 2);
+        }
+        Some(Trial::LostMeta) => {
+            world.suffer(span / 4);
+            world.heal();
+            if !profile.is_short {
+                world.lose_meta(false);
+                world.heal();
+            }
+            let is_outdated = !world.one_in(3);
+            world.lose_meta(is_outdated);
+        }
+        Some(Trial::LostQuorum) => {
+            world.suffer(span / 4);
+            world.heal();
+            world.lose_quorum();
+        }
+    }
+    world.heal();
+    let failover = world.one_in(4).then(|| world.fail_over()).flatten();
+    world.examine();
+    if profile.upgrades && !profile.is_short {
+        world.finish_upgrade();
+        world.examine();
+    }
+    if profile.syncs_entries && world.one_in(3) && world.cut_all_power() {
+        world.count_fault("power failure of all", 0);
+        world.slots().for_each(|slot| world.start(slot));
+        world.expect("leaders after a power failure", 2 * SECOND, |world| world.any_stream(World::lacks_leader));
+        world.examine();
+    }
+    Outcome { faults: world.faults, counts: world.counts, failover, trace: world.trace }
+}
+
+impl World {
+    fn begin(&mut self) {
+        self.slots().for_each(|slot| self.start(slot));
+        self.expect("a cluster", 5 * SECOND, |world| (!world.is_meta_group_complete()).then(String::new));
+        let choices: &[usize] = match self.profile.trial {
+            None => &[0, 0, 1, 1, 2, 2, 3, 3, 4, 5],
+            Some(Trial::Deliveries) => &[0, 1, 2, 6, 6, 6],
+            // Without compression, damage takes single records.
+            Some(Trial::ScatteredDamage | Trial::RuinedRecords) => &[0, 0, 0, 1, 2, 7],
+            Some(Trial::LostMeta | Trial::LostQuorum) => &[0, 0, 1, 2, 3, 5],
+        };
+        let kinds = BTreeSet::from([0, 1].map(|_| choices[self.below(choices.len())]));
+        for kind in &kinds {
+            let replicas = if self.one_in(2) { self.servers.len() } else { 3 };
+            self.create_stream(KINDS[*kind], replicas);
+        }
+        self.expect("the streams", 2 * SECOND, |world| (world.operator.created.len() < kinds.len()).then(String::new));
+        // A stream with interest retention keeps no message before it has a consumer.
+        for record in self.records().iter().filter(|it| it.config.retention == RetentionPolicy::Interest) {
+            self.expect("a consumer", 2 * SECOND, |world| {
+                let request = world.history(record.id).consumer.is_none().then(|| world.pull(record, 1))?;
+                world.send_to_leaders(record.id, vec![request]);
+                Some(String::new())
+            });
+        }
+        self.load = Some(if self.profile.trial == Some(Trial::Deliveries) { 50 * MS } else { 100 * MS });
+        self.run_for(200 * MS);
+    }
+
+    fn suffer(&mut self, span: u64) {
+        (self.chaos, self.restarts) = (self.now..self.now + span, true);
+        while self.now < self.chaos.end {
+            if self.chaos.contains(&self.now) {
+                self.inject_fault();
+            }
+            if self.profile.loses_data && self.one_in(3) {
+                let slot = self.any_server();
+                self.take_image(slot);
+            }
+            let span = if self.one_in(12) { self.between(300 * MS, 1300 * MS) } else { self.between(0, 160 * MS) };
+            self.run_for(span);
+        }
+    }
+
+    /// Ends all faults, and restarts the servers whose disks have failed, as their operator would.
+    fn heal(&mut self) {
+        self.heal_network();
+        for slot in self.slots() {
+            let server = &mut self.servers[slot];
+            server.is_disk_slow = false;
+            server.files.log.heal();
+            server.files.disk.heal();
+            server.files.disk.crash_at(u64::MAX);
+            self.resume(slot);
+        }
+        self.run_for(400 * MS);
+        for slot in self.slots() {
+            if self.needs_restart(slot) && self.may_kill(slot) {
+                self.kill(slot);
+            }
+            self.start(slot);
+        }
+        self.restarts = false;
+        self.slots().for_each(|slot| self.schedule_input(slot, 3 * SECOND / 2, Input::Scrub));
+        // Faults that destroy data may have ended a group, which only the meta leader can be bootstrapped again. So may the
+        // restart of a server that was creating a stream.
+        let may_rebootstrap = self.records().iter().any(|record| record.assignment.reported.is_none())
+            || self.profile.loses_data
+            || !self.profile.syncs_entries
+            || self.profile.moves
+            || !self.oracle.memory_streams.is_empty();
+        let limit = if may_rebootstrap { 10 * SECOND } else { 2 * SECOND };
+        let start = self.now;
+        self.expect("leaders", limit, |world| world.any_stream(World::lacks_leader));
+        self.expect("writes", 10 * SECOND - (self.now - start), |world| {
+            world.any_stream(|world, it| world.lacks_write(it, start))
+        });
+        self.expect("all replicas, under load", 30 * SECOND, |world| {
+            let meta = (!world.is_meta_group_complete()).then(|| "the meta group is not complete".to_owned());
+            meta.or_else(|| world.unanswered()).or_else(|| world.any_stream(World::lacks_replica))
+        });
+        self.expect("a meta leader", 2 * SECOND, |world| (!world.has_meta_leader()).then(String::new));
+        // A request that was rejected as unavailable may take effect only now, under the new meta leader.
+        let mut scaled = BTreeSet::new();
+        self.expect("groups for solo streams", 10 * SECOND, |world| {
+            for record in world.records().iter().filter(|record| record.is_standalone && scaled.insert(record.id)) {
+                world.scale(record, 3);
+            }
+            world.any_stream(
+                |world, it| if it.is_standalone { Some("it is solo".to_owned()) } else { world.lacks_replica(it) },
+            )
+        });
+        self.oracle.healthy_since = Some(self.now);
+    }
+
+    pub(crate) fn has_meta_leader(&self) -> bool {
+        self.servers.iter().flat_map(|it| &it.process).any(|it| it.is_meta_leader)
+    }
+
+    /// Ends the load, and waits until all replicas are at the same entry.
+    pub(crate) fn settle(&mut self) {
+        self.load = None;
+        self.run_for(200 * MS);
+        self.expect_equal_replicas();
+    }
+
+    fn expect_equal_replicas(&mut self) {
+        self.expect("equal replicas", 10 * SECOND, |world| {
+            world.any_stream(World::lacks_replica).or_else(|| world.any_stream(World::differs))
+        });
+    }
+
+    fn needs_restart(&self, slot: usize) -> bool {
+        let server = &self.servers[slot];
+        server
+            .process
+            .as_ref()
+            .is_some_and(|process| process.has_log_failed || process.has_offline_stream || server.has_disk_failed)
+    }
+
+    /// Kills the leader of a stream in a healthy cluster, and returns the time until the next acknowledgement.
+    fn fail_over(&mut self) -> Option<u64> {
+        let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
+        self.run_for(SECOND + 300 * MS);
+        let leader = self.pick(self.leaders_of(record.id)).filter(|leader| self.may_kill(*leader))?;
+        self.oracle.healthy_since = None;
+        self.count_fault("kill", leader);
+        self.kill(leader);
+        let start = self.now;
+        let span = self.expect("a write after a kill", 500 * MS, |world| world.lacks_write(&record, start));
+        self.start(leader);
+        self.expect("all replicas after a kill", 10 * SECOND, |world| world.any_stream(World::lacks_replica));
+        Some(span)
+    }
+
+    /// Restarts the servers that still run the old version, one at a time and under load.
+    fn finish_upgrade(&mut self) {
+        (self.load, self.oracle.healthy_since) = (Some(100 * MS), None);
+        for slot in self.slots() {
+            if self.servers[slot].level < NEXT_LEVEL {
+                // The oracle checks that this is refused.
+                self.submit(&Request::Upgrade(NEXT_LEVEL));
+                self.input(slot, Input::Drain);
+                self.run_for(100 * MS);
+                self.stop_cleanly(slot);
+                // It does not stop while it may have the only good copy of a stream in memory.
+                if self.servers[slot].is_running() {
+                    return;
+                }
+                self.start(slot);
+                self.expect("all replicas after an upgrade", 10 * SECOND, |world| {
+                    let meta = (!world.is_meta_group_complete()).then(String::new);
+                    meta.or_else(|| world.any_stream(World::lacks_replica))
+                });
+            }
+        }
+        self.expect("the next level on all servers", 10 * SECOND, |world| {
+            let is_known =
+                |metadata: &Arc<ClusterMetadata>| metadata.servers().all(|server| server.level == NEXT_LEVEL);
+            (!world.metadata.as_ref().is_some_and(is_known)).then(String::new)
+        });
+        let has_risen = |world: &Self| world.metadata.as_ref().is_some_and(|metadata| metadata.level() == NEXT_LEVEL);
+        // A request is lost if the meta leader changes.
+        for _ in 0..10 {
+            if !has_risen(self) {
+                self.submit(&Request::Upgrade(NEXT_LEVEL));
+                self.run_for(SECOND);
+            }
+        }
+        assert!(has_risen(self), "the level does not rise");
+        self.count("finished upgrades");
+    }
+
+    fn examine(&mut self) {
+        self.load = None;
+        self.expect("all messages processed", 60 * SECOND, |world| world.any_stream(World::lacks_processing));
+        self.expect_equal_replicas();
+        self.check_forgotten();
+        let records = self.records();
+        for record in &records {
+            if self.profile.trial.is_some_and(Trial::damages_records) {
+                self.check_losses(record);
+            }
+            let history = &self.histories[&record.id];
+            history.check_order();
+            for slot in record.assignment.voters.iter().filter_map(|id| self.slot_of(*id)) {
+                let applied =
+                    self.servers[slot].owner(record.id).and_then(|it| it.replica()?.applied()).expect("it was read");
+                history.check_contents((GroupId(u64::MAX), 0), |seq| applied.store().contains(seq));
+                history.check_consumed(|seq| applied.store().contains(seq));
+            }
+        }
+        self.expect("only assigned streams on the disks", 10 * SECOND, |world| {
+            world.slots().find_map(|slot| {
+                let (id, orphans) = (world.servers[slot].id, world.process(slot).orphans.clone());
+                let is_assigned = |name: &String| records.iter().any(|it| it.name() == name && it.assignment.wants(id));
+                let stray = world.names_on_disk(slot).into_iter().find(|it| !is_assigned(it) && !orphans.contains(it));
+                stray.map(|name| format!("s{slot} has {name}"))
+            })
+        });
+    }
+
+    pub(crate) fn any_stream(
+        &mut self,
+        mut missing: impl FnMut(&mut Self, &StreamRecord) -> Option<String>,
+    ) -> Option<String> {
+        self.records().iter().find_map(|record| Some(format!("{}: {}", record.name(), missing(self, record)?)))
+    }
+
+    fn lacks_leader(&mut self, record: &StreamRecord) -> Option<String> {
+        self.leaders_of(record.id).is_empty().then(|| "no server leads it".to_owned())
+    }
+
+    pub(crate) fn lacks_write(&mut self, record: &StreamRecord, since: u64) -> Option<String> {
+        (self.history(record.id).last_write <= since).then(|| {
+            if !self.leaders_of(record.id).is_empty() {
+                let request = self.publish(record);
+                self.send_to_leaders(record.id, vec![request]);
+            }
+            "nothing is acknowledged".to_owned()
+        })
+    }
+
+    fn lacks_replica(&mut self, record: &StreamRecord) -> Option<String> {
+        let assignment = &record.assignment;
+        if !(assignment.is_complete() || record.is_standalone) || record.origin.is_some() {
+            return Some(format!("it is not complete: {assignment:?}"));
+        }
+        assignment.voters.iter().find_map(|id| {
+            let Some(slot) = self.slot_of(*id) else { return Some(format!("the server {id} no longer exists")) };
+            let Some(owner) = self.servers[slot].owner(record.id) else {
+                return Some(format!("s{slot} does not run it"));
+            };
+            let replica = owner.replica()?;
+            let (role, group) = (replica.role(), replica.local_peer().and_then(|it| it.group()));
+            let reported = assignment.reported_membership().into_iter().flat_map(|reported| &reported.members);
+            let peers = reported.filter(|member| member.server == *id).map(|member| member.peer);
+            let is_member = group.is_some_and(|it| peers.eq([it.identity().peer]));
+            let is_current = matches!(role, ReplicaRole::Leading | ReplicaRole::Following { is_current: true });
+            (!is_current || !is_member || record.is_standalone)
+                .then(|| format!("s{slot} is {role:?}, and a member: {is_member}"))
+        })
+    }
+
+    /// Pulls and acknowledges until the client has acknowledged every message that the stream still has, or has got it
+    /// as often as the consumer allows.
+    fn lacks_processing(&mut self, record: &StreamRecord) -> Option<String> {
+        let history = &self.histories[&record.id];
+        let is_open = |seq: &&u64| !history.is_finished(**seq) && !history.may_be_gone(**seq);
+        let missing = match history.acknowledged.keys().find(is_open) {
+            Some(seq) => format!("{seq} is not delivered again"),
+            None if history.consumer.is_none() => "it has no consumer".to_owned(),
+            None => return None,
+        };
+        let mut requests: Vec<ClientRequest> = self.acknowledge(record.id, 100);
+        requests.push(self.pull(record, 100));
+        self.send_to_leaders(record.id, requests);
+        Some(missing)
+    }
+
+    fn differs(&mut self, record: &StreamRecord) -> Option<String> {
+        let slots: Vec<_> = record.assignment.voters.iter().filter_map(|id| self.slot_of(*id)).collect();
+        let index = |slot: &usize| Some(self.servers[*slot].local_peer(record.id)?.group()?.applied_index());
+        if slots.iter().any(|slot| index(slot) != index(&slots[0])) {
+            return Some("the replicas are at different entries".to_owned());
+        }
+        let hashes: Vec<_> = slots.iter().map(|slot| self.read_replica(*slot, record.id)).collect();
+        hashes
+            .iter()
+            .any(|hash| hash.is_none() || *hash != hashes[0])
+            .then(|| format!("replicas differ: {slots:?} have {hashes:?}"))
+    }
+}

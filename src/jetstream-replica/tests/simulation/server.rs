@@ -1,0 +1,687 @@
+//! A simulated server: its files, clock, server heartbeats and log, and the owner of its [`Meta`].
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use clock::{Moment, Now, Rng, Timestamp};
+use disk::SimDisk;
+use jetstream_meta::{
+    ClusterMetadata, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, Observations, Request, RequestId, Routes,
+    ServerInfo, ServerUsage, SnapshotJob, Tuning,
+};
+use jetstream_replica::{ReplicaSettings, SyncSettings, Work};
+use level::Level;
+use raft_group::{
+    HEARTBEAT_INTERVAL, HostEffect, HostInput, Item, LeaderEligibility, Leaders, Leadership, Liveness, LocalPeer,
+    LogChange, LogRead, LogTrust, MemoryLog, Message, RaftLog, ServerChange, ServerHeartbeat, ServerId, Settings,
+    Start, StoredLog, StreamId, WindowBudget,
+};
+use store::{CreationJournal, StoreDirectory, SyncRequest};
+
+use crate::clients::ClientRequest;
+use crate::owner::Owner;
+use crate::world::{Event, MS, World};
+
+const START: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_000);
+
+/// What survives a restart.
+pub(crate) struct Files {
+    pub(crate) log: MemoryLog,
+    pub(crate) disk: SimDisk,
+}
+
+impl Files {
+    pub(crate) fn empty() -> Self {
+        Self { log: MemoryLog::simulated(), disk: SimDisk::new(0) }
+    }
+}
+
+pub(crate) struct Server {
+    pub(crate) id: ServerId,
+    /// All IDs that it has had with its present disk.
+    pub(crate) ids: BTreeSet<ServerId>,
+    /// Changes when the process starts or ends.
+    pub(crate) run: u64,
+    pub(crate) machine_boot: u64,
+    /// The highest level that its build supports.
+    pub(crate) level: Level,
+    pub(crate) files: Files,
+    /// An older copy of the files.
+    pub(crate) image: Option<Files>,
+    pub(crate) is_disk_slow: bool,
+    /// Whether its stores may fail or hold damaged bytes.
+    pub(crate) is_disk_bad: bool,
+    /// Whether operations of its disk were made to fail in this run.
+    pub(crate) has_disk_failed: bool,
+    /// Nanoseconds by which its wall clock is ahead.
+    pub(crate) skew: i64,
+    pub(crate) process: Option<Process>,
+    /// Nanoseconds of its clocks in a true microsecond.
+    pace: u64,
+}
+
+pub(crate) struct Process {
+    pub(crate) settings: Arc<ReplicaSettings>,
+    pub(crate) journal: Arc<CreationJournal>,
+    pub(crate) log_trust: LogTrust,
+    pub(crate) liveness: Liveness,
+    pub(crate) meta: Option<Meta>,
+    pub(crate) metadata: Option<Arc<ClusterMetadata>>,
+    pub(crate) is_meta_leader: bool,
+    pub(crate) owners: BTreeMap<StreamId, Owner>,
+    /// The owners that have had an input, the meta group among them.
+    pub(crate) touched: BTreeSet<StreamId>,
+    pub(crate) orphans: BTreeSet<String>,
+    pub(crate) has_offline_stream: bool,
+    /// Inputs that wait for the end of a pause.
+    pub(crate) paused: Option<Vec<Input>>,
+    pub(crate) writing: Vec<LogChange>,
+    pub(crate) queued: Vec<LogChange>,
+    pub(crate) has_log_failed: bool,
+    /// The highest sequence of each stream in a response to a direct get.
+    pub(crate) served: BTreeMap<StreamId, u64>,
+    /// What each server, also this one, has announced.
+    leaders: BTreeMap<(StreamId, ServerId), Leadership>,
+    /// When each owner is run next.
+    timers: BTreeMap<StreamId, u64>,
+    heartbeat_due: Moment,
+    wake_due: Option<Moment>,
+}
+
+#[derive(Debug)]
+pub(crate) enum Input {
+    Wake,
+    Timer(StreamId),
+    /// From a server, on one of its connections.
+    Item(usize, u64, Item),
+    Connected(usize),
+    Refused(ServerId),
+    Server(ServerChange),
+    Written,
+    Read(StreamId, LogRead),
+    Work(StreamId, Work),
+    /// The sync of a standalone stream, or of its consumer.
+    Sync(StreamId, Option<jetstream::ConsumerId>, SyncRequest),
+    MetaSnapshot(SnapshotJob),
+    Maintenance(StreamId),
+    Client(StreamId, Vec<ClientRequest>),
+    Submit(RequestId, Request),
+    /// New streams become durable.
+    Commit,
+    /// Verifies all blocks.
+    Scrub,
+    Removed,
+    Drain,
+    Stop,
+}
+
+struct Observed<'a> {
+    leaders: &'a BTreeMap<(StreamId, ServerId), Leadership>,
+    liveness: &'a Liveness,
+    now: Moment,
+}
+
+impl Observations for Observed<'_> {
+    fn leader(&self, stream: StreamId) -> Option<ServerId> {
+        let claims = self.leaders.range((stream, ServerId(0))..=(stream, ServerId(u64::MAX)));
+        let ((_, server), _) = claims.max_by_key(|(_, claim)| (claim.group, claim.term))?;
+        self.liveness.is_live(*server, self.now).then_some(*server)
+    }
+
+    fn stats(&self, _server: ServerId) -> ServerUsage {
+        ServerUsage::default()
+    }
+}
+
+impl Server {
+    pub(crate) fn new(rng: &mut Rng) -> Self {
+        Self {
+            id: ServerId(0),
+            ids: BTreeSet::new(),
+            run: 0,
+            machine_boot: 0,
+            level: Level::SUPPORTED,
+            files: Files::empty(),
+            image: None,
+            is_disk_slow: false,
+            is_disk_bad: false,
+            has_disk_failed: false,
+            skew: rng.below(2_000_000_000) as i64,
+            process: None,
+            pace: 980 + rng.below(40),
+        }
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.process.as_ref().is_some_and(|process| process.paused.is_none())
+    }
+
+    pub(crate) fn owner(&self, stream: StreamId) -> Option<&Owner> {
+        self.process.as_ref()?.owners.get(&stream)
+    }
+
+    pub(crate) fn local_peer(&self, stream: StreamId) -> Option<&LocalPeer> {
+        if stream == StreamId::META {
+            return self.process.as_ref()?.meta.as_ref()?.local_peer();
+        }
+        self.owner(stream)?.replica()?.local_peer()
+    }
+
+    pub(crate) fn clock(&self, now: u64) -> Now {
+        let nanos = now * self.pace;
+        Now { wall: Timestamp::from_nanos(START.nanos() + nanos as i64 + self.skew), mono: Moment::from_nanos(nanos) }
+    }
+
+    /// Returns after how many true microseconds its clock has advanced by `span`.
+    pub(crate) fn delay(&self, span: Duration) -> u64 {
+        (span.as_nanos().min(1 << 60) as u64).div_ceil(self.pace)
+    }
+
+    pub(crate) fn logs_of(&self, stream: StreamId) -> Vec<StoredLog> {
+        let mut states = self.files.log.states();
+        let changes = || self.process.iter().flat_map(|process| process.writing.iter().chain(&process.queued));
+        let is_removed =
+            |peer| changes().any(|change| matches!(change, LogChange::Remove(removed) if *removed == peer));
+        states.retain(|state| state.identity.stream == stream && !is_removed(state.identity.peer));
+        states.into_iter().map(|state| self.files.log.load(state)).collect()
+    }
+}
+
+impl World {
+    pub(crate) fn process(&mut self, slot: usize) -> &mut Process {
+        self.servers[slot].process.as_mut().expect("the server runs")
+    }
+
+    /// Calls the meta group's core, if it has started.
+    pub(crate) fn with_meta<T>(
+        &mut self,
+        slot: usize,
+        call: impl FnOnce(&mut Meta, MetaContext<'_>) -> T,
+    ) -> Option<T> {
+        let now = self.servers[slot].clock(self.now);
+        let Process { meta, liveness, leaders, touched, .. } = self.servers[slot].process.as_mut()?;
+        touched.insert(StreamId::META);
+        let observations = &Observed { leaders, liveness, now: now.mono };
+        Some(call(meta.as_mut()?, MetaContext { now, servers: liveness, observations }))
+    }
+
+    pub(crate) fn start(&mut self, slot: usize) {
+        let (profile, server) = (self.profile, &mut self.servers[slot]);
+        if server.process.is_some() {
+            return;
+        }
+        if profile.upgrades && server.run > 0 {
+            server.level = NEXT_LEVEL;
+        }
+        let now = server.clock(self.now);
+        let start = Start { time: now.wall, syncs_entries: profile.syncs_entries, machine_boot: server.machine_boot };
+        let Files { log, disk } = &server.files;
+        log.reopen();
+        disk.heal();
+        disk.crash_at(u64::MAX);
+        let log_trust =
+            LogTrust::start(Arc::new(disk.clone()), Path::new("/data/nats-rs/raft"), log, start, &mut self.rng);
+        let log_trust = log_trust.expect("the disk works");
+        let journal = CreationJournal::new(Arc::new(disk.clone()), Path::new("/data"));
+        let directory = StoreDirectory::with_journal(&journal, Path::new("/data"), None);
+        journal.recover().expect("the disk works");
+        assert!(directory.sweep().is_empty(), "the disk works");
+        let raft = Arc::new(Settings {
+            syncs_entries: profile.syncs_entries,
+            append_bytes_max: 600,
+            window_bytes_max: profile.window_bytes,
+            budget: WindowBudget::new(20_000),
+            lag_bytes_max: profile.lag_bytes,
+            catch_up_bytes_max: 30_000,
+            ..Settings::default()
+        });
+        let settings = ReplicaSettings {
+            raft,
+            directory,
+            is_encrypted: false,
+            domain: None,
+            block_len: Some([1500, 700, 4000][slot % 3]),
+            snapshot_bytes: Some(profile.snapshot_bytes),
+            sync: SyncSettings {
+                chunk_len: 1000,
+                bytes_in_transit_max: 6000,
+                transfers_max: 1 + slot % 2,
+                check_interval: Duration::from_millis(1500),
+                ..SyncSettings::default()
+            },
+        };
+        // Other servers remember only the present ID, so they could not reveal an image with another one.
+        server.image.take_if(|_| server.id != log_trust.server());
+        (server.id, server.run, server.has_disk_failed) = (log_trust.server(), server.run + 1, false);
+        server.ids.insert(server.id);
+        server.process = Some(Process {
+            settings: Arc::new(settings),
+            journal,
+            liveness: Liveness::new(log_trust.server(), log_trust.incarnation(), now.mono),
+            log_trust,
+            meta: None,
+            metadata: None,
+            is_meta_leader: false,
+            owners: BTreeMap::new(),
+            touched: BTreeSet::new(),
+            orphans: BTreeSet::new(),
+            has_offline_stream: false,
+            paused: None,
+            writing: Vec::new(),
+            queued: Vec::new(),
+            has_log_failed: false,
+            served: BTreeMap::new(),
+            leaders: BTreeMap::new(),
+            timers: BTreeMap::new(),
+            heartbeat_due: now.mono,
+            wake_due: None,
+        });
+        self.log_line(format_args!("s{slot} starts as {}", self.servers[slot].id));
+        self.connect_all(slot);
+        self.input(slot, Input::Wake);
+    }
+
+    pub(crate) fn resume(&mut self, slot: usize) {
+        if let Some(inputs) = self.servers[slot].process.as_mut().and_then(|process| process.paused.take()) {
+            self.log_line(format_args!("s{slot} resumes"));
+            let run = self.servers[slot].run;
+            for input in inputs {
+                if self.servers[slot].run == run {
+                    self.input(slot, input);
+                }
+            }
+            self.connect_all(slot);
+        }
+    }
+
+    pub(crate) fn input(&mut self, slot: usize, input: Input) {
+        let now = self.now;
+        let Some(process) = &mut self.servers[slot].process else { return };
+        if let Some(waiting) = &mut process.paused {
+            return waiting.push(input);
+        }
+        match input {
+            Input::Wake => self.wake(slot),
+            Input::Timer(stream) => {
+                if process.timers.get(&stream).is_some_and(|due| *due <= now) {
+                    process.timers.remove(&stream);
+                    process.touched.insert(stream);
+                }
+            }
+            Input::Item(from, connection, item) if self.links[from][slot].connection == connection => {
+                self.receive(slot, from, item);
+            }
+            Input::Item(..) => {}
+            Input::Connected(other) => self.greet(slot, other),
+            Input::Refused(server) => {
+                let change = process.liveness.handle_refused(server);
+                self.tell(slot, change);
+            }
+            Input::Server(change) => self.tell(slot, Some(change)),
+            Input::Written => self.finish_write(slot),
+            Input::Read(stream, read) => {
+                let entries = self.servers[slot].files.log.read(&read);
+                self.pass(slot, stream, HostInput::Read(read, entries));
+            }
+            Input::Work(stream, work) => self.finish_work(slot, stream, work),
+            Input::Sync(stream, consumer, request) => self.finish_sync(slot, stream, consumer, request),
+            Input::MetaSnapshot(job) => _ = self.with_meta(slot, |meta, _| meta.handle_snapshot_written(job.run())),
+            Input::Maintenance(stream) => self.maintain(slot, stream),
+            Input::Client(stream, requests) => self.enqueue(slot, stream, requests),
+            Input::Submit(id, request) => _ = self.with_meta(slot, |meta, context| meta.submit(context, id, request)),
+            Input::Commit => drop(process.journal.commit()),
+            Input::Scrub => self.scrub(slot),
+            Input::Drain => {
+                process.liveness.set_avoids_leadership(true);
+                self.slots().filter(|other| *other != slot).for_each(|other| self.heartbeat(slot, other));
+                self.pass_all(slot, || HostInput::StepDown);
+            }
+            Input::Removed => return self.replace_removed(slot),
+            Input::Stop => return self.stop_cleanly(slot),
+        }
+        self.drain(slot);
+    }
+
+    /// Passes an input to the owner of a local peer.
+    fn pass(&mut self, slot: usize, stream: StreamId, input: HostInput) {
+        if stream == StreamId::META {
+            self.with_meta(slot, |meta, context| meta.handle_host(context, input));
+        } else {
+            self.with_replica(slot, stream, |replica, servers, context| {
+                replica.handle_host(input, servers, context.now.mono)
+            });
+        }
+    }
+
+    pub(crate) fn pass_all(&mut self, slot: usize, input: impl Fn() -> HostInput) {
+        let streams: Vec<_> = self.process(slot).owners.keys().copied().collect();
+        [StreamId::META].into_iter().chain(streams).for_each(|stream| self.pass(slot, stream, input()));
+    }
+
+    fn tell(&mut self, slot: usize, change: Option<ServerChange>) {
+        if let Some(change) = change {
+            self.log_line(format_args!("s{slot} {change:?}"));
+            self.pass_all(slot, || HostInput::Server(change));
+        }
+    }
+
+    fn greet(&mut self, slot: usize, other: usize) {
+        let (own, id) = (self.servers[slot].id, self.servers[other].id);
+        self.heartbeat(slot, other);
+        let leaders = &self.process(slot).leaders;
+        let groups = leaders.iter().filter(|((_, server), _)| *server == own).map(|(_, claim)| *claim).collect();
+        self.send(slot, id, Item::Leaders(Leaders { is_complete: true, groups }));
+        self.tell(slot, Some(ServerChange::Connected(id)));
+        self.report_routes(slot);
+    }
+
+    pub(crate) fn report_routes(&mut self, slot: usize) {
+        let is_missing = |other: &usize| *other != slot && !self.links[slot][*other].is_connected;
+        let missing: Vec<_> = self.slots().filter(is_missing).map(|other| format!("s{other}")).collect();
+        let linked = self.slots().filter(|other| self.links[slot][*other].is_connected).map(|it| self.servers[it].id);
+        let routes = Routes { linked: linked.collect(), missing };
+        self.with_meta(slot, |meta, _| meta.handle_routes(routes));
+    }
+
+    fn heartbeat(&mut self, slot: usize, to: usize) {
+        let (server, other) = (&self.servers[slot], &self.servers[to]);
+        if let (Some(own), Some(its)) = (&server.process, &other.process) {
+            let stats = Bytes::from_static(if own.liveness.avoids_leadership(server.id) { b"reluctant" } else { b"" });
+            let heartbeat = own.liveness.heartbeat(
+                other.id,
+                its.log_trust.incarnation(),
+                server.files.log.synced_position(),
+                stats,
+            );
+            self.send(slot, other.id, Item::ServerHeartbeat(heartbeat));
+        }
+    }
+
+    fn wake(&mut self, slot: usize) {
+        let now = self.servers[slot].clock(self.now).mono;
+        let process = self.process(slot);
+        process.wake_due.take_if(|due| *due <= now);
+        if now >= process.heartbeat_due {
+            process.heartbeat_due = now + HEARTBEAT_INTERVAL;
+            self.slots().filter(|other| *other != slot).for_each(|other| self.heartbeat(slot, other));
+        }
+        while let Some(change) = self.process(slot).liveness.handle_deadline(now) {
+            self.tell(slot, Some(change));
+        }
+    }
+
+    fn receive(&mut self, slot: usize, from: usize, item: Item) {
+        let (sender, now) = (self.servers[from].id, self.servers[slot].clock(self.now).mono);
+        self.oracle.heard.insert((slot, sender), self.now);
+        if let Item::ServerHeartbeat(heartbeat) = &item {
+            self.receive_heartbeat(slot, sender, heartbeat);
+        }
+        let change = self.process(slot).liveness.handle_traffic(sender, now);
+        self.tell(slot, change);
+        match item {
+            Item::ServerHeartbeat(_) | Item::Hello(_) | Item::Control(None, _) => {}
+            Item::Leaders(leaders) => {
+                self.process(slot).record_leaders(sender, &leaders);
+                if self.profile.loses_resignations && !leaders.is_complete && !leaders.groups[0].leads {
+                    return;
+                }
+                let leaders = Arc::new(leaders);
+                self.pass_all(slot, || HostInput::Leaders(sender, leaders.clone()));
+            }
+            Item::Message(stream, message) => {
+                self.oracle.record_received(self.servers[slot].id, stream, &message);
+                self.pass(slot, stream, HostInput::Message(sender, message));
+            }
+            Item::Control(Some(stream), control) => self.pass(slot, stream, HostInput::Control(sender, control)),
+            Item::Report(stream, report) => {
+                self.with_meta(slot, |meta, context| meta.handle_recovery_report(context, stream, sender, report));
+            }
+        }
+    }
+
+    fn receive_heartbeat(&mut self, slot: usize, sender: ServerId, heartbeat: &ServerHeartbeat) {
+        let Process { log_trust, liveness, .. } = self.process(slot);
+        let change = liveness.handle_heartbeat(sender, heartbeat);
+        liveness.set_eligibility(
+            sender,
+            LeaderEligibility { avoids_leadership: !heartbeat.stats.is_empty(), lacks_space: false },
+        );
+        match log_trust.handle_heartbeat(heartbeat) {
+            Ok(false) => {}
+            Ok(true) => self.pass_all(slot, || HostInput::EarlierLogsUntrusted),
+            Err(_) => self.fail_log(slot),
+        }
+        self.tell(slot, change);
+    }
+
+    fn open_meta(&mut self, slot: usize) {
+        let (server, others) = (&self.servers[slot], self.servers.len() - 1);
+        let Some(process) = server.process.as_ref().filter(|it| it.meta.is_none() && !it.has_log_failed) else {
+            return;
+        };
+        if !process.liveness.has_heard(others, server.clock(self.now).mono) {
+            return;
+        }
+        let info = ServerInfo {
+            name: format!("s{slot}"),
+            cluster: "C".to_owned(),
+            domain: String::new(),
+            tags: Vec::new(),
+            memory_bytes_max: 1 << 30,
+            file_bytes_max: 1 << 30,
+        };
+        let (lost_after, snapshot_bytes) = (Duration::from_secs(4), self.profile.snapshot_bytes / 2);
+        let tuning = Tuning { lost_after, snapshot_bytes, piece_bytes: 500, level: server.level };
+        let settings = MetaSettings { server: info, tuning, ..MetaSettings::default() };
+        let files =
+            MetaFiles { disk: Arc::new(server.files.disk.clone()), directory: "/data/nats-rs/meta".into(), keys: None };
+        let logs = server.logs_of(StreamId::META);
+        match Meta::open(settings, files, &process.settings.raft, &process.log_trust, logs, &mut self.rng) {
+            Ok(meta) => self.process(slot).meta = Some(meta),
+            Err(error) => {
+                assert!(server.is_disk_bad || server.files.disk.is_crashed(), "a server does not start: {error}");
+                self.fail_log(slot);
+            }
+        }
+        self.report_routes(slot);
+    }
+
+    /// Runs the owners that have had an input, and sets the timer.
+    pub(crate) fn drain(&mut self, slot: usize) {
+        self.open_meta(slot);
+        while let Some(stream) = self.servers[slot].process.as_mut().and_then(|process| process.touched.pop_first()) {
+            if stream == StreamId::META {
+                self.run_meta(slot)
+            } else {
+                self.run_owner(slot, stream)
+            }
+            if self.has_crashed(slot) {
+                break;
+            }
+        }
+        if self.has_crashed(slot) {
+            return self.finish_crash(slot);
+        }
+        let server = &self.servers[slot];
+        let Some(process) = &server.process else { return };
+        let due = process.liveness.next_deadline().map_or(process.heartbeat_due, |due| due.min(process.heartbeat_due));
+        if process.wake_due.is_none_or(|scheduled| due < scheduled) {
+            let delay = due.nanos().div_ceil(server.pace).saturating_sub(self.now);
+            self.process(slot).wake_due = Some(due);
+            self.schedule_input(slot, delay, Input::Wake);
+        }
+    }
+
+    /// Whether the machine has stopped in the middle of a disk operation. Nothing leaves it afterwards.
+    pub(crate) fn has_crashed(&self, slot: usize) -> bool {
+        self.servers[slot].files.disk.is_crashed()
+    }
+
+    /// Runs an owner after `delay` at the latest.
+    pub(crate) fn set_timer(&mut self, slot: usize, stream: StreamId, delay: u64) {
+        let due = self.now + delay;
+        if self.process(slot).timers.get(&stream).is_none_or(|scheduled| due < *scheduled) {
+            self.process(slot).timers.insert(stream, due);
+            self.schedule_input(slot, delay, Input::Timer(stream));
+        }
+    }
+
+    pub(crate) fn run_meta(&mut self, slot: usize) {
+        while let Some(output) = self.with_meta(slot, Meta::poll_output).flatten().filter(|_| !self.has_crashed(slot)) {
+            if !matches!(output, MetaOutput::Host(_) | MetaOutput::ClusterMetadata { .. }) {
+                self.log_line(format_args!("s{slot} meta {output:?}"));
+            }
+            match output {
+                MetaOutput::Host(effect) => self.perform(slot, StreamId::META, effect),
+                MetaOutput::Query(to, stream, message) => self.send(slot, to, Item::Message(stream, message)),
+                MetaOutput::ClusterMetadata { metadata, changed } => {
+                    self.check_metadata(slot, &metadata, &changed);
+                    self.reconcile(slot, metadata, &changed);
+                }
+                MetaOutput::Leader(leader) => self.process(slot).is_meta_leader = leader == Some(self.servers[slot].id),
+                MetaOutput::Response(id, response) => self.take_response(id, response),
+                MetaOutput::WriteSnapshot(job) => {
+                    let delay = self.disk_delay(slot);
+                    self.schedule_input(slot, delay, Input::MetaSnapshot(job));
+                }
+                MetaOutput::Cluster(_) => {}
+                MetaOutput::Removed => self.schedule_input(slot, MS, Input::Removed),
+            }
+        }
+        let pace = self.servers[slot].pace;
+        let process = self.process(slot);
+        process.touched.remove(&StreamId::META);
+        if let Some(due) = process.meta.as_ref().and_then(Meta::next_deadline) {
+            self.set_timer(slot, StreamId::META, due.nanos().div_ceil(pace).saturating_sub(self.now));
+        }
+    }
+
+    pub(crate) fn perform(&mut self, slot: usize, stream: StreamId, effect: HostEffect) {
+        if self.has_crashed(slot) || self.process(slot).has_log_failed {
+            return;
+        }
+        self.log_line(format_args!("s{slot} {} {effect:?}", self.oracle.name(stream)));
+        self.check_effect(slot, stream, &effect);
+        match effect {
+            HostEffect::Send(to, message) => {
+                if matches!(&message, Message::Raft(it) if matches!(it.body, raft_group::Body::Install(_))) {
+                    self.count("marks installed");
+                    self.slot_of(to).into_iter().for_each(|receiver| self.plan_ambush(receiver));
+                }
+                self.send(slot, to, Item::Message(stream, message));
+            }
+            HostEffect::Control(to, lane, control) => {
+                self.send_on(lane, slot, to, Item::Control(Some(stream), control))
+            }
+            HostEffect::Report(to, report) => {
+                if report.is_closed {
+                    self.plan_ambush(slot);
+                }
+                self.send(slot, to, Item::Report(stream, report));
+            }
+            HostEffect::Log(change) => self.queue_write(slot, stream, change),
+            HostEffect::Read(read) => {
+                self.count("reads of old entries");
+                let delay = self.disk_delay(slot);
+                self.schedule_input(slot, delay, Input::Read(stream, read));
+            }
+            HostEffect::Announce(leadership) => {
+                let (own, leaders) = (self.servers[slot].id, Leaders { is_complete: false, groups: vec![leadership] });
+                self.process(slot).record_leaders(own, &leaders);
+                self.announce(slot, &leaders);
+            }
+            HostEffect::Record(trust_record) => {
+                if self.process(slot).log_trust.record(&[trust_record]).is_err() {
+                    self.fail_log(slot);
+                }
+            }
+        }
+    }
+
+    fn announce(&mut self, slot: usize, leaders: &Leaders) {
+        for other in self.slots().filter(|other| *other != slot) {
+            self.send(slot, self.servers[other].id, Item::Leaders(leaders.clone()));
+        }
+    }
+
+    fn plan_ambush(&mut self, slot: usize) {
+        if self.chaos.contains(&self.now) && self.one_in(10) {
+            let delay = self.between(0, 15 * MS);
+            self.schedule(delay, Event::Ambush(slot));
+        }
+    }
+
+    pub(crate) fn disk_delay(&mut self, slot: usize) -> u64 {
+        if self.servers[slot].is_disk_slow { self.between(20 * MS, 400 * MS) } else { self.between(200, 4 * MS) }
+    }
+
+    fn queue_write(&mut self, slot: usize, stream: StreamId, change: LogChange) {
+        if let LogChange::Write(write) = &change
+            && let Some(raft_group::Payload::Membership(membership)) = write.entries.last().map(|entry| &entry.payload)
+            && self.servers[slot].local_peer(stream).and_then(|it| it.group()?.leadership()).is_some()
+        {
+            self.count(if membership.is_joint() { "joint changes" } else { "other changes of members" });
+            self.plan_ambush(slot);
+        }
+        self.process(slot).queued.push(change);
+        self.begin_write(slot);
+    }
+
+    fn begin_write(&mut self, slot: usize) {
+        let process = self.process(slot);
+        if process.writing.is_empty() && !process.queued.is_empty() {
+            process.writing = std::mem::take(&mut process.queued);
+            let delay = self.disk_delay(slot);
+            self.schedule_input(slot, delay, Input::Written);
+        }
+    }
+
+    fn finish_write(&mut self, slot: usize) {
+        let batch = std::mem::take(&mut self.process(slot).writing);
+        if self.process(slot).has_log_failed || self.servers[slot].files.log.write(&batch).is_err() {
+            return self.fail_log(slot);
+        }
+        for change in batch {
+            if let LogChange::Write(write) = change {
+                let identity = write.state.identity;
+                self.pass(slot, identity.stream, HostInput::Written(identity.peer, write.number));
+            }
+        }
+        self.begin_write(slot);
+    }
+
+    /// Stops all groups. The process continues, and sends server heartbeats.
+    fn fail_log(&mut self, slot: usize) {
+        if self.has_crashed(slot) || std::mem::replace(&mut self.process(slot).has_log_failed, true) {
+            return;
+        }
+        self.log_line(format_args!("s{slot} log fails"));
+        self.count("failed logs");
+        let (own, none) = (self.servers[slot].id, Leaders { is_complete: true, groups: Vec::new() });
+        self.process(slot).record_leaders(own, &none);
+        self.process(slot).liveness.set_avoids_leadership(true);
+        self.announce(slot, &none);
+        self.pass_all(slot, || HostInput::LogFailed);
+    }
+}
+
+impl Process {
+    fn record_leaders(&mut self, from: ServerId, leaders: &Leaders) {
+        if leaders.is_complete {
+            self.leaders.retain(|(_, server), _| *server != from);
+        }
+        for claim in &leaders.groups {
+            if claim.leads {
+                self.leaders.insert((claim.stream, from), *claim);
+            } else {
+                self.leaders.remove(&(claim.stream, from));
+            }
+        }
+    }
+}
+
+/// The level of the build that replaces this one.
+pub(crate) const NEXT_LEVEL: Level = Level(Level::SUPPORTED.0 + 1);

@@ -1,0 +1,156 @@
+//! The advisories about leaders, quorums and servers. The server that an event concerns publishes it, so it appears once.
+//! A lost quorum may appear twice: from the former leader, and from [`QuorumWatch`].
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use jetstream::Stream;
+use jetstream_api::advisory::{Advisory, Domain, Event, OfConsumer, OfServer, OfStream};
+use raft_group::{GroupStatus, StreamId};
+use server_core::{Batch, Message, publish_internal};
+
+use super::info::{describe, is_replicated};
+use super::routing::{is_live, leader_of};
+use crate::JetStreamContext;
+use crate::api::audit::ID_LENGTH;
+use crate::api::call::Api;
+use crate::cluster::Cluster;
+use crate::stream_owner::StreamOwner;
+
+/// Announces that this server has begun to lead a stream and its consumers. Never waits.
+pub(crate) fn announce_leader(owner: &Arc<StreamOwner>) {
+    let (stream, context) = (Arc::clone(owner), owner.account().context());
+    context.requests.schedule(Duration::ZERO, 0, move |api, batch| {
+        let Some(consumers) = stream.read_stream(batch, replicated_consumers) else { return };
+        api.announce_election(&stream, None, batch);
+        consumers.iter().for_each(|consumer| api.announce_election(&stream, Some(consumer), batch));
+    });
+}
+
+/// Finds the streams whose leader was lost together with the quorum, so that it could not announce that.
+#[derive(Default)]
+pub(crate) struct QuorumWatch {
+    announced: BTreeSet<StreamId>,
+}
+
+impl QuorumWatch {
+    /// Announces each such stream once, if this server has the lowest ID of its desired servers that are live.
+    pub(crate) fn review(&mut self, cluster: &Cluster) {
+        let (metadata, before) = (cluster.metadata(), std::mem::take(&mut self.announced));
+        if metadata.servers().all(|server| is_live(cluster, server.id)) {
+            return;
+        }
+        for record in metadata.streams().filter(|record| !record.is_standalone) {
+            let (desired, reported) = (&record.assignment.voters, record.assignment.reported_membership());
+            let live = || desired.iter().copied().filter(|server| is_live(cluster, *server));
+            let has_quorum = live().count() * 2 > desired.len()
+                && reported.is_none_or(|reported| reported.has_quorum(|member| is_live(cluster, member.server)));
+            if !has_quorum
+                && live().min() == Some(cluster.node().id())
+                && leader_of(cluster, record).is_none()
+                && let Some(owner) = cluster.owner(record.id)
+            {
+                self.announced.insert(record.id);
+                if !before.contains(&record.id) {
+                    announce_lost_quorum(&owner);
+                }
+            }
+        }
+    }
+}
+
+/// Announces that this server cannot reach a quorum of a stream's replicas. Never waits.
+pub(crate) fn announce_lost_quorum(owner: &Arc<StreamOwner>) {
+    let (stream, context) = (Arc::clone(owner), owner.account().context());
+    context.requests.schedule(Duration::ZERO, 0, move |api, batch| {
+        let (config, domain) = (stream.config(), api.domain());
+        let replicas = api.members(&stream, batch);
+        api.advise_both(&stream, batch, |account| {
+            let of = OfStream { account, stream: config.name.clone() };
+            Event::StreamQuorumLost { of, replicas: replicas.clone(), domain: domain.clone() }
+        });
+        let consumers = stream.with_applied(batch, |applied| {
+            let consumers = applied.consumers().filter_map(|(_, consumer)| consumer.config().ok());
+            let replicated = consumers.filter(|consumer| is_replicated(consumer, &config));
+            replicated.map(|consumer| consumer.name).collect::<Vec<_>>()
+        });
+        for consumer in consumers.unwrap_or_default() {
+            api.advise_both(&stream, batch, |account| {
+                let of = OfConsumer { account, stream: config.name.clone(), consumer: consumer.clone() };
+                Event::ConsumerQuorumLost { of, replicas: replicas.clone(), domain: domain.clone() }
+            });
+        }
+    });
+}
+
+/// Announces that this server has begun to lead the meta group. Never waits.
+pub(crate) fn announce_meta_leader(context: &JetStreamContext) {
+    context.requests.schedule(Duration::ZERO, 0, |api, batch| {
+        let context = api.context();
+        let (Some(cluster), Some(system)) = (context.cluster(), api.system_account()) else { return };
+        let replicas = all_members(cluster, cluster.meta_status().and_then(|status| status.group).as_ref());
+        let (OfServer { server: leader, .. }, cluster) = this_server(&context);
+        api.advise(batch, &system, Event::DomainLeaderElected { leader, replicas, cluster, domain: api.domain() });
+    });
+}
+
+/// Announces that the cluster has removed this server. It publishes at once, since JetStream stops next.
+pub(crate) fn announce_removal(context: &JetStreamContext, batch: &mut Batch) {
+    let (view, (of, cluster)) = (context.published.view(), this_server(context));
+    let Some(system) = &view.system_account else { return };
+    let domain = Domain { name: context.settings().domain.clone().unwrap_or_default() };
+    let advisory =
+        Advisory::new(batch.rng.alphanumeric(ID_LENGTH), batch.now.wall, Event::ServerRemoved { of, cluster, domain });
+    let (subject, body) = (advisory.subject(), [advisory.encode().as_slice(), b"\r\n"].concat());
+    let Some(message) = Message::checked(subject.as_bytes(), b"", None, &body) else { return };
+    publish_internal(batch, &context.published.counters, &view, system, &message);
+}
+
+/// This server and the name of its cluster.
+pub(super) fn this_server(context: &JetStreamContext) -> (OfServer, String) {
+    let info = &context.published.view().info;
+    (OfServer { server: info.server_name.clone(), server_id: info.server_id.clone() }, info.cluster.clone())
+}
+
+fn replicated_consumers(stream: &Stream) -> Vec<String> {
+    let replicated = stream.consumers().filter(|consumer| is_replicated(consumer.config(), stream.config()));
+    replicated.map(|consumer| consumer.name().to_owned()).collect()
+}
+
+/// Advisories also list the server that publishes them.
+fn all_members(cluster: &Cluster, group: Option<&GroupStatus>) -> Vec<jetstream_api::PeerInfo> {
+    let servers = group.into_iter().flat_map(|group| &group.members).map(|status| status.member.server);
+    describe(cluster, &cluster.metadata(), servers.collect(), group)
+}
+
+impl Api {
+    /// Announces this server as the leader of a stream, or of one of its consumers.
+    pub(in crate::api) fn announce_election(&self, owner: &StreamOwner, consumer: Option<&String>, batch: &mut Batch) {
+        let (replicas, leader, domain) = (self.members(owner, batch), self.server_name(), self.domain());
+        self.advise_both(owner, batch, |account| {
+            let (stream, leader, replicas, domain) =
+                (owner.name().to_owned(), leader.clone(), replicas.clone(), domain.clone());
+            match consumer.cloned() {
+                None => Event::StreamLeaderElected { of: OfStream { account, stream }, leader, replicas, domain },
+                Some(consumer) => {
+                    let of = OfConsumer { account, stream, consumer };
+                    Event::ConsumerLeaderElected { of, leader, replicas, domain }
+                }
+            }
+        });
+    }
+
+    fn members(&self, owner: &StreamOwner, batch: &mut Batch) -> Vec<jetstream_api::PeerInfo> {
+        let group = owner.replica_status(batch).and_then(|status| status.raft);
+        self.context().cluster().map(|cluster| all_members(cluster, group.as_ref())).unwrap_or_default()
+    }
+
+    /// Publishes an event in the account of a stream, and with that account's name in the system account.
+    fn advise_both(&self, owner: &StreamOwner, batch: &mut Batch, event: impl Fn(String) -> Event) {
+        self.advise(batch, owner.account().state(), event(String::new()));
+        if let Some(system) = self.system_account() {
+            self.advise(batch, &system, event(owner.account().name().to_owned()));
+        }
+    }
+}

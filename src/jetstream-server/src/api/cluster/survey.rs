@@ -1,0 +1,215 @@
+//! [`Surveys`]: the meta leader asks the other servers about an account, each of them once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use jetstream_api::{StreamInfo, json};
+use jetstream_meta::take_over::InventoryMessage;
+use parking_lot::Mutex;
+use raft_group::{ServerId, StreamId};
+use serde::{Deserialize, Serialize};
+use server_core::Batch;
+
+use super::info::cluster_info;
+use crate::JetStreamContext;
+use crate::api::call::Api;
+use crate::api::tasks::TaskKey;
+use crate::cluster::Cluster;
+
+/// How long a survey waits for a server.
+const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// What one server is asked about an account.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Question {
+    pub(super) account: String,
+    /// The IDs of the streams to describe.
+    pub(super) streams: Vec<u64>,
+    /// Whether to count consumers and requests.
+    pub(super) wants_counts: bool,
+}
+
+/// What servers have answered. Each stream is covered by its leader.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Findings {
+    pub(super) infos: Vec<StreamInfo>,
+    /// Streams that cannot be opened, with the reasons.
+    pub(super) offline: BTreeMap<String, String>,
+    /// Consumers by the tier of their streams.
+    pub(super) consumers: BTreeMap<String, u64>,
+    pub(super) requests: u64,
+    pub(super) errors: u64,
+}
+
+impl Findings {
+    fn add(&mut self, other: Self) {
+        self.infos.extend(other.infos);
+        self.offline.extend(other.offline);
+        for (tier, count) in other.consumers {
+            *self.consumers.entry(tier).or_default() += count;
+        }
+        self.requests += other.requests;
+        self.errors += other.errors;
+    }
+}
+
+/// What the API layers of two servers send each other; one of the options is set.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct ApiMessage {
+    survey: u64,
+    question: Option<Question>,
+    findings: Option<Findings>,
+    /// An account for which the sender holds a request.
+    needed_account: Option<String>,
+}
+
+type Finish = Box<dyn FnOnce(Findings, &mut Batch) + Send>;
+
+struct Survey {
+    awaited: BTreeSet<ServerId>,
+    findings: Findings,
+    finish: Finish,
+    timeout: Option<TaskKey>,
+}
+
+/// The surveys that wait for servers. Each has a task for its timeout, so the queue's limit applies to them.
+#[derive(Default)]
+pub(in crate::api) struct Surveys(Mutex<BTreeMap<u64, Survey>>);
+
+impl std::fmt::Debug for Surveys {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Surveys").finish_non_exhaustive()
+    }
+}
+
+impl Api {
+    /// Asks servers, this one included, and calls `finish` on an API thread when all have answered or the time is over.
+    pub(super) fn survey(
+        &self,
+        cluster: &Cluster,
+        batch: &mut Batch,
+        questions: BTreeMap<ServerId, Question>,
+        finish: impl FnOnce(Findings, &mut Batch) + Send + 'static,
+    ) {
+        let number = batch.rng.next_u64();
+        let timeout = self.requests().schedule(TIMEOUT, 0, move |api, batch| api.end_survey(number, batch));
+        let awaited = questions.keys().copied().collect();
+        let survey = Survey { awaited, findings: Findings::default(), finish: Box::new(finish), timeout };
+        self.surveys().0.lock().insert(number, survey);
+        if questions.is_empty() || timeout.is_none() {
+            return self.end_survey(number, batch);
+        }
+        for (server, question) in questions {
+            if server == cluster.node().id() {
+                let findings = self.examine(cluster, &question, batch);
+                self.take_findings(number, server, findings, batch);
+            } else if !send(
+                cluster,
+                server,
+                &ApiMessage { survey: number, question: Some(question), ..ApiMessage::default() },
+                batch,
+            ) {
+                self.take_findings(number, server, Findings::default(), batch);
+            }
+        }
+    }
+
+    fn take_findings(&self, number: u64, from: ServerId, findings: Findings, batch: &mut Batch) {
+        let is_complete = self.surveys().0.lock().get_mut(&number).is_some_and(|survey| {
+            if survey.awaited.remove(&from) {
+                survey.findings.add(findings);
+            }
+            survey.awaited.is_empty()
+        });
+        if is_complete {
+            self.end_survey(number, batch);
+        }
+    }
+
+    fn end_survey(&self, number: u64, batch: &mut Batch) {
+        let Some(Survey { findings, finish, timeout, .. }) = self.surveys().0.lock().remove(&number) else { return };
+        timeout.into_iter().for_each(|timeout| self.requests().cancel(timeout));
+        finish(findings, batch);
+    }
+
+    /// This server's answer.
+    fn examine(&self, cluster: &Cluster, question: &Question, batch: &mut Batch) -> Findings {
+        let (metadata, now, mut findings) = (cluster.metadata(), batch.now, Findings::default());
+        for record in question.streams.iter().filter_map(|stream| metadata.stream(StreamId(*stream))) {
+            let Some(owner) = cluster.owner(record.id) else {
+                findings.offline.extend(cluster.local_fault(record.id).map(|why| (record.name().to_owned(), why)));
+                continue;
+            };
+            if let Some(info) = owner.read_stream(batch, |stream| stream.info(false, now)) {
+                let members = cluster_info(cluster, record, owner.replica_status(batch).as_ref());
+                findings.infos.push(StreamInfo { cluster: Some(members), domain: String::new(), ..info });
+            }
+        }
+        if let Some(account) = self.account(&question.account).filter(|_| question.wants_counts) {
+            for owner in account.streams().iter().filter(|owner| owner.is_serving()) {
+                let count = owner.read_stream(batch, |stream| stream.consumer_counts().all).unwrap_or(0);
+                *findings.consumers.entry(format!("R{}", owner.config().num_replicas)).or_default() += count;
+            }
+            let counters = account.api_counters();
+            findings.requests = counters.total.load(Ordering::Relaxed);
+            findings.errors = counters.errors.load(Ordering::Relaxed);
+        }
+        findings
+    }
+
+    fn take_control(&self, from: ServerId, control: &[u8], batch: &mut Batch) {
+        let context = self.context();
+        if let (Some(cluster), Some(control)) = (context.cluster(), InventoryMessage::decode(control)) {
+            return cluster.handle_inventory_message(&context, from, control, batch);
+        }
+        let (Some(cluster), Ok(control)) = (context.cluster(), json::decode_fields::<ApiMessage>(control, "Note"))
+        else {
+            return;
+        };
+        let ApiMessage { survey, question, findings, needed_account } = control;
+        if let Some(question) = question {
+            let findings = Some(self.examine(cluster, &question, batch));
+            send(cluster, from, &ApiMessage { survey, findings, ..ApiMessage::default() }, batch);
+        }
+        if let Some(findings) = findings {
+            self.take_findings(survey, from, findings, batch);
+        }
+        if let Some(account) = needed_account.filter(|account| !self.has_account(account)) {
+            cluster.load_account(&account);
+        }
+    }
+}
+
+/// Passes a control message from another server to the API threads. It is dropped if too many tasks wait, and its survey times out.
+pub(crate) fn handle_control(context: &JetStreamContext, from: ServerId, control: bytes::Bytes) {
+    let bytes = control.len();
+    context
+        .requests
+        .schedule(Duration::ZERO, bytes, move |api: &Arc<Api>, batch| api.take_control(from, &control, batch));
+}
+
+/// Asks a server to load an account, so that it can receive the account's requests.
+pub(super) fn ask_to_load(cluster: &Cluster, server: ServerId, account: &str, batch: &mut Batch) {
+    send(cluster, server, &ApiMessage { needed_account: Some(account.to_owned()), ..ApiMessage::default() }, batch);
+}
+
+fn send(cluster: &Cluster, to: ServerId, control: &ApiMessage, batch: &mut Batch) -> bool {
+    cluster.node().send_control(to, &json::encode(control), batch)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_of_a_survey_stay() {
+        let text = r#"{"survey":1,"question":{"account":"A","streams":[2],"wants_counts":true},"findings":{"infos":[],"offline":{"S":"why"},"consumers":{"R3":3},"requests":4,"errors":5},"needed_account":"B"}"#;
+        let control: ApiMessage = json::decode_fields(text.as_bytes(), "Note").expect("it is known");
+        assert_eq!(json::encode(&control), text.as_bytes());
+    }
+}

@@ -1,0 +1,215 @@
+//! Requests about consumers that are there.
+
+use jetstream::{Stream, StreamContext};
+use jetstream_api::json::Strictness;
+use jetstream_api::request::{
+    ConsumerPauseRequest, ConsumerResetRequest, ConsumerUnpinRequest, PagedRequest, check_empty, decode_request,
+};
+use jetstream_api::response::{
+    ConsumerDeleted, ConsumerInfoGiven, ConsumerList, ConsumerNames, ConsumerPaused, ConsumerReset, ConsumerUnpinned,
+    INFOS_MAX, NAMES_MAX, Page,
+};
+use jetstream_api::{
+    ApiError, ConsumerConfig, ConsumerInfo, ErrorCode, RetentionPolicy, add_answer_metadata, headers, is_valid_group,
+    set_consumer_level,
+};
+
+use super::answer::{Answer, Done, Noted, Outcome, header_line};
+use super::call::Call;
+use super::cluster::info::of_consumer;
+use super::stream::find;
+use crate::stream_owner::StreamOwner;
+use protocol::EMULATED_VERSION;
+
+/// Stream and consumer.
+type Names<'a> = (&'a str, &'a str);
+
+fn not_found() -> ApiError {
+    ErrorCode::ConsumerNotFound.error()
+}
+
+/// A consumer as lists show it.
+pub(super) fn described(stream: &mut Stream, name: &str, turn: &mut StreamContext<'_>) -> Option<ConsumerInfo> {
+    stream.with_consumer(name, turn, |consumer, upstream, turn| consumer.info(upstream, turn))
+}
+
+/// A consumer as answers about it alone show it.
+pub(super) fn described_fully(stream: &mut Stream, name: &str, turn: &mut StreamContext<'_>) -> Option<ConsumerInfo> {
+    let mut info = described(stream, name, turn)?;
+    if let Some(config) = &mut info.config {
+        add_answer_metadata(&mut config.metadata, EMULATED_VERSION);
+    }
+    Some(info)
+}
+
+/// Adds where they are led to the infos of consumers, in a cluster.
+pub(super) fn locate<'a>(
+    call: &mut Call<'_>,
+    owner: &StreamOwner,
+    infos: impl IntoIterator<Item = &'a mut ConsumerInfo>,
+) {
+    let (Some(cluster), stream) = (call.cluster_info(owner), owner.config()) else { return };
+    for info in infos {
+        info.cluster = info.config.as_ref().map(|config| of_consumer(&cluster, config, &stream));
+    }
+}
+
+/// The names of consumers that are shown: those that feed mirrors and sources are not.
+pub(crate) fn public_names(stream: &Stream) -> Vec<String> {
+    stream.consumers().filter(|consumer| !consumer.config().direct).map(|consumer| consumer.name().to_owned()).collect()
+}
+
+/// Holds a consumer until the answer is sent, see [`jetstream::Consumer::hold`].
+pub(super) fn hold(stream: &mut Stream, name: &str, turn: &mut StreamContext<'_>) -> bool {
+    stream.with_consumer(name, turn, |consumer, _, turn| consumer.hold(turn)).unwrap_or(false)
+}
+
+/// `CONSUMER.NAMES`.
+pub(super) fn names(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerNames> {
+    let account = call.admit()?;
+    let request: PagedRequest = call.decode_optional()?;
+    let owner = find(account, stream)?;
+    let mut names = call.read_stream(&owner, public_names)?;
+    names.extend(owner.offline_consumers().into_keys());
+    names.sort_unstable();
+    let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, NAMES_MAX);
+    let consumers = names.get(range).unwrap_or_default().to_vec();
+    Ok(ConsumerNames { total, offset, limit, consumers }.into())
+}
+
+/// `CONSUMER.LIST`.
+pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
+    let account = call.admit()?;
+    let request: PagedRequest = call.decode_optional()?;
+    let owner = find(account, stream)?;
+    let offline = owner.offline_consumers();
+    let mut list = call.run(&owner, |stream, turn| {
+        let names = public_names(stream);
+        let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, INFOS_MAX);
+        let shown = names.get(range).unwrap_or_default();
+        let consumers = shown.iter().filter_map(|name| described(stream, name, turn)).collect();
+        let total = total + offline.len() as u64;
+        ConsumerList { total, offset, limit, consumers, missing: offline.keys().cloned().collect(), offline }
+    })?;
+    locate(call, &owner, &mut list.consumers);
+    Ok(list.into())
+}
+
+/// `CONSUMER.INFO`.
+pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerInfoGiven> {
+    check_empty(call.body())?;
+    let account = call.admit()?;
+    let owner = find(account, stream)?;
+    if let Some(reason) = owner.offline_consumers().remove(name) {
+        return Err(ErrorCode::ConsumerOfflineReason.because(reason));
+    }
+    let mut info = call.run(&owner, |stream, turn| described_fully(stream, name, turn))?;
+    locate(call, &owner, &mut info);
+    Ok(ConsumerInfoGiven { info: Some(info.ok_or_else(not_found)?) }.into())
+}
+
+/// `CONSUMER.DELETE`.
+pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerDeleted> {
+    let account = call.admit()?;
+    check_empty(call.body())?;
+    let owner = find(account, stream)?;
+    if owner.stream_id().is_some() && owner.offline_consumers().contains_key(name) {
+        let receipt = owner.delete_replicated_offline_consumer(name, call.batch)?;
+        return Ok(Done { waits_for: Some((owner, receipt)), ..ConsumerDeleted::DONE.into() });
+    }
+    if owner.delete_offline_consumer(name, call.batch)? {
+        return Ok(ConsumerDeleted::DONE.into());
+    }
+    let (deleted, receipt) =
+        call.change(&owner, |stream, turn| (stream.delete_consumer(name, turn), owner.receipt(stream)))?;
+    // What only this consumer needed is to stay gone.
+    let waits_for = (owner.config().retention == RetentionPolicy::Interest).then_some((owner, receipt));
+    match deleted {
+        Ok(true) => Ok(Done { waits_for, ..ConsumerDeleted::DONE.into() }),
+        Ok(false) => Err(not_found()),
+        Err(error) => Err(ErrorCode::StreamGeneral.because(error)),
+    }
+}
+
+/// `CONSUMER.PAUSE`. Without a time, or with one that has passed, it goes on.
+pub(super) fn pause(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerPaused> {
+    let request: ConsumerPauseRequest = call.decode_optional()?;
+    let account = call.admit()?;
+    let owner = find(account, stream)?;
+    let paused = call.change(&owner, |stream, turn| {
+        stream.with_consumer(name, turn, |consumer, upstream, turn| {
+            let mut config = consumer.config().clone();
+            config.pause_until = request.pause_until;
+            set_consumer_level(&mut config);
+            let meta = crate::assets::consumer_meta(&config, consumer.created());
+            consumer.update(config, &meta, upstream, turn)?;
+            Ok::<_, store::Error>((consumer.pause_state(turn.now.wall), consumer.hold(turn)))
+        })
+    })?;
+    let (pause, is_held) =
+        paused.ok_or_else(not_found)?.map_err(|error| ErrorCode::ConsumerStoreFailed.because(error))?;
+    let (pause_until, pause_remaining) = (request.pause_until, pause.remaining);
+    let holds = is_held.then(|| (owner, name.to_owned()));
+    Ok(Done { holds, ..ConsumerPaused { paused: pause.is_paused, pause_until, pause_remaining }.into() })
+}
+
+/// `CONSUMER.UNPIN`.
+pub(super) fn unpin(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerUnpinned> {
+    call.check_level()?;
+    let request: ConsumerUnpinRequest = decode_single(call)?;
+    if request.group.is_empty() {
+        return Err(ErrorCode::InvalidJson.because("consumer group not specified"));
+    }
+    if !is_valid_group(&request.group) {
+        return Err(ErrorCode::ConsumerInvalidGroupName.error());
+    }
+    let account = call.account()?;
+    let owner = find(account, stream)?;
+    let unpinned = call.run(&owner, |stream, turn| {
+        stream.with_consumer(name, turn, |consumer, upstream, turn| consumer.unpin(&request.group, upstream, turn))
+    })?;
+    unpinned.ok_or_else(not_found)??;
+    Ok(ConsumerUnpinned {}.into())
+}
+
+/// Reads a body that may hold unknown fields in any case, but has to be there.
+fn decode_single<T: jetstream_api::request::Request>(call: &Call<'_>) -> Result<T, ApiError> {
+    if call.body().is_empty() {
+        return Err(ErrorCode::InvalidJson.because("unexpected end of JSON input"));
+    }
+    decode_request(call.body(), Strictness::Lenient).map_err(|mut error: ApiError| {
+        // What reads these bodies in nats-server has other words for a text that is cut.
+        error.description = error.description.replace("unexpected EOF", "unexpected end of JSON input");
+        error
+    })
+}
+
+/// `CONSUMER.RESET`. Neither counted nor told of.
+pub(super) fn reset(call: &mut Call<'_>, names: Names<'_>) -> Answer {
+    Answer::of(start_again(call, names)).noted(Noted::Silently)
+}
+
+fn start_again(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerReset> {
+    let account = call.admit()?;
+    let request: ConsumerResetRequest =
+        if call.body().is_empty() { ConsumerResetRequest::default() } else { decode_single(call)? };
+    let owner = find(account, stream)?;
+    let wants_identity = call.header(headers::STREAM_IDENTITY).is_some();
+    let reset = call.change(&owner, |stream, turn| {
+        let start = stream.reset_consumer(name, request.seq, turn)?;
+        Some(start.map(|reset_seq| {
+            let info = described_fully(stream, name, turn);
+            (reset_seq, info, stream.identity(), hold(stream, name, turn))
+        }))
+    })?;
+    let (reset_seq, mut info, identity, is_held) = reset.ok_or_else(not_found)??;
+    locate(call, &owner, &mut info);
+    let holds = is_held.then(|| (owner, name.to_owned()));
+    let headers = if wants_identity { header_line(headers::STREAM_IDENTITY, identity) } else { Vec::new() };
+    Ok(Done { headers, holds, ..ConsumerReset { info, reset_seq }.into() })
+}
+
+/// Whether a consumer counts for limits: those that feed mirrors and sources don't.
+pub(super) fn is_limitable(config: &ConsumerConfig) -> bool {
+    !config.direct && !config.sourcing
+}

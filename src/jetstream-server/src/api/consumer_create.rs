@@ -1,0 +1,256 @@
+//! Creating a consumer, or changing one.
+
+use std::sync::Arc;
+
+use clock::Rng;
+use jetstream::{ConsumerCounts, Stream, StreamContext};
+use jetstream_api::advisory::Action;
+use jetstream_api::api_subjects::ConsumerCreateSubject;
+use jetstream_api::request::{ConsumerAction, CreateConsumerRequest};
+use jetstream_api::response::ConsumerCreated;
+use jetstream_api::{
+    AccountLimits, AckPolicy, ApiError, ConsumerConfig, ConsumerContext, ConsumerInfo, ErrorCode, Nanos,
+    RetentionPolicy, ServerLimits, StreamConfig, check_consumer, check_consumer_request, check_consumer_update,
+    check_work_queue, check_work_queue_update, complete_changed_consumer, complete_new_consumer, copy_level, headers,
+    is_valid_name, set_consumer_level,
+};
+
+use super::answer::{Done, Outcome, header_line};
+use super::call::Call;
+use super::cluster::info::is_replicated;
+use super::consumer::{described_fully, hold, is_limitable, locate};
+use super::stream::find;
+use crate::account::JsAccount;
+use crate::assets::consumer_meta;
+use crate::stream_owner::{Changing, StreamOwner};
+
+/// Letters and digits of the name that the server gives to a consumer.
+const NAME_LENGTH: usize = 8;
+
+/// What is said of a new consumer's store that can't be made; the log says more.
+pub(super) const NO_STORE: &str = "error creating store for consumer";
+
+/// `CONSUMER.CREATE` in its three forms and `CONSUMER.DURABLE.CREATE`.
+pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) -> Outcome<ConsumerCreated> {
+    let request: CreateConsumerRequest = call.decode()?;
+    let account = call.admit()?;
+    let mut request = check_consumer_request(&request, subject, call.api.cluster().is_none())?;
+    let owner = find(account, &request.stream_name)?;
+    if let Some(reason) = owner.offline_consumers().remove(&request.config.name) {
+        return Err(ErrorCode::ConsumerOfflineReason.because(reason));
+    }
+    let stream = owner.config();
+    let (account_limits, _) = account.policy().select(stream.num_replicas)?;
+    adapt_to_sourcing(call, &mut request, &stream);
+    let headers = check_identity(call, &owner, &request.config)?;
+    let limits = (account.context().settings().limits, account_limits);
+    let adding = Adding { account, stream: &stream, limits };
+    let changing = owner.lock_changes();
+    let mut rng = Rng::seeded(call.batch.rng.next_u64());
+    let added = match call.read_stream(&owner, |core| adding.plan(&request, core, &mut rng))?? {
+        Planned::New(config) => Added::New(config),
+        // It is looked at again: it may vanish for lack of use meanwhile.
+        Planned::Change(_) => call.change(&owner, |core, turn| adding.change_or_plan(&request, core, turn))??,
+    };
+    let shown = match added {
+        Added::Changed(shown) => *shown,
+        Added::New(config) => make(call, &owner, &changing, *config)?,
+    };
+    drop(changing);
+    let Shown { mut info, is_held } = shown;
+    locate(call, &owner, [&mut info]);
+    let holds = is_held.then(|| (Arc::clone(&owner), info.name.clone()));
+    Ok(Done { headers, holds, ..ConsumerCreated { info: Some(info) }.into() })
+}
+
+/// A mirror or source asks by a fixed name. If consumers decide what stays, it gets a durable consumer whose flow control
+/// acknowledges; else a name of its own, so that an earlier one can't be in the way.
+fn adapt_to_sourcing(call: &mut Call<'_>, request: &mut CreateConsumerRequest, stream: &StreamConfig) {
+    let config = &mut request.config;
+    if !(config.direct && config.sourcing) || config.name.is_empty() {
+        return;
+    }
+    if stream.retention == RetentionPolicy::Limits {
+        config.name = format!("{}-{}", config.name, call.batch.rng.alphanumeric(NAME_LENGTH));
+        return;
+    }
+    config.direct = false;
+    config.durable_name.clone_from(&config.name);
+    config.ack_policy = AckPolicy::FlowControl;
+    (config.ack_wait, config.inactive_threshold) = (Nanos::ZERO, Nanos::ZERO);
+    config.max_deliver = 0;
+}
+
+/// A mirror or source may insist on the stream that it knows, and is told which one it got: the headers of the answer.
+fn check_identity(call: &mut Call<'_>, owner: &StreamOwner, config: &ConsumerConfig) -> Result<Vec<u8>, ApiError> {
+    if !config.direct && !config.sourcing {
+        return Ok(Vec::new());
+    }
+    let identity = call.run(owner, |core, _| core.identity())?;
+    let wanted = call.header(headers::STREAM_IDENTITY).filter(|wanted| !wanted.is_empty());
+    if wanted.is_some_and(|wanted| wanted != identity.as_bytes()) {
+        return Err(ErrorCode::ConsumerStreamIdentityMismatch.error_with(&[("msg", &identity)]));
+    }
+    Ok(header_line(headers::STREAM_IDENTITY, identity))
+}
+
+/// What a request comes to.
+enum Planned {
+    /// The consumer is there, and shall be so.
+    Change(Box<ConsumerConfig>),
+    /// It is to be made.
+    New(Box<ConsumerConfig>),
+}
+
+/// A consumer as the answer shows it, and whether it is held until that is sent.
+struct Shown {
+    info: ConsumerInfo,
+    is_held: bool,
+}
+
+/// What became of a request.
+enum Added {
+    /// The consumer was there, and is as it was asked for now.
+    Changed(Box<Shown>),
+    /// It is to be made.
+    New(Box<ConsumerConfig>),
+}
+
+/// Makes a consumer that was checked. Mirrors and sources begin where they have acknowledged.
+fn make(
+    call: &mut Call<'_>,
+    owner: &Arc<StreamOwner>,
+    changing: &Changing<'_>,
+    config: ConsumerConfig,
+) -> Result<Shown, ApiError> {
+    let (name, is_sourcing) = (config.name.clone(), config.sourcing);
+    let has_election = is_replicated(&config, &owner.config());
+    let made = owner.create_consumer(changing, config, call.batch, |core, turn| {
+        if is_sourcing {
+            // A policy that doesn't allow it starts where it says.
+            let _ = core.reset_consumer(&name, 0, turn);
+        }
+        let info = shown(core, &name, turn);
+        core.with_consumer(&name, turn, |consumer, upstream, turn| {
+            consumer.announce(Action::Create, upstream, turn);
+            consumer.announce_pause(upstream, turn);
+        });
+        (info, owner.receipt(core))
+    });
+    let (shown, receipt) = made.map_err(|error| {
+        if error.is(ErrorCode::ClusterNotAvail) {
+            return error;
+        }
+        tracing::warn!("Consumer create failed for '{} > {name}': {error}", owner.name());
+        if error.is(ErrorCode::ConsumerStoreFailed) { ErrorCode::ConsumerCreate.because(NO_STORE) } else { error }
+    })?;
+    call.record_change(owner, receipt);
+    if has_election {
+        call.api.announce_election(owner, Some(&name), call.batch);
+    }
+    shown
+}
+
+/// What a consumer is added to.
+struct Adding<'a> {
+    account: &'a JsAccount,
+    stream: &'a StreamConfig,
+    limits: (ServerLimits, AccountLimits),
+}
+
+impl Adding<'_> {
+    fn plan(&self, request: &CreateConsumerRequest, core: &Stream, rng: &mut Rng) -> Result<Planned, ApiError> {
+        let mut config = request.config.clone();
+        if let Some(existing) = core.consumer(&config.name) {
+            let there = existing.config();
+            config.pause_until = there.pause_until;
+            if config.sourcing && config.is_durable() {
+                config.deliver_policy = there.deliver_policy;
+                (config.opt_start_seq, config.opt_start_time) = (there.opt_start_seq, there.opt_start_time);
+            }
+        }
+        set_consumer_level(&mut config);
+        let (server, account) = self.limits;
+        let context = ConsumerContext { server, account, stream: self.stream, is_pedantic: request.pedantic };
+        let config = check_consumer(&config, context)?;
+        let name = if config.is_durable() { &config.durable_name } else { &config.name };
+        if core.consumer(name).is_some() {
+            return Ok(Planned::Change(Box::new(config)));
+        }
+        if request.action == ConsumerAction::Update {
+            return Err(ErrorCode::ConsumerDoesNotExist.error());
+        }
+        self.complete(config, core, rng).map(|config| Planned::New(Box::new(config)))
+    }
+
+    fn change_or_plan(
+        &self,
+        request: &CreateConsumerRequest,
+        core: &mut Stream,
+        turn: &mut StreamContext<'_>,
+    ) -> Result<Added, ApiError> {
+        match self.plan(request, core, turn.rng)? {
+            Planned::New(config) => Ok(Added::New(config)),
+            Planned::Change(config) => {
+                self.change(*config, request.action, core, turn).map(|info| Added::Changed(Box::new(info)))
+            }
+        }
+    }
+
+    fn change(
+        &self,
+        mut config: ConsumerConfig,
+        action: ConsumerAction,
+        core: &mut Stream,
+        turn: &mut StreamContext<'_>,
+    ) -> Result<Shown, ApiError> {
+        let name = if config.is_durable() { config.durable_name.clone() } else { config.name.clone() };
+        config.name.clone_from(&name);
+        let existing = core.consumer(&name).ok_or_else(|| ErrorCode::ConsumerDoesNotExist.error())?;
+        let (old, created) = (existing.config().clone(), existing.created());
+        if action == ConsumerAction::Create {
+            copy_level(&mut config.metadata, &old.metadata);
+            if config != old {
+                return Err(ErrorCode::ConsumerAlreadyExists.error());
+            }
+        }
+        complete_changed_consumer(&mut config, &old);
+        let others = core.consumers_overlapping(config.filters());
+        let others = others.filter(|consumer| consumer.name() != name && is_limitable(consumer.config()));
+        check_work_queue_update(self.stream, &config, others.map(|consumer| consumer.config().filters()))?;
+        let has_receiver = !old.is_pull() && turn.environment.has_interest(old.deliver_subject.as_bytes());
+        check_consumer_update(&old, &config, has_receiver)?;
+        let (is_sourcing, meta) = (config.sourcing, consumer_meta(&config, created));
+        let updated = core.update_consumer(config, &meta, turn);
+        let updated = updated.ok_or_else(|| ErrorCode::ConsumerDoesNotExist.error())?;
+        updated.map_err(|error| ErrorCode::ConsumerCreate.because(error))?;
+        if is_sourcing {
+            let _ = core.reset_consumer(&name, 0, turn);
+        }
+        core.with_consumer(&name, turn, |consumer, upstream, turn| consumer.announce_pause(upstream, turn));
+        shown(core, &name, turn)
+    }
+
+    fn complete(&self, mut config: ConsumerConfig, core: &Stream, rng: &mut Rng) -> Result<ConsumerConfig, ApiError> {
+        self.account.admit_consumers(self.stream, core.consumer_counts(), ConsumerCounts::of(&config))?;
+        let others = core.consumers_overlapping(config.filters()).filter(|other| is_limitable(other.config()));
+        check_work_queue(self.stream, &config, others.map(|consumer| consumer.config().filters()))?;
+        complete_new_consumer(&mut config)?;
+        if config.is_durable() {
+            config.name.clone_from(&config.durable_name);
+        }
+        while config.name.is_empty() || core.consumer(&config.name).is_some() {
+            config.name = rng.alphanumeric(NAME_LENGTH);
+        }
+        if !is_valid_name(&config.name) {
+            return Err(ErrorCode::ConsumerBadDurableName.error());
+        }
+        Ok(config)
+    }
+}
+
+/// Shows a consumer that was made or changed, and holds it until that is sent.
+fn shown(core: &mut Stream, name: &str, turn: &mut StreamContext<'_>) -> Result<Shown, ApiError> {
+    let info = described_fully(core, name, turn).ok_or_else(|| ErrorCode::ConsumerNotFound.error())?;
+    Ok(Shown { info, is_held: hold(core, name, turn) })
+}

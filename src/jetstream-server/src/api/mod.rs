@@ -1,0 +1,108 @@
+//! The API of JetStream: requests on `$JS.API.>`, understood, carried out and answered.
+//!
+//! One file for each noun, and in it one function for each request: what is asked for goes in, the body of the answer comes
+//! out, or the error that the client is told. Answers to requests that changed something leave when the change is durable.
+//!
+//! Source: NATS documentation, "JetStream wire API reference".
+
+mod account;
+mod answer;
+mod audit;
+mod call;
+mod cluster;
+mod consumer;
+mod consumer_create;
+mod creations;
+mod dispatch;
+mod message;
+mod queue;
+mod restore;
+mod settle;
+mod snapshot;
+mod stream;
+mod stream_list;
+mod tasks;
+mod transfer;
+mod unknown;
+
+use std::sync::Arc;
+
+use clock::Rng;
+use parking_lot::RwLock;
+use server_core::Batch;
+
+use super::{JetStreamContext, JsAccounts};
+use call::Api;
+use creations::Creations;
+use queue::Next;
+use threads::fault;
+use threads::tasks::Threads;
+
+pub(crate) use cluster::acknowledgements::hold_ack;
+pub(crate) use cluster::advisories::{
+    QuorumWatch, announce_leader, announce_lost_quorum, announce_meta_leader, announce_removal,
+};
+pub(crate) use cluster::info::{cluster_info, meta_peer_infos, of_consumer};
+pub(crate) use cluster::routing::{is_for_all, route};
+pub(crate) use cluster::survey::handle_control;
+pub(crate) use queue::RequestQueue;
+pub(crate) use stream::NO_STORE;
+
+/// Threads that answer requests.
+const THREADS: u16 = 2;
+
+/// Starts the threads that answer.
+///
+/// # Errors
+/// The system starts no more threads.
+pub(super) fn start_threads(
+    context: &Arc<JetStreamContext>,
+    accounts: &Arc<RwLock<JsAccounts>>,
+    first_batch: u16,
+) -> std::io::Result<Threads> {
+    let api = Api::new(Arc::clone(context), Arc::clone(accounts));
+    (0..THREADS)
+        .map(|index| {
+            let api = Arc::clone(&api);
+            let batch = Batch::new(first_batch - index, Rng::from_system());
+            let name = format!("jsapi-{index}");
+            threads::tasks::start_plain_thread(name, || {}, move || run(&api, batch))
+        })
+        .collect()
+}
+
+fn run(api: &Arc<Api>, mut batch: Batch) {
+    let mut creations = Creations::default();
+    loop {
+        // Creations that wait in the queue share one sync with those that are done.
+        let next = match creations.is_empty() {
+            true => api.requests().next(),
+            false => creations.has_room().then(|| api.requests().next_creation()).flatten(),
+        };
+        if next.is_none() && creations.is_empty() {
+            return;
+        }
+        batch.begin(api.clock().now());
+        let is_request = matches!(next, Some(Next::Request(_)));
+        let handled = fault::catch(|| {
+            match next {
+                Some(Next::Request(queued)) => {
+                    if let Some(queued) = api.settle(&mut batch, queued) {
+                        api.handle(&mut batch, queued.account.as_ref(), queued.message, &mut creations);
+                    }
+                }
+                Some(Next::Task(task)) => (task.run)(api, &mut batch),
+                Some(Next::Dropped(count)) => api.report_dropped(&mut batch, count),
+                None => creations.commit(api, &mut batch),
+            }
+            batch.flush();
+        });
+        if let Err(fault) = handled {
+            fault.report("a request to JetStream stays unanswered");
+            batch.recover();
+        }
+        if is_request {
+            api.requests().done();
+        }
+    }
+}

@@ -1,0 +1,397 @@
+//! `STREAM.RESTORE`: a backup comes in piece by piece and becomes a stream.
+//!
+//! The pieces are written to a file beside the stores; once all of them are there the stream is made aside, read back, and
+//! takes its place. Whatever fails leaves nothing behind. In a cluster, the meta group first reserves the name and chooses the
+//! server that receives the pieces; the other replicas then copy the stream from it.
+
+use std::collections::VecDeque;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use clock::Timestamp;
+use disk::{File, OpenMode};
+use jetstream_api::advisory::{Client, Event};
+use jetstream_api::request::{RestoreRequest, StreamConfigRequest};
+use jetstream_api::response::{RestoreStarted, StreamCreated};
+use jetstream_api::{ApiError, ClusterInfo, ErrorCode, StreamConfig, StreamInfo, add_answer_metadata};
+use jetstream_meta::{Phase, Request, StreamRecord, StreamReport};
+use parking_lot::{Condvar, Mutex};
+use server_core::{Batch, InternalDelivery, InternalReceiver};
+
+use super::answer::{Answer, Outcome};
+use super::call::{Api, Call};
+use super::cluster::envelope::Stage;
+use super::cluster::info::cluster_info;
+use super::transfer::Listening;
+use crate::account::JsAccount;
+use crate::cluster::Cluster;
+use crate::quota::{RestoreRoom, no_room};
+use crate::restored::RestoreError;
+use crate::stream_owner::{Role, StreamOwner};
+use protocol::EMULATED_VERSION;
+
+/// How long the sender may be silent.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
+
+/// How long a restored stream may take to get a quorum of replicas, and how often that is checked.
+const PLACEMENT_MAX: Duration = Duration::from_hours(1);
+const PLACEMENT_POLL: Duration = Duration::from_millis(5);
+
+/// Bytes that may wait to be written; whoever sends more without waiting for acknowledgements fails.
+const WAITING_BYTES_MAX: usize = 64 << 20;
+
+/// What a piece counts besides its bytes, so that empty ones are bounded, too.
+const PIECE_OVERHEAD: usize = 256;
+
+/// Letters and digits of a restore's id.
+const ID_LENGTH: usize = 22;
+
+/// A piece of the backup; an empty one is the end.
+struct Piece {
+    bytes: Vec<u8>,
+    reply: Vec<u8>,
+}
+
+impl Piece {
+    fn weight(&self) -> usize {
+        self.bytes.len() + self.reply.len() + PIECE_OVERHEAD
+    }
+}
+
+#[derive(Default)]
+struct Waiting {
+    pieces: VecDeque<Piece>,
+    bytes: usize,
+    is_over: bool,
+}
+
+/// Pieces on their way from whoever reads them to the thread of the restore.
+#[derive(Default)]
+struct Upload {
+    waiting: Mutex<Waiting>,
+    arrived: Condvar,
+}
+
+impl Upload {
+    /// Waits for the next piece; `None` if none comes in time, or too many came at once.
+    fn next(&self) -> Option<Piece> {
+        let until = Instant::now() + SILENCE_MAX;
+        let mut waiting = self.waiting.lock();
+        loop {
+            if waiting.is_over {
+                return None;
+            }
+            if let Some(piece) = waiting.pieces.pop_front() {
+                waiting.bytes -= piece.weight();
+                return Some(piece);
+            }
+            if self.arrived.wait_until(&mut waiting, until).timed_out() && waiting.pieces.is_empty() {
+                return None;
+            }
+        }
+    }
+}
+
+impl InternalReceiver for Upload {
+    fn receive(&self, _: &mut Batch, message: &InternalDelivery<'_>) {
+        let mut waiting = self.waiting.lock();
+        if waiting.is_over {
+            return;
+        }
+        let piece = Piece { bytes: message.payload.to_vec(), reply: message.reply.to_vec() };
+        waiting.bytes += piece.weight();
+        if waiting.bytes > WAITING_BYTES_MAX {
+            waiting.is_over = true;
+            waiting.pieces.clear();
+        } else {
+            waiting.pieces.push_back(piece);
+        }
+        self.arrived.notify_one();
+    }
+}
+
+/// One restore.
+struct Restoring {
+    api: Arc<Api>,
+    account: Arc<JsAccount>,
+    config: StreamConfig,
+    /// What the meta group has reserved, in a cluster.
+    record: Option<Arc<StreamRecord>>,
+    client: Client,
+    start: Timestamp,
+    upload: Arc<Upload>,
+    /// Ends with the restore.
+    _listening: Listening,
+    file: PathBuf,
+}
+
+/// Answers with the subject on which the pieces are awaited.
+pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
+    let Some(cluster) = call.api.cluster() else {
+        let config = decode(call)
+            .and_then(|(account, request)| account.admit(name, |admission| admission.restore(&request.config, name)));
+        return Some(Answer::of(config.and_then(|config| start(call, config, None))));
+    };
+    if !matches!(call.envelope.stage, Stage::Restoring { .. }) {
+        return Answer::unless_deferred::<RestoreStarted>(reserve(call, cluster, name));
+    }
+    let metadata = cluster.metadata();
+    // The name may have been deleted since, and reserved for a restore on another server.
+    let is_awaited = |record: &&Arc<StreamRecord>| {
+        record.phase == Phase::Restoring && record.assignment.bootstrap_server.server == cluster.node().id()
+    };
+    let Some(record) = metadata.find(call.state().name.as_str(), name).filter(is_awaited) else {
+        return Answer::unless_deferred::<RestoreStarted>(Err(ErrorCode::ClusterNotAvail.error()));
+    };
+    let started = start(call, (*record.config).clone(), Some(Arc::clone(record)));
+    if let Err(error) = &started {
+        cluster.report(record.id, StreamReport::Failed(error.clone()));
+    }
+    Some(Answer::of(started))
+}
+
+fn decode<'a>(call: &Call<'a>) -> Result<(&'a Arc<JsAccount>, RestoreRequest), ApiError> {
+    let account = call.admit()?;
+    call.check_not_empty()?;
+    Ok((account, call.decode()?))
+}
+
+fn reserve(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
+    let (account, RestoreRequest { config, state }) = decode(call)?;
+    let mut request = call.stream_request(account, name, StreamConfigRequest { config, pedantic: false });
+    // The client's figure only guides the placement; the backup is measured when it has come.
+    request.stored_bytes = state.bytes;
+    call.submit::<RestoreStarted>(cluster, Request::Restore(request), |deferred, done, batch| {
+        let stage = done.responder.map_or(Stage::Overdue, |server| Stage::Restoring { server: server.0 });
+        deferred.pass_on(batch, stage);
+    });
+    Ok(())
+}
+
+fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRecord>>) -> Outcome<RestoreStarted> {
+    let (account, name) = (call.account()?, config.name.clone());
+    let id = call.batch.rng.alphanumeric(ID_LENGTH);
+    let deliver_subject = format!("$JS.SNAPSHOT.RESTORE.{name}.{id}");
+    let upload = Arc::new(Upload::default());
+    let listening = Listening::start(call.state(), &deliver_subject, Arc::<Upload>::clone(&upload));
+    let (client, start) = (call.api.client_of(call.message), call.batch.now.wall);
+    let file = account.context().directory.upload_path(&id);
+    let (api, account) = (Arc::clone(call.api), Arc::clone(account));
+    let event =
+        Event::RestoreCreate { stream: name.clone(), client: call.api.client_of(call.message), domain: api.domain() };
+    tracing::info!("Starting restore for stream '{} > {name}'", account.name());
+    api.advise(call.batch, call.state(), event);
+    let restoring = Restoring {
+        api: Arc::clone(&api),
+        account,
+        config,
+        record,
+        client,
+        start,
+        upload,
+        _listening: listening,
+        file,
+    };
+    if !api.transfers().start("restore", api.clock(), move |batch| restoring.run(batch)) {
+        return Err(ErrorCode::StreamRestore.because("too many concurrent backups and restores"));
+    }
+    Ok(RestoreStarted { deliver_subject }.into())
+}
+
+impl Restoring {
+    fn run(self, batch: &mut Batch) {
+        let room = RestoreRoom::new(&self.account, &self.config);
+        let received = self.receive(&room, batch);
+        self.refresh(batch);
+        let (name, account) = (self.config.name.clone(), self.account.name().to_owned());
+        match received {
+            Received::Stalled => {
+                tracing::warn!("restore for stream '{account} > {name}' is stalled");
+                self.release(&restore_failed("the upload has stalled"));
+            }
+            Received::Refused(reply, reason) => {
+                drop(room);
+                self.finish(batch, (reply, 0), Err(restore_failed(&reason)));
+            }
+            Received::All(reply, bytes) => {
+                let made = self.make(room, batch);
+                self.refresh(batch);
+                self.finish(batch, (reply, bytes), made);
+            }
+        }
+        if let Err(error) = self.account.context().directory.disk().remove_file(&self.file)
+            && !error.is_not_found()
+        {
+            tracing::warn!("cannot remove the upload of a restore in {}: {error}", self.file.display());
+        }
+    }
+
+    /// Gives the name back to the meta group.
+    fn release(&self, error: &ApiError) {
+        if let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record) {
+            cluster.report(record.id, StreamReport::Failed(error.clone()));
+        }
+    }
+
+    fn refresh(&self, batch: &mut Batch) {
+        batch.begin(self.api.clock().now());
+    }
+
+    fn create_file(&self) -> Result<Arc<dyn File>, disk::Error> {
+        let disk = self.account.context().directory.disk();
+        if let Some(dir) = self.file.parent() {
+            disk.create_dir_all(dir)?;
+        }
+        disk.open(&self.file, OpenMode::CreateNew)
+    }
+
+    fn receive(&self, room: &RestoreRoom<'_>, batch: &mut Batch) -> Received {
+        let state = self.account.state();
+        let file = match self.create_file() {
+            Ok(file) => file,
+            Err(error) => return Received::Refused(Vec::new(), error.to_string()),
+        };
+        let mut bytes = 0_u64;
+        while let Some(piece) = self.upload.next() {
+            if piece.reply.is_empty() {
+                let what = format!(
+                    "restore for stream '{} > {}' requires reply subject for each chunk",
+                    self.account.name(),
+                    self.config.name
+                );
+                return Received::Refused(piece.reply, what);
+            }
+            if piece.bytes.is_empty() {
+                return Received::All(piece.reply, bytes);
+            }
+            let end = bytes + piece.bytes.len() as u64;
+            if let Err(error) = room.resize(end) {
+                return Received::Refused(piece.reply, error.description);
+            }
+            if let Err(error) = file.write_all_at(&piece.bytes, bytes) {
+                return Received::Refused(piece.reply, error.to_string());
+            }
+            bytes = end;
+            self.refresh(batch);
+            self.api.publish(batch, state, (&piece.reply, b""), b"", b"");
+            batch.flush();
+        }
+        Received::Stalled
+    }
+
+    fn make(&self, room: RestoreRoom<'_>, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
+        let account = &self.account;
+        let check = || match &self.record {
+            Some(_) => Ok(()),
+            None => account.admit(&self.config.name, |admission| {
+                admission.restore(&self.config, &self.config.name).and_then(|config| admission.check_overlap(&config))
+            }),
+        };
+        let restoring = account.lock_restores();
+        check()?;
+        let failed = |error: RestoreError| {
+            if let RestoreError::Limit(error) = error { error } else { self.failed(&error.to_string()) }
+        };
+        let (backup, bytes) = account.admit_backup(&self.file, &self.config, &room).map_err(failed)?;
+        if let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record)
+            && !cluster.have_room(record, bytes)
+        {
+            return Err(no_room(self.config.storage));
+        }
+        let created = self.record.as_ref().map_or(self.api.clock().wall(), |record| record.created);
+        let prepared = account.prepare_restore(&backup, (self.config.clone(), created)).map_err(failed)?;
+        drop(backup);
+        let info = if let (Some(cluster), Some(record)) = (account.context().cluster(), &self.record) {
+            let place = |batch: &mut Batch| {
+                let (owner, now) = (account.place_restored(prepared, batch).map_err(failed)?, batch.now);
+                room.pass_to(owner.usage());
+                Ok((Arc::clone(&owner), owner.read_stream(batch, |stream| stream.info(false, now))))
+            };
+            let (owner, info) = cluster.enter_restored((self.api.accounts(), account), record, batch, place)?;
+            drop(restoring);
+            let members = self.await_placement(cluster, record, &owner, batch);
+            info.zip(members).map(|(info, members)| StreamInfo { cluster: Some(members), ..info })
+        } else {
+            // Others can have created streams meanwhile.
+            let _changing = account.lock_changes()?;
+            check()?;
+            let owner = account.place_restored(prepared, batch).map_err(failed)?;
+            room.pass_to(owner.usage());
+            account.insert(Arc::clone(&owner));
+            owner.subscribe(&self.config.subjects);
+            owner.start_sourcing(batch);
+            owner.with_stream(batch, |stream, turn| stream.info(false, turn.now))
+        };
+        let mut info = info.ok_or_else(|| restore_failed("the stream has ended"))?;
+        add_answer_metadata(&mut info.config.metadata, EMULATED_VERSION);
+        info.domain = String::new();
+        Ok(StreamCreated { info: Some(info), did_create: false })
+    }
+
+    /// Waits until the stream serves, so until a quorum of its replicas has the messages. `None` if it has ended.
+    fn await_placement(
+        &self,
+        cluster: &Cluster,
+        reserved: &StreamRecord,
+        owner: &StreamOwner,
+        batch: &mut Batch,
+    ) -> Option<ClusterInfo> {
+        let until = Instant::now() + PLACEMENT_MAX;
+        while Instant::now() < until && cluster.owner(reserved.id).is_some() {
+            self.refresh(batch);
+            let metadata = cluster.metadata();
+            let record = metadata.stream(reserved.id)?;
+            if record.phase == Phase::Running
+                && (owner.is_subscribed() || matches!(owner.role(), Role::Follower { .. }))
+            {
+                return Some(cluster_info(cluster, record, owner.replica_status(batch).as_ref()));
+            }
+            std::thread::sleep(PLACEMENT_POLL);
+        }
+        None
+    }
+
+    /// The error for the client, whom it doesn't concern where the server keeps the upload.
+    fn failed(&self, reason: &str) -> ApiError {
+        restore_failed(reason.trim_start_matches(&format!("{}: ", self.file.display())))
+    }
+
+    fn finish(&self, batch: &mut Batch, (reply, bytes): (Vec<u8>, u64), made: Result<StreamCreated, ApiError>) {
+        let (stream, domain) = (self.config.name.clone(), self.api.domain());
+        match &made {
+            Ok(_) => {
+                tracing::info!("Completed restore of {bytes} bytes for stream '{} > {stream}'", self.account.name())
+            }
+            Err(error) => {
+                self.release(error);
+                tracing::warn!(
+                    "Restore failed for {bytes} bytes for stream '{} > {stream}': {error}",
+                    self.account.name()
+                );
+            }
+        }
+        let (start, end, client) = (self.start, batch.now.wall, self.client.clone());
+        let state = self.account.state();
+        self.api.advise(batch, state, Event::RestoreComplete { stream, start, end, bytes, client, domain });
+        if !reply.is_empty() {
+            let answer = Answer::of::<StreamCreated>(made.map(Into::into));
+            self.api.publish(batch, state, (&reply, b""), b"", &answer.payload);
+        }
+        batch.flush();
+    }
+}
+
+fn restore_failed(reason: &str) -> ApiError {
+    ErrorCode::StreamRestore.because(reason)
+}
+
+/// How an upload ended.
+enum Received {
+    /// All of it is there: where the answer goes, and how many bytes came.
+    All(Vec<u8>, u64),
+    /// It can't be taken: where that is told, and why.
+    Refused(Vec<u8>, String),
+    /// Nothing came for too long.
+    Stalled,
+}

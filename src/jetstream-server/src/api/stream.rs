@@ -1,0 +1,267 @@
+//! Requests about one stream: create, update, show, delete, purge.
+
+use std::sync::Arc;
+
+use jetstream::{Outputs, Stream, StreamContext};
+use jetstream_api::advisory::Action;
+use jetstream_api::request::{PurgeRequest, StreamConfigRequest, StreamInfoRequest, check_empty};
+use jetstream_api::response::{
+    Page, ResponseBody, SUBJECTS_MAX, StreamCreated, StreamDeleted, StreamInfoGiven, StreamPurged, StreamUpdated,
+};
+use jetstream_api::{
+    ApiError, ClusterInfo, ErrorCode, StreamConfig, StreamInfo, add_answer_metadata, changes_consumer_limits,
+    check_consumer_limits, headers,
+};
+use jetstream_meta::admission::Admitted;
+
+use super::answer::{Answer, Done, Outcome};
+use super::call::Call;
+use super::cluster::info::{alternates, cluster_info};
+use super::cluster::routing::visible;
+use crate::account::JsAccount;
+use crate::stream_owner::{Receipt, StreamOwner};
+use protocol::EMULATED_VERSION;
+
+/// The value of the header with which a client asks for an answer in the form of one to a creation.
+const CREATE_RESPONSE: &[u8] = b"create";
+
+/// What is said of a new stream's store that can't be made; the log says more.
+pub(crate) const NO_STORE: &str = "error creating store for stream";
+
+/// A stream that runs; in a cluster, this server's replica of it.
+///
+/// # Errors
+/// 10059 if there is none of this name, 10194 if it is kept offline, 10008 if it is on other servers.
+pub(super) fn find(account: &JsAccount, name: &str) -> Result<Arc<StreamOwner>, ApiError> {
+    if let Some(cluster) = account.context().cluster() {
+        let stream = visible(&cluster.metadata(), account.name(), name).ok_or_else(not_found)?.id;
+        let offline = |reason| ErrorCode::StreamOfflineReason.because(reason);
+        let missing = || cluster.local_fault(stream).map_or_else(|| ErrorCode::ClusterNotAvail.error(), offline);
+        return cluster.owner(stream).ok_or_else(missing);
+    }
+    match (account.stream(name), account.offline_stream(name)) {
+        (Some(owner), _) => Ok(owner),
+        (None, Some(offline)) => Err(ErrorCode::StreamOfflineReason.because(offline.reason)),
+        (None, None) => Err(not_found()),
+    }
+}
+
+/// There is no such stream, or it has ended meanwhile.
+pub(super) fn not_found() -> ApiError {
+    ErrorCode::StreamNotFound.error()
+}
+
+impl Call<'_> {
+    /// Runs `act` on a stream.
+    ///
+    /// # Errors
+    /// 10059 if it has ended meanwhile; 10008 in a cluster, where another server may lead it now.
+    pub(super) fn run<T>(
+        &mut self,
+        owner: &StreamOwner,
+        act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
+    ) -> Result<T, ApiError> {
+        owner.with_stream(self.batch, act).ok_or_else(|| self.ended())
+    }
+
+    /// The same for a change of consumers. On a replicated stream, the response waits until the change is committed.
+    ///
+    /// # Errors
+    /// As [`Call::run`].
+    pub(super) fn change<T>(
+        &mut self,
+        owner: &Arc<StreamOwner>,
+        act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
+    ) -> Result<T, ApiError> {
+        let (acted, receipt) = self.run(owner, |stream, turn| (act(stream, turn), owner.receipt(stream)))?;
+        self.record_change(owner, receipt);
+        Ok(acted)
+    }
+
+    /// Lets the response wait for a change, if the stream was replicated when it was made.
+    pub(super) fn record_change(&mut self, owner: &Arc<StreamOwner>, receipt: Receipt) {
+        self.changed = receipt.is_replicated().then(|| (Arc::clone(owner), receipt));
+    }
+
+    /// Lets `act` look at a stream, which changes nothing.
+    ///
+    /// # Errors
+    /// As [`Call::run`].
+    pub(super) fn read_stream<T>(
+        &mut self,
+        owner: &StreamOwner,
+        act: impl FnOnce(&Stream) -> T,
+    ) -> Result<T, ApiError> {
+        owner.read_stream(self.batch, act).ok_or_else(|| self.ended())
+    }
+
+    /// The leader and the replicas of a stream; `None` on a single server.
+    pub(super) fn cluster_info(&mut self, owner: &StreamOwner) -> Option<ClusterInfo> {
+        let cluster = self.api.cluster()?;
+        let metadata = cluster.metadata();
+        let record = metadata.find(owner.account().name(), owner.name())?;
+        Some(cluster_info(cluster, record, owner.replica_status(self.batch).as_ref()))
+    }
+
+    fn ended(&self) -> ApiError {
+        if self.api.cluster().is_some() { ErrorCode::ClusterNotAvail.error() } else { not_found() }
+    }
+}
+
+/// `STREAM.CREATE`. A stream that exists with the same configuration is fine.
+pub(super) fn create(call: &mut Call<'_>, name: &str) -> Outcome<StreamCreated> {
+    let account = call.admit()?;
+    let request = StreamConfigRequest::decode(call.body(), call.strictness())?;
+    let _creating = account.lock_changes()?;
+    let Admitted::New(config) = account.admit(name, |admission| admission.create(&request, name))? else {
+        return Ok(created(call, &find(account, name)?)?.into());
+    };
+    let owner = account.create_stream(config, call.batch).map_err(|error| {
+        tracing::warn!("Stream create failed for '{} > {name}': {error}", account.name());
+        ErrorCode::StreamCreate.because(NO_STORE)
+    })?;
+    call.api.announce_stream(call.batch, call.state(), name, Action::Create);
+    Ok(created(call, &owner)?.into())
+}
+
+pub(super) fn created(call: &mut Call<'_>, owner: &Arc<StreamOwner>) -> Result<StreamCreated, ApiError> {
+    let mut info = described(call, owner)?;
+    info.domain = String::new();
+    Ok(StreamCreated { info: Some(info), did_create: true })
+}
+
+/// A stream as answers show it.
+pub(super) fn described(call: &mut Call<'_>, owner: &Arc<StreamOwner>) -> Result<StreamInfo, ApiError> {
+    let now = call.batch.now;
+    let mut info = call.read_stream(owner, |stream| stream.info(false, now))?;
+    add_answer_metadata(&mut info.config.metadata, EMULATED_VERSION);
+    info.cluster = call.cluster_info(owner);
+    Ok(info)
+}
+
+/// `STREAM.UPDATE`.
+pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> {
+    let account = call.admit()?;
+    let request = StreamConfigRequest::decode(call.body(), call.strictness())?;
+    let _creating = account.lock_changes()?;
+    let config = account.admit(name, |admission| admission.update(&request, name))?;
+    let owner = find(account, name)?;
+    let _changing = owner.lock_changes();
+    check_consumers(call, &owner, &config)?;
+    let receipt = account.update_stream(&owner, &config, call.batch)?;
+    call.api.announce_stream(call.batch, call.state(), name, Action::Modify);
+    let body = StreamUpdated { info: Some(described(call, &owner)?) };
+    Ok(Done { waits_for: Some((Arc::clone(&owner), receipt)), ..body.into() })
+}
+
+/// Checks the consumers of a stream against the limits of its next configuration.
+///
+/// # Errors
+/// 10069.
+pub(super) fn check_consumers(call: &mut Call<'_>, owner: &StreamOwner, new: &StreamConfig) -> Result<(), ApiError> {
+    if !changes_consumer_limits(&owner.config(), new) {
+        return Ok(());
+    }
+    call.read_stream(owner, |stream| check_consumer_limits(new, stream.consumers().map(jetstream::Consumer::config)))?
+}
+
+/// `STREAM.INFO`.
+pub(super) fn info(call: &mut Call<'_>, name: &str) -> Answer {
+    let outcome = show(call, name);
+    let wants_created = call.header(headers::RESPONSE_TYPE) == Some(CREATE_RESPONSE);
+    let r#type = if wants_created { StreamCreated::TYPE } else { StreamInfoGiven::TYPE };
+    Answer::typed(r#type, outcome)
+}
+
+fn show(call: &mut Call<'_>, name: &str) -> Outcome<StreamInfoGiven> {
+    let account = call.admit()?;
+    let request: StreamInfoRequest = call.decode_optional()?;
+    let owner = find(account, name)?;
+    let single = ClusterInfo { leader: call.api.server_name(), ..ClusterInfo::default() };
+    let cluster = call.cluster_info(&owner).unwrap_or(single);
+    let alternates = call.api.cluster().map(|cluster| {
+        alternates(&cluster.metadata(), (account.name(), name), &call.api.domain_name(), &call.envelope.cluster)
+    });
+    let now = call.batch.now;
+    let body = call.read_stream(&owner, |stream| {
+        let mut info = stream.info(request.deleted_details, now);
+        add_answer_metadata(&mut info.config.metadata, EMULATED_VERSION);
+        (info.cluster, info.alternates) = (Some(cluster), alternates.unwrap_or_default());
+        let page = list_subjects(stream, &request, &mut info);
+        StreamInfoGiven { page, info: Some(info) }
+    })?;
+    Ok(body.into())
+}
+
+/// Puts the page of subjects that a request asks for into an info.
+fn list_subjects(stream: &Stream, request: &StreamInfoRequest, info: &mut StreamInfo) -> Page {
+    if request.subjects_filter.is_empty() {
+        return Page::default();
+    }
+    let asked = request.offset.max(0);
+    let offset = usize::try_from(asked).unwrap_or(usize::MAX);
+    let (subjects, total) = stream.subjects(&request.subjects_filter, offset, SUBJECTS_MAX);
+    if total == 0 {
+        return Page::default();
+    }
+    info.state.subjects = subjects;
+    Page { total, offset: asked.unsigned_abs(), limit: SUBJECTS_MAX as u64 }
+}
+
+/// `STREAM.DELETE`.
+pub(super) fn delete(call: &mut Call<'_>, name: &str) -> Outcome<StreamDeleted> {
+    let account = call.admit()?;
+    check_empty(call.body())?;
+    let _creating = account.lock_changes()?;
+    remove(call, account, name)?;
+    Ok(StreamDeleted::DONE.into())
+}
+
+/// Removes a stream with all that belongs to it; its creation lock is held.
+pub(super) fn remove(call: &mut Call<'_>, account: &Arc<JsAccount>, name: &str) -> Result<(), ApiError> {
+    if account.offline_stream(name).is_some() {
+        account.delete_offline_stream(name)?;
+    } else if !account.delete_stream(name, call.batch)? {
+        return Err(not_found());
+    }
+    call.api.announce_stream(call.batch, account.state(), name, Action::Delete);
+    Ok(())
+}
+
+/// `STREAM.PURGE`.
+pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
+    let (owner, purged, receipt) = match begin_purge(call, name) {
+        Ok(begun) => begun,
+        Err(error) => return Some(Answer::of::<StreamPurged>(Err(error))),
+    };
+    let body = |purged| Done::from(StreamPurged { success: true, purged });
+    if !receipt.is_replicated() {
+        return Some(Answer::of(Ok(Done { waits_for: Some((owner, receipt)), ..body(purged.msgs) })));
+    }
+    // A replica knows the count when it has applied the purge.
+    let (deferred, stream) = (call.defer(), Arc::clone(&owner));
+    let finish = move |result: Result<(), ApiError>, _: &mut Outputs| {
+        let context = Arc::clone(stream.account().context());
+        context.requests.complete(move |_, batch| {
+            let count = stream.with_stream(batch, |stream, _| stream.purged_msgs(purged)).unwrap_or(purged.msgs);
+            // If its outcome is unknown, a purge is not repeated: it would remove messages that came after it.
+            deferred.send(batch, Answer { is_unavailable: false, ..Answer::of(result.map(|()| body(count))) });
+        });
+    };
+    owner.when_durable(call.batch, receipt, Box::new(finish));
+    None
+}
+
+fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jetstream::Purged, Receipt), ApiError> {
+    let account = call.admit()?;
+    let request: PurgeRequest = call.decode_optional()?;
+    if request.seq > 0 && request.keep > 0 {
+        return Err(ErrorCode::BadRequest.error());
+    }
+    let owner = find(account, name)?;
+    let (purged, receipt) = call.run(&owner, |stream, turn| (stream.purge(&request, turn), owner.receipt(stream)))?;
+    let purged = purged?;
+    // Blocks that are mostly dead now are written anew at once, since space may be what this is about.
+    owner.ask_maintenance(call.batch.now.wall);
+    Ok((owner, purged, receipt))
+}

@@ -1,0 +1,99 @@
+//! Whether this server does all that the cluster expects of it.
+
+use jetstream_meta::{MemberState, Phase};
+use raft_group::{GroupStatus, ServerId, StreamId};
+use server_core::Batch;
+
+use super::reconciler::Idle;
+use super::{Cluster, Orphan};
+use crate::stream_owner::Role;
+
+impl Cluster {
+    /// Returns the streams on disk that the cluster does not assign to this server, also those that were moved aside.
+    pub(crate) fn orphans(&self) -> Vec<Orphan> {
+        let aside = self.context.upgrade().and_then(|context| context.directory.streams_set_aside().ok());
+        let aside = aside.into_iter().flatten().map(|(dir, account, name)| Orphan {
+            account,
+            name,
+            reason: format!("its files were moved to {}", dir.display()),
+        });
+        let idle = self.reconciler.idle.lock();
+        let orphans = idle.iter().filter_map(|((account, name), idle)| {
+            let Idle::Orphan(reason) = idle else { return None };
+            Some(Orphan { account: account.to_string(), name: name.clone(), reason: reason.clone() })
+        });
+        orphans.chain(aside).collect()
+    }
+
+    /// Returns why a stream that is assigned to this server does not run, once that is known; also why this version
+    /// cannot run a stream of other servers.
+    pub(crate) fn local_fault(&self, stream: StreamId) -> Option<String> {
+        let metadata = self.metadata();
+        let record = metadata.stream(stream)?;
+        if let Some(unsupported) = &record.unsupported {
+            return Some(unsupported.reason.clone());
+        }
+        match self.reconciler.idle.lock().get(&(record.account.clone(), record.name().to_owned()))? {
+            Idle::Faulty(reason) => Some(reason.clone()),
+            Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),
+            Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::Orphan(_) => None,
+        }
+    }
+
+    /// Returns why the meta replica does not run, if it has failed.
+    pub(crate) fn meta_failure(&self) -> Option<String> {
+        self.meta.failure()
+    }
+
+    /// Returns why this server cannot stand in for another one yet. If all servers are ready, any one may stop.
+    pub(crate) fn readiness(&self, batch: &mut Batch) -> Result<(), String> {
+        if let Some(reason) =
+            self.meta_failure().or_else(|| self.node.health_problem().map(|health_problem| health_problem.to_string()))
+        {
+            return Err(reason);
+        }
+        if self.is_draining() {
+            return Err("JetStream is handing its leaderships to other servers".to_owned());
+        }
+        let status = self.meta_status().ok_or("JetStream has not read the metadata of its cluster")?;
+        if status.member_state != MemberState::Current {
+            return Err(status.member_state.to_string());
+        }
+        if !self.reconciler.has_settled() {
+            return Err("JetStream is starting its streams".to_owned());
+        }
+        let (own, metadata) = (self.node.id(), self.metadata());
+        if metadata.server(own).is_none_or(|server| server.is_voter && !votes(status.group.as_ref(), own)) {
+            return Err("JetStream does not vote in the meta group yet".to_owned());
+        }
+        let assigned = metadata.streams().filter(|record| record.assignment.wants(own));
+        for record in assigned
+            .filter(|record| !matches!(record.phase, Phase::Restoring | Phase::Bootstrapping { is_empty: true }))
+        {
+            let owner = self.owner(record.id);
+            let fault = match owner.as_ref().map(|owner| owner.role()) {
+                Some(Role::Standalone) => continue,
+                Some(Role::Leader | Role::Follower { is_current: true }) => {
+                    let status = owner.and_then(|owner| owner.replica_status(batch));
+                    if status.is_none_or(|status| votes(status.raft.as_ref(), own)) {
+                        continue;
+                    }
+                    "does not vote yet".to_owned()
+                }
+                Some(Role::Follower { is_current: false }) => "is not current".to_owned(),
+                Some(Role::Ended) => "has stopped".to_owned(),
+                None => {
+                    self.local_fault(record.id).map_or("is starting".to_owned(), |why| format!("is offline: {why}"))
+                }
+            };
+            return Err(format!("JetStream stream '{} > {}' {fault}", record.account, record.name()));
+        }
+        Ok(())
+    }
+}
+
+/// Whether a server counts for the quorum of a group. While a new peer replaces an old one, the server has both.
+fn votes(group: Option<&GroupStatus>, server: ServerId) -> bool {
+    let members = group.iter().flat_map(|group| &group.members).map(|status| status.member);
+    members.filter(|member| member.server == server).map(|member| member.role).eq([raft_group::Role::Voter])
+}

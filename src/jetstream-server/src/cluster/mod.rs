@@ -1,0 +1,276 @@
+//! [`Cluster`]: this server as a member of a JetStream cluster.
+//!
+//! [`Node`] has the links and the log. `meta_owner` runs this server's replica of the meta group and publishes its metadata.
+//! `follower` makes the streams and files of this server follow that metadata.
+
+mod health;
+mod meta_owner;
+mod reconciler;
+mod reconciliation;
+mod replica_events;
+mod shared_usage;
+mod take_over;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use bytes::Bytes;
+use jetstream_api::ApiError;
+use jetstream_meta::{ClusterMetadata, Done, MetaStatus, Request, StreamRecord, StreamReport};
+use options::Options;
+use parking_lot::{Mutex, RwLock};
+use raft_group::{Report, ServerId, StreamId};
+use raft_node::{Node, NodeListener};
+use server_core::Batch;
+
+use crate::stream_owner::StreamOwner;
+use crate::{JetStreamContext, JsAccounts};
+use meta_owner::{MetaInput, MetaOwner};
+use reconciler::Reconciler;
+use threads::tasks::Threads;
+
+pub(crate) use reconciler::Orphan;
+pub(crate) use replica_events::handle_replica_event;
+
+/// How long a stop waits for other servers to take over, in all and without any of them doing so.
+const DRAIN_MAX: Duration = Duration::from_secs(10);
+const DRAIN_STALL_MAX: Duration = Duration::from_secs(3);
+const DRAIN_POLL: Duration = Duration::from_millis(5);
+
+/// Receives the response to a request to the meta group. It must not wait.
+pub(crate) type Completion = Box<dyn FnOnce(Result<Done, ApiError>, &mut Batch) + Send>;
+
+/// Asks the server to load an account of operator mode. It must not wait.
+pub(crate) type AccountLoader = Arc<dyn Fn(&str) + Send + Sync>;
+
+/// An owner, and the record that it follows.
+type Followed = (Arc<StreamOwner>, Arc<StreamRecord>);
+
+/// The node, the meta replica and the metadata of this server.
+pub(crate) struct Cluster {
+    node: Arc<Node>,
+    metadata: ArcSwap<ClusterMetadata>,
+    meta: Arc<MetaOwner>,
+    reconciler: Reconciler,
+    take_over: take_over::TakeOver,
+    /// The streams that run here. The lock is a leaf.
+    owners: RwLock<BTreeMap<StreamId, Followed>>,
+    context: Weak<JetStreamContext>,
+    is_draining: AtomicBool,
+    is_removed: AtomicBool,
+    threads: Mutex<Threads>,
+}
+
+impl Cluster {
+    /// Returns a cluster that does nothing yet.
+    pub(crate) fn new(node: Arc<Node>, context: Weak<JetStreamContext>, load_account: AccountLoader) -> Arc<Self> {
+        Arc::new(Self {
+            node,
+            metadata: ArcSwap::default(),
+            meta: Arc::default(),
+            reconciler: Reconciler::new(load_account),
+            take_over: Default::default(),
+            owners: RwLock::default(),
+            context,
+            is_draining: AtomicBool::new(false),
+            is_removed: AtomicBool::new(false),
+            threads: Mutex::default(),
+        })
+    }
+
+    /// Starts the threads and the links. Streams start later, when the meta replica has read its metadata.
+    ///
+    /// # Errors
+    /// The system starts no more threads.
+    pub(crate) fn start(
+        self: &Arc<Self>,
+        options: &Options,
+        context: &Arc<JetStreamContext>,
+        accounts: &Arc<RwLock<JsAccounts>>,
+    ) -> std::io::Result<()> {
+        tracing::info!("Starting JetStream cluster");
+        let mut threads = self.threads.lock();
+        threads.push(meta_owner::start(self, context, options)?);
+        threads.push(reconciler::start(self, context, accounts)?);
+        // A route with our own port may lead to this server.
+        let (routes, port) = (&options.cluster.routes, options.cluster.listen.port.map(options::Port::to_bind));
+        let others = routes.len() - usize::from(routes.iter().any(|route| route.port == port));
+        self.node.start(Arc::downgrade(self) as Weak<dyn NodeListener>, others.max(1))
+    }
+
+    /// Takes a configuration that was read again.
+    pub(crate) fn reload(&self, options: &Options, context: &JetStreamContext) {
+        self.node.reload(options);
+        self.meta.push(MetaInput::Settings(Box::new(meta_owner::settings(options, context))));
+    }
+
+    /// Has an account of operator mode loaded, unless it is. Never waits.
+    pub(crate) fn load_account(&self, account: &str) {
+        (self.reconciler.load_account)(account);
+    }
+
+    /// Notes the record that an owner follows, and returns the one before.
+    fn enter(&self, owner: &Arc<StreamOwner>, record: &Arc<StreamRecord>) -> Option<Arc<StreamRecord>> {
+        let before = self.owners.write().insert(record.id, (Arc::clone(owner), Arc::clone(record)));
+        // A metadata without the stream may have come while the owner was starting.
+        self.retire_if_dropped(record.id);
+        before.map(|(_, record)| record)
+    }
+
+    /// Keeps clients from a stream that the latest metadata no longer has. The reconciler ends it later.
+    fn retire_if_dropped(&self, stream: StreamId) {
+        if self.metadata.load().stream(stream).is_none() {
+            self.owner(stream).into_iter().for_each(|owner| owner.retire());
+        }
+    }
+
+    /// Returns the links and the log.
+    pub(crate) fn node(&self) -> &Arc<Node> {
+        &self.node
+    }
+
+    /// Returns the metadata as far as this server has applied it. It is empty until the meta replica has started.
+    pub(crate) fn metadata(&self) -> Arc<ClusterMetadata> {
+        self.metadata.load_full()
+    }
+
+    /// Returns the name of the system account; empty if there is none.
+    pub(crate) fn system_account_name(&self) -> String {
+        let system = self.context.upgrade().and_then(|context| context.published.view().system_account.clone());
+        system.map(|account| account.name.to_string()).unwrap_or_default()
+    }
+
+    /// Returns the leader of the meta group.
+    pub(crate) fn meta_leader(&self) -> Option<ServerId> {
+        self.meta.leader()
+    }
+
+    /// Whether this server leads the meta group and takes requests.
+    pub(crate) fn is_meta_leader(&self) -> bool {
+        self.meta_leader() == Some(self.node.id())
+    }
+
+    /// Returns the state of the meta replica; `None` until it has started. Waits for its thread, so not for network threads.
+    pub(crate) fn meta_status(&self) -> Option<MetaStatus> {
+        self.meta.status(self)
+    }
+
+    /// Passes a request to the meta replica. `done` is called exactly once: on the meta thread, or with `batch` if too many
+    /// requests wait or the server stops.
+    pub(crate) fn submit(&self, request: Request, batch: &mut Batch, done: Completion) {
+        self.meta.submit(request, false, batch, done);
+    }
+
+    /// As [`Self::submit`], but only computes what the request would do.
+    pub(crate) fn preview(&self, request: Request, batch: &mut Batch, done: Completion) {
+        self.meta.submit(request, true, batch, done);
+    }
+
+    /// Passes news of a stream on this server to the meta leader. Never waits.
+    pub(crate) fn report(&self, stream: StreamId, report: StreamReport) {
+        self.meta.push(MetaInput::Stream(stream, report));
+    }
+
+    /// Returns this server's replica of a stream, or the stream itself if it has one replica.
+    pub(crate) fn owner(&self, stream: StreamId) -> Option<Arc<StreamOwner>> {
+        self.owners.read().get(&stream).map(|(owner, _)| Arc::clone(owner))
+    }
+
+    /// Whether this server hands its leaderships over, because it stops.
+    pub(crate) fn is_draining(&self) -> bool {
+        self.is_draining.load(Ordering::Relaxed)
+    }
+
+    /// Whether the cluster has removed this server.
+    pub(crate) fn is_removed(&self) -> bool {
+        self.is_removed.load(Ordering::Relaxed)
+    }
+
+    /// Begins to hand all leaderships to other servers, and takes no new streams.
+    pub(crate) fn begin_drain(&self) {
+        if !self.is_draining.swap(true, Ordering::Relaxed) {
+            self.node.set_draining();
+        }
+    }
+
+    /// Hands the leaderships over, and waits for those that another server can take.
+    pub(crate) fn drain(&self, clock: &clock::Clock) {
+        self.begin_drain();
+        let began = clock.mono();
+        let (mut left, mut progress_at) = (self.transferable(), began);
+        if left > 0 {
+            tracing::info!("JetStream cluster is transferring its leaderships to other servers ({left})");
+        }
+        while left > 0 {
+            let now = clock.mono();
+            if now.since(began) >= DRAIN_MAX || now.since(progress_at) >= DRAIN_STALL_MAX {
+                return tracing::warn!("JetStream cluster stops with leaderships that no server has taken ({left})");
+            }
+            std::thread::sleep(DRAIN_POLL);
+            let still = self.transferable();
+            if still < std::mem::replace(&mut left, still) {
+                progress_at = now;
+            }
+        }
+    }
+
+    /// Counts the groups that this server leads and that have another voter which is willing to lead.
+    fn transferable(&self) -> usize {
+        let (own, metadata, liveness) = (self.node.id(), self.metadata(), self.node.liveness());
+        let is_willing =
+            |server: &ServerId| *server != own && self.node.is_live(*server) && !liveness.avoids_leadership(*server);
+        let records: Vec<_> = self.owners.read().values().map(|(_, record)| Arc::clone(record)).collect();
+        let streams = records.iter().filter(|record| {
+            self.node.leader_of(record.id) == Some(own) && record.assignment.voters.iter().any(is_willing)
+        });
+        let has_meta_successor = metadata.servers().any(|server| server.is_voter && is_willing(&server.id));
+        streams.count() + usize::from(has_meta_successor && self.node.leader_of(StreamId::META) == Some(own))
+    }
+
+    /// Ends the threads that start and change streams. The caller then stops the streams, and calls [`Self::close`].
+    pub(crate) fn stop(&self) {
+        self.reconciler.stop();
+        self.meta.stop();
+        for thread in self.threads.lock().drain(..) {
+            // What has ended a thread was logged when it happened.
+            let _ = thread.join();
+        }
+    }
+
+    /// Closes the log and the links.
+    pub(crate) fn close(&self) {
+        self.node.stop();
+        self.owners.write().clear();
+    }
+}
+
+impl NodeListener for Cluster {
+    fn handle_ready(&self, _: &mut Batch) {
+        self.meta.push(MetaInput::Ready);
+    }
+
+    fn handle_servers_changed(&self, _: &mut Batch) {
+        self.meta.push(MetaInput::ServersChanged);
+    }
+
+    fn handle_report(&self, from: ServerId, stream: StreamId, report: Report, _: &mut Batch) {
+        self.meta.push(MetaInput::QuorumRecovery(stream, from, Box::new(report)));
+    }
+
+    fn handle_control(&self, from: ServerId, control: Bytes, _: &mut Batch) {
+        if let Some(context) = self.context.upgrade() {
+            crate::api::handle_control(&context, from, control);
+        }
+    }
+
+    fn handle_leader(&self, _: StreamId, _: &mut Batch) {}
+}
+
+impl std::fmt::Debug for Cluster {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Cluster").field("server", &self.node.id()).finish_non_exhaustive()
+    }
+}

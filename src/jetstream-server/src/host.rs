@@ -1,0 +1,604 @@
+//! JetStream on this server: opening its directory, its accounts, reloads and the stop.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use arc_swap::ArcSwap;
+use clock::{Clock, Rng};
+use disk::{DirLock, Disk, RealDisk};
+use jetstream_api::AccountLimits;
+use options::{AccountJetStreamOptions, Options};
+use parking_lot::{Mutex, RwLock};
+use raft_node::{Node, NodeError};
+use server_core::{AccountState, Batch, Published, ServerView};
+use store::{CreationJournal, StoreDirectory};
+
+use crate::account::JsAccount;
+use crate::scrubber::ScrubCounts;
+
+use crate::stream_owner::Fate;
+use threads::fault;
+use threads::tasks::Threads;
+
+use crate::api::RequestQueue;
+use crate::cluster::{AccountLoader, Cluster};
+use crate::disabled_responders::DisabledResponders;
+use crate::scrubber::Scrubber;
+use crate::settings::{Queues, Settings};
+use crate::sync_pool::Pool;
+use crate::timers::{Duty, Timers};
+use crate::usage::Usage;
+
+/// Where an account's folder has the log of a cluster's assignments.
+const META_GROUP: &str = "_js_/_meta_";
+
+/// Syncs at once while few wait.
+const SYNC_THREADS: u16 = 4;
+
+/// Further ones when many streams wait for the device: file systems write what is asked for together in one go.
+const SYNC_RESERVE: u16 = 12;
+
+/// Threads that read and write the blocks of replicas that catch up.
+const TRANSFER_THREADS: u16 = 4;
+
+/// Threads that go on with streams that have much to do.
+const WORKERS: u16 = 2;
+
+/// The numbers of the batches of JetStream's threads, each above the first one of the next kind.
+const SYNC_BATCH: u16 = u16::MAX - 16;
+const WORKER_BATCH: u16 = SYNC_BATCH - SYNC_THREADS - SYNC_RESERVE;
+const TIMER_BATCH: u16 = WORKER_BATCH - WORKERS;
+const MAINTENANCE_BATCH: u16 = TIMER_BATCH - 1;
+const SCRUB_BATCH: u16 = MAINTENANCE_BATCH - 1;
+const API_BATCH: u16 = SCRUB_BATCH - 1;
+const REPORT_BATCH: u16 = API_BATCH - 16;
+const TRANSFER_BATCH: u16 = u16::MAX - 224;
+pub(crate) const META_BATCH: u16 = u16::MAX - 256;
+pub(crate) const RECONCILER_BATCH: u16 = META_BATCH - 1;
+pub(crate) const RECONCILER_HELPER_BATCH: u16 = RECONCILER_BATCH - 1;
+pub(crate) const RECOVERY_BATCH: u16 = u16::MAX - 4096;
+
+/// Why JetStream does not start.
+#[derive(Debug, thiserror::Error)]
+pub enum JetStreamError {
+    /// `store_dir` names a file. Launchers search for these words of nats-server.
+    #[error("storage directory is not a directory: {dir}")]
+    NoDirectory {
+        /// The file.
+        dir: String,
+    },
+    /// Another process has the stores, or their folder can't be written.
+    #[error("cannot lock the storage directory {dir}: {source}")]
+    Hold {
+        /// The folder.
+        dir: String,
+        /// What is wrong.
+        source: disk::Error,
+    },
+    /// Another server has the stores. Both would give the same sequences to different messages.
+    #[error("another server uses the storage directory {dir}: {holder}")]
+    InUse {
+        /// The folder.
+        dir: String,
+        /// Who it is.
+        holder: String,
+    },
+    /// A newer build has written the stores.
+    #[error("{0}")]
+    Level(#[from] store::LevelError),
+    /// The system account can't have streams.
+    #[error("JetStream can't be enabled for the system account {account:?}")]
+    SystemAccount {
+        /// Its name.
+        account: String,
+    },
+    /// An account is promised more than there is.
+    #[error("account {account:?} may use {promised} bytes of {what} in JetStream, the server has {room}")]
+    TooLittleRoom {
+        /// The account.
+        account: String,
+        /// What it may use.
+        promised: i64,
+        /// Memory or storage.
+        what: &'static str,
+        /// What the server may use.
+        room: u64,
+    },
+    /// The stores belong to a server of a cluster.
+    #[error(
+        "the JetStream store in {dir} belongs to a clustered server, and this server cannot use it alone; inspect and repair it with 'nats-rs store' and 'nats-rs raft'"
+    )]
+    ClusterStore {
+        /// The folder.
+        dir: String,
+    },
+    /// The same, and this server is to be one of a cluster.
+    #[error(
+        "the JetStream store in {dir} belongs to a cluster of nats-servers; stop all of them, and convert each store with 'nats-rs store adopt --cluster'"
+    )]
+    UnadoptedStore {
+        /// The folder.
+        dir: String,
+    },
+    /// The server cannot take part in a cluster.
+    #[error("{0}")]
+    Node(#[from] NodeError),
+    /// Recovering the streams was ended by a fault.
+    #[error("an internal fault interrupted the recovery of the streams; see the log")]
+    Fault,
+    /// A thread can't be started.
+    #[error("can't start a thread of JetStream")]
+    Thread(#[source] std::io::Error),
+}
+
+/// What streams need of the server.
+pub(crate) struct JetStreamContext {
+    pub(crate) published: Arc<Published>,
+    pub(crate) clock: Clock,
+    pub(crate) directory: StoreDirectory,
+    /// Makes new streams and consumers durable; their responses wait for its commit.
+    pub(crate) journal: Arc<CreationJournal>,
+    /// Exchanged as a whole when the configuration is read again.
+    settings: ArcSwap<Settings>,
+    /// What may wait; the same for as long as the server runs.
+    pub(crate) queues: Queues,
+    /// Use by all accounts.
+    pub(crate) usage: Arc<Usage>,
+    /// Atomic batches and fast ones that are open.
+    pub(crate) batches: [std::sync::atomic::AtomicU64; 2],
+    pub(crate) requests: RequestQueue,
+    /// What the replicas of streams share; set when the first one is opened.
+    pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_replica::ReplicaSettings>>,
+    pub(crate) sync_pool: Arc<Pool>,
+    /// The threads for transfers of replicas. Only a server in a cluster has them.
+    pub(crate) transfer_pool: Arc<Pool>,
+    pub(crate) workers: Arc<Pool>,
+    pub(crate) timers: Arc<Timers>,
+    pub(crate) maintenance: Arc<Timers>,
+    scrubber: Arc<Scrubber>,
+    /// Whether streams were recovered at the start.
+    is_recovered: AtomicBool,
+    cluster: Option<Arc<Cluster>>,
+}
+
+impl JetStreamContext {
+    /// The settings in force.
+    pub(crate) fn settings(&self) -> arc_swap::Guard<Arc<Settings>> {
+        self.settings.load()
+    }
+
+    /// Returns the cluster; `None` on a single server.
+    pub(crate) fn cluster(&self) -> Option<&Arc<Cluster>> {
+        self.cluster.as_ref()
+    }
+
+    /// Whether streams were recovered at the start; until then requests are answered with an error.
+    pub(crate) fn is_recovered(&self) -> bool {
+        self.is_recovered.load(Ordering::Acquire)
+    }
+
+    /// Where streams are made, changed and deleted, as durably as the settings say.
+    pub(crate) fn directory(&self) -> StoreDirectory {
+        self.directory.with_durability(self.settings().durability)
+    }
+}
+
+impl std::fmt::Debug for JetStreamContext {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("JetStreamContext").field("settings", &self.settings).finish_non_exhaustive()
+    }
+}
+
+/// The accounts with JetStream by name.
+pub(crate) type JsAccounts = BTreeMap<String, Arc<JsAccount>>;
+
+/// JetStream of this server.
+#[derive(Debug)]
+pub struct JetStream {
+    context: Arc<JetStreamContext>,
+    accounts: Arc<RwLock<JsAccounts>>,
+    disabled_responders: DisabledResponders,
+    /// Where streams are run that are asked for a report.
+    pub(crate) report_batch: Mutex<Batch>,
+    threads: Mutex<Vec<Threads>>,
+    /// Keeps others from the stores.
+    _hold: DirLock,
+}
+
+impl JetStream {
+    /// Whether all streams have been recovered.
+    pub fn is_recovered(&self) -> bool {
+        self.context.is_recovered()
+    }
+
+    /// Returns the cluster; `None` on a single server.
+    pub(crate) fn cluster(&self) -> Option<&Arc<Cluster>> {
+        self.context.cluster()
+    }
+
+    /// Returns why this server of a cluster cannot stand in for another one yet. A single server always can.
+    #[must_use]
+    pub fn unreadiness(&self) -> Option<String> {
+        let (cluster, mut batch) = (self.cluster()?, self.report_batch.lock());
+        batch.begin(self.context.clock.now());
+        cluster.readiness(&mut batch).err()
+    }
+
+    /// Returns how many JetStream servers this server's cluster has, also offline ones; 0 on a single server.
+    #[must_use]
+    pub fn cluster_size(&self) -> usize {
+        let (Some(cluster), view) = (self.cluster(), self.context.published.view()) else { return 0 };
+        cluster
+            .metadata()
+            .servers()
+            .filter(|server| !server.is_leaving && server.info.cluster == view.info.cluster)
+            .count()
+    }
+
+    /// Begins to hand this server's leaderships to the other servers of its cluster.
+    pub fn begin_drain(&self) {
+        self.cluster().into_iter().for_each(|cluster| cluster.begin_drain());
+    }
+
+    /// Whether an account has JetStream.
+    pub fn serves(&self, account: &str) -> bool {
+        self.accounts.read().contains_key(account)
+    }
+
+    /// API requests that have no response yet.
+    pub fn requests_pending(&self) -> u64 {
+        self.context.requests.inflight()
+    }
+
+    /// Takes hold of the stores and starts the threads; no account has JetStream yet.
+    ///
+    /// # Errors
+    /// The settings contradict each other, another server has the stores, or no threads are to be had.
+    pub(crate) fn open(
+        options: &Options,
+        published: &Arc<Published>,
+        clock: &Clock,
+        load_account: AccountLoader,
+    ) -> Result<Self, JetStreamError> {
+        tracing::info!("Starting JetStream");
+        let settings = Settings::new(options);
+        crate::banner::report(&settings);
+        check_accounts(options, &settings)?;
+        let journal = CreationJournal::new(Arc::new(RealDisk), &settings.store_dir);
+        let directory = StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone());
+        let hold = take_hold(&settings, Node::is_wanted(options))?;
+        let (store, level) = ((&*settings.store_dir, settings.keys.as_ref()), crate::settings::supported_level());
+        let node = Node::is_wanted(options).then(|| Node::open(options, store, level, published, clock));
+        let node = node.transpose()?;
+        let system_account = options.system_account().map(|name| name.to_string());
+        if node.is_some()
+            && let Err(error) =
+                directory.place_guard(system_account.as_deref().unwrap_or(::account::AccountName::SYSTEM))
+        {
+            tracing::error!("Cannot guard the store against nats-server, which would delete its streams: {error}");
+        }
+        let context = Arc::new_cyclic(|context| JetStreamContext {
+            cluster: node.map(|node| Cluster::new(node, context.clone(), load_account)),
+            published: Arc::clone(published),
+            clock: clock.clone(),
+            directory,
+            journal,
+            queues: settings.queues,
+            usage: Arc::default(),
+            batches: Default::default(),
+            replica_settings: Default::default(),
+            requests: RequestQueue::new(settings.queues),
+            settings: ArcSwap::from_pointee(settings),
+            sync_pool: Arc::default(),
+            transfer_pool: Arc::new(Pool::background()),
+            workers: Arc::default(),
+            timers: Arc::new(Timers::new(Duty::Deadlines)),
+            maintenance: Arc::new(Timers::new(Duty::Maintenance)),
+            scrubber: Arc::default(),
+            is_recovered: AtomicBool::new(false),
+        });
+        let jetstream = Self {
+            context,
+            accounts: Arc::default(),
+            disabled_responders: DisabledResponders::default(),
+            report_batch: Mutex::new(Batch::new(REPORT_BATCH, Rng::from_system())),
+            threads: Mutex::default(),
+            _hold: hold,
+        };
+        jetstream.start_threads().map_err(JetStreamError::Thread)?;
+        Ok(jetstream)
+    }
+
+    /// Recovers the streams: every one that is there can be used on return. What can't be read stays offline.
+    ///
+    /// In a cluster, streams start later: they wait for the other servers, which connect only after this has returned.
+    ///
+    /// # Errors
+    /// No threads are to be had.
+    pub(crate) fn recover(&self, options: &Options) -> Result<(), JetStreamError> {
+        let clock = &self.context.clock;
+        let began = clock.mono();
+        if let Err(error) = self.context.journal.recover() {
+            tracing::error!("Cannot complete the streams and consumers that were created before the crash: {error}");
+        }
+        // Only here: later, what is being made or removed would look like what a crash has left.
+        for error in self.context.directory.sweep() {
+            tracing::warn!("Cannot remove files that a crash has left: {error}");
+        }
+        self.configure(options);
+        if let Some(cluster) = self.cluster() {
+            cluster.start(options, &self.context, &self.accounts).map_err(JetStreamError::Thread)?;
+        } else if self.context.directory.is_clustered() {
+            tracing::warn!("This store belongs to a server of a cluster, but the configuration has no cluster block");
+        }
+        self.context.is_recovered.store(true, Ordering::Release);
+        self.start_scrubber().map_err(JetStreamError::Thread)?;
+        tracing::info!("Took {} to start JetStream", clock::format_duration(clock.mono().since(began)));
+        Ok(())
+    }
+
+    /// Answers requests in all accounts with an error, until the streams are recovered.
+    pub fn answer_unrecovered(&self) {
+        self.disabled_responders.configure(&self.context, &self.context.published.view(), |_| false);
+    }
+
+    fn start_threads(&self) -> std::io::Result<()> {
+        let context = &self.context;
+        let clock = &context.clock;
+        let mut threads = self.threads.lock();
+        threads.push(context.sync_pool.start("sync", (SYNC_THREADS, SYNC_RESERVE), SYNC_BATCH, clock)?);
+        if context.cluster.is_some() {
+            threads.push(context.transfer_pool.start("transfer", (TRANSFER_THREADS, 0), TRANSFER_BATCH, clock)?);
+        }
+        threads.push(context.workers.start("stream", (WORKERS, 0), WORKER_BATCH, clock)?);
+        threads.push(context.timers.start("timers", TIMER_BATCH, clock)?);
+        threads.push(context.maintenance.start("upkeep", MAINTENANCE_BATCH, clock)?);
+        threads.push(crate::api::start_threads(context, &self.accounts, API_BATCH)?);
+        Ok(())
+    }
+
+    /// Begins to verify stores; not before all are open, which needs the disk more.
+    fn start_scrubber(&self) -> std::io::Result<()> {
+        let threads = self.context.scrubber.start(&self.context, &self.accounts, SCRUB_BATCH)?;
+        self.threads.lock().push(threads);
+        Ok(())
+    }
+
+    /// Takes over which accounts have JetStream and what they may use; those that are new to it are opened, those that have
+    /// it no longer are closed, and what they hold stays on disk.
+    pub fn configure(&self, options: &Options) {
+        let view = self.context.published.view();
+        let wanted: BTreeMap<_, _> = enabled_accounts(options).into_iter().collect();
+        self.close(|name| !wanted.contains_key(name));
+        let configured = &options.accounts.jetstream;
+        self.open_accounts(&view, wanted.iter().map(|(name, limits)| (name, *limits, configured.get(name))));
+        let accounts = self.accounts.read();
+        self.disabled_responders.configure(&self.context, &view, |name| accounts.contains_key(name));
+    }
+
+    /// As [`Self::configure`], for some accounts only. Those without options have no JetStream.
+    pub fn configure_accounts(&self, changed: &BTreeMap<::account::AccountName, Option<AccountJetStreamOptions>>) {
+        let view = self.context.published.view();
+        if changed.iter().any(|(name, options)| options.is_none() && self.serves(name.as_str())) {
+            self.close(|name| changed.get(name).is_some_and(Option::is_none));
+        }
+        let wanted = changed.iter().filter_map(|(name, options)| Some((name, options.as_ref()?)));
+        self.open_accounts(&view, wanted.map(|(name, options)| (name, account_limits(options), Some(options))));
+        for name in changed.keys() {
+            let entry = view.accounts.get(name).filter(|_| !self.serves(name.as_str()));
+            self.disabled_responders.configure_account(&self.context, name.as_str(), entry.map(|entry| &entry.state));
+        }
+    }
+
+    /// Applies limits, tiers and imports to accounts, and opens those that are new.
+    fn open_accounts<'a>(
+        &self,
+        view: &ServerView,
+        wanted: impl Iterator<Item = (&'a ::account::AccountName, AccountLimits, Option<&'a AccountJetStreamOptions>)>,
+    ) {
+        let mut new = Vec::new();
+        for (name, limits, options) in wanted {
+            let state: Option<&Arc<AccountState>> = view
+                .accounts
+                .get(name)
+                .map(|entry| &entry.state)
+                .or_else(|| (name.as_str() == ::account::AccountName::GLOBAL).then_some(&view.global_account));
+            let Some(state) = state else { continue };
+            let known = self.accounts.read().get(name.as_str()).cloned();
+            let account =
+                known.clone().unwrap_or_else(|| JsAccount::new(Arc::clone(state), limits, Arc::clone(&self.context)));
+            let tiers = options.into_iter().flat_map(|options| &options.tiers);
+            account.set_limits(limits, tiers.map(|(tier, options)| (tier.clone(), account_limits(options))).collect());
+            for owner in account.streams() {
+                owner.end_withdrawn_imports();
+                owner.renew_imports();
+            }
+            new.extend(known.is_none().then_some(account));
+        }
+        if self.cluster().is_none() {
+            crate::recover::recover(&self.context, &new);
+        }
+        for account in &new {
+            account.find_missing_consumers();
+            account.open_doors();
+            self.accounts.write().insert(account.name().to_owned(), Arc::clone(account));
+        }
+        match self.cluster() {
+            Some(cluster) => new.iter().for_each(|account| cluster.open_account(account.name())),
+            None => self.start_sourcing(&new),
+        }
+    }
+
+    /// Stops the streams of accounts, so that nothing is left to be written, and forgets the accounts.
+    fn close(&self, is_closed: impl Fn(&str) -> bool) {
+        let closed: JsAccounts = self.accounts.write().extract_if(.., |name, _| is_closed(name)).collect();
+        let _reconciling = self.cluster().filter(|_| !closed.is_empty()).map(|cluster| cluster.close_accounts(&closed));
+        let mut owners = Vec::new();
+        for account in closed.values() {
+            account.close();
+            owners.extend(account.streams());
+        }
+        crate::recover::side_by_side(&self.context, RECOVERY_BATCH, &owners, |owner, batch| {
+            if let Err(fault) = fault::catch(|| owner.end(Fate::Stop, batch)) {
+                fault.report(format_args!(
+                    "the stream '{} > {}' was not stopped",
+                    owner.account().name(),
+                    owner.name()
+                ));
+                batch.recover();
+            }
+        });
+        if let Some(cluster) = self.cluster() {
+            cluster.node().find_logs_again(&owners.iter().filter_map(|owner| owner.stream_id()).collect());
+        }
+    }
+
+    /// Lets mirrors and sources of accounts that can be asked now begin.
+    fn start_sourcing(&self, accounts: &[Arc<JsAccount>]) {
+        let mut batch = Batch::new(RECOVERY_BATCH, Rng::from_system());
+        for owner in accounts.iter().flat_map(|account| account.streams()) {
+            batch.begin(self.context.clock.now());
+            owner.start_sourcing(&mut batch);
+            batch.flush();
+        }
+    }
+
+    /// Takes over a configuration that was read again.
+    pub(crate) fn reload(&self, options: &Options) {
+        let settings = Settings::new(options).with_room_of(&self.context.settings(), options);
+        if let Err(error) = check_accounts(options, &settings) {
+            tracing::error!("{error}");
+        }
+        self.context.settings.store(Arc::new(settings));
+        self.context.scrubber.wake(false);
+        self.cluster().into_iter().for_each(|cluster| cluster.reload(options, &self.context));
+        self.configure(options);
+    }
+
+    /// The accounts with JetStream.
+    pub(crate) fn accounts(&self) -> JsAccounts {
+        self.accounts.read().clone()
+    }
+
+    /// What streams need of the server.
+    pub(crate) fn context(&self) -> &Arc<JetStreamContext> {
+        &self.context
+    }
+
+    /// What verifying the stores has come to.
+    pub fn scrub_counts(&self) -> &ScrubCounts {
+        self.context.scrubber.counts()
+    }
+
+    /// Stops all streams, so that nothing is left to be written, and ends the threads. Nobody may publish any more.
+    pub(crate) fn stop(&self) {
+        tracing::info!("Initiating JetStream Shutdown...");
+        let context = &self.context;
+        if let Some(cluster) = self.cluster() {
+            cluster.drain(&context.clock);
+            cluster.stop();
+        }
+        context.requests.stop();
+        context.timers.stop();
+        context.maintenance.stop();
+        context.scrubber.wake(true);
+        self.disabled_responders.close();
+        self.close(|_| true);
+        self.cluster().into_iter().for_each(|cluster| cluster.close());
+        context.sync_pool.stop();
+        context.transfer_pool.stop();
+        context.workers.stop();
+        for thread in self.threads.lock().drain(..).flatten() {
+            // What has ended a thread was told when it happened.
+            let _ = thread.join();
+        }
+        context.workers.clear();
+        if let Err(error) = context.journal.close() {
+            tracing::error!("Cannot sync the latest streams and consumers; the next start completes them: {error}");
+        }
+        tracing::info!("JetStream Shutdown");
+    }
+}
+
+/// Takes the stores for this process, unless they are those of a cluster of nats-servers.
+fn take_hold(settings: &Settings, is_clustered: bool) -> Result<DirLock, JetStreamError> {
+    let dir = || settings.store_dir.display().to_string();
+    let hold = |source| JetStreamError::Hold { dir: dir(), source };
+    if settings.store_dir.exists() && !settings.store_dir.is_dir() {
+        return Err(JetStreamError::NoDirectory { dir: dir() });
+    }
+    let jetstream = settings.store_dir.join("jetstream");
+    let accounts =
+        if RealDisk.exists(&jetstream).map_err(hold)? { RealDisk.list(&jetstream).map_err(hold)? } else { Vec::new() };
+    for account in accounts {
+        // An account that can't be read is named when its streams are opened.
+        if RealDisk.exists(&jetstream.join(&account.name).join(META_GROUP)).unwrap_or(false) {
+            let dir = dir();
+            return Err(if is_clustered {
+                JetStreamError::UnadoptedStore { dir }
+            } else {
+                JetStreamError::ClusterStore { dir }
+            });
+        }
+    }
+    let own = settings.store_dir.join("nats-rs");
+    if let Some(holder) = store_lock::other_server(&own, &jetstream) {
+        return Err(JetStreamError::InUse { dir: dir(), holder: holder.to_string() });
+    }
+    let held = store_lock::hold(&own, "nats-rs serve").map_err(hold)?;
+    store::check_level(&(Arc::new(RealDisk) as _), &settings.store_dir, crate::settings::supported_level())?;
+    Ok(held)
+}
+
+/// Whether accounts may have what they are to have.
+fn check_accounts(options: &Options, settings: &Settings) -> Result<(), JetStreamError> {
+    let system = options.system_account();
+    if let Some(system) = system.filter(|system| options.accounts.jetstream.iter().any(|(name, _)| name == system)) {
+        return Err(JetStreamError::SystemAccount { account: system.to_string() });
+    }
+    // An account JWT must not prevent the start; the server's limits still apply to its streams.
+    if options.operator.is_enabled() {
+        return Ok(());
+    }
+    for (name, limits) in enabled_accounts(options) {
+        let account = name.to_string();
+        let promises = [
+            (limits.max_memory, "memory", settings.room.memory_bytes),
+            (limits.max_storage, "storage", settings.room.store_bytes),
+        ];
+        for (promised, what, room) in promises {
+            if u64::try_from(promised).is_ok_and(|promised| promised > room) {
+                return Err(JetStreamError::TooLittleRoom { account, promised, what, room });
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The accounts that have JetStream, with their limits: those that are configured so, or the only one there is.
+fn enabled_accounts(options: &Options) -> Vec<(::account::AccountName, AccountLimits)> {
+    let configured = &options.accounts.jetstream;
+    let is_single = options.accounts.accounts.iter().all(|account| {
+        let name = account.name.to_string();
+        name == ::account::AccountName::GLOBAL || Some(&account.name) == options.system_account().as_ref()
+    });
+    if is_single && !options.operator.is_enabled() {
+        return vec![(::account::AccountName::new(::account::AccountName::GLOBAL), AccountLimits::UNLIMITED)];
+    }
+    configured.iter().map(|(name, options)| (name.clone(), account_limits(options))).collect()
+}
+
+fn account_limits(options: &AccountJetStreamOptions) -> AccountLimits {
+    let limit = |limit: Option<u64>| limit.map_or(-1, |limit| i64::try_from(limit).unwrap_or(i64::MAX));
+    AccountLimits {
+        max_memory: limit(options.memory_bytes_max),
+        max_storage: limit(options.store_bytes_max),
+        max_streams: limit(options.streams_max),
+        max_consumers: limit(options.consumers_max),
+        max_ack_pending: limit(options.ack_pending_max),
+        memory_max_stream_bytes: limit(options.memory_stream_bytes_max),
+        storage_max_stream_bytes: limit(options.store_stream_bytes_max),
+        max_bytes_required: options.requires_max_bytes,
+    }
+}

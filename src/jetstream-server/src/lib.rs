@@ -1,0 +1,37 @@
+//! JetStream: the streams of every account, and the threads that serve them.
+//!
+//! Messages for a stream are handled by whoever brings them (`stream_owner`); requests wait for threads of their own
+//! (`api`). What a stream is and does is decided in the crate `jetstream`, what lies on disk in `store`.
+
+mod account;
+mod admission;
+mod api;
+mod assets;
+mod banner;
+mod cluster;
+mod disabled_responders;
+mod environment;
+mod host;
+mod inbox;
+mod lost;
+mod quota;
+mod receivers;
+mod recover;
+mod report;
+mod reservation;
+mod restored;
+mod scrubber;
+mod settings;
+mod stored_subjects;
+mod stream_owner;
+mod switch;
+mod sync_pool;
+mod timers;
+mod upstream;
+mod usage;
+
+pub use host::{JetStream, JetStreamError};
+use host::{JetStreamContext, JsAccounts, RECOVERY_BATCH};
+pub use raft_node::NodeError;
+pub use scrubber::ScrubCounts;
+pub use switch::{JetStreamSwitch, Recovery};

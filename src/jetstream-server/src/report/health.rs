@@ -1,0 +1,224 @@
+//! Whether JetStream works: the faults that fail `/healthz`, and the warnings that do not.
+
+use jetstream_meta::{MemberState, MetaStatus, Phase};
+use monitor_api::{HealthFinding, HealthFindingKind, HealthScope, HealthzOptions, JetStreamHealth};
+use raft_group::HealthProblem;
+use server_core::Batch;
+
+use super::cluster::server_name;
+use super::replica::condition;
+use crate::account::{CONSUMER_IS_MISSING, JsAccount};
+use crate::cluster::Cluster;
+use crate::recover::IS_MISSING;
+use crate::stream_owner::StreamOwner;
+use crate::{JetStream, JsAccounts, lost};
+
+impl JetStream {
+    /// Returns whether everything that is asked for exists and works.
+    ///
+    /// Also returns warnings: messages lost to damage, orphans, and other servers that are missing.
+    pub fn health(&self, asked: &HealthzOptions) -> (JetStreamHealth, Vec<HealthFinding>) {
+        let mut warnings = Vec::new();
+        let cluster = self.cluster().map(|cluster| &**cluster);
+        if let Some(cluster) = cluster {
+            let status = cluster.meta_status().unwrap_or_default();
+            warnings = cluster_warnings(cluster, &status, asked);
+            let excess = self.context().usage.excess(self.context().settings().room);
+            warnings.extend(excess.map(|text| HealthFinding::new(HealthFindingKind::JetStream, text)));
+            if let Some(fault) = meta_fault(cluster, &status) {
+                return (
+                    JetStreamHealth::Checked(vec![HealthFinding::new(HealthFindingKind::JetStream, fault)]),
+                    warnings,
+                );
+            }
+        }
+        if asked.scope() != HealthScope::Assets {
+            return (JetStreamHealth::Checked(Vec::new()), warnings);
+        }
+        if cluster.is_some_and(Cluster::is_adopting_streams) {
+            let text = "JetStream is entering this server's streams into the cluster".to_owned();
+            return (JetStreamHealth::Checked(vec![HealthFinding::new(HealthFindingKind::JetStream, text)]), warnings);
+        }
+        let accounts = self.accounts();
+        let mut batch = self.report_batch.lock();
+        batch.begin(self.context().clock.now());
+        let mut search =
+            Search { asked, batch: &mut batch, faults: Vec::new(), warnings, has_stream: false, has_consumer: false };
+        let health = search.run(&accounts, cluster);
+        let warnings = search.warnings;
+        batch.flush();
+        (health, warnings)
+    }
+}
+
+fn meta_fault(cluster: &Cluster, status: &MetaStatus) -> Option<String> {
+    let log =
+        cluster.node().health_problem().filter(|health_problem| matches!(health_problem, HealthProblem::LogFailed(_)));
+    let member_state = || (status.member_state != MemberState::Current).then(|| status.member_state.to_string());
+    log.map(|health_problem| health_problem.to_string()).or_else(|| cluster.meta_failure()).or_else(member_state)
+}
+
+fn cluster_warnings(cluster: &Cluster, status: &MetaStatus, asked: &HealthzOptions) -> Vec<HealthFinding> {
+    let (node, metadata) = (cluster.node(), cluster.metadata());
+    let health_problem =
+        node.health_problem().filter(|health_problem| !matches!(health_problem, HealthProblem::LogFailed(_)));
+    let offline = metadata.servers().filter(|server| server.id != node.id() && !node.is_live(server.id));
+    let offline = offline.map(|server| format!("JetStream server '{}' is offline", server.info.name));
+    let texts = health_problem
+        .map(|health_problem| health_problem.to_string())
+        .into_iter()
+        .chain(status.refused.clone())
+        .chain(offline);
+    let mut warnings: Vec<_> = texts.map(|text| HealthFinding::new(HealthFindingKind::JetStream, text)).collect();
+    for (stream, missing) in &status.stalled {
+        let Some(record) = metadata.stream(*stream) else { continue };
+        let names: Vec<String> = missing.iter().map(|server| server_name(&metadata, *server)).collect();
+        let what = format!("has lost its quorum, and waits for {}", names.join(", "));
+        warnings.push(stream_fault(&record.account, record.name(), &what));
+    }
+    for record in metadata.streams().filter(|_| status.leader == Some(node.id())) {
+        if let Some(server) = record.standalone_server().filter(|server| *server != node.id() && !node.is_live(*server))
+        {
+            let what = format!("is offline, and waits for {}", server_name(&metadata, server));
+            warnings.push(stream_fault(&record.account, record.name(), &what));
+        }
+    }
+    for orphan in cluster.orphans() {
+        warnings.push(stream_fault(&orphan.account, &orphan.name, &format!("is an orphan: {}", orphan.reason)));
+    }
+    warnings.retain(|it| {
+        it.stream.is_empty() || (is_wanted(&it.account, &asked.account) && is_wanted(&it.stream, &asked.stream))
+    });
+    warnings
+}
+
+fn is_wanted(name: &str, wanted: &str) -> bool {
+    wanted.is_empty() || name == wanted
+}
+
+/// One pass over the streams that a request names.
+struct Search<'a> {
+    asked: &'a HealthzOptions,
+    batch: &'a mut Batch,
+    faults: Vec<HealthFinding>,
+    warnings: Vec<HealthFinding>,
+    has_stream: bool,
+    has_consumer: bool,
+}
+
+impl Search<'_> {
+    fn run(&mut self, accounts: &JsAccounts, cluster: Option<&Cluster>) -> JetStreamHealth {
+        let asked = self.asked;
+        let missing = |kind| JetStreamHealth::NotFound(HealthFinding::not_found(kind, asked));
+        let wanted = accounts.values().filter(|account| is_wanted(account.name(), &asked.account));
+        if !asked.account.is_empty() && wanted.clone().next().is_none() {
+            return missing(HealthFindingKind::Account);
+        }
+        wanted.for_each(|account| self.account(account, cluster));
+        if let Some(cluster) = cluster {
+            self.assigned(cluster);
+        }
+        if self.faults.is_empty() && !asked.stream.is_empty() && !self.has_stream {
+            return missing(HealthFindingKind::Stream);
+        }
+        if self.faults.is_empty() && !asked.consumer.is_empty() && !self.has_consumer {
+            return missing(HealthFindingKind::Consumer);
+        }
+        JetStreamHealth::Checked(std::mem::take(&mut self.faults))
+    }
+
+    fn account(&mut self, account: &JsAccount, cluster: Option<&Cluster>) {
+        let asked = self.asked;
+        if let Some(reason) = account.unreadable() {
+            let text = format!("JetStream account '{}' could not be recovered: {reason}", account.name());
+            let finding = HealthFinding::new(HealthFindingKind::Account, text);
+            self.faults.push(HealthFinding { account: account.name().to_owned(), ..finding });
+        }
+        for owner in account.streams().iter().filter(|owner| is_wanted(owner.name(), &asked.stream)) {
+            self.has_stream = true;
+            let fault = self.stream(account, owner);
+            // A server that hands a replica over does not need it to be current.
+            let is_leaving = |cluster: &Cluster| {
+                cluster
+                    .metadata()
+                    .find(account.name(), owner.name())
+                    .is_none_or(|it| !it.assignment.wants(cluster.node().id()))
+            };
+            if let Some(fault) = fault.filter(|_| !cluster.is_some_and(is_leaving)) {
+                self.faults.push(stream_fault(account.name(), owner.name(), &fault));
+            }
+        }
+        // In a cluster, the metadata says which streams must exist.
+        if cluster.is_some() {
+            return;
+        }
+        for name in account.missing_streams().iter().filter(|name| is_wanted(name, &asked.stream)) {
+            self.warnings.push(stream_fault(account.name(), name, IS_MISSING));
+        }
+        for name in account.offline_streams().keys().filter(|name| is_wanted(name, &asked.stream)) {
+            self.has_stream = true;
+            self.faults.push(stream_fault(account.name(), name, "could not be recovered"));
+        }
+    }
+
+    /// Returns the fault of a stream or replica.
+    fn stream(&mut self, account: &JsAccount, owner: &StreamOwner) -> Option<String> {
+        let Self { asked, batch, warnings, has_consumer, .. } = self;
+        let mut warn_of = |lost: &store::Lost| {
+            if lost.bytes > 0 || !lost.seqs.is_empty() {
+                warnings.push(stream_fault(account.name(), owner.name(), &lost::describe(lost)));
+            }
+        };
+        if let Some(status) = owner.replica_status(batch) {
+            owner.with_applied(batch, |applied| {
+                *has_consumer |= applied.consumers().any(|(_, consumer)| consumer.name == asked.consumer);
+                warn_of(applied.store().lost());
+            });
+            if status.sync.damaged_msgs > 0 {
+                let what =
+                    format!("has {} damaged messages, which it fetches from other replicas", status.sync.damaged_msgs);
+                warnings.push(stream_fault(account.name(), owner.name(), &what));
+            }
+            return condition(&status).map(|condition| format!("is not current: {condition}"));
+        }
+        let mut missing = account.missing_consumers(owner.name());
+        let found = owner.with_stream(batch, |stream, _| {
+            missing.retain(|name| stream.consumer(name).is_none());
+            *has_consumer |= stream.consumer(&asked.consumer).is_some();
+            warn_of(stream.lost());
+            stream.failure().or_else(|| stream.obstacle())
+        });
+        let Some(failure) = found else { return Some("could not be recovered".to_owned()) };
+        warnings.extend(missing.iter().map(|name| consumer_loss(account.name(), owner.name(), name)));
+        failure.map(|reason| format!("write error: {reason}"))
+    }
+
+    /// Finds the streams that are assigned to this server and do not run.
+    fn assigned(&mut self, cluster: &Cluster) {
+        let (asked, metadata) = (self.asked, cluster.metadata());
+        for record in metadata
+            .streams()
+            .filter(|it| is_wanted(&it.account, &asked.account) && is_wanted(it.name(), &asked.stream))
+        {
+            let is_expected = record.assignment.wants(cluster.node().id()) && record.phase != Phase::Restoring;
+            if is_expected && cluster.owner(record.id).is_none() {
+                let reason = cluster.local_fault(record.id).unwrap_or_else(|| "starting".to_owned());
+                self.faults.push(stream_fault(&record.account, record.name(), &format!("is not current: {reason}")));
+            }
+        }
+    }
+}
+
+fn consumer_loss(account: &str, stream: &str, consumer: &str) -> HealthFinding {
+    let text = format!("JetStream consumer '{account} > {stream} > {consumer}' {CONSUMER_IS_MISSING}");
+    let (account, stream, consumer) = (account.to_owned(), stream.to_owned(), consumer.to_owned());
+    HealthFinding { account, stream, consumer, ..HealthFinding::new(HealthFindingKind::Consumer, text) }
+}
+
+fn stream_fault(account: &str, stream: &str, what: &str) -> HealthFinding {
+    let text = format!("JetStream stream '{account} > {stream}' {what}");
+    let mut finding = HealthFinding::new(HealthFindingKind::Stream, text);
+    account.clone_into(&mut finding.account);
+    stream.clone_into(&mut finding.stream);
+    finding
+}

@@ -1,0 +1,137 @@
+//! Periodic work of a stream's owner: background work on the stores, and accounting.
+
+use clock::Timestamp;
+use store::{Filter, Lost, Position, Purge, ScrubStep, SyncRequest};
+
+use super::Stream;
+use super::rounds::PendingPurge;
+use crate::environment::StreamContext;
+
+impl Stream {
+    /// Does one piece of maintenance of the message store, as [`store::StreamStore::maintain`]; whether there may be more.
+    ///
+    /// # Errors
+    /// The disk fails or is full.
+    pub fn maintain(&mut self, now: Timestamp) -> Result<bool, store::Error> {
+        self.keep_schedules();
+        self.keep_left_ids(now, false);
+        self.save_origin()?;
+        self.store.maintain(now)
+    }
+
+    /// Starts what maintenance would wait for, as [`store::StreamStore::start_maintenance_sync`]; the outcome goes to [`Stream::handle_synced`].
+    pub fn start_maintenance_sync(
+        &mut self,
+        wants_state: bool,
+        context: &mut StreamContext<'_>,
+    ) -> Option<SyncRequest> {
+        self.keep_left_ids(context.now.wall, false);
+        match self.store.start_maintenance_sync(context.now.wall, wants_state) {
+            Ok(request) => request,
+            Err(error) => {
+                self.refuse_waiting(&error, context);
+                None
+            }
+        }
+    }
+
+    /// Drops what is in memory only to be read faster, and closes files, if nothing has changed since `before`. Returns how far
+    /// the store has come, to be given the next time.
+    pub fn rest_if_idle(&mut self, before: Option<Position>) -> Position {
+        let now = self.store.assigned();
+        if before == Some(now) {
+            self.store.drop_caches();
+            self.in_flight.shrink();
+        }
+        now
+    }
+
+    /// Verifies some of what is on disk, at least a block, as [`store::StreamStore::scrub`].
+    ///
+    /// # Errors
+    /// The disk fails or is full.
+    pub fn scrub(&mut self, bytes_max: u64) -> Result<ScrubStep, store::Error> {
+        self.store.scrub(bytes_max)
+    }
+
+    /// What damage has taken, as far as it was noticed since the stream was opened.
+    #[must_use]
+    pub fn lost(&self) -> &Lost {
+        self.store.lost()
+    }
+
+    /// Hands what consumers have noted to the operating system, and makes the files of one shorter if that is due: that waits for
+    /// the disk, and so do all threads that need the stream. Returns the errors, each with the consumer's name.
+    pub fn maintain_consumers(&mut self, now: Timestamp) -> Vec<(String, store::Error)> {
+        self.consumers.maintain(now)
+    }
+
+    /// When [`Stream::start_state_writes`] or [`Stream::maintain_consumers`] has something to do.
+    #[must_use]
+    pub fn next_consumer_maintenance(&mut self) -> Option<Timestamp> {
+        self.consumers.next_maintenance()
+    }
+
+    /// Lets a new stream begin at a sequence; 0 and 1 are where it begins anyway. Durable on return, or with its round.
+    ///
+    /// # Errors
+    /// The disk fails or is full.
+    pub fn begin_at(&mut self, first_seq: u64) -> Result<(), store::Error> {
+        if first_seq > 1 {
+            let position = self.store.purge(&Purge::Below(first_seq))?.position;
+            self.store.checkpoint()?;
+            self.durable_seq = self.store.state().last_seq;
+            self.last.seq = self.durable_seq.max(first_seq - 1);
+            if self.rounds.are_held() {
+                let filter = Filter::all();
+                self.rounds.push_purge(PendingPurge { position, filter, below: first_seq, is_of_all: false });
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes everything durable and writes the state, as [`store::StreamStore::checkpoint`].
+    ///
+    /// # Errors
+    /// The disk fails or is full.
+    pub fn checkpoint(&mut self) -> Result<bool, store::Error> {
+        self.keep_schedules();
+        self.store.checkpoint()
+    }
+
+    /// Whether anybody waits for something to become durable, so that [`Stream::start_sync`] is due. Removals by limits alone may
+    /// wait for the next sync.
+    #[must_use]
+    pub fn has_waiting(&mut self) -> bool {
+        self.has_unfinished() || self.sourcing.has_open_flow() || self.consumers.want_sync()
+    }
+
+    /// Whether messages are not durable, or what they have replaced is not gone for good.
+    pub(super) fn has_unfinished(&self) -> bool {
+        !self.in_flight.is_empty() || !self.is_durable(self.removed)
+    }
+
+    /// Bytes of all messages, also of those that are not durable yet.
+    #[must_use]
+    pub fn held_bytes(&self) -> u64 {
+        self.store.held_bytes()
+    }
+
+    /// The position of the newest change; see [`Stream::is_durable`].
+    #[must_use]
+    pub fn assigned(&self) -> Position {
+        self.store.assigned()
+    }
+
+    /// Why the store refuses every change, if it does.
+    #[must_use]
+    pub fn failure(&self) -> Option<String> {
+        self.store.failure()
+    }
+
+    /// Why messages are refused for now: the disk is full, or a file can't be made.
+    #[must_use]
+    pub fn obstacle(&self) -> Option<String> {
+        self.store.obstacle()
+    }
+}

@@ -1,0 +1,172 @@
+//! How a replica that does not lead finds a leader: it notices the loss, campaigns in turn, and asks to join.
+
+use std::time::Duration;
+
+use clock::Moment;
+use raft::StateRole;
+
+use super::driver::Driver;
+use crate::assignment::Assignment;
+use crate::bugs::Bug;
+use crate::ids::{PeerId, ServerId, Term};
+use crate::liveness::RaftContext;
+use crate::membership::Role;
+use crate::message::{Message, RaftMessage};
+use crate::output::Output;
+
+/// The time between the campaigns of two voters.
+const STAGGER: Duration = Duration::from_millis(100);
+
+/// The time between two campaigns of one voter, and the time that a leader has to respond.
+const RETRY: Duration = Duration::from_millis(300);
+
+/// Each further term without a leader gets one more `RETRY`, so that slow disks can finish an election.
+const RETRIES_MAX: u32 = 12;
+
+/// How much later a reluctant server campaigns.
+const AVOIDANCE_DELAY: Duration = Duration::from_secs(1);
+
+/// The first and the longest pause between requests to join.
+const JOIN_PAUSE_MIN: Duration = Duration::from_millis(50);
+const JOIN_PAUSE_MAX: Duration = Duration::from_millis(800);
+
+#[derive(Default)]
+pub(super) struct Election {
+    campaign_due: Option<Moment>,
+    /// The last term seen, and how many have passed without a leader.
+    term: Term,
+    failed_terms: u32,
+    /// An election is under way, which a campaign before this time would disturb.
+    quiet_until: Moment,
+    join_due: Option<Moment>,
+    join_pause: Duration,
+    /// The lease ends then, unless the leader responds.
+    lease_end: Option<Moment>,
+    /// A request for a pre-vote that came during the lease. Its sender may only have noticed the leader's end earlier.
+    pub(super) refused: Option<Box<(ServerId, RaftMessage)>>,
+    /// Whether it has let another candidate go first in this term. Once is enough: that one may be unable to win.
+    has_given_way: bool,
+}
+
+impl Election {
+    pub(super) fn new(term: Term) -> Self {
+        Self { term, ..Self::default() }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Moment> {
+        [self.campaign_due, self.join_due, self.lease_end].into_iter().flatten().min()
+    }
+
+    /// Whether the raft crate's own timeout must run, as the fallback.
+    pub(super) fn is_waiting(&self, driver: &Driver) -> bool {
+        if driver.leader().is_some() { driver.committed() < driver.last() } else { self.campaign_due.is_some() }
+    }
+
+    /// Another replica misses the leader. The lease of an idle follower would never end, so it asks its leader.
+    pub(super) fn question_leader(&mut self, driver: &mut Driver, context: RaftContext<'_>) {
+        if let Some(server) = driver.leader().and_then(|leader| driver.server_of(leader))
+            && self.lease_end.is_none()
+        {
+            self.lease_end = Some(context.now + RETRY);
+            send_join(driver, server);
+        }
+    }
+
+    pub(super) fn handle_leader_heard(&mut self) {
+        (self.lease_end, self.refused) = (None, None);
+    }
+
+    /// Postpones the own campaign for a candidate that gets this replica's pre-vote. Of two candidates, the later member
+    /// withdraws. Otherwise votes split when many groups elect at once, because the servers then lag by more than `STAGGER`.
+    pub(super) fn give_way(&mut self, driver: &mut Driver, candidate: PeerId, context: RaftContext<'_>) {
+        let rank = |peer| driver.membership.members.iter().position(|member| member.peer == peer);
+        let gives_way = match driver.node.raft.state {
+            StateRole::Follower => true,
+            StateRole::PreCandidate => rank(candidate) < rank(driver.peer()),
+            StateRole::Candidate | StateRole::Leader => false,
+        };
+        if gives_way && !std::mem::replace(&mut self.has_given_way, true) {
+            driver.forget_leader();
+            self.campaign_due = self.campaign_due.max(Some(context.now + RETRY));
+        }
+    }
+
+    /// Forgets a leader that is gone or does not respond.
+    pub(super) fn review_leader(&self, driver: &mut Driver, context: RaftContext<'_>) {
+        if let Some(leader) = driver.leader() {
+            let is_offline = !driver.server_of(leader).is_some_and(|server| context.is_live(server));
+            if (is_offline && !Bug::OfflineLeaderIgnored.is_on())
+                || self.lease_end.is_some_and(|end| context.now >= end)
+            {
+                driver.forget_leader();
+            }
+        }
+    }
+
+    pub(super) fn review(&mut self, driver: &mut Driver, assignment: &Assignment, context: RaftContext<'_>) {
+        let term = driver.node.raft.term;
+        self.has_given_way &= term == self.term && driver.leader().is_none();
+        if driver.leader().is_some() {
+            (self.campaign_due, self.failed_terms, self.quiet_until) = (None, 0, Moment::default());
+        } else {
+            if term != self.term {
+                self.failed_terms = RETRIES_MAX.min(self.failed_terms + 1);
+                self.quiet_until = context.now + RETRY * self.failed_terms;
+                self.campaign_due = None;
+            }
+            self.lease_end = None;
+            self.campaign(driver, context);
+        }
+        self.term = term;
+        self.join(driver, assignment, context);
+    }
+
+    fn campaign(&mut self, driver: &mut Driver, context: RaftContext<'_>) {
+        let membership = &driver.membership;
+        let mut voters = membership.members.iter().filter(|it| it.role != Role::Learner && context.is_live(it.server));
+        let rank = voters.position(|member| member.peer == driver.peer());
+        let Some(rank) = rank.filter(|_| membership.has_quorum(|member| context.is_live(member.server))) else {
+            self.campaign_due = None;
+            return;
+        };
+        let avoids_leadership = context.servers.avoids_leadership(context.servers.server());
+        let delay = STAGGER * rank as u32 + if avoids_leadership { AVOIDANCE_DELAY } else { Duration::ZERO };
+        let due = *self.campaign_due.get_or_insert(context.now.max(self.quiet_until) + delay);
+        if context.now < due {
+            return;
+        }
+        if driver.is_log_written() {
+            self.campaign_due = Some(context.now + RETRY);
+            // It fails only for messages of other kinds.
+            let _ = driver.node.campaign();
+        } else {
+            self.campaign_due = Some(context.now + STAGGER / 10);
+        }
+    }
+
+    /// A replica that is not a member asks to join. So does one without a leader, which may have been removed.
+    fn join(&mut self, driver: &mut Driver, assignment: &Assignment, context: RaftContext<'_>) {
+        let own = context.servers.server();
+        let newer = assignment.reported_membership().filter(|reported| reported.index > driver.membership.index);
+        let is_outside = newer.unwrap_or(&driver.membership).member(driver.peer()).is_none() && assignment.wants(own);
+        if !is_outside && driver.leader().is_some() {
+            (self.join_due, self.join_pause) = (None, Duration::ZERO);
+            return;
+        }
+        let delay = if is_outside { Duration::ZERO } else { RETRY };
+        if context.now >= *self.join_due.get_or_insert(context.now + delay) {
+            self.join_pause = (self.join_pause * 2).clamp(JOIN_PAUSE_MIN.max(delay), JOIN_PAUSE_MAX);
+            self.join_due = Some(context.now + self.join_pause);
+            for &server in
+                assignment.servers_with_data.iter().filter(|&&server| server != own && context.is_live(server))
+            {
+                send_join(driver, server);
+            }
+        }
+    }
+}
+
+fn send_join(driver: &mut Driver, to: ServerId) {
+    let message = Message::Join { group: driver.identity().group, peer: driver.peer() };
+    driver.outputs.push_back(Output::Send(to, message));
+}

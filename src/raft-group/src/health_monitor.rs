@@ -1,0 +1,202 @@
+//! Whether the disk and the clock of this server are good enough to lead groups.
+
+use std::time::Duration;
+
+use clock::Moment;
+
+use crate::engine_log::EngineSettings;
+use crate::liveness::LeaderEligibility;
+
+const MIB: u64 = 1 << 20;
+
+/// A sync that takes longer makes the disk slow.
+const SYNC_MAX: Duration = Duration::from_secs(1);
+
+/// A disk counts as slow for this long after a slow sync, so that leaderships do not move back and forth.
+const SLOW_PERIOD: Duration = Duration::from_secs(10);
+
+/// Clocks that differ by more are not the same.
+const CLOCK_OFFSET_MAX: Duration = Duration::from_secs(10);
+
+/// The difference must last this long, because server heartbeats that have waited in a queue show an old time.
+const CLOCK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// What keeps a server from leading groups.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum HealthProblem {
+    /// A write or sync has failed.
+    #[error("replicated streams are stopped on this server; repair the disk and restart it: {0}")]
+    LogFailed(String),
+    /// Less than [`DiskSpace::reserve_bytes`] is free.
+    #[error("the disk of the store directory has less than {reserve_mib} MiB free; delete messages or add space")]
+    DiskFull {
+        /// The reserve.
+        reserve_mib: u64,
+    },
+    /// A sync has taken more than a second.
+    #[error("the disk of the store directory takes more than 1s for a sync")]
+    DiskSlow,
+    /// The clock differs from that of most servers.
+    #[error("the clock differs by more than 10s from that of most other servers; synchronize it")]
+    ClockOff,
+}
+
+/// The file system of the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DiskSpace {
+    /// Its size.
+    pub total_bytes: u64,
+    /// What this process may still write.
+    pub free_bytes: u64,
+}
+
+impl DiskSpace {
+    /// Returns the space that is kept for deletions, snapshots and acknowledgements: a twentieth, and at most 1 GiB.
+    #[must_use]
+    pub fn reserve_bytes(self) -> u64 {
+        (self.total_bytes / 20).clamp(4 * MIB, 1024 * MIB)
+    }
+
+    /// Whether so little is left that followers store no more entries of streams. A write that fails stops the log.
+    #[must_use]
+    pub fn is_exhausted(self) -> bool {
+        self.free_bytes < self.reserve_bytes() / 4
+    }
+
+    /// Whether a log of this size may grow for members that catch up: up to `bytes_max` and a tenth of the disk, and not into the reserve.
+    /// On a small disk, where it takes that tenth anyway, it may double.
+    #[must_use]
+    pub fn may_keep_log(self, log_bytes: u64, bytes_max: u64) -> bool {
+        let share_bytes = (self.total_bytes / 10).max(2 * self.engine_settings().purge_bytes);
+        log_bytes < bytes_max.min(share_bytes) && self.free_bytes > 2 * self.reserve_bytes()
+    }
+
+    /// Returns sizes with which the log takes at most about a tenth of the disk.
+    #[must_use]
+    pub fn engine_settings(self) -> EngineSettings {
+        let purge_bytes = (self.total_bytes / 10).clamp(4 * MIB, EngineSettings::default().purge_bytes);
+        EngineSettings { file_bytes: purge_bytes / 16, purge_bytes }
+    }
+}
+
+/// Judges measurements. Each trouble ends later than it would begin, so that none comes and goes all the time.
+#[derive(Clone, Debug, Default)]
+pub struct HealthMonitor {
+    /// The reserve, while less than that is free.
+    lacking_reserve: Option<u64>,
+    slow_until: Option<Moment>,
+    clock_off_since: Option<Moment>,
+    now: Moment,
+}
+
+impl HealthMonitor {
+    /// Takes the free space.
+    pub fn handle_space(&mut self, space: DiskSpace) {
+        let reserve = space.reserve_bytes();
+        let needed = if self.lacking_reserve.is_some() { reserve + reserve / 4 } else { reserve };
+        self.lacking_reserve = (space.free_bytes < needed).then_some(reserve);
+    }
+
+    /// Takes the longest sync since the last call, and by how many nanoseconds the clocks of live servers are ahead.
+    pub fn handle_period(&mut self, now: Moment, longest_sync: Duration, clock_offsets: &[i64]) {
+        self.now = now;
+        if longest_sync > SYNC_MAX {
+            self.slow_until = Some(now + SLOW_PERIOD);
+        }
+        let is_far = |offset: &&i64| Duration::from_nanos(offset.unsigned_abs()) > CLOCK_OFFSET_MAX;
+        let ahead = clock_offsets.iter().filter(is_far).filter(|offset| **offset > 0).count();
+        let behind = clock_offsets.iter().filter(is_far).count() - ahead;
+        let is_off = ahead.max(behind) * 2 > clock_offsets.len() + 1;
+        self.clock_off_since = is_off.then(|| self.clock_off_since.unwrap_or(now));
+    }
+
+    /// Returns the worst trouble.
+    #[must_use]
+    pub fn health_problem(&self) -> Option<HealthProblem> {
+        if let Some(reserve) = self.lacking_reserve {
+            Some(HealthProblem::DiskFull { reserve_mib: reserve / MIB })
+        } else if self.slow_until.is_some_and(|until| self.now < until) {
+            Some(HealthProblem::DiskSlow)
+        } else {
+            self.clock_off_since.filter(|since| self.now >= *since + CLOCK_TIMEOUT).map(|_| HealthProblem::ClockOff)
+        }
+    }
+
+    /// Returns what groups must know of it.
+    #[must_use]
+    pub fn eligibility(&self) -> LeaderEligibility {
+        LeaderEligibility {
+            avoids_leadership: self.health_problem().is_some(),
+            lacks_space: self.lacking_reserve.is_some(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(seconds: u64) -> Moment {
+        Moment::from_nanos(seconds * 1_000_000_000)
+    }
+
+    #[test]
+    fn the_reserve_follows_the_size_of_the_disk() {
+        let mut health_monitor = HealthMonitor::default();
+        let mut lacks = |total_mib: u64, free_mib: u64| {
+            health_monitor.handle_space(DiskSpace { total_bytes: total_mib * MIB, free_bytes: free_mib * MIB });
+            health_monitor.eligibility().lacks_space
+        };
+        assert!(!lacks(400, 21), "a small disk is usable");
+        assert!(lacks(400, 19));
+        assert!(lacks(400, 21), "it takes more to end the trouble");
+        assert!(!lacks(400, 25));
+        assert!(!lacks(1 << 20, 1025));
+        assert!(lacks(1 << 20, 1023));
+    }
+
+    #[test]
+    fn a_log_is_kept_within_its_limit_and_a_tenth_of_the_disk_but_not_near_the_reserve() {
+        let may_keep = |total_mib: u64, free_mib: u64, log_mib: u64| {
+            let space = DiskSpace { total_bytes: total_mib * MIB, free_bytes: free_mib * MIB };
+            space.may_keep_log(log_mib * MIB, 10_240 * MIB)
+        };
+        assert!(may_keep(1 << 20, 2049, 10_239));
+        assert!(!may_keep(1 << 20, 2049, 10_240));
+        assert!(!may_keep(1 << 20, 2048, 10_239));
+        assert!(may_keep(40_000, 30_000, 3999));
+        assert!(!may_keep(40_000, 30_000, 4000));
+        assert!(may_keep(5000, 3000, 999));
+        assert!(!may_keep(5000, 3000, 1000));
+    }
+
+    #[test]
+    fn a_disk_stays_slow_for_a_while() {
+        let mut health_monitor = HealthMonitor::default();
+        for (second, millis, is_slow) in [(0, 900, false), (1, 1100, true), (10, 1, true), (11, 1, false)] {
+            health_monitor.handle_period(at(second), Duration::from_millis(millis), &[]);
+            assert_eq!(health_monitor.health_problem(), is_slow.then_some(HealthProblem::DiskSlow), "at {second}");
+        }
+    }
+
+    #[test]
+    fn only_the_clock_of_a_minority_is_off() {
+        const FAR: i64 = 11_000_000_000;
+        let cases: [(&[i64], bool); 7] = [
+            (&[FAR, FAR], true),
+            (&[i64::MIN, -FAR], true),
+            (&[FAR, 0], false),
+            (&[FAR, -FAR], false),
+            (&[FAR], false),
+            (&[FAR, FAR, FAR, 0], true),
+            (&[FAR, FAR, 0, 0], false),
+        ];
+        for (offsets, is_off) in cases {
+            let mut health_monitor = HealthMonitor::default();
+            health_monitor.handle_period(at(1), Duration::ZERO, offsets);
+            assert_eq!(health_monitor.health_problem(), None, "one late pulse proves nothing");
+            health_monitor.handle_period(at(3), Duration::ZERO, offsets);
+            assert_eq!(health_monitor.health_problem(), is_off.then_some(HealthProblem::ClockOff), "{offsets:?}");
+        }
+    }
+}

@@ -1,0 +1,330 @@
+//! Evidence that a replica may have lost a vote or an entry, and the file that records doubt and closed groups.
+//!
+//! The file `doubt` is replaced as a whole. It holds varints and ends with their crc32c: format 1, server, boot, the
+//! first trusted boot, the same for the meta group, the first boot with this ID, the machine's boot if entries are not synced, the doubted peers, and (stream, closed group).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use clock::{Rng, Timestamp};
+use disk::Disk;
+
+use crate::bugs::Bug;
+use crate::codec::{Decoded, Reader, checked, decode_all, put, with_checksum};
+use crate::error::{Error, Result, WireError};
+use crate::ids::{GroupId, Incarnation, PeerId, ServerId, StreamId};
+use crate::log::{LogIdentity, RaftLog};
+use crate::message::ServerHeartbeat;
+
+const FILE: &str = "doubt";
+const FORMAT: u64 = 1;
+const FILE_BYTES_MAX: u64 = 1 << 30;
+
+/// Why a replica, or every replica of a server, is untrusted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DataLossCause {
+    /// The log ends before the position recorded as synced.
+    LogTruncated,
+    /// A file of the log is missing.
+    FileMissing,
+    /// A file of the log, or the record of its synced position, is damaged.
+    FileDamaged,
+    /// An entry cannot be read.
+    EntryUnreadable,
+    /// The snapshot is damaged or missing, or the log does not continue from it.
+    SnapshotDoesNotFit,
+    /// Another server remembers more of this server's log than the log holds.
+    PeerRemembersMore,
+    /// Entries were not synced, and the machine restarted without a clean stop.
+    MachineRestarted,
+    /// The file that records doubt is missing or damaged, so the server has a new ID.
+    NewServer,
+    /// A committed membership does not follow from the one before it.
+    ImpossibleMembership,
+    /// The caller found that the replica's state differs from that of the others.
+    StateDiffers,
+}
+
+impl fmt::Display for DataLossCause {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(match self {
+            Self::LogTruncated => "the Raft log ends before the position that was synced",
+            Self::FileMissing => "a file of the Raft log is missing",
+            Self::FileDamaged => "a file of the Raft log is damaged",
+            Self::EntryUnreadable => "an entry of the Raft log cannot be read",
+            Self::SnapshotDoesNotFit => "the Raft log does not continue from the snapshot",
+            Self::PeerRemembersMore => "another server remembers a later state of the Raft log",
+            Self::MachineRestarted => "the machine restarted while the Raft log was not synced",
+            Self::NewServer => "the server has no record of an earlier run",
+            Self::ImpossibleMembership => "the Raft log holds an impossible membership change",
+            Self::StateDiffers => "the replica differs from the others",
+        })
+    }
+}
+
+/// Something that a server must never forget.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TrustRecord {
+    /// This peer never takes part again.
+    Untrusted(PeerId, DataLossCause),
+    /// The server never takes part again in this group of the stream, or in an earlier one.
+    Closed(StreamId, GroupId),
+    /// The meta log has dropped the stream, so its closed groups need no record.
+    Dropped(StreamId),
+}
+
+/// The circumstances in which a server starts.
+#[derive(Clone, Copy, Debug)]
+pub struct Start {
+    /// The wall clock. It keeps boot numbers increasing when a disk is restored from an image.
+    pub time: Timestamp,
+    /// Whether all groups of this run have [`Settings::syncs_entries`](crate::Settings::syncs_entries).
+    pub syncs_entries: bool,
+    /// A hash of the operating system's boot ID.
+    pub machine_boot: u64,
+}
+
+/// What a server knows about its own reliability. Every change is synced before its method returns.
+///
+/// A clone is for reading only.
+#[derive(Clone, Debug)]
+pub struct LogTrust {
+    disk: Arc<dyn Disk>,
+    path: PathBuf,
+    record: Record,
+    position_at_start: u64,
+    cause: Option<DataLossCause>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Record {
+    server: ServerId,
+    incarnation: Incarnation,
+    /// The run in which the server got its ID.
+    first_incarnation: Incarnation,
+    /// Logs that an earlier run created are untrusted.
+    trusted_since: Incarnation,
+    /// The same for the meta group, whose log is synced even if the others are not.
+    meta_trusted_since: Incarnation,
+    unsynced_on: Option<u64>,
+    doubted: BTreeSet<PeerId>,
+    closed: BTreeMap<StreamId, GroupId>,
+}
+
+impl LogTrust {
+    /// Checks that no newer build has written the record in `directory`. The caller does this before it opens the log, which
+    /// would repair what it does not understand.
+    ///
+    /// # Errors
+    /// [`Error::Newer`]; the file cannot be read.
+    pub fn check_format(disk: &dyn Disk, directory: &Path) -> Result<()> {
+        Record::load(disk, &directory.join(FILE)).map(drop)
+    }
+
+    /// Reads the record in `directory`, weighs the evidence of this start, and syncs the result.
+    ///
+    /// The caller does this after it has opened `log` and before any group starts.
+    ///
+    /// # Errors
+    /// The file cannot be read or written, or is [newer](Error::Newer). A damaged file is no error: the server gets a new ID.
+    pub fn start(
+        disk: Arc<dyn Disk>,
+        directory: &Path,
+        log: &dyn RaftLog,
+        start: Start,
+        rng: &mut Rng,
+    ) -> Result<Self> {
+        let path = directory.join(FILE);
+        let found = Record::load(&*disk, &path)?;
+        let cause = match &found {
+            None => Some(DataLossCause::NewServer),
+            Some(record) if record.unsynced_on.is_some_and(|machine| machine != start.machine_boot) => {
+                Some(DataLossCause::MachineRestarted)
+            }
+            Some(_) => log.loss(),
+        };
+        let mut record = found.unwrap_or_else(|| Record { server: ServerId(rng.next_u64()), ..Record::default() });
+        let logs: BTreeMap<_, _> =
+            log.states().iter().map(|state| (state.identity.peer, state.identity.incarnation)).collect();
+        let last_incarnation = logs.values().fold(record.incarnation, |last, incarnation| last.max(*incarnation));
+        let time = start.time.nanos().unsigned_abs();
+        // Counting on would repeat the number of a run that an old image has forgotten, and other servers would notice no restart.
+        record.incarnation = Incarnation(if time > last_incarnation.0 {
+            time
+        } else {
+            last_incarnation.0.saturating_add(1 + rng.below(1 << 30))
+        });
+        if cause == Some(DataLossCause::NewServer) {
+            record.first_incarnation = record.incarnation;
+        }
+        if cause.is_some() {
+            record.trusted_since = record.incarnation;
+        }
+        if cause.filter(|it| *it != DataLossCause::MachineRestarted).or(log.loss()).is_some() {
+            record.meta_trusted_since = record.incarnation;
+        }
+        record.unsynced_on = (!start.syncs_entries).then_some(start.machine_boot);
+        record.doubted.retain(|peer| logs.contains_key(peer));
+        disk.create_dir_all(directory)?;
+        let log_trust = Self { disk, path, record, position_at_start: log.synced_position(), cause };
+        log_trust.store()?;
+        Ok(log_trust)
+    }
+
+    /// Returns the ID of this server.
+    #[must_use]
+    pub fn server(&self) -> ServerId {
+        self.record.server
+    }
+
+    /// Returns the number of this run.
+    #[must_use]
+    pub fn incarnation(&self) -> Incarnation {
+        self.record.incarnation
+    }
+
+    /// Returns why this run has put all earlier logs untrusted, if it has.
+    #[must_use]
+    pub fn cause(&self) -> Option<DataLossCause> {
+        self.cause
+    }
+
+    /// Whether a log may have lost a vote or an acknowledged entry.
+    #[must_use]
+    pub fn distrusts(&self, log: &LogIdentity) -> bool {
+        let record = &self.record;
+        let since = if log.stream == StreamId::META { record.meta_trusted_since } else { record.trusted_since };
+        !Bug::DistrustIgnored.is_on() && (log.incarnation < since || record.doubted.contains(&log.peer))
+    }
+
+    /// Whether a log was created under the present ID. What the meta log says of that ID says nothing of any other log.
+    #[must_use]
+    pub fn has_created(&self, log: &LogIdentity) -> bool {
+        log.incarnation >= self.record.first_incarnation
+    }
+
+    /// Returns the last group of `stream` that this server has closed; 0 if there is none.
+    #[must_use]
+    pub fn closed(&self, stream: StreamId) -> GroupId {
+        self.record.closed.get(&stream).copied().unwrap_or_default()
+    }
+
+    /// Returns the streams of which this server has closed a group.
+    pub fn closed_streams(&self) -> impl Iterator<Item = StreamId> {
+        self.record.closed.keys().copied()
+    }
+
+    /// Compares what another server remembers of an earlier run with the log that this run found.
+    ///
+    /// Returns true if that puts all earlier logs untrusted. The caller then calls
+    /// [`handle_log_trust`](crate::LocalPeer::handle_log_trust) of all local peers, before any other input.
+    ///
+    /// # Errors
+    /// The file cannot be written; all groups must stop.
+    pub fn handle_heartbeat(&mut self, heartbeat: &ServerHeartbeat) -> Result<bool> {
+        let Some((incarnation, position)) = heartbeat.remembered else { return Ok(false) };
+        // Boot numbers only go back if the disk is an image and the clock was set back.
+        let is_forgotten =
+            incarnation > self.record.incarnation && self.cause != Some(DataLossCause::PeerRemembersMore);
+        let is_cause = is_forgotten
+            || ((self.record.meta_trusted_since..self.record.incarnation).contains(&incarnation)
+                && position > self.position_at_start);
+        if is_cause {
+            (self.record.trusted_since, self.record.meta_trusted_since) =
+                (self.record.incarnation, self.record.incarnation);
+            self.cause = Some(DataLossCause::PeerRemembersMore);
+            self.store()?;
+        }
+        Ok(is_cause)
+    }
+
+    /// Records facts, with one sync for all.
+    ///
+    /// # Errors
+    /// The file cannot be written; all groups must stop.
+    pub fn record(&mut self, trust_records: &[TrustRecord]) -> Result<()> {
+        let is_known = |trust_record: &TrustRecord| matches!(trust_record, TrustRecord::Dropped(stream) if !self.record.closed.contains_key(stream));
+        if trust_records.iter().all(is_known) {
+            return Ok(());
+        }
+        for trust_record in trust_records {
+            match *trust_record {
+                TrustRecord::Untrusted(peer, _) => _ = self.record.doubted.insert(peer),
+                TrustRecord::Closed(stream, group) => {
+                    _ = self.record.closed.insert(stream, group.max(self.closed(stream)))
+                }
+                TrustRecord::Dropped(stream) => _ = self.record.closed.remove(&stream),
+            }
+        }
+        self.store()
+    }
+
+    /// Syncs the log and records a clean stop, after which a restart of the machine causes no doubt.
+    ///
+    /// # Errors
+    /// The log or the file cannot be synced.
+    pub fn stop(&mut self, log: &dyn RaftLog) -> Result<()> {
+        log.sync()?;
+        self.record.unsynced_on = None;
+        self.store()
+    }
+
+    fn store(&self) -> Result<()> {
+        let Record {
+            server,
+            incarnation,
+            first_incarnation,
+            trusted_since,
+            meta_trusted_since,
+            unsynced_on,
+            doubted,
+            closed,
+        } = &self.record;
+        let mut out = Vec::new();
+        put(&mut out, &[FORMAT, server.0, incarnation.0, trusted_since.0, meta_trusted_since.0, first_incarnation.0]);
+        put(&mut out, &[unsynced_on.is_some().into()]);
+        put(&mut out, unsynced_on.as_slice());
+        put(&mut out, &[doubted.len() as u64]);
+        doubted.iter().for_each(|peer| put(&mut out, &[peer.0]));
+        put(&mut out, &[closed.len() as u64]);
+        closed.iter().for_each(|(stream, group)| put(&mut out, &[stream.0, group.0]));
+        Ok(self.disk.replace(&self.path, &with_checksum(out))?)
+    }
+}
+
+impl Record {
+    /// Returns `None` if the file is missing or damaged.
+    fn load(disk: &dyn Disk, path: &Path) -> Result<Option<Self>> {
+        let bytes = match disk.read(path, FILE_BYTES_MAX) {
+            Err(error) if error.is_not_found() => return Ok(None),
+            read => read?,
+        };
+        // Four zeros are the checksum of no bytes. Any other content with a right checksum is as a server has written it.
+        let Some(content) = checked(&bytes).ok().filter(|content| !content.is_empty()) else { return Ok(None) };
+        decode_all(content, Self::read).map(Some).map_err(|_| Error::Newer { path: path.to_owned() })
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
+        if reader.number()? != FORMAT {
+            return Err(WireError::Invalid("format"));
+        }
+        let (server, incarnation, trusted_since) =
+            (ServerId(reader.number()?), Incarnation(reader.number()?), Incarnation(reader.number()?));
+        let (meta_trusted_since, first_incarnation) = (Incarnation(reader.number()?), Incarnation(reader.number()?));
+        let unsynced_on = reader.optional(Reader::number)?;
+        let doubted = reader.list(usize::MAX, |reader| reader.number().map(PeerId))?.into_iter().collect();
+        let closed = reader.list(usize::MAX, |reader| Ok((StreamId(reader.number()?), GroupId(reader.number()?))))?;
+        Ok(Self {
+            server,
+            incarnation,
+            first_incarnation,
+            trusted_since,
+            meta_trusted_since,
+            unsynced_on,
+            doubted,
+            closed: closed.into_iter().collect(),
+        })
+    }
+}

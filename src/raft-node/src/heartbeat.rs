@@ -1,0 +1,151 @@
+//! The server heartbeat thread: it judges this server's disk and clock, sends server heartbeats and what links have gathered, and never waits for a disk.
+
+use std::time::Duration;
+
+use clock::Moment;
+use parking_lot::{Condvar, Mutex};
+use raft_group::{
+    DiskSpace, HEARTBEAT_INTERVAL, HealthMonitor, HealthProblem, HostInput, LeaderEligibility, ServerStats,
+};
+use server_core::Batch;
+
+use crate::node::Node;
+
+/// How often the leaders on a reluctant server try to hand over.
+const STEP_DOWN_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The condition of this server, and what wakes the server heartbeat thread.
+#[derive(Default)]
+pub(crate) struct Health {
+    state: Mutex<State>,
+    changed: Condvar,
+}
+
+#[derive(Default)]
+struct State {
+    health_monitor: HealthMonitor,
+    free_bytes: u64,
+    is_draining: bool,
+    is_over_limit: bool,
+    /// The trouble that was last logged.
+    logged: Option<HealthProblem>,
+    step_down_due: Moment,
+    is_heartbeat_due: bool,
+    /// When a link has gathered items for long enough.
+    links_due: Option<Moment>,
+    has_stopped: bool,
+}
+
+impl Health {
+    pub(crate) fn health_problem(&self) -> Option<HealthProblem> {
+        self.state.lock().health_monitor.health_problem()
+    }
+
+    pub(crate) fn handle_space(&self, space: DiskSpace) {
+        let mut state = self.state.lock();
+        let before = state.health_monitor.eligibility();
+        state.free_bytes = space.free_bytes;
+        state.health_monitor.handle_space(space);
+        if state.health_monitor.eligibility() != before {
+            drop(state);
+            self.wake();
+        }
+    }
+
+    /// Has the next server heartbeat sent now.
+    pub(crate) fn wake(&self) {
+        self.state.lock().is_heartbeat_due = true;
+        self.changed.notify_one();
+    }
+
+    /// Has the items written that links have gathered, at this time or earlier.
+    pub(crate) fn write_links_at(&self, at: Moment) {
+        let mut state = self.state.lock();
+        if state.links_due.is_none_or(|due| at < due) {
+            state.links_due = Some(at);
+            drop(state);
+            self.changed.notify_one();
+        }
+    }
+
+    pub(crate) fn stop(&self) {
+        self.state.lock().has_stopped = true;
+        self.wake();
+    }
+}
+
+impl Node {
+    /// Makes this server hand over its leaderships, and take new ones only if no other server can.
+    pub fn set_draining(&self) {
+        self.health.state.lock().is_draining = true;
+        self.health.wake();
+    }
+
+    /// Sets whether this server stores more than its limits allow. It then leads only if no other server can, because it would
+    /// reject publishers. Returns the previous value.
+    pub fn set_over_limit(&self, is_over_limit: bool) -> bool {
+        std::mem::replace(&mut self.health.state.lock().is_over_limit, is_over_limit)
+    }
+
+    /// Whether the disk is so full that publishers are rejected.
+    pub fn lacks_space(&self) -> bool {
+        self.liveness().lacks_space(self.id)
+    }
+
+    /// Sends one round of server heartbeats, and waits for the next. Returns false after the stop.
+    pub(crate) fn run_heartbeats(&self, _: &mut Batch) -> bool {
+        let now = self.clock.now();
+        let (sync_latency, longest_write) = self.logs.disk.take_latencies(now.mono);
+        let clock_offsets = self.clock_offsets(now.mono);
+
+        let mut state = self.health.state.lock();
+        state.health_monitor.handle_period(now.mono, longest_write, &clock_offsets);
+        let (health_problem, eligibility) = (state.health_monitor.health_problem(), state.health_monitor.eligibility());
+        let is_news = std::mem::replace(&mut state.logged, health_problem.clone()) != health_problem;
+        let avoids_leadership = eligibility.avoids_leadership || state.is_draining || state.is_over_limit;
+        let eligibility = LeaderEligibility { avoids_leadership, ..eligibility };
+        let steps_down = eligibility.avoids_leadership && now.mono >= state.step_down_due;
+        if steps_down {
+            state.step_down_due = now.mono + if state.is_draining { HEARTBEAT_INTERVAL } else { STEP_DOWN_INTERVAL };
+        }
+        let (free_bytes, is_draining, has_failed) = (state.free_bytes, state.is_draining, self.has_failed());
+        drop(state);
+
+        let stats =
+            ServerStats { time: now.wall, free_bytes, sync_latency, eligibility, is_draining, has_failed, usage: None };
+        let silence_ends = self.send_heartbeats(stats, now.mono);
+        match health_problem.filter(|_| is_news) {
+            Some(health_problem) => {
+                tracing::warn!("JetStream hands its leaderships to other servers: {health_problem}")
+            }
+            None if is_news => tracing::info!("JetStream can lead on this server again"),
+            None => {}
+        }
+        if steps_down {
+            self.notify_some(self.led_streams(), || HostInput::StepDown);
+        }
+        self.owners.drop_expired(now.mono);
+
+        let due = silence_ends.into_iter().fold(now.mono + HEARTBEAT_INTERVAL, Moment::min);
+        self.wait_for_heartbeat(due)
+    }
+
+    /// Waits until `due` or a call for a server heartbeat, and meanwhile writes what links have gathered. Returns false after the stop.
+    fn wait_for_heartbeat(&self, due: Moment) -> bool {
+        loop {
+            let (mut state, now) = (self.health.state.lock(), self.clock.mono());
+            if std::mem::take(&mut state.is_heartbeat_due) || now >= due {
+                return !state.has_stopped;
+            }
+            if state.links_due.take_if(|at| *at <= now).is_some() {
+                drop(state);
+                self.links.for_each_member(|_, link| {
+                    link.write_gathered(now).into_iter().for_each(|at| self.health.write_links_at(at));
+                });
+            } else {
+                let until = state.links_due.map_or(due, |at| at.min(due));
+                self.health.changed.wait_for(&mut state, until.since(now));
+            }
+        }
+    }
+}

@@ -1,0 +1,27 @@
+//! [`Node`]: what the Raft groups of one server share: the log, the links to other servers, and news about them.
+//!
+//! | File | Contents |
+//! |---|---|
+//! | `node.rs` | the state that the other files share; start and stop |
+//! | `owners.rs` | the owners of groups by stream, and their effects |
+//! | `log_writer.rs` | the queue of the log, and the two threads that sync it |
+//! | `link.rs`, `receiver.rs` | one connection: the frames that leave, and those that arrive |
+//! | `servers.rs`, `leaders.rs` | the other servers, and who leads which group |
+//! | `pulse.rs`, `workers.rs` | the server heartbeat thread; the threads for news to all groups and for the maintenance of the log |
+//!
+//! Locks are taken in this order: `servers`, then `leaders` or the batch for news, then a link's frame or an owner's
+//! inbox. No other lock is held while another one is taken, and a [`NodeListener`] is called without any.
+
+mod heartbeat;
+mod leaders;
+mod link;
+mod log_writer;
+mod node;
+mod owners;
+mod receiver;
+mod servers;
+mod workers;
+
+pub use node::{LogStatus, Node, NodeError, NodeListener};
+pub use owners::{GroupOwner, LogKind, Registration};
+pub use servers::ServerState;

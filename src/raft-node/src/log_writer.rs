@@ -1,0 +1,240 @@
+//! [`LogWriter`]: the changes of all groups on their way to the log, with one write and one sync for all that wait.
+//!
+//! One thread at a time has the *turn*. Two threads take turns at syncing, so that one runs the owners of the last batch
+//! while the other waits for the disk. A small batch that needs no sync is written by the thread that has caused it.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use clock::Moment;
+use parking_lot::{Condvar, Mutex, MutexGuard};
+use raft_group::{EngineLog, HostInput, LogChange, RaftLog};
+use server_core::{Batch, Owner};
+
+use crate::node::{LOG_BATCHES, LogStatus, Node};
+use crate::owners::GroupOwner;
+
+/// A batch above this size is left to a log thread, and does not wait for the end of the batch that has caused it.
+const SMALL_BYTES_MAX: u64 = 256 << 10;
+
+/// One write ends with the change that reaches this size. The engine rejects batches of 2 GiB.
+const WRITE_BYTES_MAX: u64 = 64 << 20;
+
+pub(crate) struct LogWriter {
+    log: EngineLog,
+    node: Weak<Node>,
+    queue: Mutex<Queue>,
+    /// One for each log thread.
+    has_work: [Condvar; 2],
+    turn_ended: Condvar,
+    /// Bytes after which the free space is measured again, and those written since.
+    space_step_bytes: u64,
+    unmeasured_bytes: AtomicU64,
+}
+
+/// Bounded by the windows of the groups: leaders accept no messages and followers no appends while much is unwritten.
+#[derive(Default)]
+struct Queue {
+    changes: Vec<LogChange>,
+    /// The owner of each change.
+    owners: Vec<Option<Weak<dyn GroupOwner>>>,
+    bytes: u64,
+    must_sync: bool,
+    /// The changes since the start: all, and those whose write has ended.
+    submitted: u64,
+    ended: u64,
+    /// The batch that has last listed the writer.
+    batch: Option<u64>,
+    is_turn_taken: bool,
+    /// Whether maintenance waits for the turn.
+    is_turn_wanted: bool,
+    has_stopped: bool,
+    /// When the write under way began.
+    write_began: Option<Moment>,
+    /// The longest write since the server heartbeat thread last asked.
+    longest_write: Duration,
+    status: LogStatus,
+}
+
+impl Queue {
+    fn can_write(&self) -> bool {
+        !self.changes.is_empty() && !self.is_turn_taken && !self.is_turn_wanted
+    }
+}
+
+impl LogWriter {
+    pub(crate) fn new(log: EngineLog, node: Weak<Node>, space_step_bytes: u64) -> Self {
+        let (has_work, turn_ended) = (Default::default(), Condvar::new());
+        let unmeasured_bytes = AtomicU64::new(0);
+        Self { log, node, queue: Mutex::default(), has_work, turn_ended, space_step_bytes, unmeasured_bytes }
+    }
+
+    /// The log, for reading.
+    pub(crate) fn log(&self) -> &EngineLog {
+        &self.log
+    }
+
+    pub(crate) fn status(&self) -> LogStatus {
+        let status = self.queue.lock().status;
+        LogStatus { used_bytes: self.log.used_bytes(), ..status }
+    }
+
+    /// Returns the duration of the last sync, and that of the longest write since the last call, even if it has not ended.
+    pub(crate) fn take_latencies(&self, now: Moment) -> (Duration, Duration) {
+        let mut queue = self.queue.lock();
+        let current = queue.write_began.map(|began| now.since(began)).unwrap_or_default();
+        (queue.status.sync_latency.max(current), std::mem::take(&mut queue.longest_write).max(current))
+    }
+
+    /// Queues a change. Its write begins when the batch is flushed.
+    pub(crate) fn submit(self: &Arc<Self>, change: LogChange, owner: Option<Weak<dyn GroupOwner>>, batch: &mut Batch) {
+        let mut queue = self.queue.lock();
+        queue.bytes += change.len_bytes();
+        queue.must_sync |= change.must_sync();
+        queue.submitted += 1;
+        queue.changes.push(change);
+        queue.owners.push(owner);
+        if queue.bytes > SMALL_BYTES_MAX && queue.can_write() {
+            self.wake_one();
+        } else if queue.batch.replace(batch.number()) != Some(batch.number()) {
+            batch.touch_owner_last(Arc::clone(self) as _);
+        }
+    }
+
+    /// One step of a log thread: waits for changes, writes them, and runs their owners. Returns false after the stop.
+    pub(crate) fn serve(&self, node: &Node, batch: &mut Batch) -> bool {
+        let mut queue = self.queue.lock();
+        while !queue.can_write() {
+            if queue.has_stopped && queue.changes.is_empty() {
+                self.wake_both();
+                return false;
+            }
+            self.has_work[usize::from(log_thread(batch) == Some(1))].wait(&mut queue);
+        }
+        let written = self.write(queue, node);
+        batch.begin(node.clock.now());
+        confirm(written, batch);
+        batch.flush();
+        true
+    }
+
+    /// Takes the turn and writes what waits. Returns the changes that are complete.
+    fn write(&self, mut queue: MutexGuard<'_, Queue>, node: &Node) -> Written {
+        let (mut count, mut bytes) = (0, 0);
+        while count < queue.changes.len() && bytes < WRITE_BYTES_MAX {
+            bytes += queue.changes[count].len_bytes();
+            count += 1;
+        }
+        let changes: Vec<_> = queue.changes.drain(..count).collect();
+        let owners: Vec<_> = queue.owners.drain(..count).collect();
+        let (is_sync, began) = (queue.must_sync, node.clock.mono());
+        (queue.bytes, queue.must_sync) = (queue.bytes - bytes, is_sync && !queue.changes.is_empty());
+        (queue.is_turn_taken, queue.write_began) = (true, Some(began));
+        drop(queue);
+
+        let outcome = if node.has_failed() { Ok(()) } else { self.log.write(&changes) };
+        outcome.unwrap_or_else(|error| node.fail(&error));
+
+        let took = node.clock.mono().since(began);
+        let mut queue = self.queue.lock();
+        (queue.write_began, queue.longest_write) = (None, queue.longest_write.max(took));
+        queue.ended += count as u64;
+        queue.status.writes += 1;
+        if is_sync {
+            (queue.status.syncs, queue.status.sync_latency) = (queue.status.syncs + 1, took);
+        }
+        self.end_turn(queue);
+        if self.unmeasured_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes >= self.space_step_bytes {
+            self.unmeasured_bytes.store(0, Ordering::Relaxed);
+            node.measure_space();
+        }
+        if node.has_failed() { Written::default() } else { (changes, owners) }
+    }
+
+    /// Prefers the first thread, whose memory is then still in the caches.
+    fn wake_one(&self) {
+        self.has_work.iter().any(Condvar::notify_one);
+    }
+
+    fn wake_both(&self) {
+        self.has_work.iter().for_each(|thread| _ = thread.notify_one());
+    }
+
+    fn end_turn(&self, mut queue: MutexGuard<'_, Queue>) {
+        queue.is_turn_taken = false;
+        let (is_wanted, has_work) = (queue.is_turn_wanted, !queue.changes.is_empty());
+        drop(queue);
+        if is_wanted {
+            self.turn_ended.notify_one();
+        } else if has_work {
+            self.wake_one();
+        }
+    }
+
+    /// Runs a slow operation between two writes, after the changes that wait now. Only the maintenance thread calls it.
+    pub(crate) fn with_turn<T>(&self, node: &Node, batch: &mut Batch, operation: impl FnOnce(&EngineLog) -> T) -> T {
+        let mut queue = self.queue.lock();
+        queue.is_turn_wanted = true;
+        self.turn_ended.wait_while(&mut queue, |queue| queue.is_turn_taken);
+        if !queue.changes.is_empty() {
+            // An erase must follow the compaction that it is for.
+            confirm(self.write(queue, node), batch);
+            queue = self.queue.lock();
+        }
+        (queue.is_turn_wanted, queue.is_turn_taken) = (false, true);
+        drop(queue);
+        batch.flush();
+        let outcome = operation(&self.log);
+        self.end_turn(self.queue.lock());
+        outcome
+    }
+
+    /// Waits for the writes of all changes so far. The caller has flushed its batch.
+    pub(crate) fn wait_for_writes(&self) {
+        let submitted = self.queue.lock().submitted;
+        while self.queue.lock().ended < submitted {
+            self.wake_one();
+            std::thread::sleep(Duration::from_millis(1));
+        }
+    }
+
+    /// Ends the log threads once nothing waits.
+    pub(crate) fn stop(&self) {
+        self.queue.lock().has_stopped = true;
+        self.wake_both();
+    }
+}
+
+/// Which log thread a batch belongs to, if any.
+fn log_thread(batch: &Batch) -> Option<usize> {
+    LOG_BATCHES.iter().position(|thread| u64::from(*thread) == batch.number() >> 48)
+}
+
+type Written = (Vec<LogChange>, Vec<Option<Weak<dyn GroupOwner>>>);
+
+fn confirm((changes, owners): Written, batch: &mut Batch) {
+    for (change, owner) in changes.into_iter().zip(owners) {
+        if let (LogChange::Write(write), Some(owner)) = (change, owner.as_ref().and_then(Weak::upgrade)) {
+            owner.receive(HostInput::Written(write.state.identity.peer, write.number), batch);
+        }
+    }
+}
+
+impl Owner for LogWriter {
+    fn run(&self, batch: &mut Batch) {
+        let Some(node) = self.node.upgrade() else { return };
+        let mut queue = self.queue.lock();
+        queue.batch = None;
+        // Otherwise the thread that has the turn finds the changes.
+        if !queue.can_write() {
+            return;
+        }
+        if !queue.must_sync && queue.bytes <= SMALL_BYTES_MAX && self.log.has_room_for(queue.bytes) {
+            confirm(self.write(queue, &node), batch);
+        } else if log_thread(batch).is_none() {
+            drop(queue);
+            self.wake_one();
+        }
+    }
+}

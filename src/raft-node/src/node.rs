@@ -1,0 +1,428 @@
+//! [`Node`]: this server as a member of a JetStream cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use bytes::Bytes;
+use clock::{Clock, Rng};
+use disk::{Disk, RealDisk};
+use jetstream_replica::{LogKey, LogKeyError};
+use options::Options;
+use parking_lot::{Mutex, MutexGuard, RwLock};
+use raft_group::{
+    DataLossCause, DiskSpace, EngineLog, HealthProblem, Hello, HostInput, Incarnation, Item, Lane, Liveness, LogChange,
+    LogState, LogTrust, RaftLog, Report, ServerId, Settings, Start, StoredLog, StreamId,
+};
+use server_core::{Batch, Published};
+use store::DirectoryKeys;
+use threads::tasks::Threads;
+
+use crate::heartbeat::Health;
+use crate::leaders::Leaders;
+use crate::link::Links;
+use crate::log_writer::LogWriter;
+use crate::owners::Owners;
+use crate::servers::Servers;
+use crate::workers::Workers;
+
+/// The numbers of the batches of the node's threads.
+pub(crate) const LOG_BATCHES: [u16; 2] = [u16::MAX - 200, u16::MAX - 199];
+const HEARTBEAT_BATCH: u16 = u16::MAX - 198;
+pub(crate) const EVENTS_BATCH: u16 = u16::MAX - 197;
+const MAINTENANCE_BATCH: u16 = u16::MAX - 196;
+
+/// Why a server cannot take part in a JetStream cluster.
+#[derive(Debug, thiserror::Error)]
+pub enum NodeError {
+    /// The configuration names no other server. The first words are those of nats-server.
+    #[error("JetStream cluster requires configured routes; list the servers of the cluster in cluster.routes")]
+    NoRoutes,
+    /// The files of the log cannot be used.
+    #[error("{0}")]
+    Log(#[from] raft_group::Error),
+    /// The log cannot be decrypted.
+    #[error("{0}")]
+    Key(#[from] LogKeyError),
+}
+
+/// The part of the server that uses the node. No method may wait; the caller flushes the batch.
+pub trait NodeListener: Send + Sync {
+    /// Local peers may be created from now on. It is called once.
+    fn handle_ready(&self, batch: &mut Batch);
+
+    /// A server has come or gone, or what is known of it has changed.
+    fn handle_servers_changed(&self, batch: &mut Batch);
+
+    /// Takes a report for the quorum recovery of a stream.
+    fn handle_report(&self, from: ServerId, stream: StreamId, report: Report, batch: &mut Batch);
+
+    /// Takes what another server has passed to [`Node::send_control`].
+    fn handle_control(&self, from: ServerId, control: Bytes, batch: &mut Batch);
+
+    /// A group has a new leader.
+    fn handle_leader(&self, stream: StreamId, batch: &mut Batch);
+}
+
+/// The log as monitoring shows it.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct LogStatus {
+    /// The size of its files.
+    pub used_bytes: u64,
+    /// Writes since the start, each for any number of groups.
+    pub writes: u64,
+    /// Those of them that were synced.
+    pub syncs: u64,
+    /// The duration of the last sync.
+    pub sync_latency: Duration,
+    /// The entries that groups hold in memory.
+    pub window_bytes: u64,
+}
+
+/// This server as a member of a JetStream cluster.
+pub struct Node {
+    pub(crate) id: ServerId,
+    pub(crate) published: Arc<Published>,
+    pub(crate) clock: Clock,
+    pub(crate) listener: OnceLock<Weak<dyn NodeListener>>,
+    pub(crate) logs: Logs,
+    pub(crate) log_trust: Mutex<LogTrust>,
+    /// The first failure of the log, after which no group takes part.
+    pub(crate) failure: OnceLock<String>,
+    pub(crate) owners: Owners,
+    pub(crate) servers: Mutex<Servers>,
+    /// A copy of that in `servers`, which groups read without a lock.
+    pub(crate) liveness: ArcSwap<Liveness>,
+    pub(crate) links: Links,
+    /// The level of the cluster, which the links share.
+    pub(crate) level: Arc<AtomicU8>,
+    pub(crate) leaders: RwLock<Leaders>,
+    pub(crate) health: Health,
+    pub(crate) workers: Workers,
+    pub(crate) threads: Mutex<Threads>,
+}
+
+/// The logs of this server's groups.
+pub(crate) struct Logs {
+    pub(crate) directory: PathBuf,
+    pub(crate) disk: Arc<LogWriter>,
+    /// The logs that were found at the start, until their streams take them.
+    pub(crate) found: Mutex<BTreeMap<StreamId, Vec<LogState>>>,
+    pub(crate) settings: Arc<Settings>,
+    /// With `sync_interval`, that interval.
+    pub(crate) lazy_interval: Option<Duration>,
+    /// Whether followers store no more entries, because the disk is almost full.
+    pub(crate) is_exhausted: AtomicBool,
+}
+
+impl std::fmt::Debug for Node {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("Node").field("id", &self.id).finish_non_exhaustive()
+    }
+}
+
+impl Node {
+    /// Whether JetStream needs a node.
+    pub fn is_wanted(options: &Options) -> bool {
+        options.has_clustered_jetstream()
+    }
+
+    /// Opens the log, and records which replicas are untrusted. The caller holds the store directory.
+    ///
+    /// # Errors
+    /// No routes are configured, or the files cannot be used. Damaged files are no error.
+    pub fn open(
+        options: &Options,
+        (store_dir, keys): (&Path, Option<&DirectoryKeys>),
+        level: level::Level,
+        published: &Arc<Published>,
+        clock: &Clock,
+    ) -> Result<Arc<Self>, NodeError> {
+        if options.cluster.routes.is_empty() {
+            return Err(NodeError::NoRoutes);
+        }
+        let (disk, directory): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), store_dir.join("nats-rs").join("raft"));
+        let space = disk_space(store_dir);
+        LogTrust::check_format(&*disk, &directory)?;
+        let mut log = EngineLog::open(Arc::clone(&disk), &directory, space.engine_settings())?;
+        if let Some(key) = LogKey::open(&*disk, &directory, keys)? {
+            log.set_seal(Box::new(key));
+        }
+        let sync = &options.jetstream.sync;
+        let syncs_entries = sync.precedes_acknowledgements();
+        let start = Start { time: clock.wall(), syncs_entries, machine_boot: machine_boot() };
+        let log_trust = LogTrust::start(disk, &directory, &log, start, &mut Rng::from_system())?;
+        let mut found = BTreeMap::<_, Vec<_>>::new();
+        log.states().into_iter().for_each(|state| found.entry(state.identity.stream).or_default().push(state));
+        if let Some(cause) = log_trust.cause().filter(|it| *it != DataLossCause::NewServer || !found.is_empty()) {
+            report_data_loss(cause);
+        }
+        let (id, incarnation) = (log_trust.server(), log_trust.incarnation());
+        let tags = options.server.tags.clone();
+        let liveness = Liveness::new(id, incarnation, clock.mono());
+        Ok(Arc::new_cyclic(|me| Self {
+            id,
+            published: Arc::clone(published),
+            clock: clock.clone(),
+            listener: OnceLock::new(),
+            logs: Logs {
+                directory,
+                disk: Arc::new(LogWriter::new(log, Weak::clone(me), space.reserve_bytes() / 8)),
+                found: Mutex::new(found),
+                settings: Arc::new(Settings { syncs_entries, ..Settings::default() }),
+                lazy_interval: (!syncs_entries).then_some(sync.interval),
+                is_exhausted: AtomicBool::new(false),
+            },
+            log_trust: Mutex::new(log_trust),
+            failure: OnceLock::new(),
+            owners: Owners::default(),
+            servers: Mutex::new(Servers::new(
+                Hello { server: id, incarnation, level, cluster_id: None, tags },
+                liveness.clone(),
+            )),
+            liveness: ArcSwap::from_pointee(liveness),
+            links: Links::default(),
+            level: Arc::new(level::Level::FIRST.0.into()),
+            leaders: RwLock::default(),
+            health: Health::default(),
+            workers: Workers::new(),
+            threads: Mutex::default(),
+        }))
+    }
+
+    /// Starts the threads, and takes connections from now on. Groups wait for the server heartbeats of `expected_servers` others.
+    ///
+    /// # Errors
+    /// The system starts no more threads. The caller then calls [`Self::stop`].
+    pub fn start(self: &Arc<Self>, listener: Weak<dyn NodeListener>, expected_servers: usize) -> std::io::Result<()> {
+        drop(self.listener.set(listener));
+        self.servers.lock().begin(expected_servers, self.clock.mono());
+        self.measure_space();
+        self.start_thread("raft-log-0", LOG_BATCHES[0], |node, batch| node.logs.disk.serve(node, batch))?;
+        self.start_thread("raft-log-1", LOG_BATCHES[1], |node, batch| node.logs.disk.serve(node, batch))?;
+        self.start_thread("raft-heartbeat", HEARTBEAT_BATCH, Self::run_heartbeats)?;
+        self.start_thread("raft-events", EVENTS_BATCH, Self::run_events)?;
+        self.start_thread("raft-maintain", MAINTENANCE_BATCH, Self::run_maintenance)?;
+        *self.published.replication_host.lock() = Some(Arc::clone(self) as _);
+        Ok(())
+    }
+
+    /// Starts a thread that runs `step` until it returns false. A fault in an owner does not end the thread.
+    fn start_thread(
+        self: &Arc<Self>,
+        name: &str,
+        number: u16,
+        step: fn(&Self, &mut Batch) -> bool,
+    ) -> std::io::Result<()> {
+        let (node, mut batch) = (Arc::clone(self), Batch::new(number, Rng::from_system()));
+        let main = move || loop {
+            match threads::fault::catch(|| step(&node, &mut batch)) {
+                Ok(true) => {}
+                Ok(false) => return,
+                Err(fault) => {
+                    fault.report("work for a replicated stream was cut short");
+                    drop(threads::fault::catch(|| batch.recover()));
+                }
+            }
+        };
+        let thread = threads::tasks::start_plain_thread(name.to_owned(), || {}, main)?;
+        self.threads.lock().push(thread);
+        Ok(())
+    }
+
+    /// Takes over a configuration that was read again.
+    pub fn reload(&self, options: &Options) {
+        self.change_hello(|hello| hello.tags.clone_from(&options.server.tags));
+    }
+
+    /// Sets the JetStream cluster that this server belongs to. With servers of another one, it exchanges only the control messages of
+    /// the meta group.
+    pub fn set_cluster_id(&self, id: Option<u64>) {
+        self.change_hello(|hello| hello.cluster_id = id);
+    }
+
+    /// Takes the level of the cluster. Items of a higher level are not sent.
+    pub fn set_level(&self, level: level::Level) {
+        self.level.store(level.0, Ordering::Release);
+    }
+
+    /// Writes what is queued, records a clean stop, and closes the links. The owners have stopped.
+    pub fn stop(&self) {
+        self.published.replication_host.lock().take();
+        self.close_links();
+        self.health.stop();
+        self.workers.stop();
+        self.logs.disk.stop();
+        let threads = std::mem::take(&mut *self.threads.lock());
+        // What has ended a thread was logged when it happened.
+        threads.into_iter().for_each(|thread| drop(thread.join()));
+        if self.failure.get().is_none()
+            && let Err(error) = self.log_trust.lock().stop(self.logs.disk.log())
+        {
+            tracing::error!("Cannot sync the Raft log: {error}");
+        }
+    }
+
+    /// The ID of this server, which stays the same as long as its disk does.
+    pub fn id(&self) -> ServerId {
+        self.id
+    }
+
+    /// The number of this run.
+    pub fn incarnation(&self) -> Incarnation {
+        self.liveness().incarnation()
+    }
+
+    /// What is known of all servers now, for a [`raft_group::RaftContext`].
+    pub fn liveness(&self) -> arc_swap::Guard<Arc<Liveness>> {
+        self.liveness.load()
+    }
+
+    /// Whether a server is this one, or was heard within the last second.
+    pub fn is_live(&self, id: ServerId) -> bool {
+        self.liveness().is_live(id, self.clock.mono())
+    }
+
+    /// Which logs are untrusted. The caller drops the guard before it performs effects.
+    pub fn log_trust(&self) -> MutexGuard<'_, LogTrust> {
+        self.log_trust.lock()
+    }
+
+    /// The settings of a stream's groups.
+    pub fn group_settings(&self, stream: StreamId) -> Arc<Settings> {
+        let settings = &self.logs.settings;
+        if stream == StreamId::META {
+            Arc::new(Settings { syncs_entries: true, ..Settings::clone(settings) })
+        } else {
+            Arc::clone(settings)
+        }
+    }
+
+    /// Reads the logs that a stream had when the server started. Only the first call returns them.
+    pub fn take_logs(&self, stream: StreamId) -> Vec<StoredLog> {
+        let states = self.logs.found.lock().remove(&stream).unwrap_or_default();
+        states.into_iter().map(|state| self.logs.disk.log().load(state)).collect()
+    }
+
+    /// Lets streams whose owners have stopped take their logs once more. Waits for the disk.
+    pub fn find_logs_again(&self, streams: &BTreeSet<StreamId>) {
+        if streams.is_empty() {
+            return;
+        }
+        self.logs.disk.wait_for_writes();
+        let states = self.logs.disk.log().states();
+        let mut found = self.logs.found.lock();
+        found.retain(|stream, _| !streams.contains(stream));
+        for state in states.into_iter().filter(|state| streams.contains(&state.identity.stream)) {
+            found.entry(state.identity.stream).or_default().push(state);
+        }
+    }
+
+    /// Whether a stream has logs that have not been taken.
+    pub fn has_logs(&self, stream: StreamId) -> bool {
+        self.logs.found.lock().contains_key(&stream)
+    }
+
+    /// Whether one of these logs was created under the server's present ID, in a group that `assignment` knows.
+    pub fn has_own_logs(&self, assignment: &raft_group::Assignment) -> bool {
+        let states = self.logs.found.lock().get(&assignment.stream).cloned().unwrap_or_default();
+        states.iter().any(|state| assignment.supersedes_log(state) && self.log_trust().has_created(&state.identity))
+    }
+
+    /// The streams whose logs have not been taken.
+    pub fn logged_streams(&self) -> Vec<StreamId> {
+        self.logs.found.lock().keys().copied().collect()
+    }
+
+    /// Removes the logs of one of these streams.
+    pub fn remove_logs(&self, stream: StreamId, batch: &mut Batch) {
+        let states = self.logs.found.lock().remove(&stream).unwrap_or_default();
+        states.iter().for_each(|state| self.logs.disk.submit(LogChange::Remove(state.identity.peer), None, batch));
+    }
+
+    /// Removes the closed groups of dropped streams from the doubt file. Waits for the disk if there are any.
+    pub fn forget_closed_groups(&self, is_dropped: impl Fn(&StreamId) -> bool) {
+        let mut log_trust = self.log_trust();
+        let trust_records: Vec<_> =
+            log_trust.closed_streams().filter(is_dropped).map(raft_group::TrustRecord::Dropped).collect();
+        let recorded = log_trust.record(&trust_records);
+        drop(log_trust);
+        recorded.unwrap_or_else(|error| self.fail(&error));
+    }
+
+    /// Sends bytes to the [`NodeListener`] of this or another server. Returns false if there is no link to it.
+    pub fn send_control(&self, to: ServerId, control: &[u8], batch: &mut Batch) -> bool {
+        self.send(to, Lane::Log, Item::Control(None, Bytes::copy_from_slice(control)), batch)
+    }
+
+    /// Sends the quorum recovery's query to the replica of a stream on this or another server.
+    pub fn send_query(&self, to: ServerId, stream: StreamId, query: raft_group::Message, batch: &mut Batch) {
+        self.send(to, Lane::Log, Item::Message(stream, query), batch);
+    }
+
+    /// What keeps this server from leading groups.
+    pub fn health_problem(&self) -> Option<HealthProblem> {
+        self.failure.get().cloned().map(HealthProblem::LogFailed).or_else(|| self.health.health_problem())
+    }
+
+    /// Describes the log.
+    pub fn log_status(&self) -> LogStatus {
+        LogStatus { window_bytes: self.logs.settings.budget.used_bytes(), ..self.logs.disk.status() }
+    }
+
+    pub(crate) fn listener(&self) -> Option<Arc<dyn NodeListener>> {
+        self.listener.get()?.upgrade()
+    }
+
+    pub(crate) fn has_failed(&self) -> bool {
+        self.failure.get().is_some()
+    }
+
+    /// Stops all groups for good, because a write may be lost. The process continues.
+    pub(crate) fn fail(&self, cause: &raft_group::Error) {
+        if self.failure.set(cause.to_string()).is_err() {
+            return;
+        }
+        tracing::error!("JetStream: {}", HealthProblem::LogFailed(cause.to_string()));
+        if let Some(place) = threads::fault::take_place() {
+            threads::fault::Fault::new(place).report("the Raft log has stopped");
+        }
+        self.resign_all();
+        self.notify_all(|| HostInput::LogFailed);
+        self.health.wake();
+        self.workers.record_servers_changed();
+    }
+
+    /// Reads the free space. It may wait for the disk.
+    pub(crate) fn measure_space(&self) -> DiskSpace {
+        let space = disk_space(&self.logs.directory);
+        self.logs.is_exhausted.store(space.is_exhausted(), Ordering::Relaxed);
+        self.health.handle_space(space);
+        space
+    }
+}
+
+pub(crate) fn report_data_loss(cause: DataLossCause) {
+    tracing::warn!(
+        "JetStream replicas of this server may have lost writes, and will be restored from other servers: {cause}"
+    );
+}
+
+/// A file system that does not report its size is taken to be large.
+fn disk_space(path: &Path) -> DiskSpace {
+    let known = rustix::fs::statvfs(path).ok().filter(|stat| stat.f_blocks > 0);
+    known.map_or(DiskSpace { total_bytes: 1 << 40, free_bytes: 1 << 40 }, |stat| DiskSpace {
+        total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
+        free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
+    })
+}
+
+/// A number for this run of the operating system. Where it has none, every start counts as one of the machine.
+fn machine_boot() -> u64 {
+    let text = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
+    let id = u128::from_str_radix(&text.trim().replace('-', ""), 16);
+    id.map_or_else(|_| Rng::from_system().next_u64(), |id| (id >> 64) as u64 ^ id as u64)
+}

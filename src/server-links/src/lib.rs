@@ -1,0 +1,28 @@
+//! Connections between servers, without sockets: routes, gateways and leafnodes.
+//!
+//! A [`PeerSession`] takes the bytes of one connection. All sessions share [`Peering`], which knows the other servers and
+//! decides which connections to open. Interest and delivery are in `server-core`.
+
+mod compression;
+mod credentials;
+mod exchange;
+mod gateway;
+mod input_buffer;
+mod leafnode;
+mod permission;
+mod probation;
+mod replication;
+mod route;
+mod s2;
+mod session;
+mod settings;
+mod shared;
+mod topology;
+mod wire;
+
+pub use credentials::{Credentials, CredentialsError};
+pub use s2::{Chunk, Compressor, S2Error, decode_chunk};
+pub use session::{PeerSession, PeerSetup};
+pub use settings::{Listener, OwnAddresses, PeerSettings, PortKind, SettingsError, configured_cluster_name};
+pub use shared::{PeerRecord, Peering};
+pub use topology::{ClusterFacts, Dial, Purpose};

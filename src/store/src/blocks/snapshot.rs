@@ -1,0 +1,275 @@
+//! [`Snapshots`]: a store to which the entries of a log are applied.
+//!
+//! The log makes changes durable, so they count at once, and the blocks are written lazily. A crash takes the store back to
+//! its last snapshot. **Invariant:** nothing is removed from a file that the last durable snapshot lists as live.
+
+use std::collections::BTreeMap;
+
+use super::compaction::is_mostly_dead;
+use super::hold::Holds;
+use super::repair::Repair;
+use super::{Backing, Block, BlockStore, Doomed, SideState};
+use crate::config::Durability;
+use crate::error::Result;
+use crate::format::index::Index;
+use crate::format::snapshot::StoreSnapshot;
+use crate::ledger::Position;
+use crate::permit::Permits;
+use crate::snapshot_write::{SnapshotFailure, SnapshotOutcome, SnapshotWrite};
+
+/// What a store to which a log is applied knows of its snapshots.
+#[derive(Debug, Default)]
+pub(super) struct Snapshots {
+    /// Blocks that still have the bytes of erased messages, each with the position of its latest erasure.
+    erasing: BTreeMap<u64, Position>,
+    /// The last snapshot that is durable.
+    durable: Option<Snapshotted>,
+    /// The snapshot that is being written.
+    making: Option<Snapshotted>,
+    permits: Permits,
+    pub(super) holds: Holds,
+    pub(super) repair: Repair,
+}
+
+/// What maintenance needs of a snapshot.
+#[derive(Debug)]
+struct Snapshotted {
+    /// The last change that it includes.
+    position: Position,
+    /// The block in which it ends.
+    last_block: u64,
+    /// The blocks before that one which are still to be rewritten, as it lists them.
+    rewriting: BTreeMap<u64, Block>,
+}
+
+impl Snapshotted {
+    fn new(position: Position, index: &Index, is_due: impl Fn(usize, u64) -> bool) -> Self {
+        let full = index.blocks.iter().enumerate().filter(|(_, block)| block.number < index.last_block);
+        let due = full.filter(|(place, block)| is_due(*place, block.number));
+        let rewriting = due.map(|(_, block)| (block.number, Block::from_index(block))).collect();
+        Self { position, last_block: index.last_block, rewriting }
+    }
+}
+
+impl Snapshots {
+    /// Lets a block wait for another snapshot before it is rewritten: the present ones do not list the messages that were put back.
+    pub(super) fn postpone_rewriting(&mut self, number: u64) {
+        self.durable
+            .iter_mut()
+            .chain(&mut self.making)
+            .for_each(|snapshotted| _ = snapshotted.rewriting.remove(&number));
+    }
+
+    /// Notes that a block has to be rewritten after the next snapshot.
+    pub(super) fn owe_erasure(&mut self, number: u64, position: Position) {
+        self.erasing.insert(number, position);
+    }
+}
+
+impl<B: Backing> BlockStore<B> {
+    /// Lets a log be applied to the store from now on. Changes count as durable at once, limits take effect within the call and
+    /// refuse nothing, and blocks only grow between two snapshots. A write that fails poisons the store, also on a full disk.
+    /// No sync may be under way.
+    ///
+    /// # Errors
+    /// The disk fails, or the store is poisoned.
+    pub fn begin_applying(&mut self) -> Result<()> {
+        if self.is_applying() {
+            return Ok(());
+        }
+        if !B::IS_VOLATILE && self.backing.is_begun() {
+            self.sync_now()?;
+            // Both would describe blocks that change without them.
+            self.pause_high_water()?;
+            self.backing.remove_state()?;
+        }
+        self.config.durability = Durability::Written;
+        let has_damaged_blocks = self.blocks.iter().any(|block| block.is_damaged);
+        self.snapshots.insert(Box::default()).repair.has_damaged_blocks = has_damaged_blocks;
+        Ok(())
+    }
+
+    /// Reverses [`BlockStore::begin_applying`] for a store in memory. Files are reopened instead.
+    pub fn end_applying(&mut self) {
+        self.snapshots.take_if(|_| B::IS_VOLATILE);
+    }
+
+    /// Whether a log is applied to the store.
+    pub(super) fn is_applying(&self) -> bool {
+        self.snapshots.is_some()
+    }
+
+    /// As [`BlockStore::begin_applying`], for a store whose books and files are those of a snapshot.
+    pub(crate) fn resume_applying(&mut self, snapshot: StoreSnapshot) {
+        let position = self.ledger.assigned();
+        let erasing: BTreeMap<u64, Position> = snapshot.erasing.iter().map(|number| (*number, position)).collect();
+        let durable = Some(Snapshotted::new(position, &snapshot.index, |_, number| erasing.contains_key(&number)));
+        self.side = SideState::from_snapshot(&snapshot.side);
+        self.config.durability = Durability::Written;
+        self.snapshots.insert(Box::new(Snapshots { erasing, durable, ..Snapshots::default() })).repair.missing =
+            snapshot.missing;
+        if self.lost.seqs != snapshot.lost {
+            self.lost.seqs = snapshot.lost;
+        }
+        if self.config.is_compressed {
+            // The blocks that had waited for this snapshot may not be compressed yet.
+            self.start_resealing();
+        }
+    }
+
+    /// Lets maintenance remove the files of blocks that the snapshot of [`BlockStore::resume_applying`] does not list.
+    pub(crate) fn doom_files(&mut self, numbers: Vec<u64>) {
+        let position = self.ledger.assigned();
+        let doomed = |number| Doomed { number, lowest_seq: u64::MAX, last_seq: 0, position, is_removed: false };
+        self.debts.doomed.extend(numbers.into_iter().map(doomed));
+    }
+
+    /// Starts a snapshot of the present state, with the bytes that the replica adds. The caller runs it while the store continues, and
+    /// hands the outcome to [`BlockStore::handle_snapshot_written`]. `None` while another one is under way, in memory, and if no log is
+    /// applied.
+    ///
+    /// # Errors
+    /// The disk fails or is full, or the store is poisoned.
+    pub fn start_snapshot(&mut self, replica: Vec<u8>) -> Result<Option<SnapshotWrite>> {
+        let Some(snapshots) = self.snapshots.as_ref().filter(|snapshots| !B::IS_VOLATILE && snapshots.making.is_none())
+        else {
+            return Ok(None);
+        };
+        let is_first = snapshots.durable.is_none();
+        let (permit, snapshot) = (snapshots.permits.grant(), self.present_snapshot(replica)?);
+        let is_due = |place, number| {
+            snapshot.erasing.binary_search(&number).is_ok() || self.blocks.get(place).is_some_and(is_mostly_dead)
+        };
+        let making = Snapshotted::new(self.ledger.assigned(), &snapshot.index, is_due);
+        let request = self.backing.request_snapshot(snapshot, is_first)?;
+        self.ledger.set_syncing(true);
+        self.snapshots.get_or_insert_default().making = Some(making);
+        Ok(request.map(|request| SnapshotWrite { permit, ..request }))
+    }
+
+    /// The snapshot of the present state. Everything in it is written, but not synced.
+    pub(super) fn present_snapshot(&mut self, replica: Vec<u8>) -> Result<StoreSnapshot> {
+        let is_listed = |number: &u64| self.blocks.binary_search_by_key(number, |block| block.number).is_ok();
+        let erasing: Vec<u64> =
+            self.snapshots.iter().flat_map(|snapshots| snapshots.erasing.keys().copied()).filter(is_listed).collect();
+        self.flush()?;
+        self.load_last_block()?;
+        if self.blocks.back().is_some_and(|block| erasing.last() == Some(&block.number))
+            || self.needs_mending_from(self.blocks.len() - 1)
+        {
+            // The block in which a snapshot ends is never rewritten.
+            self.rotate()?;
+        }
+        let tail = self.blocks.back().and_then(|block| block.content.as_ref()).filter(|_| B::IS_VOLATILE);
+        let tail_len = tail.map_or(self.backing.written_len(), |content| content.bytes().len()) as u64;
+        let (missing, lost) = (self.missing().cloned().unwrap_or_default(), self.lost.seqs.clone());
+        let (index, side) = (self.to_index(), self.side.to_snapshot(self.last.seq));
+        Ok(StoreSnapshot { index, tail_len, side, erasing, missing, lost, replica })
+    }
+
+    /// Takes the outcome of a snapshot; returns the length of its file. [`BlockStore::maintain`] may have work afterwards.
+    ///
+    /// # Errors
+    /// The blocks could not be synced, which poisons the store. Or the file could not be written: then the snapshot before still
+    /// counts, and another one can be started.
+    pub fn handle_snapshot_written(&mut self, outcome: SnapshotOutcome) -> Result<u64> {
+        self.ledger.set_syncing(false);
+        let snapshots = self.snapshots.get_or_insert_default();
+        let making = snapshots.making.take();
+        match outcome.0 {
+            Ok(len) => {
+                snapshots.durable = making;
+                self.backing.rest();
+                Ok(len)
+            }
+            Err(SnapshotFailure::File(error)) => Err(error),
+            Err(SnapshotFailure::Blocks(error)) => {
+                self.ledger.poison(error.to_string());
+                Err(error.into())
+            }
+        }
+    }
+
+    /// How many blocks maintenance could remove or rewrite after another snapshot.
+    pub fn blocks_awaiting_snapshot(&self) -> usize {
+        let Some(snapshots) = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE) else { return 0 };
+        let is_after =
+            |position: &Position| snapshots.durable.as_ref().is_none_or(|snapshotted| snapshotted.position < *position);
+        let is_listed =
+            |number| snapshots.durable.as_ref().is_some_and(|snapshotted| snapshotted.rewriting.contains_key(number));
+        let dead = self.debts.doomed.iter().filter(|doomed| is_after(&doomed.position)).count();
+        let erasing = snapshots.erasing.iter().filter(|(number, position)| is_after(position) || !is_listed(*number));
+        let full = self.blocks.iter().take(self.blocks.len() - 1);
+        dead + erasing.count() + full.filter(|block| is_mostly_dead(block) && !is_listed(&block.number)).count()
+    }
+
+    /// How many of the first blocks maintenance may change.
+    pub(super) fn changeable_blocks(&self) -> usize {
+        let full = self.blocks.len() - 1;
+        let Some(snapshots) = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE) else { return full };
+        let last_block = snapshots.durable.as_ref().map_or(0, |snapshotted| snapshotted.last_block);
+        self.blocks.partition_point(|block| block.number < last_block).min(full)
+    }
+
+    /// As [`BlockStore::maintain`], but it touches only blocks before the one in which the last durable snapshot ends, and none
+    /// during a transfer or a repair.
+    pub(super) fn maintain_replica(&mut self) -> Result<bool> {
+        self.flush()?;
+        if self.missing().is_some() || self.snapshots.as_ref().is_some_and(|snapshots| snapshots.holds.is_held()) {
+            return Ok(false);
+        }
+        if self.remove_next_dead()? || self.rewrite_next()? {
+            return Ok(true);
+        }
+        let last_block = self.durable_snapshot().map_or(0, |snapshotted| snapshotted.last_block);
+        if let Some(number) = self.debts.unsealed.pop_front_if(|number| *number < last_block) {
+            self.seal(number)?;
+            return Ok(true);
+        }
+        Ok(self.reform_next()? || self.drop_next_empty()?)
+    }
+
+    fn durable_snapshot(&mut self) -> Option<&mut Snapshotted> {
+        self.snapshots.as_mut()?.durable.as_mut()
+    }
+
+    /// Empties the quarantine if a block has an erased message, which a copy under any number may have too. The copies stay if
+    /// messages are lost, because they may be all that is left of those.
+    fn erase_copies(&mut self, number: u64) -> Result<()> {
+        let is_erasing = self.snapshots.as_ref().is_some_and(|snapshots| snapshots.erasing.contains_key(&number));
+        if is_erasing && self.lost.seqs.is_empty() { self.backing.clear_quarantine() } else { Ok(()) }
+    }
+
+    /// Removes the file of a block that the last durable snapshot no longer lists; whether there was one.
+    pub(super) fn remove_next_dead(&mut self) -> Result<bool> {
+        let Some(position) = self.durable_snapshot().map(|snapshotted| snapshotted.position) else { return Ok(false) };
+        let Some(dead) = self.debts.doomed.front().filter(|doomed| doomed.position <= position) else {
+            return Ok(false);
+        };
+        let number = dead.number;
+        self.erase_copies(number)?;
+        self.backing.remove_block(number)?;
+        self.debts.doomed.pop_front();
+        self.snapshots.get_or_insert_default().erasing.remove(&number);
+        Ok(true)
+    }
+
+    /// Rewrites a block without what the last durable snapshot lists as dead; whether one was due. After a failure it waits for the
+    /// next snapshot.
+    fn rewrite_next(&mut self) -> Result<bool> {
+        let Some(snapshotted) = self.durable_snapshot() else { return Ok(false) };
+        let (position, Some((number, listed))) = (snapshotted.position, snapshotted.rewriting.pop_first()) else {
+            return Ok(false);
+        };
+        // One that has left the books since goes with its file.
+        let Ok(index) = self.blocks.binary_search_by_key(&number, |block| block.number) else { return Ok(true) };
+        self.ensure_loaded(index)?;
+        // No byte is deleted because a checksum is wrong.
+        if self.blocks.get(index).is_some_and(|block| !block.is_damaged) {
+            self.erase_copies(number)?;
+            self.rewrite_block(number, Some(&listed))?;
+            self.snapshots.get_or_insert_default().erasing.retain(|of, erased| *of != number || *erased > position);
+        }
+        Ok(true)
+    }
+}

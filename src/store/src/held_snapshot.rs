@@ -1,0 +1,73 @@
+//! [`HeldSnapshot`]: a state of a replica's store, whose blocks are kept for a transfer.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use crate::blocks::{Content, Parsed, verify_block};
+use crate::error::{Error, Result};
+use crate::file::{FileBacking, StoreLocation};
+use crate::format::checksum::Hasher;
+use crate::format::snapshot::StoreSnapshot;
+use crate::snapshot_write::SNAPSHOT;
+
+/// While this exists, maintenance removes and rewrites no block file of the store.
+#[derive(Debug, Default)]
+pub struct Hold {
+    /// In memory: the last block that a transfer needs.
+    pub(crate) last_block: u64,
+    /// In memory: what those blocks held before they were first changed or dropped.
+    pub(crate) saved: Mutex<BTreeMap<u64, Vec<u8>>>,
+}
+
+/// A snapshot that is not written to a file, with access to its blocks from any thread. The store continues meanwhile.
+#[derive(Debug)]
+pub struct HeldSnapshot {
+    pub(crate) snapshot: StoreSnapshot,
+    pub(crate) stream: String,
+    pub(crate) hold: Arc<Hold>,
+    /// `None` in memory.
+    pub(crate) location: Option<StoreLocation>,
+}
+
+impl HeldSnapshot {
+    /// The snapshot.
+    #[must_use]
+    pub fn snapshot(&self) -> &StoreSnapshot {
+        &self.snapshot
+    }
+
+    /// The snapshot's bytes, not encrypted.
+    ///
+    /// # Errors
+    /// As [`StoreSnapshot::encode`].
+    pub fn encode(&self) -> Result<Vec<u8>> {
+        let bytes = self.snapshot.encode(&Hasher::named(&self.stream), None);
+        bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })
+    }
+
+    /// The records of a block, decrypted, uncompressed and verified. `copy` is from [`crate::ReplicaStore::copy_block`].
+    ///
+    /// # Errors
+    /// [`Error::Format`] if the snapshot has no such block, or the block is damaged; the disk fails.
+    pub fn read_block(&self, number: u64, copy: Option<Vec<u8>>) -> Result<Vec<u8>> {
+        let hasher = Hasher::for_block(&self.stream, number);
+        let len_max = usize::try_from(self.snapshot.tail_len).ok().filter(|_| number == self.snapshot.index.last_block);
+        let cut = |mut bytes: Vec<u8>| {
+            bytes.truncate(len_max.unwrap_or(usize::MAX));
+            bytes
+        };
+        let bytes = match &self.location {
+            Some(location) => cut(FileBacking::read_plain(location, &self.stream, number)?),
+            None => {
+                let saved = self.hold.saved.lock().get(&number).cloned();
+                Content::summed(&cut(saved.or(copy).unwrap_or_default()), &hasher)
+            }
+        };
+        let mut parsed = Parsed::from_bytes(bytes, &hasher);
+        parsed.cut_zero_tail();
+        verify_block(&self.snapshot, number, &parsed, self.location.is_some())?;
+        Ok(parsed.content.into_bytes())
+    }
+}

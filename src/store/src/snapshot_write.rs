@@ -1,0 +1,81 @@
+//! [`SnapshotWrite`]: a snapshot that is to be written, for a thread that may wait for the disk.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use disk::{Disk, OpenMode};
+
+use crate::error::{Error, Result};
+use crate::format::checksum::Hasher;
+use crate::format::cipher::AssetKey;
+use crate::format::snapshot::StoreSnapshot;
+use crate::meta_pair::{META, SUM};
+use crate::permit::Permit;
+use crate::sync_request::SyncRequest;
+
+/// The name of the file, in our own directory of the stream.
+pub(crate) const SNAPSHOT: &str = "mark";
+/// That directory is this far below `store_dir`: `nats-rs/ACCOUNT/streams/STREAM`.
+const OWN_DEPTH: usize = 4;
+
+/// Syncs the blocks of a store, then writes its snapshot.
+///
+/// It borrows nothing, so the store can continue meanwhile. It must be run exactly once, and its outcome handed to the store.
+#[derive(Debug)]
+pub struct SnapshotWrite {
+    pub(crate) disk: Arc<dyn Disk>,
+    pub(crate) dir: PathBuf,
+    /// The stream's directory, with the blocks.
+    pub(crate) stream_dir: PathBuf,
+    pub(crate) stream: String,
+    pub(crate) key: Option<AssetKey>,
+    pub(crate) blocks: Option<SyncRequest>,
+    pub(crate) snapshot: StoreSnapshot,
+    /// Whether the directories may be missing, or not durable.
+    pub(crate) is_first: bool,
+    /// Ends when the store is dropped, whose files may then be deleted or replaced.
+    pub(crate) permit: Permit,
+}
+
+/// The outcome of a [`SnapshotWrite`].
+#[derive(Debug)]
+pub struct SnapshotOutcome(pub(crate) std::result::Result<u64, SnapshotFailure>);
+
+#[derive(Debug)]
+pub(crate) enum SnapshotFailure {
+    /// The blocks cannot be verified.
+    Blocks(disk::Error),
+    /// The file has this snapshot or the one before, and both are good.
+    File(Error),
+}
+
+impl SnapshotWrite {
+    /// Syncs the blocks, writes the snapshot to a temporary file, syncs and renames that, and syncs the directory.
+    #[must_use]
+    pub fn run(mut self) -> SnapshotOutcome {
+        let synced = self.blocks.take().map_or(Ok(()), |blocks| blocks.run().result);
+        let write = |()| self.permit.run(|| self.write()).map_err(SnapshotFailure::File);
+        SnapshotOutcome(synced.map_err(SnapshotFailure::Blocks).and_then(write))
+    }
+
+    fn write(&self) -> Result<u64> {
+        let bytes = self.snapshot.encode(&Hasher::named(&self.stream), self.key.as_ref());
+        let bytes = bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })?;
+        if self.is_first {
+            self.disk.create_dir_all(&self.dir)?;
+            // A replica is created without a sync. From now on its log no longer rebuilds it.
+            for name in [META, SUM] {
+                match self.disk.open(&self.stream_dir.join(name), OpenMode::Read) {
+                    Err(error) if error.is_not_found() => {}
+                    file => file?.sync_data()?,
+                }
+            }
+            let of_stream = self.stream_dir.ancestors().take(OWN_DEPTH);
+            for above in of_stream.chain(self.dir.ancestors().skip(1).take(OWN_DEPTH)) {
+                self.disk.sync_dir(if above.as_os_str().is_empty() { Path::new(".") } else { above })?;
+            }
+        }
+        self.disk.replace(&self.dir.join(SNAPSHOT), &bytes)?;
+        Ok(bytes.len() as u64)
+    }
+}
