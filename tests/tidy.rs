@@ -26,18 +26,20 @@ const LAYERS: &[(&str, u8)] = &[
     ("disk", 0),
     ("level", 0),
     ("websocket", 0),
+    ("store-format", 0),
     ("conf", 1),
     ("store", 1),
     ("account", 1),
     ("certificates", 1),
     ("jetstream-api", 1),
     ("raft-group", 1),
-    ("store-inspect", 2),
+    ("store-backup", 2),
     ("jetstream", 2),
     ("jetstream-meta", 2),
     ("options", 2),
     ("monitor-api", 2),
     ("jetstream-replica", 3),
+    ("store-inspect", 3),
     ("store-lock", 3),
     ("client", 3),
     ("server-core", 3),
@@ -62,6 +64,7 @@ const LAYERS: &[(&str, u8)] = &[
 const SIDEWAYS: &[(&str, &str, &str)] = &[
     ("disk", "clock", "the simulated disk stamps files with a simulated clock"),
     ("human-input", "clock", "durations and times are its types"),
+    ("store-format", "clock", "records and states contain timestamps"),
 ];
 
 fn root() -> PathBuf {

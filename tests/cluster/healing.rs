@@ -285,7 +285,7 @@ fn after_a_clean_stop_the_offline_commands_and_nats_server_read_a_replica() {
     // A single nats-server accepts only one replica.
     let meta = root.stream_dir("APP", "S").join("meta.inf");
     let single = fs::read_to_string(&meta).unwrap().replace("\"num_replicas\":3", "\"num_replicas\":1");
-    let sum = store::format::meta::sum_text(&store::format::checksum::Hasher::named("S"), single.as_bytes());
+    let sum = store_format::meta::sum_text(&store_format::checksum::Hasher::named("S"), single.as_bytes());
     fs::write(&meta, single).and_then(|()| fs::write(meta.with_extension("sum"), sum)).unwrap();
     let accounts = "accounts { APP { jetstream: enabled, users: [{user: app, password: app}] } }";
     let config = format!("jetstream {{ store_dir: {:?} }}\n{accounts}", root.store_dir);

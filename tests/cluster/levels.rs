@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
-use store::BackupWriter;
-use store::format::checksum::Hasher;
+use store_backup::BackupWriter;
+use store_format::checksum::Hasher;
 use support::{Cluster, Implementation, retry};
 
 use crate::application::{Application, text};

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use data_encoding::BASE64;
 use serde_json::{Value, json};
-use store::format::checksum::Hasher;
-use store::format::meta::sum_text;
+use store_format::checksum::Hasher;
+use store_format::meta::sum_text;
 use support::{Implementation, wait_until};
 
 use crate::client::Client;

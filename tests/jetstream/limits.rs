@@ -2,7 +2,8 @@
 
 use clock::Timestamp;
 use serde_json::{Value, json};
-use store::{BackupWriter, StoredMessage};
+use store::StoredMessage;
+use store_backup::BackupWriter;
 use support::{Client, Cluster, Implementation, Result, retry};
 
 use crate::start_with;

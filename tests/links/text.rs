@@ -8,7 +8,8 @@ use std::net::SocketAddr;
 
 use clock::Timestamp;
 use serde_json::{Value, json};
-use store::{BackupWriter, StoredMessage};
+use store::StoredMessage;
+use store_backup::BackupWriter;
 use support::{Client, Peer, retry};
 
 use crate::client::{delivered, sync};

@@ -6,9 +6,10 @@ use clock::{Clock, Timestamp};
 use disk::RealDisk;
 use serde_json::{Value, json};
 use store::{
-    AckPolicy, BackupWriter, ConsumerStore, ConsumerStoreConfig, FileConsumerStore, FileStore, Filter, NewMessage,
-    Removal, StoreConfig, StoreDirectory, write_files_backup,
+    AckPolicy, ConsumerStore, ConsumerStoreConfig, FileConsumerStore, FileStore, Filter, NewMessage, Removal,
+    StoreConfig, StoreDirectory,
 };
+use store_backup::{BackupWriter, write_files_backup};
 use store_inspect::backup::{archive_state, raise_floor};
 use store_inspect::picture::Totals;
 
@@ -43,7 +44,7 @@ fn made(directory: &StoreDirectory) -> FileStore {
         store.append(message, Clock::real().wall()).expect("the disk works");
     }
     for seq in [1, 7, 8, 60, 120] {
-        store.remove(seq, Removal::Mark).expect("the disk works").expect("it was there");
+        store.remove(seq, Removal::Tombstone).expect("the disk works").expect("it was there");
     }
     store.stop().expect("the disk works");
     let consumer = json!({

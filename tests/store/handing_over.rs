@@ -7,8 +7,8 @@ use clock::{Clock, Timestamp};
 use data_encoding::BASE64;
 use disk::RealDisk;
 use serde_json::{Value, json};
-use store::format::cipher::{Cipher, ServerKey};
 use store::{FileStore, Filter, NewMessage, Purge, Removal, StoreConfig, StoreKeys, StoreLocation};
+use store_format::cipher::{Cipher, ServerKey};
 
 use crate::server_side::Reference;
 
@@ -54,7 +54,7 @@ fn change(store: &mut FileStore) {
     append(store, "h.ttl", "NATS/1.0\r\nNats-TTL: 1h\r\n\r\n", b"expires");
     store.sync_now().expect("the disk works");
     for seq in [3, 12, 13, 40] {
-        store.remove(seq, Removal::Mark).expect("the disk works").expect("it was there");
+        store.remove(seq, Removal::Tombstone).expect("the disk works").expect("it was there");
     }
     store.remove(20, Removal::Erase).expect("the disk works").expect("it was there");
     store.purge(&Purge::Matching { filter: Filter::new(b"h.3"), below: Some(70) }).expect("the disk works");
@@ -190,7 +190,7 @@ fn deletions_at_the_end_of_a_rewritten_block_are_counted_once() {
     stays_the_same(
         |store, _| {
             for seq in (1..=100).filter(|seq| seq % 9 != 1) {
-                store.remove(seq, Removal::Mark).expect("the disk works").expect("it was there");
+                store.remove(seq, Removal::Tombstone).expect("the disk works").expect("it was there");
             }
             while store.maintain(Timestamp::EPOCH).expect("the disk works") {}
             store.stop().expect("the disk works");

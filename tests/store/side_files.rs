@@ -6,9 +6,9 @@ use std::time::Duration;
 use clock::{Clock, Timestamp};
 use disk::RealDisk;
 use serde_json::json;
-use store::format::schedule::ScheduleEntry;
-use store::format::sources::SourceEntry;
 use store::{FileStore, NewMessage, StoreConfig, StoreLocation};
+use store_format::schedule::ScheduleEntry;
+use store_format::sources::SourceEntry;
 use support::wait_until;
 
 use crate::server_side::Reference;

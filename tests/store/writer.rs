@@ -43,7 +43,7 @@ fn round(store: &mut FileStore, rng: &mut Rng, clock: &Clock) -> String {
         let seq = state.first_seq + rng.below(state.last_seq + 1 - state.first_seq);
         // Said at once: from here on it may be gone.
         println!("removing {seq}");
-        let how = if rng.below(4) == 0 { Removal::Erase } else { Removal::Mark };
+        let how = if rng.below(4) == 0 { Removal::Erase } else { Removal::Tombstone };
         match store.remove(seq, how) {
             // After a power cut, a block can have damaged bytes: then the message is deleted, but not overwritten.
             Ok(Some(_)) | Err(Error::Damaged { .. }) => writeln!(said, "removed {seq}").expect("a text"),

@@ -192,7 +192,7 @@ pub enum GraphErrorKind {
 
 /// Which entry of an account's configuration is at fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Place {
+pub enum AccountItem {
     /// This one of its exports, of a stream.
     StreamExport(usize),
     /// This one of its exports, of a service.
@@ -211,7 +211,7 @@ pub struct GraphError {
     /// The account.
     pub account: AccountName,
     /// The entry; indices count from zero in the lists of [`crate::AccountConfig`].
-    pub place: Place,
+    pub place: AccountItem,
     /// The subject of the entry.
     pub subject: String,
     /// What is wrong.
@@ -221,11 +221,11 @@ pub struct GraphError {
 impl fmt::Display for GraphError {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = match self.place {
-            Place::StreamExport(_) => "stream export",
-            Place::ServiceExport(_) => "service export",
-            Place::StreamImport(_) => "stream import",
-            Place::ServiceImport(_) => "service import",
-            Place::Mapping(_) => "mapping",
+            AccountItem::StreamExport(_) => "stream export",
+            AccountItem::ServiceExport(_) => "service export",
+            AccountItem::StreamImport(_) => "stream import",
+            AccountItem::ServiceImport(_) => "service import",
+            AccountItem::Mapping(_) => "mapping",
         };
         match &self.kind {
             GraphErrorKind::AccountUnknown { account } => {

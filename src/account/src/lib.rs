@@ -26,7 +26,7 @@ pub use authenticate::{
     CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, Login, OperatorMode,
     PasswordCheck, PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user, is_bcrypt,
 };
-pub use error::{AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, Place, TranslationError};
+pub use error::{AccountItem, AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, TranslationError};
 pub use graph::{AccountGraph, AccountView, ExportedService, ImportedService, ImportedStream, ShadowSubscription};
 pub use import_export::{
     Export, ExportKind, LatencyConfig, LatencySampling, ResponseKind, ServiceExport, ServiceImport, StreamExport,

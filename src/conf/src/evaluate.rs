@@ -6,7 +6,7 @@ use crate::limits::{ENVIRONMENT_DEPTH_MAX, NESTING_MAX, VARIABLE_BYTES_MAX};
 use crate::parser;
 use crate::position::Position;
 use crate::syntax::{Element, Include, Item, Node, NodeKind, Scalar, ScalarKind};
-use crate::value::{Entry, Map, Source, Value, ValueKind};
+use crate::value::{ConfEntry, Map, Source, Value, ValueKind};
 
 /// Key under which the content of an environment variable is parsed.
 const ENVIRONMENT_KEY: &str = "value";
@@ -31,7 +31,7 @@ impl Evaluator<'_, '_> {
                 Item::Blank | Item::Comment(_) => {}
                 Item::Pair(pair) => {
                     let value = self.value(pair.value)?;
-                    self.define(Entry {
+                    self.define(ConfEntry {
                         key: pair.key.name,
                         key_position: pair.key.position,
                         value,
@@ -44,7 +44,7 @@ impl Evaluator<'_, '_> {
         Ok(self.scopes.pop().unwrap_or_default())
     }
 
-    fn define(&mut self, entry: Entry) {
+    fn define(&mut self, entry: ConfEntry) {
         if let Some(scope) = self.scopes.last_mut() {
             scope.insert(entry);
         }

@@ -30,7 +30,7 @@ pub use error::{Error, ErrorKind};
 pub use format::format;
 pub use include::{ConfigInputs, parse_file, parse_text};
 pub use position::Position;
-pub use value::{Duplicate, Entry, Map, Source, Value, ValueKind};
+pub use value::{ConfEntry, Duplicate, Map, Source, Value, ValueKind};
 
 #[cfg(test)]
 mod tests;

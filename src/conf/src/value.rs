@@ -55,7 +55,7 @@ pub enum ValueKind {
 
 /// A key of a map with its value.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Entry {
+pub struct ConfEntry {
     /// The key as written, without quotes.
     pub key: String,
     /// Where the key begins.
@@ -80,7 +80,7 @@ pub struct Duplicate {
 /// Keys and values in the order of the file; of several equal keys the last.
 #[derive(Clone, Default, PartialEq)]
 pub struct Map {
-    entries: Vec<Entry>,
+    entries: Vec<ConfEntry>,
     index: BTreeMap<String, usize>,
     duplicates: Vec<Duplicate>,
 }
@@ -88,13 +88,13 @@ pub struct Map {
 impl Map {
     /// The entries, in the order in which their keys first appeared.
     #[must_use]
-    pub fn entries(&self) -> &[Entry] {
+    pub fn entries(&self) -> &[ConfEntry] {
         &self.entries
     }
 
     /// The entry with exactly this key.
     #[must_use]
-    pub fn get(&self, key: &str) -> Option<&Entry> {
+    pub fn get(&self, key: &str) -> Option<&ConfEntry> {
         self.index.get(key).and_then(|&at| self.entries.get(at))
     }
 
@@ -111,7 +111,7 @@ impl Map {
     }
 
     /// Adds an entry; an earlier one with the same key is replaced where it stood.
-    pub(crate) fn insert(&mut self, entry: Entry) {
+    pub(crate) fn insert(&mut self, entry: ConfEntry) {
         match self.index.get(&entry.key).and_then(|&at| self.entries.get_mut(at)) {
             Some(earlier) => {
                 self.duplicates.push(Duplicate {
@@ -136,12 +136,12 @@ impl Map {
         Some(&entry.value)
     }
 
-    pub(crate) fn into_entries(self) -> Vec<Entry> {
+    pub(crate) fn into_entries(self) -> Vec<ConfEntry> {
         self.entries
     }
 
     /// The entries in the order of their keys, as bytes.
-    pub(crate) fn sorted(&self) -> impl Iterator<Item = &Entry> {
+    pub(crate) fn sorted(&self) -> impl Iterator<Item = &ConfEntry> {
         self.index.values().filter_map(|&at| self.entries.get(at))
     }
 }

@@ -40,7 +40,7 @@ pub struct Metadata {
 
 /// One name in a directory.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Entry {
+pub struct DirEntry {
     /// The name, without its directory. Bytes that are not UTF-8 are replaced.
     pub name: String,
     /// Whether it is a directory. A link to one is none.
@@ -91,7 +91,7 @@ pub trait Disk: fmt::Debug + Send + Sync {
     ///
     /// # Errors
     /// The directory is missing.
-    fn list(&self, path: &Path) -> Result<Vec<Entry>>;
+    fn list(&self, path: &Path) -> Result<Vec<DirEntry>>;
 
     /// What a name stands for; a link stands for what it leads to.
     ///
@@ -106,7 +106,7 @@ pub trait Disk: fmt::Debug + Send + Sync {
     /// The directory is missing.
     fn list_dirs(&self, path: &Path) -> Result<Vec<String>> {
         let mut dirs = Vec::new();
-        for Entry { name, is_dir } in self.list(path)? {
+        for DirEntry { name, is_dir } in self.list(path)? {
             // A link that leads nowhere is none, and neither is what is removed meanwhile.
             if is_dir || self.metadata(&path.join(&name)).is_ok_and(|found| found.is_dir) {
                 dirs.push(name);
@@ -275,7 +275,7 @@ pub trait Disk: fmt::Debug + Send + Sync {
     /// No space, or a device fails; then part of the copy is there.
     fn copy_tree(&self, from: &Path, to: &Path) -> Result<()> {
         self.create_dir_all(to)?;
-        for Entry { name, is_dir } in self.list(from)? {
+        for DirEntry { name, is_dir } in self.list(from)? {
             let (from, to) = (from.join(&name), to.join(&name));
             if is_dir {
                 self.copy_tree(&from, &to)?;

@@ -14,7 +14,7 @@ mod real;
 mod sim;
 mod workers;
 
-pub use access::{Advice, Disk, Entry, File, Metadata, OpenMode};
+pub use access::{Advice, DirEntry, Disk, File, Metadata, OpenMode};
 pub use buffers::Buffers;
 pub use dir_lock::DirLock;
 pub use error::{Error, Operation, Result};

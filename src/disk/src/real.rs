@@ -8,7 +8,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use clock::Timestamp;
 
-use crate::access::{Disk, Entry, File, Metadata, OpenMode};
+use crate::access::{DirEntry, Disk, File, Metadata, OpenMode};
 use crate::error::{Error, Operation, Result, is_out_of_files};
 use crate::open_files::{Counted, OpenFiles};
 
@@ -83,13 +83,13 @@ impl Disk for RealDisk {
         sync().map_err(|source| Error::new(Operation::SyncDir, path, source))
     }
 
-    fn list(&self, path: &Path) -> Result<Vec<Entry>> {
-        let list = || -> io::Result<Vec<Entry>> {
+    fn list(&self, path: &Path) -> Result<Vec<DirEntry>> {
+        let list = || -> io::Result<Vec<DirEntry>> {
             let mut entries = Vec::new();
             for entry in with_room(|| fs::read_dir(path))? {
                 let entry = entry?;
                 let name = entry.file_name().to_string_lossy().into_owned();
-                entries.push(Entry { name, is_dir: entry.file_type()?.is_dir() });
+                entries.push(DirEntry { name, is_dir: entry.file_type()?.is_dir() });
             }
             entries.sort();
             Ok(entries)

@@ -11,7 +11,7 @@ use jetstream_api::{
     check_stream_create_request, check_stream_update, check_stream_update_request, check_upstream_filters, copy_level,
     set_stream_level,
 };
-use store::format::record::FIRST_SEQUENCE_MAX;
+use store_format::record::FIRST_SEQUENCE_MAX;
 
 /// The limits of an account.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use level::Level;
 use raft_group::{Assignment, GroupId, ServerId, StreamId};
-use store::format::FormatError;
-use store::format::cursor::Cursor;
+use store_format::FormatError;
+use store_format::cursor::Cursor;
 
 use crate::codec::{Decoded, Field, structs, variants};
 use crate::record::{ClusterId, Dropped, Origin, Phase, ServerRecord, StreamRecord};

@@ -13,8 +13,8 @@ use raft_group::{
     Assignment, BootstrapServer, CommittedMembership, GroupId, Incarnation, LogPoint, Membership, RaftSnapshot,
     ServerId, StreamId,
 };
-use store::format::FormatError;
-use store::format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
+use store_format::FormatError;
+use store_format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
 
 use crate::record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord, Unsupported};
 use crate::request::{Offer, RequestId, StreamReport};
@@ -45,7 +45,7 @@ macro_rules! structs {
                 $($crate::codec::Field::put(&self.$field, out);)*
             }
 
-            fn read(input: &mut store::format::cursor::Cursor<'_>) -> $crate::codec::Decoded<Self> {
+            fn read(input: &mut store_format::cursor::Cursor<'_>) -> $crate::codec::Decoded<Self> {
                 Ok(Self { $($field: $crate::codec::Field::read(input)?),* })
             }
         }
@@ -67,7 +67,7 @@ macro_rules! variants {
                 )*}
             }
 
-            fn read(input: &mut store::format::cursor::Cursor<'_>) -> $crate::codec::Decoded<Self> {
+            fn read(input: &mut store_format::cursor::Cursor<'_>) -> $crate::codec::Decoded<Self> {
                 match input.u8("a kind")? {
                     $($kind => {
                         $(let $one = $crate::codec::Field::read(input)?;)?

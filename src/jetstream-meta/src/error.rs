@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use store::format::FormatError;
+use store_format::FormatError;
 
 /// Why a server cannot take part in the meta group.
 #[derive(Debug, thiserror::Error)]

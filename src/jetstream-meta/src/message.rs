@@ -9,7 +9,7 @@ use bytes::Bytes;
 use jetstream_api::ApiError;
 use level::Level;
 use raft_group::{GroupId, Incarnation, LogPoint, RaftSnapshot, StreamId};
-use store::format::cursor::Cursor;
+use store_format::cursor::Cursor;
 
 use crate::codec::{Decoded, Field, structs, variants};
 use crate::record::{ClusterId, ServerInfo};

@@ -14,9 +14,9 @@ use disk::Disk;
 use level::Level;
 use raft_group::{Payload, RaftLog, RaftSnapshot, StreamId};
 use store::DirectoryKeys;
-use store::format::FormatError;
-use store::format::cipher::{AssetKey, Cipher};
-use store::format::cursor::{Cursor, put_counted};
+use store_format::FormatError;
+use store_format::cipher::{AssetKey, Cipher};
+use store_format::cursor::{Cursor, put_counted};
 
 use crate::change::{EntryWriter, decode_entry};
 use crate::codec::{Decoded, Field, encode};

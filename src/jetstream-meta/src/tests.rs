@@ -12,7 +12,7 @@ use raft_group::{
     Assignment, BootstrapServer, CommittedMembership, GroupId, Incarnation, LogPoint, Member, Membership, PeerId,
     RaftSnapshot, Role, ServerId, StreamId,
 };
-use store::format::cursor::put_counted;
+use store_format::cursor::put_counted;
 
 use crate::change::{Change, EntryWriter, Head, MembershipChange, decode_entry};
 use crate::codec::encode;

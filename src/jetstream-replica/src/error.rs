@@ -1,7 +1,7 @@
 //! Why a replica cannot continue.
 
 use level::Level;
-use store::format::FormatError;
+use store_format::FormatError;
 
 /// A replica cannot continue on this server. It never becomes a response to a client.
 #[derive(Debug, thiserror::Error)]

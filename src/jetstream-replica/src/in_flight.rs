@@ -5,8 +5,8 @@ use std::hash::BuildHasher;
 
 use hashbrown::hash_map::Entry;
 use hashbrown::{DefaultHashBuilder, HashMap};
-use store::format::record::encoded_len;
 use store::{Ahead, Filter, NewMessage, Position, Purge};
+use store_format::record::encoded_len;
 use subject::overlap::filters_overlap;
 
 /// What a message takes under the limits.

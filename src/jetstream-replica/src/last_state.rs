@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use clock::Timestamp;
 use raft_group::{Payload, RaftLog, StreamId};
-use store::format::FormatError;
-use store::format::checksum::Hasher;
-use store::format::record::{Record, RecordKind};
-use store::format::snapshot::StoreSnapshot;
 use store::{NewMessage, Purge};
+use store_format::FormatError;
+use store_format::checksum::Hasher;
+use store_format::record::{Record, RecordKind};
+use store_format::snapshot::StoreSnapshot;
 
 use crate::applied::snapshotted_consumers;
 use crate::{AppliedConsumer, Change, StreamEntry};

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use clock::Timestamp;
-use store::format::consumer::ConsumerState;
 use store::{ConsumerStore, ConsumerStoreConfig, Delivery, Position, Result, StateWrite, SyncOutcome, SyncRequest};
+use store_format::consumer::ConsumerState;
 
 use crate::applied::AppliedConsumer;
 use crate::change::{Change, ConsumerChange};

@@ -6,15 +6,16 @@ use std::sync::Arc;
 use clock::Timestamp;
 use jetstream::{ConsumerParts, consumer_store_config};
 use jetstream_api::{ConsumerConfig, json};
-use store::format::message_ids::{KeptMessageIds, MessageId};
-use store::format::record::SEQUENCE_MAX;
-use store::format::schedule::{ScheduleEntry, Schedules};
-use store::format::sources::{SourceEntry, Sources};
 use store::{
     Ahead, Appended, ConsumerStore, Durability, Error, Filter, FilteredState, Limits, Lost, NewMessage, Position,
-    Purge, Purged, Removal, RemovedMessage, Result, ScrubStep, SequenceSet, StoreConfig, StoredMessage, StreamState,
-    StreamStore, SubjectState, SyncOutcome, SyncRequest, UsageChange, Utilization,
+    Purge, Purged, Removal, RemovedMessage, Result, ScrubStep, StoreConfig, StoredMessage, StreamState, StreamStore,
+    SubjectState, SyncOutcome, SyncRequest, UsageChange, Utilization,
 };
+use store_format::SequenceSet;
+use store_format::message_ids::{KeptMessageIds, MessageId};
+use store_format::record::SEQUENCE_MAX;
+use store_format::schedule::{ScheduleEntry, Schedules};
+use store_format::sources::{SourceEntry, Sources};
 
 use crate::applied::{Applied, AppliedConsumer, EntryId};
 use crate::change::Change;
@@ -351,7 +352,7 @@ impl StreamStore for LeaderStore {
         let (mut msgs, first_seq) = (0, self.state().first_seq);
         for (first, last) in deleted.ranges() {
             for seq in first.max(first_seq)..=last.min(self.last.0) {
-                msgs += u64::from(self.remove(seq, Removal::Mark)?.is_some());
+                msgs += u64::from(self.remove(seq, Removal::Tombstone)?.is_some());
             }
         }
         Ok(Purged { msgs, position: self.assigned() })

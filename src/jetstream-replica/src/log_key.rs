@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use disk::Disk;
 use raft_group::Seal;
 use store::DirectoryKeys;
-use store::format::cipher::{AssetKey, Cipher, LOG_KEY_CONTEXT, LOG_KEY_FILES, ServerKey};
+use store_format::cipher::{AssetKey, Cipher, LOG_KEY_CONTEXT, LOG_KEY_FILES, ServerKey};
 
 const FILE_LEN_MAX: u64 = 1024;
 

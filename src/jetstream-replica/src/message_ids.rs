@@ -4,9 +4,9 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use clock::Timestamp;
-use store::format::FormatError;
-use store::format::cursor::{Cursor, put_uvarint};
-use store::format::message_ids::MessageId;
+use store_format::FormatError;
+use store_format::cursor::{Cursor, put_uvarint};
+use store_format::message_ids::MessageId;
 
 use crate::change::{number, put_time, time};
 

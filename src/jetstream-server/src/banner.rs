@@ -3,7 +3,7 @@
 use jetstream_api::API_LEVEL;
 use jetstream_api::json::Strictness;
 use store::Durability;
-use store::format::cipher::Cipher;
+use store_format::cipher::Cipher;
 
 use super::settings::Settings;
 

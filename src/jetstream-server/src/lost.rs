@@ -3,7 +3,8 @@
 use std::fmt::Write;
 
 use jetstream::Stream;
-use store::{Lost, SequenceSet};
+use store::Lost;
+use store_format::SequenceSet;
 
 /// Runs of sequences and places that are named; of more the number is told.
 const NAMED_MAX: usize = 10;

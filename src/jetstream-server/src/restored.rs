@@ -10,10 +10,11 @@ use jetstream::{ConsumerCounts, ConsumerParts, consumer_store_config};
 use jetstream_api::json;
 use jetstream_api::{ApiError, ConsumerConfig, ConsumerContext, StorageType, StreamConfig, check_restored_consumer};
 use server_core::Batch;
-use store::reader::InspectError;
-use store::reader::backup::Backup;
-use store::reader::messages::Selection;
-use store::{ConsumerStore, MemoryConsumerStore, MemoryStore, Prepared, Restore, RestoredConsumer};
+use store::{ConsumerStore, MemoryConsumerStore, MemoryStore};
+use store_backup::reader::InspectError;
+use store_backup::reader::backup::Backup;
+use store_backup::reader::messages::Selection;
+use store_backup::{Prepared, Restore, RestoredConsumer};
 
 use super::account::JsAccount;
 use super::assets::{durability_of_consumer, stream_meta, stream_store_config};

@@ -8,8 +8,8 @@ use jetstream_api::json::Strictness;
 use jetstream_api::{ServerLimits, StorageType};
 use level::Level;
 use options::{JetStreamOptions, Options, StoreCipher};
-use store::format::cipher::{Cipher, ServerKey};
 use store::{DirectoryKeys, Durability};
+use store_format::cipher::{Cipher, ServerKey};
 
 /// Bytes in memory where the machine doesn't tell how much it has.
 const MEMORY_DEFAULT: u64 = 256 << 20;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use account::{AccountGraph, AccountName, Credential, ExportKind, Place, User};
+use account::{AccountGraph, AccountItem, AccountName, Credential, ExportKind, User};
 use conf::Position;
 
 use crate::options::Options;
@@ -109,13 +109,13 @@ fn check_graph(options: &Options, reader: &mut Reader<'_>) {
         let account = &error.account;
         let is_global = account.as_str() == AccountName::GLOBAL;
         let (block, element) = match error.place {
-            Place::StreamExport(at) | Place::ServiceExport(at) => {
+            AccountItem::StreamExport(at) | AccountItem::ServiceExport(at) => {
                 (format!("accounts.{account}.exports"), Some(at.to_string()))
             }
-            Place::StreamImport(at) => import_path(&reader.origins, account, "stream", at),
-            Place::ServiceImport(at) => import_path(&reader.origins, account, "service", at),
-            Place::Mapping(_) if is_global => ("mappings".to_owned(), Some(error.subject.clone())),
-            Place::Mapping(_) => (format!("accounts.{account}.mappings"), Some(error.subject.clone())),
+            AccountItem::StreamImport(at) => import_path(&reader.origins, account, "stream", at),
+            AccountItem::ServiceImport(at) => import_path(&reader.origins, account, "service", at),
+            AccountItem::Mapping(_) if is_global => ("mappings".to_owned(), Some(error.subject.clone())),
+            AccountItem::Mapping(_) => (format!("accounts.{account}.mappings"), Some(error.subject.clone())),
         };
         let path = element.map(|element| format!("{block}.{element}"));
         let position = position_of(&reader.origins, &[path.as_deref().unwrap_or(&block), &block, "accounts"]);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use account::{AccountConfig, AccountLimits, AccountName, MessageTraceConfig, User};
-use conf::{Entry, Map, ValueKind};
+use conf::{ConfEntry, Map, ValueKind};
 
 use crate::auth::read_users;
 use crate::exports::{read_exports, read_imports, read_percent};
@@ -90,7 +90,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     }),
 ];
 
-fn read_accounts(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_accounts(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     match &entry.value.kind {
         ValueKind::Array(_) => read_names(options, entry, reader),
         ValueKind::Map(map) => {
@@ -121,7 +121,7 @@ fn read_accounts(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) 
 }
 
 /// Accounts without anything in them: an array of names.
-fn read_names(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_names(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let mut seen = BTreeSet::new();
     for (name, position) in reader.text_array(entry).unwrap_or_default() {
         if name == AccountName::GLOBAL {
@@ -226,7 +226,7 @@ pub(crate) const LIMITS: &[Field<AccountLimits>] = &[
 ];
 
 /// Negative is no limit; 0 is none at all.
-fn read_limit(entry: &Entry, reader: &mut Reader<'_>) -> Option<u64> {
+fn read_limit(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<u64> {
     let number = reader.integer_within(entry, i64::from(i32::MIN), i64::from(i32::MAX))?;
     u64::try_from(number).ok()
 }
@@ -246,7 +246,7 @@ pub(crate) const TRACE: &[Field<TraceDraft>] = &[
     }),
 ];
 
-fn read_message_trace(draft: &mut AccountDraft, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_message_trace(draft: &mut AccountDraft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let mut trace = TraceDraft::default();
     match &entry.value.kind {
         ValueKind::Text(destination) => trace.destination = Some(destination.clone()),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use account::{AccountName, AuthCalloutConfig, AuthConfig, ConnectionType, Credential, PermissionsConfig, User};
-use conf::{Entry, Map, Position, ValueKind};
+use conf::{ConfEntry, Map, Position, ValueKind};
 
 use crate::field::{Field, FieldKind};
 use crate::nkey;
@@ -94,7 +94,7 @@ pub(crate) const AUTHORIZATION: &[Field<AuthDraft>] = &[
 ];
 
 /// Reads the time to authenticate; warns when it is long.
-pub(crate) fn read_timeout(entry: &Entry, reader: &mut Reader<'_>) -> Option<Duration> {
+pub(crate) fn read_timeout(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<Duration> {
     let timeout = reader.seconds(entry)?;
     if timeout > TIMEOUT_WARN {
         let message = format!(
@@ -107,7 +107,7 @@ pub(crate) fn read_timeout(entry: &Entry, reader: &mut Reader<'_>) -> Option<Dur
     Some(timeout).filter(|timeout| !timeout.is_zero())
 }
 
-fn finish(config: &mut AuthConfig, draft: AuthDraft, entry: &Entry, reader: &mut Reader<'_>) {
+fn finish(config: &mut AuthConfig, draft: AuthDraft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let position = &entry.key_position;
     let has_single = draft.user.is_some() || draft.password.is_some();
     if has_single && draft.token.is_some() {
@@ -170,7 +170,7 @@ pub(crate) const USER: &[Field<UserDraft>] = &[
 ];
 
 /// Reads a `users` array.
-pub(crate) fn read_users(entry: &Entry, reader: &mut Reader<'_>, account: &AccountName) -> Vec<User> {
+pub(crate) fn read_users(entry: &ConfEntry, reader: &mut Reader<'_>, account: &AccountName) -> Vec<User> {
     let mut users = Vec::new();
     reader.each_map(entry, |reader, map, position| {
         if let Some(user) = read_user(map, position, reader, account) {
@@ -208,7 +208,7 @@ fn read_user(map: &Map, position: &Position, reader: &mut Reader<'_>, account: &
     })
 }
 
-fn read_connection_types(draft: &mut UserDraft, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_connection_types(draft: &mut UserDraft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     for (text, position) in reader.texts(entry).unwrap_or_default() {
         let connection_type = match text.to_ascii_uppercase().as_str() {
             "STANDARD" => ConnectionType::Standard,
@@ -275,7 +275,7 @@ pub(crate) const CALLOUT: &[Field<AuthCalloutConfig>] = &[
     ),
 ];
 
-fn read_callout(entry: &Entry, reader: &mut Reader<'_>) -> Option<AuthCalloutConfig> {
+fn read_callout(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<AuthCalloutConfig> {
     let ValueKind::Map(map) = &entry.value.kind else {
         reader.wrong_type(entry, FieldKind::Map);
         return None;

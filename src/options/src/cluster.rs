@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use account::SubjectPermission;
-use conf::{Entry, ValueKind};
+use conf::{ConfEntry, ValueKind};
 
 use crate::auth::{AUTHORIZATION, AuthDraft};
 use crate::compression::{self, Compression};
@@ -205,7 +205,7 @@ pub(crate) const CLUSTER: &[Field<ClusterOptions>] = &[
 ];
 
 /// Reads an array of URLs; those given twice are dropped with a warning.
-pub(crate) fn read_urls(entry: &Entry, reader: &mut Reader<'_>, what: &str) -> Vec<ServerUrl> {
+pub(crate) fn read_urls(entry: &ConfEntry, reader: &mut Reader<'_>, what: &str) -> Vec<ServerUrl> {
     let mut seen = Vec::new();
     let mut urls = Vec::new();
     for (text, position) in reader.text_array(entry).unwrap_or_default() {
@@ -225,7 +225,7 @@ pub(crate) fn read_urls(entry: &Entry, reader: &mut Reader<'_>, what: &str) -> V
 }
 
 /// Reads the `authorization` of routes or gateways: one user, nothing else.
-pub(crate) fn read_peer_auth(entry: &Entry, reader: &mut Reader<'_>, what: &str) -> AuthDraft {
+pub(crate) fn read_peer_auth(entry: &ConfEntry, reader: &mut Reader<'_>, what: &str) -> AuthDraft {
     let mut draft = AuthDraft::default();
     reader.block(&mut draft, entry, AUTHORIZATION);
     let position = &entry.key_position;
@@ -241,7 +241,7 @@ pub(crate) fn read_peer_auth(entry: &Entry, reader: &mut Reader<'_>, what: &str)
     draft
 }
 
-fn read_authorization(options: &mut ClusterOptions, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_authorization(options: &mut ClusterOptions, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let draft = read_peer_auth(entry, reader, "Cluster");
     options.auth = PeerAuthOptions { user: draft.user, password: draft.password, timeout: draft.timeout };
     if let Some(permissions) = draft.default_permissions {
@@ -254,7 +254,7 @@ fn read_authorization(options: &mut ClusterOptions, entry: &Entry, reader: &mut 
     }
 }
 
-fn read_permissions(entry: &Entry, reader: &mut Reader<'_>) -> Option<RoutePermissions> {
+fn read_permissions(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<RoutePermissions> {
     let permissions = permissions::read(entry, reader)?;
     if permissions.responses.is_some() {
         reader.contradiction(&entry.key_position, "Cluster permissions do not support dynamic responses");

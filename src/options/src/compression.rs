@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clock::parse_duration;
-use conf::{Entry, ValueKind};
+use conf::{ConfEntry, ValueKind};
 
 use crate::field::{Field, FieldKind};
 use crate::reader::Reader;
@@ -57,7 +57,7 @@ pub(crate) const FIELDS: &[Field<Draft>] = &[
 ];
 
 /// Reads `compression`; `on` is what true means here.
-pub(crate) fn read(entry: &Entry, reader: &mut Reader<'_>, on: Compression) -> Option<Compression> {
+pub(crate) fn read(entry: &ConfEntry, reader: &mut Reader<'_>, on: Compression) -> Option<Compression> {
     let mut draft = Draft::default();
     match &entry.value.kind {
         ValueKind::Bool(true) => return Some(on),
@@ -116,7 +116,7 @@ fn auto(thresholds: Option<Vec<Duration>>) -> Result<Compression, String> {
     Ok(Compression::S2Auto(thresholds))
 }
 
-fn read_thresholds(draft: &mut Draft, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_thresholds(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let Some(values) = entry.value.kind.as_array() else {
         reader.wrong_type(entry, FieldKind::TextArray);
         return;

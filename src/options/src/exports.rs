@@ -6,7 +6,7 @@ use account::{
     AccountName, Export, ExportKind, LatencyConfig, LatencySampling, ResponseKind, ServiceExport, ServiceImport,
     StreamExport, StreamImport,
 };
-use conf::{Entry, Map, Position, ValueKind};
+use conf::{ConfEntry, Map, Position, ValueKind};
 
 use crate::field::{Field, FieldKind};
 use crate::reader::Reader;
@@ -78,7 +78,7 @@ pub(crate) const EXPORT: &[Field<ExportDraft>] = &[
 ];
 
 /// Reads an `exports` array.
-pub(crate) fn read_exports(entry: &Entry, reader: &mut Reader<'_>) -> Vec<Export> {
+pub(crate) fn read_exports(entry: &ConfEntry, reader: &mut Reader<'_>) -> Vec<Export> {
     let mut exports = Vec::new();
     reader.each_map(entry, |reader, map, position| exports.extend(read_export(map, position, reader)));
     exports
@@ -122,7 +122,7 @@ fn read_export(map: &Map, position: &Position, reader: &mut Reader<'_>) -> Optio
     Some(Export { subject, kind, accounts, account_token_position: draft.account_token_position })
 }
 
-fn read_response(draft: &mut ExportDraft, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_response(draft: &mut ExportDraft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let Some(text) = reader.text(entry) else {
         return;
     };
@@ -158,7 +158,7 @@ pub(crate) const LATENCY: &[Field<LatencyDraft>] = &[
     }),
 ];
 
-fn read_latency(entry: &Entry, reader: &mut Reader<'_>) -> Option<LatencyConfig> {
+fn read_latency(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<LatencyConfig> {
     let mut draft = LatencyDraft::default();
     match &entry.value.kind {
         ValueKind::Text(subject) => draft.subject = Some(subject.clone()),
@@ -197,7 +197,7 @@ fn read_latency(entry: &Entry, reader: &mut Reader<'_>) -> Option<LatencyConfig>
     }
 }
 
-fn read_sampling(entry: &Entry, reader: &mut Reader<'_>) -> Option<LatencySampling> {
+fn read_sampling(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<LatencySampling> {
     if let ValueKind::Text(text) = &entry.value.kind
         && text.trim().eq_ignore_ascii_case("headers")
     {
@@ -207,7 +207,7 @@ fn read_sampling(entry: &Entry, reader: &mut Reader<'_>) -> Option<LatencySampli
 }
 
 /// Reads 1 to 100, as a number or as text with or without `%`.
-pub(crate) fn read_percent(entry: &Entry, reader: &mut Reader<'_>) -> Option<u8> {
+pub(crate) fn read_percent(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<u8> {
     let number = match &entry.value.kind {
         ValueKind::Integer { number, .. } => u8::try_from(*number).ok(),
         ValueKind::Text(text) => text.strip_suffix('%').unwrap_or(text).parse::<u8>().ok(),
@@ -281,7 +281,7 @@ pub(crate) const IMPORT: &[Field<ImportDraft>] = &[
     ),
 ];
 
-fn read_exporter(entry: &Entry, reader: &mut Reader<'_>) -> Option<Exporter> {
+fn read_exporter(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<Exporter> {
     let mut exporter = Exporter::default();
     if !reader.block(&mut exporter, entry, EXPORTER) {
         return None;
@@ -301,7 +301,7 @@ pub(crate) struct Imports {
 }
 
 /// Reads an `imports` array.
-pub(crate) fn read_imports(entry: &Entry, reader: &mut Reader<'_>) -> Imports {
+pub(crate) fn read_imports(entry: &ConfEntry, reader: &mut Reader<'_>) -> Imports {
     let mut imports = Imports::default();
     reader.each_map(entry, |reader, map, position| read_import(map, position, reader, &mut imports));
     imports

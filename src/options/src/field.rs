@@ -1,6 +1,6 @@
 //! Tables of keys: each block of the configuration is a list of [`Field`]s.
 
-use conf::Entry;
+use conf::ConfEntry;
 
 use crate::reader::Reader;
 
@@ -75,7 +75,7 @@ impl FieldKind {
 }
 
 /// How a key is read into the options of its block.
-pub(crate) type Read<T> = fn(&mut T, &Entry, &mut Reader<'_>);
+pub(crate) type Read<T> = fn(&mut T, &ConfEntry, &mut Reader<'_>);
 
 /// A key of a block: its names, what it takes, what it is for, and how it is read.
 pub(crate) struct Field<T: 'static> {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use conf::{Entry, ValueKind};
+use conf::{ConfEntry, ValueKind};
 
 use crate::cluster::{read_peer_auth, read_urls};
 use crate::field::{Field, FieldKind};
@@ -130,7 +130,7 @@ pub(crate) const REMOTE: &[Field<RemoteGatewayOptions>] = &[
 ];
 
 /// Reads one URL.
-pub(crate) fn read_url(entry: &Entry, reader: &mut Reader<'_>, what: &str) -> Option<ServerUrl> {
+pub(crate) fn read_url(entry: &ConfEntry, reader: &mut Reader<'_>, what: &str) -> Option<ServerUrl> {
     let ValueKind::Text(text) = &entry.value.kind else {
         reader.wrong_type(entry, FieldKind::Text);
         return None;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use conf::{Entry, ValueKind};
+use conf::{ConfEntry, ValueKind};
 use human_input::LetterUnits;
 
 use crate::field::{Field, FieldKind};
@@ -176,7 +176,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     }),
 ];
 
-fn read_jetstream(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_jetstream(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let jetstream = &mut options.jetstream;
     if let Some(map) = entry.value.kind.as_map() {
         jetstream.is_enabled = true;
@@ -187,7 +187,7 @@ fn read_jetstream(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>)
 }
 
 /// Reads true, false, "enabled" or "disabled".
-fn read_switch(entry: &Entry, reader: &mut Reader<'_>) -> Option<bool> {
+fn read_switch(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<bool> {
     if let Some(is_on) = entry.value.kind.as_bool() {
         return Some(is_on);
     }
@@ -206,7 +206,7 @@ fn read_switch(entry: &Entry, reader: &mut Reader<'_>) -> Option<bool> {
 }
 
 /// The folder can be given at the top level or in the block, once.
-fn read_store_dir(options: &mut JetStreamOptions, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_store_dir(options: &mut JetStreamOptions, entry: &ConfEntry, reader: &mut Reader<'_>) {
     if options.store_dir.is_some() {
         reader.contradiction(&entry.key_position, "Duplicate 'store_dir' configuration");
         return;
@@ -382,7 +382,7 @@ pub(crate) const TPM: &[Field<(TpmOptions, Option<StoreCipher>)>] = &[
     Field::new(&["cipher"], FieldKind::Text, "chacha or aes (chacha).", |o, e, r| o.1 = read_cipher(e, r)),
 ];
 
-fn read_cipher(entry: &Entry, reader: &mut Reader<'_>) -> Option<StoreCipher> {
+fn read_cipher(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<StoreCipher> {
     match reader.text(entry)?.to_ascii_lowercase().as_str() {
         "chacha" | "chachapoly" => Some(StoreCipher::ChaCha),
         "aes" => Some(StoreCipher::Aes),
@@ -393,7 +393,7 @@ fn read_cipher(entry: &Entry, reader: &mut Reader<'_>) -> Option<StoreCipher> {
     }
 }
 
-fn read_sync(options: &mut JetStreamOptions, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_sync(options: &mut JetStreamOptions, entry: &ConfEntry, reader: &mut Reader<'_>) {
     if let ValueKind::Text(text) = &entry.value.kind
         && text.eq_ignore_ascii_case("always")
     {
@@ -407,12 +407,12 @@ fn read_sync(options: &mut JetStreamOptions, entry: &Entry, reader: &mut Reader<
 }
 
 /// Reads bytes. In quotes, `K`, `M`, `G` and `T` are powers of 1024 here, as in nats-server.
-fn read_storage_size(entry: &Entry, reader: &mut Reader<'_>) -> Option<i64> {
+fn read_storage_size(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<i64> {
     if entry.value.kind.as_text() == Some("") { Some(0) } else { reader.integer_with(entry, LetterUnits::Binary) }
 }
 
 /// Reads a size into a slot; 0 leaves the default.
-fn size_to(entry: &Entry, reader: &mut Reader<'_>, slot: &mut u64) {
+fn size_to(entry: &ConfEntry, reader: &mut Reader<'_>, slot: &mut u64) {
     match read_storage_size(entry, reader).map(u64::try_from) {
         Some(Ok(0)) | None => {}
         Some(Ok(bytes)) => *slot = bytes,
@@ -421,7 +421,7 @@ fn size_to(entry: &Entry, reader: &mut Reader<'_>, slot: &mut u64) {
 }
 
 /// Reads a count into a slot; 0 and less leave the default.
-fn count_to(entry: &Entry, reader: &mut Reader<'_>, slot: &mut u64) {
+fn count_to(entry: &ConfEntry, reader: &mut Reader<'_>, slot: &mut u64) {
     if let Some(number) = reader.integer(entry).and_then(|number| u64::try_from(number).ok())
         && number > 0
     {
@@ -514,14 +514,14 @@ pub(crate) const ACCOUNT: &[Field<AccountJetStreamOptions>] = &[
     }),
 ];
 
-fn account_limit_to(entry: &Entry, reader: &mut Reader<'_>, slot: &mut Option<u64>) {
+fn account_limit_to(entry: &ConfEntry, reader: &mut Reader<'_>, slot: &mut Option<u64>) {
     if let Some(number) = reader.integer(entry) {
         *slot = u64::try_from(number).ok();
     }
 }
 
 /// Reads `jetstream` of an account; `None` when it is off.
-pub(crate) fn read_account_jetstream(entry: &Entry, reader: &mut Reader<'_>) -> Option<AccountJetStreamOptions> {
+pub(crate) fn read_account_jetstream(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<AccountJetStreamOptions> {
     let mut options = AccountJetStreamOptions::default();
     if let Some(map) = entry.value.kind.as_map() {
         reader.map(&mut options, map, &[ACCOUNT]);

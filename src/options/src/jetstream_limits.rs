@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use conf::Entry;
+use conf::ConfEntry;
 
 use crate::field::{Field, FieldKind};
 use crate::reader::Reader;
@@ -165,7 +165,7 @@ pub(crate) const BATCH: &[Field<BatchLimitOptions>] = &[
     ),
 ];
 
-fn limit_to(entry: &Entry, reader: &mut Reader<'_>, slot: &mut Option<u64>) {
+fn limit_to(entry: &ConfEntry, reader: &mut Reader<'_>, slot: &mut Option<u64>) {
     if let Some(limit) = reader.limit(entry) {
         *slot = limit;
     }

@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use account::AccountName;
-use conf::{Entry, Map, Position, ValueKind};
+use conf::{ConfEntry, Map, Position, ValueKind};
 
 use crate::cluster::read_urls;
 use crate::compression::{self, Compression};
@@ -300,7 +300,7 @@ pub(crate) const PROXY: &[Field<LeafProxyOptions>] = &[
 ];
 
 /// Reads the `remotes` array.
-pub(crate) fn read_remotes(entry: &Entry, reader: &mut Reader<'_>) -> Vec<RemoteLeafOptions> {
+pub(crate) fn read_remotes(entry: &ConfEntry, reader: &mut Reader<'_>) -> Vec<RemoteLeafOptions> {
     let mut remotes: Vec<RemoteLeafOptions> = Vec::new();
     reader.each_map(entry, |reader, map, position| {
         let remote = read_remote(map, position, reader);
@@ -345,7 +345,7 @@ fn check_proxy(remote: &RemoteLeafOptions, position: &Position, reader: &mut Rea
     }
 }
 
-fn read_migration(options: &mut RemoteLeafOptions, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_migration(options: &mut RemoteLeafOptions, entry: &ConfEntry, reader: &mut Reader<'_>) {
     match &entry.value.kind {
         ValueKind::Bool(false) => options.migration = LeaderMigration::Off,
         ValueKind::Bool(true) => options.migration = LeaderMigration::After(Duration::ZERO),

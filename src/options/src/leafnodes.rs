@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use account::AccountName;
-use conf::{Entry, Map, Position};
+use conf::{ConfEntry, Map, Position};
 
 use crate::auth::read_timeout;
 use crate::compression::{self, Compression};
@@ -253,7 +253,7 @@ fn read_user(map: &Map, _position: &Position, reader: &mut Reader<'_>) -> LeafUs
     user
 }
 
-fn read_authorization(options: &mut LeafnodesOptions, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_authorization(options: &mut LeafnodesOptions, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let mut auth = LeafAuthOptions::default();
     reader.block(&mut auth, entry, AUTH);
     let position = &entry.key_position;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use conf::Entry;
+use conf::ConfEntry;
 
 use crate::field::{Field, FieldKind};
 use crate::options::Options;
@@ -28,7 +28,7 @@ pub enum WriteTimeoutPolicy {
 }
 
 /// Reads a `write_timeout`.
-pub(crate) fn write_timeout_to(entry: &Entry, reader: &mut Reader<'_>, slot: &mut WriteTimeoutPolicy) {
+pub(crate) fn write_timeout_to(entry: &ConfEntry, reader: &mut Reader<'_>, slot: &mut WriteTimeoutPolicy) {
     let Some(text) = reader.text(entry) else {
         return;
     };
@@ -232,7 +232,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
 ];
 
 /// −1 is no limit; 0 the default.
-fn read_payload_max(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_payload_max(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let Some(number) = reader.integer_within(entry, -1, i64::try_from(INT32_MAX).unwrap_or(i64::MAX)) else {
         return;
     };
@@ -243,7 +243,7 @@ fn read_payload_max(options: &mut Options, entry: &Entry, reader: &mut Reader<'_
     }
 }
 
-fn read_lame_duck_duration(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_lame_duck_duration(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let Some(duration) = reader.strict_duration(entry) else {
         return;
     };

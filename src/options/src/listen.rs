@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use conf::Entry;
+use conf::ConfEntry;
 
 use crate::address::Port;
 use crate::reader::Reader;
@@ -26,7 +26,7 @@ impl Default for ListenOptions {
 
 impl ListenOptions {
     /// Reads `listen`.
-    pub(crate) fn read_listen(&mut self, entry: &Entry, reader: &mut Reader<'_>) {
+    pub(crate) fn read_listen(&mut self, entry: &ConfEntry, reader: &mut Reader<'_>) {
         if let Some(address) = reader.address(entry) {
             self.host = address.host.unwrap_or_else(|| ANY_HOST.to_owned());
             self.port = address.port;
@@ -34,14 +34,14 @@ impl ListenOptions {
     }
 
     /// Reads `host`.
-    pub(crate) fn read_host(&mut self, entry: &Entry, reader: &mut Reader<'_>) {
+    pub(crate) fn read_host(&mut self, entry: &ConfEntry, reader: &mut Reader<'_>) {
         if let Some(host) = reader.text(entry) {
             self.host = if host.is_empty() { ANY_HOST.to_owned() } else { host };
         }
     }
 
     /// Reads `port`.
-    pub(crate) fn read_port(&mut self, entry: &Entry, reader: &mut Reader<'_>) {
+    pub(crate) fn read_port(&mut self, entry: &ConfEntry, reader: &mut Reader<'_>) {
         if let Some(port) = reader.port(entry) {
             self.port = port;
         }

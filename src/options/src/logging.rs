@@ -1,6 +1,6 @@
 //! Where and what the server logs.
 
-use conf::Entry;
+use conf::ConfEntry;
 
 use crate::field::{Field, FieldKind};
 use crate::options::Options;
@@ -129,7 +129,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
 /// The special kinds of tracing set `trace` to the same value.
 fn read_trace(
     options: &mut Options,
-    entry: &Entry,
+    entry: &ConfEntry,
     reader: &mut Reader<'_>,
     slot: impl FnOnce(&mut Options) -> &mut bool,
 ) {

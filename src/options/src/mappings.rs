@@ -1,13 +1,13 @@
 //! Weighted subject mappings.
 
 use account::{Mapping, MappingDestination};
-use conf::{Entry, Map, Position, ValueKind};
+use conf::{ConfEntry, Map, Position, ValueKind};
 
 use crate::field::{Field, FieldKind};
 use crate::reader::Reader;
 
 /// Reads `mappings`, which are compiled with their accounts to see whether they fit: `source: destination`, `source: {destination, weight, cluster}` or an array of the latter.
-pub(crate) fn read(entry: &Entry, reader: &mut Reader<'_>) -> Vec<Mapping> {
+pub(crate) fn read(entry: &ConfEntry, reader: &mut Reader<'_>) -> Vec<Mapping> {
     let ValueKind::Map(map) = &entry.value.kind else {
         reader.wrong_type(entry, FieldKind::Map);
         return Vec::new();
@@ -21,7 +21,7 @@ pub(crate) fn read(entry: &Entry, reader: &mut Reader<'_>) -> Vec<Mapping> {
     mappings
 }
 
-fn read_destinations(mapping: &Entry, reader: &mut Reader<'_>) -> Vec<MappingDestination> {
+fn read_destinations(mapping: &ConfEntry, reader: &mut Reader<'_>) -> Vec<MappingDestination> {
     match &mapping.value.kind {
         ValueKind::Text(subject) => {
             vec![MappingDestination { subject: subject.clone(), weight: 100, cluster: None }]

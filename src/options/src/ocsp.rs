@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use conf::{Entry, ValueKind};
+use conf::{ConfEntry, ValueKind};
 
 use crate::field::{Field, FieldKind};
 use crate::options::Options;
@@ -118,7 +118,7 @@ pub(crate) const OCSP: &[Field<OcspOptions>] = &[
     Field::new(&["url", "urls"], FieldKind::Texts, "URLs of OCSP responders.", |o, e, r| r.texts_to(e, &mut o.urls)),
 ];
 
-fn read_ocsp(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_ocsp(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let mut ocsp = OcspOptions { mode: OcspMode::Auto, urls: Vec::new() };
     match &entry.value.kind {
         ValueKind::Bool(is_on) => ocsp.mode = if *is_on { OcspMode::Auto } else { OcspMode::Never },
@@ -163,7 +163,7 @@ pub(crate) const CACHE: &[Field<OcspCacheOptions>] = &[
     }),
 ];
 
-fn read_cache(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_cache(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let mut cache = OcspCacheOptions::default();
     match &entry.value.kind {
         ValueKind::Bool(is_on) => cache.is_local = *is_on,
@@ -223,7 +223,7 @@ pub(crate) const PEER: &[Field<OcspPeerOptions>] = &[
 ];
 
 /// Reads `ocsp_peer` of a `tls` block.
-pub(crate) fn read_peer(entry: &Entry, reader: &mut Reader<'_>) -> Option<OcspPeerOptions> {
+pub(crate) fn read_peer(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<OcspPeerOptions> {
     let mut peer = OcspPeerOptions::default();
     match &entry.value.kind {
         ValueKind::Bool(is_on) => peer.verify = *is_on,

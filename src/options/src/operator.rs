@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use conf::{Entry, Map, ValueKind};
+use conf::{ConfEntry, Map, ValueKind};
 use jwt::{Claims, claims};
 
 use crate::field::{Field, FieldKind};
@@ -181,7 +181,7 @@ pub(crate) fn check_tokens(options: &Options) -> Result<(), (&'static str, Strin
     Ok(())
 }
 
-fn read_operators(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_operators(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     for (text, position) in reader.texts(entry).unwrap_or_default() {
         if text.starts_with(JWT_PREFIX) {
             options.operator.tokens.push(text.trim().to_owned());
@@ -197,7 +197,7 @@ fn read_operators(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>)
     }
 }
 
-fn read_resolver(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_resolver(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     options.operator.resolver = match &entry.value.kind {
         ValueKind::Text(text) => read_resolver_text(text, entry, reader),
         ValueKind::Map(map) => read_resolver_map(map, entry, reader),
@@ -213,7 +213,7 @@ fn read_resolver(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) 
 }
 
 /// `MEM`, `MEMORY` or `URL(…)`, with or without quotes round the URL.
-fn read_resolver_text(text: &str, entry: &Entry, reader: &mut Reader<'_>) -> Option<ResolverOptions> {
+fn read_resolver_text(text: &str, entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<ResolverOptions> {
     let upper = text.trim().to_ascii_uppercase();
     if upper.contains("MEM") && !upper.contains("URL(") {
         return Some(ResolverOptions::Memory);
@@ -222,7 +222,7 @@ fn read_resolver_text(text: &str, entry: &Entry, reader: &mut Reader<'_>) -> Opt
         && let Some(inner) = text.trim().get(start + 4..).and_then(|rest| rest.split_once(')')).map(|(inner, _)| inner)
     {
         let url = inner.trim().trim_matches('"');
-        let inner_entry = Entry { value: conf::Value::of_text(entry.value.position.clone(), url), ..entry.clone() };
+        let inner_entry = ConfEntry { value: conf::Value::of_text(entry.value.position.clone(), url), ..entry.clone() };
         return read_url(&inner_entry, reader, "account resolver").map(ResolverOptions::Url);
     }
     reader.bad_value(entry, "the resolver is MEM, URL(\"url\") or a map with dir and type (full or cache)");
@@ -271,7 +271,7 @@ pub(crate) const RESOLVER: &[Field<ResolverDraft>] = &[
     }),
 ];
 
-fn read_resolver_map(map: &Map, entry: &Entry, reader: &mut Reader<'_>) -> Option<ResolverOptions> {
+fn read_resolver_map(map: &Map, entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<ResolverOptions> {
     let mut draft = ResolverDraft::default();
     // Unknown keys are accepted here, as they always were.
     for inner in map.entries() {
@@ -320,7 +320,7 @@ fn read_resolver_map(map: &Map, entry: &Entry, reader: &mut Reader<'_>) -> Optio
     }))
 }
 
-fn read_preload(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_preload(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let Some(preload) = reader.text_map(entry) else {
         return;
     };

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use account::{PermissionsConfig, ResponsePermission, SubjectPermission, SubjectRule};
 use clock::parse_duration;
-use conf::{Entry, ValueKind};
+use conf::{ConfEntry, ValueKind};
 
 use crate::field::{Field, FieldKind};
 use crate::reader::Reader;
@@ -37,7 +37,7 @@ pub(crate) const PERMISSIONS: &[Field<PermissionsConfig>] = &[
 ];
 
 /// Reads a permissions map.
-pub(crate) fn read(entry: &Entry, reader: &mut Reader<'_>) -> Option<PermissionsConfig> {
+pub(crate) fn read(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<PermissionsConfig> {
     let mut permissions = PermissionsConfig::default();
     reader.block(&mut permissions, entry, PERMISSIONS).then_some(permissions)
 }
@@ -62,7 +62,7 @@ pub(crate) const SUBJECTS: &[Field<SubjectsDraft>] = &[
     }),
 ];
 
-fn read_subjects(entry: &Entry, reader: &mut Reader<'_>, has_queues: bool) -> Option<SubjectPermission> {
+fn read_subjects(entry: &ConfEntry, reader: &mut Reader<'_>, has_queues: bool) -> Option<SubjectPermission> {
     match &entry.value.kind {
         ValueKind::Map(map) if map.is_empty() => None,
         ValueKind::Map(map) => {
@@ -82,7 +82,7 @@ fn read_subjects(entry: &Entry, reader: &mut Reader<'_>, has_queues: bool) -> Op
 }
 
 /// Reads one subject or an array of them.
-pub(crate) fn read_rules(entry: &Entry, reader: &mut Reader<'_>, has_queues: bool) -> Vec<SubjectRule> {
+pub(crate) fn read_rules(entry: &ConfEntry, reader: &mut Reader<'_>, has_queues: bool) -> Vec<SubjectRule> {
     let mut rules = Vec::new();
     for (text, position) in reader.texts(entry).unwrap_or_default() {
         match rule(&text, has_queues) {
@@ -140,7 +140,7 @@ pub(crate) const RESPONSES: &[Field<ResponsePermission>] = &[
     ),
 ];
 
-fn read_responses(permissions: &mut PermissionsConfig, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_responses(permissions: &mut PermissionsConfig, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let mut responses = ResponsePermission { messages_max: RESPONSES_MAX, expires: Some(RESPONSES_EXPIRE) };
     if let Some(map) = entry.value.kind.as_map() {
         reader.map(&mut responses, map, &[RESPONSES]);

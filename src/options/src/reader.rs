@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use clock::parse_duration;
-use conf::{ConfigInputs, Entry, Map, Position, Source, Value, ValueKind};
+use conf::{ConfEntry, ConfigInputs, Map, Position, Source, Value, ValueKind};
 use human_input::LetterUnits;
 
 use crate::address::{self, Address, Port};
@@ -77,7 +77,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a value that must be a map.
-    pub(crate) fn block<T>(&mut self, target: &mut T, entry: &Entry, fields: &[Field<T>]) -> bool {
+    pub(crate) fn block<T>(&mut self, target: &mut T, entry: &ConfEntry, fields: &[Field<T>]) -> bool {
         let Some(map) = entry.value.kind.as_map() else {
             self.wrong_type(entry, FieldKind::Map);
             return false;
@@ -96,7 +96,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads an array of maps; what is no map is a problem.
-    pub(crate) fn each_map(&mut self, entry: &Entry, mut read: impl FnMut(&mut Self, &Map, &Position)) {
+    pub(crate) fn each_map(&mut self, entry: &ConfEntry, mut read: impl FnMut(&mut Self, &Map, &Position)) {
         let Some(values) = entry.value.kind.as_array() else {
             self.wrong_type(entry, FieldKind::Maps);
             return;
@@ -112,7 +112,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads text.
-    pub(crate) fn text(&mut self, entry: &Entry) -> Option<String> {
+    pub(crate) fn text(&mut self, entry: &ConfEntry) -> Option<String> {
         let text = entry.value.as_text().map(str::to_owned);
         if text.is_none() {
             self.wrong_type(entry, FieldKind::Text);
@@ -121,14 +121,14 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads text into a slot; empty text is none.
-    pub(crate) fn text_to(&mut self, entry: &Entry, slot: &mut Option<String>) {
+    pub(crate) fn text_to(&mut self, entry: &ConfEntry, slot: &mut Option<String>) {
         if let Some(text) = self.text(entry) {
             *slot = (!text.is_empty()).then_some(text);
         }
     }
 
     /// Reads a password or token into a slot; empty text is none.
-    pub(crate) fn secret_to(&mut self, entry: &Entry, slot: &mut Option<String>) {
+    pub(crate) fn secret_to(&mut self, entry: &ConfEntry, slot: &mut Option<String>) {
         let Some(mut text) = entry.value.as_secret().map(str::to_owned) else {
             return self.wrong_type(entry, FieldKind::Text);
         };
@@ -145,11 +145,11 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads an nkey, which has no blanks around it.
-    pub(crate) fn nkey(&mut self, entry: &Entry) -> Option<String> {
+    pub(crate) fn nkey(&mut self, entry: &ConfEntry) -> Option<String> {
         self.text(entry).map(|text| text.trim().to_owned())
     }
 
-    pub(crate) fn boolean_to(&mut self, entry: &Entry, slot: &mut bool) {
+    pub(crate) fn boolean_to(&mut self, entry: &ConfEntry, slot: &mut bool) {
         match boolean(&entry.value) {
             Some(flag) => *slot = flag,
             None => self.wrong_type(entry, FieldKind::Boolean),
@@ -157,18 +157,18 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a flag whose key says the opposite of what the setting says.
-    pub(crate) fn opposite_to(&mut self, entry: &Entry, slot: &mut bool) {
+    pub(crate) fn opposite_to(&mut self, entry: &ConfEntry, slot: &mut bool) {
         let mut flag = !*slot;
         self.boolean_to(entry, &mut flag);
         *slot = !flag;
     }
 
-    pub(crate) fn integer(&mut self, entry: &Entry) -> Option<i64> {
+    pub(crate) fn integer(&mut self, entry: &ConfEntry) -> Option<i64> {
         self.integer_with(entry, LetterUnits::Decimal)
     }
 
     /// Reads an integer. `letters` says what a unit of one letter means in quotes.
-    pub(crate) fn integer_with(&mut self, entry: &Entry, letters: LetterUnits) -> Option<i64> {
+    pub(crate) fn integer_with(&mut self, entry: &ConfEntry, letters: LetterUnits) -> Option<i64> {
         let number = integer(&entry.value, letters);
         if number.is_none() {
             // The text of a variable can be a secret, so that only its type is reported.
@@ -183,7 +183,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads an integer within limits.
-    pub(crate) fn integer_within(&mut self, entry: &Entry, least: i64, most: i64) -> Option<i64> {
+    pub(crate) fn integer_within(&mut self, entry: &ConfEntry, least: i64, most: i64) -> Option<i64> {
         let number = self.integer(entry)?;
         if (least..=most).contains(&number) {
             return Some(number);
@@ -193,7 +193,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a count: 0 leaves the default.
-    pub(crate) fn count_to(&mut self, entry: &Entry, most: u64, slot: &mut u64) {
+    pub(crate) fn count_to(&mut self, entry: &ConfEntry, most: u64, slot: &mut u64) {
         let most = i64::try_from(most).unwrap_or(i64::MAX);
         if let Some(number) = self.integer_within(entry, 0, most)
             && let Ok(number) = u64::try_from(number)
@@ -204,13 +204,13 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a limit where 0 and negative numbers mean none.
-    pub(crate) fn limit(&mut self, entry: &Entry) -> Option<Option<u64>> {
+    pub(crate) fn limit(&mut self, entry: &ConfEntry) -> Option<Option<u64>> {
         let number = self.integer(entry)?;
         Some(u64::try_from(number).ok().filter(|number| *number > 0))
     }
 
     /// Reads a port; the outer `None` means that it could not be read.
-    pub(crate) fn port(&mut self, entry: &Entry) -> Option<Option<Port>> {
+    pub(crate) fn port(&mut self, entry: &ConfEntry) -> Option<Option<Port>> {
         let Some(number) = integer(&entry.value, LetterUnits::Decimal) else {
             self.wrong_type(entry, FieldKind::Port);
             return None;
@@ -225,7 +225,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads `host:port` or a port alone.
-    pub(crate) fn address(&mut self, entry: &Entry) -> Option<Address> {
+    pub(crate) fn address(&mut self, entry: &ConfEntry) -> Option<Address> {
         if entry.value.kind.as_integer().is_some() {
             return self.port(entry).map(|port| Address { host: None, port });
         }
@@ -243,7 +243,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a duration; a plain number means seconds and earns a warning.
-    pub(crate) fn duration(&mut self, entry: &Entry) -> Option<Duration> {
+    pub(crate) fn duration(&mut self, entry: &ConfEntry) -> Option<Duration> {
         if let Some(text) = entry.value.kind.as_text() {
             return self.duration_of(entry, text);
         }
@@ -260,21 +260,21 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a duration into a slot; 0 leaves the default.
-    pub(crate) fn duration_to(&mut self, entry: &Entry, slot: &mut Duration) {
+    pub(crate) fn duration_to(&mut self, entry: &ConfEntry, slot: &mut Duration) {
         if let Some(duration) = self.duration(entry).filter(|duration| !duration.is_zero()) {
             *slot = duration;
         }
     }
 
     /// Reads a duration into a slot; 0 is none.
-    pub(crate) fn some_duration_to(&mut self, entry: &Entry, slot: &mut Option<Duration>) {
+    pub(crate) fn some_duration_to(&mut self, entry: &ConfEntry, slot: &mut Option<Duration>) {
         if let Some(duration) = self.duration(entry) {
             *slot = Some(duration).filter(|duration| !duration.is_zero());
         }
     }
 
     /// Reads a duration where a number without a unit is not accepted.
-    pub(crate) fn strict_duration(&mut self, entry: &Entry) -> Option<Duration> {
+    pub(crate) fn strict_duration(&mut self, entry: &ConfEntry) -> Option<Duration> {
         if let Some(text) = entry.value.kind.as_text() {
             return self.duration_of(entry, text);
         }
@@ -286,7 +286,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads seconds, with or without a fraction, or a duration.
-    pub(crate) fn seconds(&mut self, entry: &Entry) -> Option<Duration> {
+    pub(crate) fn seconds(&mut self, entry: &ConfEntry) -> Option<Duration> {
         if let Some(text) = entry.value.kind.as_text() {
             return self.duration_of(entry, text);
         }
@@ -304,7 +304,7 @@ impl<'a> Reader<'a> {
         duration
     }
 
-    fn duration_of(&mut self, entry: &Entry, text: &str) -> Option<Duration> {
+    fn duration_of(&mut self, entry: &ConfEntry, text: &str) -> Option<Duration> {
         // nats-server knows no days. A month would be an `M`, which is more likely to mean minutes.
         let longer = || human_input::duration(text).ok().filter(|_| !text.contains('M'));
         let duration = parse_duration(text).or_else(longer);
@@ -319,7 +319,7 @@ impl<'a> Reader<'a> {
         duration
     }
 
-    fn seconds_of(&mut self, entry: &Entry, number: i64) -> Option<Duration> {
+    fn seconds_of(&mut self, entry: &ConfEntry, number: i64) -> Option<Duration> {
         let duration = u64::try_from(number).ok().map(Duration::from_secs).filter(|duration| *duration <= DURATION_MAX);
         if duration.is_none() {
             self.bad_value(entry, "the duration is out of range");
@@ -328,7 +328,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads an array of text.
-    pub(crate) fn text_array(&mut self, entry: &Entry) -> Option<Vec<(String, Position)>> {
+    pub(crate) fn text_array(&mut self, entry: &ConfEntry) -> Option<Vec<(String, Position)>> {
         let Some(values) = entry.value.kind.as_array() else {
             self.wrong_type(entry, FieldKind::TextArray);
             return None;
@@ -344,7 +344,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads text or an array of it.
-    pub(crate) fn texts(&mut self, entry: &Entry) -> Option<Vec<(String, Position)>> {
+    pub(crate) fn texts(&mut self, entry: &ConfEntry) -> Option<Vec<(String, Position)>> {
         if let Some(text) = entry.value.as_text() {
             return Some(vec![(text.to_owned(), entry.value.position.clone())]);
         }
@@ -356,21 +356,21 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads text or an array of it into a slot.
-    pub(crate) fn texts_to(&mut self, entry: &Entry, slot: &mut Vec<String>) {
+    pub(crate) fn texts_to(&mut self, entry: &ConfEntry, slot: &mut Vec<String>) {
         if let Some(texts) = self.texts(entry) {
             *slot = texts.into_iter().map(|(text, _)| text).collect();
         }
     }
 
     /// Reads an array of text into a slot.
-    pub(crate) fn text_array_to(&mut self, entry: &Entry, slot: &mut Vec<String>) {
+    pub(crate) fn text_array_to(&mut self, entry: &ConfEntry, slot: &mut Vec<String>) {
         if let Some(texts) = self.text_array(entry) {
             *slot = texts.into_iter().map(|(text, _)| text).collect();
         }
     }
 
     /// Reads a map with free keys whose values are text.
-    pub(crate) fn text_map(&mut self, entry: &Entry) -> Option<BTreeMap<String, String>> {
+    pub(crate) fn text_map(&mut self, entry: &ConfEntry) -> Option<BTreeMap<String, String>> {
         let Some(map) = entry.value.kind.as_map() else {
             self.wrong_type(entry, FieldKind::Map);
             return None;
@@ -386,7 +386,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Checks that a file which the configuration names can be read and looks as it should.
-    pub(crate) fn check_file(&mut self, entry: &Entry, path: &str, look: impl FnOnce(&[u8]) -> Result<(), String>) {
+    pub(crate) fn check_file(&mut self, entry: &ConfEntry, path: &str, look: impl FnOnce(&[u8]) -> Result<(), String>) {
         let result = match (self.inputs.read_file)(Path::new(path)) {
             Ok(bytes) => look(&bytes),
             Err(error) => Err(error.to_string()),
@@ -402,7 +402,7 @@ impl<'a> Reader<'a> {
         (self.inputs.read_file)(path)
     }
 
-    pub(crate) fn wrong_type(&mut self, entry: &Entry, expected: FieldKind) {
+    pub(crate) fn wrong_type(&mut self, entry: &ConfEntry, expected: FieldKind) {
         let got = &entry.value.kind;
         let hint = type_hint(expected, got);
         let kind =
@@ -410,12 +410,12 @@ impl<'a> Reader<'a> {
         self.problem(Some(entry.value.position.clone()), kind, hint);
     }
 
-    pub(crate) fn wrong_element(&mut self, entry: &Entry, value: &Value, expected: &'static str) {
+    pub(crate) fn wrong_element(&mut self, entry: &ConfEntry, value: &Value, expected: &'static str) {
         let reason = format!("the array takes {expected}, not {}", value.kind.describe());
         self.problem(Some(value.position.clone()), ProblemKind::BadValue { key: entry.key.clone(), reason }, None);
     }
 
-    pub(crate) fn bad_value(&mut self, entry: &Entry, reason: impl Into<String>) {
+    pub(crate) fn bad_value(&mut self, entry: &ConfEntry, reason: impl Into<String>) {
         let kind = ProblemKind::BadValue { key: entry.key.clone(), reason: reason.into() };
         self.problem(Some(entry.value.position.clone()), kind, None);
     }
@@ -428,7 +428,7 @@ impl<'a> Reader<'a> {
         self.problem(Some(position.clone()), ProblemKind::Duplicate { what, name: name.to_owned() }, None);
     }
 
-    pub(crate) fn unknown_key<'n>(&mut self, entry: &Entry, names: impl Iterator<Item = &'n &'n str>) {
+    pub(crate) fn unknown_key<'n>(&mut self, entry: &ConfEntry, names: impl Iterator<Item = &'n &'n str>) {
         if self.problems.len() >= PROBLEMS_MAX {
             return;
         }

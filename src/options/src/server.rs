@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use conf::{Entry, ValueKind};
+use conf::{ConfEntry, ValueKind};
 
 use crate::address::Port;
 use crate::field::{Field, FieldKind};
@@ -164,7 +164,7 @@ pub(crate) const TRUSTED_PROXY: &[Field<String>] =
     })];
 
 /// Reads a name that stands in protocol lines and therefore has no spaces; empty text is none.
-pub(crate) fn name_without_spaces(entry: &Entry, reader: &mut Reader<'_>) -> Option<Option<String>> {
+pub(crate) fn name_without_spaces(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<Option<String>> {
     let name = reader.text(entry)?;
     if name.contains(' ') {
         reader.bad_value(entry, "the name cannot contain spaces");
@@ -173,7 +173,7 @@ pub(crate) fn name_without_spaces(entry: &Entry, reader: &mut Reader<'_>) -> Opt
     Some((!name.is_empty()).then_some(name))
 }
 
-fn read_tags(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_tags(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     for (tag, _) in reader.texts(entry).unwrap_or_default() {
         let tag = tag.trim().to_lowercase();
         if !tag.is_empty() && !options.server.tags.contains(&tag) {
@@ -182,7 +182,7 @@ fn read_tags(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
     }
 }
 
-fn read_feature_flags(options: &mut Options, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_feature_flags(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let ValueKind::Map(map) = &entry.value.kind else {
         reader.wrong_type(entry, FieldKind::Map);
         return;

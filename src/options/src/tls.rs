@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use conf::{Entry, ValueKind};
+use conf::{ConfEntry, ValueKind};
 
 use crate::error::ProblemKind;
 use crate::field::{Field, FieldKind};
@@ -267,7 +267,7 @@ pub(crate) const TLS: &[Field<Draft>] = &[
 ];
 
 /// Reads a `tls` block and checks that its files are there.
-pub(crate) fn read(entry: &Entry, reader: &mut Reader<'_>, usage: TlsUse) -> Option<TlsOptions> {
+pub(crate) fn read(entry: &ConfEntry, reader: &mut Reader<'_>, usage: TlsUse) -> Option<TlsOptions> {
     let ValueKind::Map(map) = &entry.value.kind else {
         reader.wrong_type(entry, FieldKind::Map);
         return None;
@@ -280,7 +280,7 @@ pub(crate) fn read(entry: &Entry, reader: &mut Reader<'_>, usage: TlsUse) -> Opt
     finish(draft, entry, reader, usage)
 }
 
-fn finish(draft: Draft, entry: &Entry, reader: &mut Reader<'_>, usage: TlsUse) -> Option<TlsOptions> {
+fn finish(draft: Draft, entry: &ConfEntry, reader: &mut Reader<'_>, usage: TlsUse) -> Option<TlsOptions> {
     let mut options = draft.options;
     let position = &entry.value.position;
     if usage == TlsUse::Client && draft.has_known_urls {
@@ -312,7 +312,7 @@ fn finish(draft: Draft, entry: &Entry, reader: &mut Reader<'_>, usage: TlsUse) -
     Some(options)
 }
 
-fn read_certificates(draft: &mut Draft, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_certificates(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let mut pairs = Vec::new();
     reader.each_map(entry, |reader, map, position| {
         let mut pair = CertificatePair { cert_file: String::new(), key_file: String::new() };
@@ -341,7 +341,7 @@ pub(crate) const PAIR: &[Field<CertificatePair>] = &[
     }),
 ];
 
-fn read_pinned_certs(draft: &mut Draft, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_pinned_certs(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     for (text, position) in reader.text_array(entry).unwrap_or_default() {
         let pin = text.to_ascii_lowercase();
         if pin.len() == 64 && pin.bytes().all(|byte| byte.is_ascii_hexdigit()) {
@@ -356,7 +356,7 @@ fn read_pinned_certs(draft: &mut Draft, entry: &Entry, reader: &mut Reader<'_>) 
 }
 
 /// Reads a list of names that may not be empty.
-fn read_names(entry: &Entry, reader: &mut Reader<'_>, is_known: impl Fn(&str) -> bool, what: &str) -> Vec<String> {
+fn read_names(entry: &ConfEntry, reader: &mut Reader<'_>, is_known: impl Fn(&str) -> bool, what: &str) -> Vec<String> {
     let Some(names) = reader.text_array(entry) else {
         return Vec::new();
     };
@@ -371,7 +371,7 @@ fn read_names(entry: &Entry, reader: &mut Reader<'_>, is_known: impl Fn(&str) ->
     names.into_iter().map(|(name, _)| name).collect()
 }
 
-fn read_min_version(draft: &mut Draft, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_min_version(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let Some(text) = reader.text(entry) else {
         return;
     };
@@ -383,7 +383,7 @@ fn read_min_version(draft: &mut Draft, entry: &Entry, reader: &mut Reader<'_>) {
     }
 }
 
-fn read_handshake_first(draft: &mut Draft, entry: &Entry, reader: &mut Reader<'_>) {
+fn read_handshake_first(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'_>) {
     let word = entry.value.kind.as_word().filter(|word| word.parse::<i64>().is_err()).map(str::to_ascii_lowercase);
     let Some(text) = entry.value.kind.as_bool().map(|is_on| is_on.to_string()).or(word) else {
         reader.wrong_type(entry, FieldKind::BooleanOrText);

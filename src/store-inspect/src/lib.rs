@@ -1,6 +1,6 @@
 //! Stores that no server has open: finding what is wrong with them, and repairing it.
 //!
-//! Everything is read through `store::reader`, whose modules this crate exports too, so a store that no server opens can
+//! Everything is read through `store_backup::reader`, whose modules this crate exports too, so a store that no server opens can
 //! still be read. **Invariants:** files are reached only through `disk`. Only [`change`] writes, and always through its
 //! journal. The server does not depend on this crate.
 //!
@@ -13,6 +13,9 @@
 //! | [`raft`] | the Raft groups of nats-server: peers, term, log, snapshots |
 
 pub mod backup;
+#[cfg(test)]
+#[path = "../../store-backup/src/fixtures.rs"]
+mod backup_fixtures;
 pub mod change;
 pub mod digest;
 pub mod finding;
@@ -29,7 +32,9 @@ pub mod verify;
 
 pub use missing::{missing_consumers, missing_streams};
 pub use replica::{refuse_cluster_for_go, refuse_if_clustered};
-use store::reader::survey;
-pub use store::reader::{InspectError, Result, asset, block, consumer, key_ring, layout, messages, picture, stream};
 #[cfg(test)]
-use store::{Limits, StoreConfig, StoreKeys, StoreLocation, format};
+use store::{Limits, StoreConfig, StoreKeys, StoreLocation};
+use store_backup::reader::survey;
+pub use store_backup::reader::{
+    InspectError, Result, asset, block, consumer, key_ring, layout, messages, picture, stream,
+};

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use store::StoreDirectory;
-use store::reader::rules::CONSUMER_META;
-use store::reader::rules::{OWN_CONSUMERS, OWN_META};
+use store::rules::{CONSUMER_META, OWN_CONSUMERS, OWN_META};
 
 use super::finding::{Finding, FindingKind, FindingPlace, Severity};
 use super::layout::{Scope, StoreRoot, StreamEntry, list_or_none};

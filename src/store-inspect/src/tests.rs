@@ -7,9 +7,9 @@ use std::sync::Arc;
 use clock::Timestamp;
 use disk::{Disk, SimDisk};
 use serde_json::Value;
-use store::format::checksum::Hasher;
-use store::format::meta::sum_text;
 use store::{FileStore, NewMessage, StoreConfig, StoreLocation};
+use store_format::checksum::Hasher;
+use store_format::meta::sum_text;
 
 use super::InspectError;
 use super::digest::sha256_text;

@@ -1,11 +1,11 @@
 //! [`ConsumerStore`]: what a consumer needs of its store, whatever holds the state.
 
 use clock::Timestamp;
+use store_format::consumer::ConsumerState;
 
 use crate::config::Durability;
 use crate::consumer::StateWrite;
 use crate::error::Result;
-use crate::format::consumer::ConsumerState;
 use crate::ledger::Position;
 use crate::sync_request::{SyncOutcome, SyncRequest};
 

@@ -10,9 +10,9 @@ use std::sync::Arc;
 
 use clock::{Rng, Timestamp};
 use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
+use store_format::cipher::{Cipher, ServerKey};
 
 use crate::fixtures::{CrashCount, seeds};
-use crate::format::cipher::{Cipher, ServerKey};
 use crate::{
     Appended, Durability, FileStore, Filter, Limits, NewMessage, Position, Purge, Removal, Result, StoreConfig,
     StoreKeys, StoreLocation,
@@ -171,7 +171,7 @@ fn sync(store: &mut FileStore, witness: &mut Witness) -> Result<()> {
     Ok(())
 }
 
-/// One random step. What it may remove is marked before it starts.
+/// One random step. What it may remove is recorded before it starts.
 fn step(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng, now: Timestamp) -> Result<()> {
     let kind = rng.below(25);
     if kind > 14 {
@@ -184,7 +184,7 @@ fn step(store: &mut FileStore, witness: &mut Witness, rng: &mut Rng, now: Timest
         0..=10 => append(store, witness, rng, now)?,
         11..=13 => {
             if let Some(seq) = pick(rng, &witness.live()) {
-                let how = if rng.below(3) == 0 { Removal::Erase } else { Removal::Mark };
+                let how = if rng.below(3) == 0 { Removal::Erase } else { Removal::Tombstone };
                 witness.trace.push(format!("remove {seq} {how:?}"));
                 witness.choose(&[seq]);
                 if let Some(position) = store.remove(seq, how)? {
@@ -358,7 +358,7 @@ fn a_full_disk_refuses_messages_and_lets_removals_through_until_there_is_space()
         assert!(outcome.expect_err("there is no space").is_disk_full(), "seed {seed}");
         assert_eq!(store.state().msgs, 10);
         let seq = pick(&mut rng, &witness.live()).expect("ten are there");
-        let position = store.remove(seq, Removal::Mark).expect("removals go on").expect("it was there");
+        let position = store.remove(seq, Removal::Tombstone).expect("removals go on").expect("it was there");
         assert_eq!(store.load_seq(seq).expect("readable"), None);
         assert_eq!(store.state().msgs, 9);
         assert!(store.load_next(&[], 1).expect("reads go on").is_some());

@@ -1,7 +1,8 @@
 //! What can go wrong in a store.
 
+use store_format::FormatError;
+
 use crate::consumer_store::ConsumerRefusal;
-use crate::format::FormatError;
 use crate::meta_pair::MetaProblem;
 
 /// The result of a store operation.

@@ -26,7 +26,7 @@ pub fn message_ttl(headers: &[u8]) -> Option<Duration> {
 }
 
 /// When a message of a time expires by its own header block.
-pub(crate) fn own_expiry(headers: &[u8], timestamp: Timestamp) -> Option<Timestamp> {
+pub fn own_expiry(headers: &[u8], timestamp: Timestamp) -> Option<Timestamp> {
     message_ttl(headers).map(|ttl| timestamp + ttl)
 }
 

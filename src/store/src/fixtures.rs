@@ -9,8 +9,8 @@ use clock::Timestamp;
 use disk::{Disk, RealDisk, SimDisk};
 use flate2::read::GzDecoder;
 use serde_json::Value;
+use store_format::cipher::{Cipher, ServerKey};
 
-use crate::format::cipher::{Cipher, ServerKey};
 use crate::{Limits, StoreConfig, StoreKeys, StoreLocation};
 
 /// One fixture.
@@ -28,13 +28,6 @@ fn gunzip(path: &Path) -> Vec<u8> {
     let mut bytes = Vec::new();
     GzDecoder::new(packed.as_slice()).read_to_end(&mut bytes).expect("valid gzip");
     bytes
-}
-
-/// The folder of a fixture with backups, and what the server said of them.
-pub(crate) fn backup_fixture(name: &str) -> (PathBuf, Value) {
-    let dir = folder(name);
-    let truth = serde_json::from_slice(&gunzip(&dir.join("truth.json.gz"))).expect("JSON");
-    (dir, truth)
 }
 
 impl Fixture {

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use store_format::checksum::Hasher;
+use store_format::snapshot::StoreSnapshot;
 
 use crate::blocks::{Content, Parsed, verify_block};
 use crate::error::{Error, Result};
 use crate::file::{FileBacking, StoreLocation};
-use crate::format::checksum::Hasher;
-use crate::format::snapshot::StoreSnapshot;
 use crate::snapshot_write::SNAPSHOT;
 
 /// While this exists, maintenance removes and rewrites no block file of the store.

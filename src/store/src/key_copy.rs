@@ -6,9 +6,10 @@
 
 use std::path::{Path, PathBuf};
 
+use store_format::cipher::Cipher;
+
 use crate::directory::OWN_META;
 use crate::file::own_place;
-use crate::format::cipher::Cipher;
 use crate::own_name::own_name;
 
 /// The copy of a stream's key, in the directory of ours for that stream.
@@ -37,7 +38,7 @@ fn copy_path(dir: &Path, of_stream: &str, ending: &str) -> Option<PathBuf> {
 }
 
 /// Whether a `meta.key` is damaged that a key doesn't open although it opens the copy: it was not sealed anew.
-pub(crate) fn is_damaged(file: &[u8], copy: &[u8]) -> bool {
+pub fn is_damaged(file: &[u8], copy: &[u8]) -> bool {
     let has_right_len = Cipher::ALL.iter().any(|cipher| cipher.key_file_len() == file.len());
     let equal = file.iter().zip(copy).skip(NONCE_LEN_MAX).filter(|(now, before)| now == before).count();
     !has_right_len || equal >= EQUAL_BYTES_MIN || file.iter().all(|byte| *byte == 0)
@@ -45,8 +46,9 @@ pub(crate) fn is_damaged(file: &[u8], copy: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use store_format::cipher::{AssetKey, ServerKey};
+
     use super::*;
-    use crate::format::cipher::{AssetKey, ServerKey};
 
     #[test]
     fn damage_is_told_from_another_seal() {

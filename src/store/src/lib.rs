@@ -1,4 +1,5 @@
-//! Messages and consumer state, on disk and in memory.
+//! Messages and consumer state, on disk and in memory. The crate `store-format` has the bytes of the files, and
+//! `store-backup` reads them without this engine.
 //!
 //! **Invariants:** files are reached only through `disk`; time is an input; what other servers wrote is read byte for
 //! byte, and what is written here they can read. Nothing acknowledged is lost by a crash, what was deleted stays
@@ -14,7 +15,6 @@
 //! **Maintenance** that a server calls from time to time: [`StreamStore::maintain`] (blocks, state), and
 //! [`StreamStore::scrub`] as [`ScrubPace`] allows.
 
-mod backup;
 mod blocks;
 mod config;
 mod consumer;
@@ -28,7 +28,6 @@ mod file;
 mod filter;
 #[cfg(test)]
 mod fixtures;
-pub mod format;
 mod held_snapshot;
 mod journal;
 mod key_copy;
@@ -41,11 +40,9 @@ mod model_tests;
 mod own_name;
 mod per_subject;
 mod permit;
-pub mod reader;
 mod replica_store;
-mod restore;
+pub mod rules;
 mod scrub_pace;
-mod sequence_set;
 mod snapshot_write;
 mod staged;
 mod staging;
@@ -54,11 +51,8 @@ mod store_level;
 mod stream_store;
 mod sync_request;
 mod usage;
-#[cfg(test)]
-mod vectors;
 mod witness;
 
-pub use backup::{BackupDamage, BackupItem, BackupVersion, BackupWriter, ItemVisitor, read_backup, write_files_backup};
 pub use blocks::{Backing, BlockStore, NoBacking, ScrubStep, SideFiles};
 pub use config::{Durability, Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite};
@@ -75,9 +69,7 @@ pub use memory::MemoryStore;
 pub use message::{NewMessage, StoredMessage, header_value};
 pub use meta_pair::MetaProblem;
 pub use replica_store::{Ahead, ReplicaStore};
-pub use restore::{Prepared, Restore, Restored, RestoredConsumer};
 pub use scrub_pace::ScrubPace;
-pub use sequence_set::SequenceSet;
 pub use snapshot_write::{SnapshotOutcome, SnapshotWrite};
 pub use staging::{Base, Fetch, Staging, StagingAccess};
 pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState, Utilization};

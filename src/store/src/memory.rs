@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use store_format::checksum::CHECKSUM_LEN;
+use store_format::snapshot::StoreSnapshot;
+use store_format::{FormatError, SequenceSet};
+
 use crate::blocks::{Block, BlockStore, Books, Content, Edge, NoBacking};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
 use crate::file::books_of;
-use crate::format::FormatError;
-use crate::format::checksum::CHECKSUM_LEN;
-use crate::format::snapshot::StoreSnapshot;
-use crate::sequence_set::SequenceSet;
 use crate::snapshot_write::SNAPSHOT;
 
 /// A stream's messages in memory only: durable at once, gone with the process.

@@ -1,8 +1,7 @@
 //! Messages on their way in and out.
 
 use clock::Timestamp;
-
-use crate::format::record::Record;
+use store_format::record::Record;
 
 /// A message to be stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +30,9 @@ pub struct StoredMessage {
 }
 
 impl StoredMessage {
-    pub(crate) fn from_record(record: &Record<'_>) -> Self {
+    /// Copies the message of a record.
+    #[must_use]
+    pub fn from_record(record: &Record<'_>) -> Self {
         Self {
             seq: record.seq,
             timestamp: record.timestamp,

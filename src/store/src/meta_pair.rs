@@ -13,14 +13,14 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use disk::{Disk, Entry, OpenMode};
+use disk::{DirEntry, Disk, OpenMode};
+use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store_format::cipher::{AssetKey, Cipher};
+use store_format::meta::{checksum_text, is_sum, sum_fits, sum_text};
 
 use crate::config::Durability;
 use crate::error::{Error, Result};
 use crate::file::StoreKeys;
-use crate::format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
-use crate::format::cipher::{AssetKey, Cipher};
-use crate::format::meta::{checksum_text, is_sum, sum_fits, sum_text};
 use crate::journal::{Creation, CreationJournal, LateFile};
 use crate::key_copy::{is_damaged, key_copy_path};
 use crate::sync_request::staging_path;
@@ -420,7 +420,7 @@ impl MetaPair {
 
 /// Whether `name` is one of `meta.inf` and `meta.sum` while the other only has its staging name: a crash interrupted
 /// [`MetaPair::create`]. `entries` lists the directory.
-pub(crate) fn is_half_named(name: &str, entries: &[Entry]) -> bool {
+pub(crate) fn is_half_named(name: &str, entries: &[DirEntry]) -> bool {
     let other = match name {
         META => Path::new(SUM),
         SUM => Path::new(META),
@@ -462,9 +462,9 @@ fn is_json(bytes: &[u8]) -> bool {
 #[cfg(test)]
 mod tests {
     use disk::{CrashOutcome, SimDisk};
+    use store_format::cipher::ServerKey;
 
     use super::*;
-    use crate::format::cipher::ServerKey;
 
     const DIR: &str = "/d/jetstream/A/streams/S";
 

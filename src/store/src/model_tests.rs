@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use clock::{Rng, Timestamp};
 use disk::SimDisk;
+use store_format::SequenceSet;
+use store_format::cipher::{Cipher, ServerKey};
 
 use crate::blocks::Backing;
 use crate::fixtures::seeds;
-use crate::format::cipher::{Cipher, ServerKey};
 use crate::{
     BlockStore, Durability, Error, FileStore, Filter, Limits, MemoryStore, NewMessage, Purge, Refusal, Removal,
-    SequenceSet, StoreConfig, StoreKeys, StoreLocation, StoredMessage, SyncRequest,
+    StoreConfig, StoreKeys, StoreLocation, StoredMessage, SyncRequest,
 };
 
 const SUBJECTS: [&str; 6] = ["a", "a.b", "a.c", "a.b.c", "x.b", "x.y.z"];
@@ -93,7 +94,7 @@ impl Model {
 }
 
 fn len(entry: &Entry) -> u64 {
-    crate::format::record::encoded_len(entry.subject.len(), 0, entry.payload.len()) as u64
+    store_format::record::encoded_len(entry.subject.len(), 0, entry.payload.len()) as u64
 }
 
 fn pick<'a>(rng: &mut Rng, list: &[&'a str]) -> &'a str {
@@ -112,7 +113,7 @@ fn change<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rn
         0..=10 => append(store, model, rng, now),
         11..=13 => {
             let seq = rng.below(model.last_seq + 3);
-            let how = if rng.below(3) == 0 { Removal::Erase } else { Removal::Mark };
+            let how = if rng.below(3) == 0 { Removal::Erase } else { Removal::Tombstone };
             let removed = store.remove(seq, how).expect("the disk works").is_some();
             assert_eq!(removed, model.live.remove(&seq).is_some(), "remove {seq}");
         }
@@ -469,7 +470,7 @@ fn a_store_larger_than_its_cache_does_what_the_model_does() {
                 }
                 1 | 2 => {
                     let seq = 1 + rng.below(model.last_seq);
-                    let how = if rng.below(3) == 0 { Removal::Erase } else { Removal::Mark };
+                    let how = if rng.below(3) == 0 { Removal::Erase } else { Removal::Tombstone };
                     let removed = store.remove(seq, how).expect("the disk works").is_some();
                     assert_eq!(removed, model.live.remove(&seq).is_some(), "remove {seq}");
                     sync(&mut store);

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use clock::Timestamp;
+use store_format::SequenceSet;
 
 use crate::blocks::{Backing, BlockStore};
 use crate::config::Limits;
 use crate::error::Result;
 use crate::held_snapshot::{HeldSnapshot, Hold};
 use crate::message::{NewMessage, StoredMessage};
-use crate::sequence_set::SequenceSet;
 use crate::snapshot_write::{SnapshotOutcome, SnapshotWrite};
 use crate::stream_store::StreamStore;
 

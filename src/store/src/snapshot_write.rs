@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::{Disk, OpenMode};
+use store_format::checksum::Hasher;
+use store_format::cipher::AssetKey;
+use store_format::snapshot::StoreSnapshot;
 
 use crate::error::{Error, Result};
-use crate::format::checksum::Hasher;
-use crate::format::cipher::AssetKey;
-use crate::format::snapshot::StoreSnapshot;
 use crate::meta_pair::{META, SUM};
 use crate::permit::Permit;
 use crate::sync_request::SyncRequest;

@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 
-use crate::format::cipher::AssetKey;
-use crate::format::compression;
+use store_format::cipher::AssetKey;
+use store_format::compression;
 
 /// The content of a file that is to take a place later.
 #[derive(Debug)]

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use store_format::checksum::Hasher;
+use store_format::snapshot::StoreSnapshot;
 
 use crate::blocks::{Content, Parsed, verify_block};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::file::{FileStore, StagedFiles, StoreLocation};
-use crate::format::checksum::Hasher;
-use crate::format::snapshot::StoreSnapshot;
 use crate::memory::MemoryStore;
 use crate::permit::{Permit, Permits};
 use crate::replica_store::ReplicaStore;

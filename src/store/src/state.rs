@@ -1,11 +1,11 @@
 //! What a store reports about itself.
 
 use clock::Timestamp;
+use store_format::SequenceSet;
+use store_format::record::FIRST_SEQUENCE_MAX;
 
 use crate::error::{Error, Result};
-use crate::format::record::FIRST_SEQUENCE_MAX;
 use crate::ledger::Position;
-use crate::sequence_set::SequenceSet;
 
 /// The state of a stream, durable messages only.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -112,7 +112,7 @@ pub struct Purged {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Removal {
     /// Its bytes stay until the block is rewritten.
-    Mark,
+    Tombstone,
     /// Its bytes are overwritten before the call returns.
     Erase,
 }

@@ -1,17 +1,17 @@
 //! [`StreamStore`]: what a stream needs of its store, whatever holds the bytes.
 
 use clock::Timestamp;
+use store_format::SequenceSet;
+use store_format::message_ids::{KeptMessageIds, MessageId};
+use store_format::schedule::{ScheduleEntry, Schedules};
+use store_format::sources::{SourceEntry, Sources};
 
 use crate::blocks::{Backing, BlockStore, ScrubStep};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::filter::Filter;
-use crate::format::message_ids::{KeptMessageIds, MessageId};
-use crate::format::schedule::{ScheduleEntry, Schedules};
-use crate::format::sources::{SourceEntry, Sources};
 use crate::ledger::Position;
 use crate::message::{NewMessage, StoredMessage};
-use crate::sequence_set::SequenceSet;
 use crate::state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState, Utilization};
 use crate::sync_request::{SyncOutcome, SyncRequest};
 use crate::usage::{RemovedMessage, UsageChange};

@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use disk::Disk;
+use store_format::cipher::AssetKey;
+use store_format::schedule::Schedules;
+use store_format::ttl::Expiries;
 
 use crate::consumer::{ConsumerLocation, read_consumer_state};
 use crate::directory::{CONSUMERS, OWN_CONSUMERS};
 use crate::file::own_place;
-use crate::format::cipher::AssetKey;
-use crate::format::schedule::Schedules;
-use crate::format::ttl::Expiries;
 
 /// A sequence this far ahead is believed whatever else the file says.
 const JUMP_MAX: u64 = 1000;
@@ -25,7 +25,7 @@ const SMALL_FILE_LEN_MAX: u64 = 1 << 30;
 
 /// A file that speaks of a sequence.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Witness {
+pub struct Witness {
     seq: u64,
     /// Deliveries, or entries.
     weight: u64,
@@ -34,7 +34,7 @@ pub(crate) struct Witness {
 }
 
 /// The highest sequence above `known` that is proven, and when at the latest it was used.
-pub(crate) fn proven_last(witnesses: &[Witness], known: u64) -> Option<(u64, Timestamp)> {
+pub fn proven_last(witnesses: &[Witness], known: u64) -> Option<(u64, Timestamp)> {
     let is_plausible = |witness: &&Witness| {
         let jump = witness.seq.saturating_sub(known);
         jump > 0 && jump <= witness.weight.saturating_mul(JUMP_FACTOR).max(JUMP_MAX)
@@ -43,7 +43,7 @@ pub(crate) fn proven_last(witnesses: &[Witness], known: u64) -> Option<(u64, Tim
 }
 
 /// Asks the files of a stream in `dir`; `open` opens a key file by what it was sealed with. What can't be read says nothing.
-pub(crate) fn witnesses(
+pub fn witnesses(
     disk: &Arc<dyn Disk>,
     dir: &Path,
     stream: &str,

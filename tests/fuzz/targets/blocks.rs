@@ -1,9 +1,9 @@
 //! Block files of a store: records, and the compression round them.
 
-use store::format::checksum::Hasher;
-use store::format::compression;
-use store::format::record::{Record, RecordFault};
-use store::format::scan::{Found, Scanner};
+use store_format::checksum::Hasher;
+use store_format::compression;
+use store_format::record::{Record, RecordFault};
+use store_format::scan::{BlockPart, Scanner};
 
 /// Bytes that decompression may give.
 const PLAIN_MAX: usize = 1 << 20;
@@ -34,14 +34,14 @@ pub fn run_block(input: &[u8]) {
     let mut at = 0;
     for found in Scanner::new(&block, hasher()) {
         let (offset, len) = match found {
-            Found::Record { offset, len, record } => {
+            BlockPart::Record { offset, len, record } => {
                 assert_eq!(Record::read(&block[offset..], &hasher()), Ok((record, len)), "the scanner invents nothing");
                 let mut again = Vec::new();
                 record.encode(&hasher(), &mut again);
                 assert_eq!(Record::read(&again, &hasher()), Ok((record, again.len())), "a record comes back");
                 (offset, len)
             }
-            Found::Damage { offset, len, is_tail, .. } => {
+            BlockPart::Damage { offset, len, is_tail, .. } => {
                 assert_eq!(is_tail, offset + len == block.len());
                 (offset, len)
             }

@@ -10,7 +10,7 @@ pub fn run(input: &[u8]) {
     if let Some(control) = jetstream_meta::take_over::InventoryMessage::decode(input) {
         assert_eq!(jetstream_meta::take_over::InventoryMessage::decode(&control.encode()), Some(control));
     }
-    if let Ok(inventory) = store::format::inventory::Inventory::decode(input) {
-        assert_eq!(store::format::inventory::Inventory::decode(inventory.encode().as_bytes()), Ok(inventory));
+    if let Ok(inventory) = store_format::inventory::Inventory::decode(input) {
+        assert_eq!(store_format::inventory::Inventory::decode(inventory.encode().as_bytes()), Ok(inventory));
     }
 }

@@ -2,15 +2,15 @@
 
 use clock::Timestamp;
 use jetstream_replica::{Applied, RepairMessage, StreamEntry};
-use store::format::checksum::Hasher;
-use store::format::consumer::ConsumerState;
-use store::format::index::Index;
-use store::format::schedule::Schedules;
-use store::format::snapshot::StoreSnapshot;
-use store::format::sources::Sources;
-use store::format::ttl::Expiries;
-use store::format::{message_ids, meta, sequence_set};
 use store::{MemoryStore, StoreConfig};
+use store_format::checksum::Hasher;
+use store_format::consumer::ConsumerState;
+use store_format::index::Index;
+use store_format::schedule::Schedules;
+use store_format::snapshot::StoreSnapshot;
+use store_format::sources::Sources;
+use store_format::ttl::Expiries;
+use store_format::{message_ids, meta, sequence_set};
 
 /// The input is the file without its checksum, which no mutation would hit.
 pub fn run_index(body: &[u8]) {

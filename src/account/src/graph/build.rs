@@ -12,7 +12,7 @@ use super::import::{ImportedService, ImportedStream};
 use super::system;
 use super::{AccountGraph, AccountView};
 use crate::account::{AccountConfig, AccountName};
-use crate::error::{GraphError, GraphErrorKind, Place};
+use crate::error::{AccountItem, GraphError, GraphErrorKind};
 use crate::import_export::{ServiceImport, StreamImport};
 use crate::mapping::Mappings;
 
@@ -62,13 +62,13 @@ impl<'a> Builder<'a> {
         for config in configs {
             for (index, import) in config.stream_imports.iter().enumerate() {
                 let added = builder.add_stream(&config.name, import);
-                builder.note(&config.name, Place::StreamImport(index), &import.subject, added);
+                builder.note(&config.name, AccountItem::StreamImport(index), &import.subject, added);
             }
         }
         for config in configs {
             for (index, import) in config.service_imports.iter().enumerate() {
                 let added = builder.add_service(&config.name, import);
-                builder.note(&config.name, Place::ServiceImport(index), &import.subject, added);
+                builder.note(&config.name, AccountItem::ServiceImport(index), &import.subject, added);
             }
         }
         if let Some(system_account) = system_account {
@@ -91,10 +91,15 @@ impl<'a> Builder<'a> {
             _ => None,
         });
         let subject = mapping.map_or("", |mapping| &mapping.source);
-        self.note(&config.name, Place::Mapping(place), subject, Err(GraphErrorKind::Mapping { destination, source }));
+        self.note(
+            &config.name,
+            AccountItem::Mapping(place),
+            subject,
+            Err(GraphErrorKind::Mapping { destination, source }),
+        );
     }
 
-    fn note(&mut self, account: &AccountName, place: Place, subject: &str, added: Result<(), GraphErrorKind>) {
+    fn note(&mut self, account: &AccountName, place: AccountItem, subject: &str, added: Result<(), GraphErrorKind>) {
         if let Err(kind) = added {
             self.errors.push(GraphError { account: account.clone(), place, subject: subject.to_owned(), kind });
         }

@@ -8,7 +8,7 @@ use subject::overlap::is_subset;
 use subject::subject::{is_literal, is_valid_subject, token_at};
 
 use crate::account::{AccountConfig, AccountName};
-use crate::error::{GraphError, GraphErrorKind, Place};
+use crate::error::{AccountItem, GraphError, GraphErrorKind};
 use crate::import_export::{Export, ExportKind, LatencyConfig, ResponseKind, ServiceExport};
 
 /// How long a reply route lives if the export says nothing.
@@ -87,8 +87,8 @@ impl Exports {
         let mut exports = Self { account: config.name.clone(), streams: Vec::new(), services: Vec::new() };
         for (index, export) in config.exports.iter().enumerate() {
             let place = match export.kind {
-                ExportKind::Stream(_) => Place::StreamExport(index),
-                ExportKind::Service(_) => Place::ServiceExport(index),
+                ExportKind::Stream(_) => AccountItem::StreamExport(index),
+                ExportKind::Service(_) => AccountItem::ServiceExport(index),
             };
             if let Err(kind) = exports.add(export, &is_known) {
                 errors.push(GraphError { account: config.name.clone(), place, subject: export.subject.clone(), kind });
@@ -99,7 +99,7 @@ impl Exports {
                 for offer in exports.services.iter_mut().filter(|offer| offer.subject == export.subject) {
                     Arc::make_mut(&mut offer.what).latency = None;
                 }
-                let place = Place::ServiceExport(index);
+                let place = AccountItem::ServiceExport(index);
                 errors.push(GraphError { account: config.name.clone(), place, subject: export.subject.clone(), kind });
             }
         }

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use subject::overlap::matches_filter;
 
 use super::*;
-use crate::error::{GraphErrorKind, Place};
+use crate::error::{AccountItem, GraphErrorKind};
 use crate::import_export::{
     Export, ExportKind, LatencyConfig, LatencySampling, ResponseKind, ServiceExport, ServiceImport, StreamExport,
     StreamImport,
@@ -214,7 +214,7 @@ fn only_accounts_that_are_listed_may_import() {
             "Error adding service import \"svc.x\": service import not authorized"
         ]
     );
-    assert_eq!((errors[1].account.as_str(), errors[1].place), ("B", Place::ServiceImport(0)));
+    assert_eq!((errors[1].account.as_str(), errors[1].place), ("B", AccountItem::ServiceImport(0)));
 }
 
 #[test]
@@ -326,7 +326,7 @@ fn mappings_belong_to_their_account_and_are_refused_with_their_text() {
     let found = error(mapping(&[("n", 60), ("o", 50)]));
     assert_eq!(
         (found.place, found.to_string().as_str()),
-        (Place::Mapping(1), "Error adding mapping for \"m\" : total weight needs to be <= 100")
+        (AccountItem::Mapping(1), "Error adding mapping for \"m\" : total weight needs to be <= 100")
     );
 }
 
@@ -377,7 +377,10 @@ fn circles_of_stream_imports_are_refused() {
         Account::new("C").stream("s").takes_stream("B", "s", "", ""),
     ];
     let found = error(three);
-    assert_eq!((found.account.as_str(), found.place, found.kind), ("C", Place::StreamImport(0), GraphErrorKind::Cycle));
+    assert_eq!(
+        (found.account.as_str(), found.place, found.kind),
+        ("C", AccountItem::StreamImport(0), GraphErrorKind::Cycle)
+    );
     let different = vec![
         Account::new("A").stream("a").takes_stream("B", "b", "", ""),
         Account::new("B").stream("b").takes_stream("A", "a", "", ""),

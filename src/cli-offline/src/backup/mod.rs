@@ -15,7 +15,7 @@ use cli_base::invocation::Invocation;
 use cli_base::quantity;
 use disk::RealDisk;
 use serde_json::Value;
-use store::BackupDamage;
+use store_backup::BackupDamage;
 use store_inspect::backup::Backup;
 use store_inspect::finding::messages_text;
 

@@ -11,8 +11,9 @@ use disk::RealDisk;
 use jetstream_api::{StreamName, read_stored_stream};
 use serde::Serialize;
 use serde_json::{Value, json};
-use store::format::cipher::{Cipher, ServerKey};
-use store::{DirectoryKeys, Restore, StoreConfig, StoreDirectory};
+use store::{DirectoryKeys, StoreConfig, StoreDirectory};
+use store_backup::Restore;
+use store_format::cipher::{Cipher, ServerKey};
 use store_inspect::InspectError;
 use subject::overlap::filters_overlap;
 

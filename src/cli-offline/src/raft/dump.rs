@@ -55,7 +55,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
                 term: Some(entry.term),
                 commit: Some(entry.commit),
                 leader: entry.leader,
-                entries: entry.entries.iter().map(store_inspect::raft::Entry::to_json).collect(),
+                entries: entry.entries.iter().map(store_inspect::raft::AppendedEntry::to_json).collect(),
                 error: None,
             },
             Err(error) => {

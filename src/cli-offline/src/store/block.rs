@@ -7,7 +7,7 @@ use cli_base::output::{Block, Table, View};
 use cli_base::quantity;
 use data_encoding::BASE64;
 use serde::Serialize;
-use store::format::record::RecordKind;
+use store_format::record::RecordKind;
 use store_inspect::InspectError;
 use store_inspect::block::{BlockFault, Step};
 use store_inspect::picture::{Picture, block_of};

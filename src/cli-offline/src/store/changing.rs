@@ -9,7 +9,7 @@ use cli_base::output::{Block, View};
 use cli_base::quantity;
 use cli_base::shell;
 use serde::Serialize;
-use store::format::cipher::ServerKey;
+use store_format::cipher::ServerKey;
 use store_inspect::change::{Applied, Changer, Plan, apply};
 
 use super::in_use;

@@ -7,7 +7,7 @@ use cli_base::output::{Block, Fields, Table, View};
 use cli_base::quantity;
 use serde::Serialize;
 use serde_json::Value;
-use store::format::consumer::{ConsumerState, SequencePair};
+use store_format::consumer::{ConsumerState, SequencePair};
 use store_inspect::InspectError;
 use store_inspect::change::plan_consumer;
 use store_inspect::consumer::{ConsumerReader, StateFile};

@@ -8,7 +8,7 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table};
 use cli_base::quantity;
 use serde::Serialize;
-use store::format::cipher::ServerKey;
+use store_format::cipher::ServerKey;
 use store_inspect::asset::Lock;
 use store_inspect::change::{plan_decrypt, plan_rotate};
 use store_inspect::consumer::ConsumerReader;
@@ -111,8 +111,8 @@ fn row(asset: String, lock: &Lock) -> Row {
         Lock::Locked => Row { asset, key: "locked", number: None, cipher: None },
         Lock::Open(opened) => {
             let cipher = match opened.key.cipher() {
-                store::format::cipher::Cipher::ChaCha => "chacha",
-                store::format::cipher::Cipher::Aes => "aes",
+                store_format::cipher::Cipher::ChaCha => "chacha",
+                store_format::cipher::Cipher::Aes => "aes",
             };
             Row { asset, key: "opens", number: Some(opened.by as u64 + 1), cipher: Some(cipher) }
         }

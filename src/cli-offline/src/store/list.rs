@@ -113,8 +113,8 @@ fn encryption(reader: &StreamReader) -> &'static str {
         Lock::Plain => "none",
         Lock::Locked => "locked",
         Lock::Open(opened) => match opened.key.cipher() {
-            store::format::cipher::Cipher::ChaCha => "chacha",
-            store::format::cipher::Cipher::Aes => "aes",
+            store_format::cipher::Cipher::ChaCha => "chacha",
+            store_format::cipher::Cipher::Aes => "aes",
         },
     }
 }

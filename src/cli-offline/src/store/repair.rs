@@ -10,7 +10,7 @@ use cli_base::invocation::Invocation;
 use cli_base::output::{Block, Table, View};
 use cli_base::quantity;
 use serde::Serialize;
-use store::format::cipher::ServerKey;
+use store_format::cipher::ServerKey;
 use store_inspect::InspectError;
 use store_inspect::change::{Extent, Plan, UndoEntry, discard, plan_repair, undo, undo_entries, undo_loss};
 use store_inspect::finding::Severity;

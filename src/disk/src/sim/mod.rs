@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use clock::Timestamp;
 
-use crate::access::{Disk, Entry, File, Metadata, OpenMode};
+use crate::access::{DirEntry, Disk, File, Metadata, OpenMode};
 use crate::error::{Error, Operation, Result};
 use crate::open_files::OpenFiles;
 use file::SimFile;
@@ -237,7 +237,7 @@ impl Disk for SimDisk {
         doomed.finish(Operation::SyncDir, path)
     }
 
-    fn list(&self, path: &Path) -> Result<Vec<Entry>> {
+    fn list(&self, path: &Path) -> Result<Vec<DirEntry>> {
         let mut state = self.state();
         state.check(Operation::List, path)?;
         state.list(path, Operation::List)

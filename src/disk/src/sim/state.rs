@@ -9,7 +9,7 @@ use clock::Rng;
 use super::bytes::Inode;
 use super::names::{self, NameChange, Names, Node};
 use super::{CrashOutcome, Fault};
-use crate::access::{Entry, OpenMode};
+use crate::access::{DirEntry, OpenMode};
 use crate::error::{Error, Operation, Result};
 
 /// Whether the machine stops at the operation that was just counted.
@@ -252,16 +252,16 @@ impl State {
         names::sync(dir, &mut self.unsynced_names, &mut self.durable_names);
     }
 
-    pub(super) fn list(&self, path: &Path, operation: Operation) -> Result<Vec<Entry>> {
+    pub(super) fn list(&self, path: &Path, operation: Operation) -> Result<Vec<DirEntry>> {
         match self.node(path, operation)? {
             Node::Dir => {}
             Node::File(_) => return Err(Error::new(operation, path, io::Error::from(io::ErrorKind::NotADirectory))),
         }
         let children = self.names.iter().filter(|(child, _)| child.parent() == Some(path));
-        let mut entries: Vec<Entry> = children
+        let mut entries: Vec<DirEntry> = children
             .filter_map(|(child, node)| {
                 let name = child.file_name()?.to_string_lossy().into_owned();
-                Some(Entry { name, is_dir: *node == Node::Dir })
+                Some(DirEntry { name, is_dir: *node == Node::Dir })
             })
             .collect();
         entries.sort();

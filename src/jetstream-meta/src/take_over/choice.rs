@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use jetstream_api::short_hash;
 use raft_group::ServerId;
-use store::format::consumer::ConsumerState;
-use store::format::cursor::Cursor;
-use store::format::inventory::{Assigned, Inventory, ListedConsumer, ListedStream, LogEnd};
+use store_format::consumer::ConsumerState;
+use store_format::cursor::Cursor;
+use store_format::inventory::{Assigned, Inventory, ListedConsumer, ListedStream, LogEnd};
 
 /// The inventories that one server knows, including its own.
 #[derive(Debug)]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::Moment;
 use raft_group::ServerId;
-use store::format::cursor::Cursor;
+use store_format::cursor::Cursor;
 
 use crate::codec::{Field, encode, variants};
 

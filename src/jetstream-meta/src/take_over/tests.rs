@@ -3,8 +3,8 @@ use std::time::Duration;
 use clock::Moment;
 use jetstream_api::short_hash;
 use raft_group::ServerId;
-use store::format::consumer::{ConsumerState, SequencePair};
-use store::format::inventory::{Assigned, ConsumerFiles, Inventory, ListedConsumer, ListedStream, LogEnd, StreamFiles};
+use store_format::consumer::{ConsumerState, SequencePair};
+use store_format::inventory::{Assigned, ConsumerFiles, Inventory, ListedConsumer, ListedStream, LogEnd, StreamFiles};
 
 use super::{Beginning, Choice, Fetches, Inventories, InventoryMessage};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use jetstream_meta::{Error, MemberState, Offer, Request};
 use raft_group::Role;
 use store::DirectoryKeys;
-use store::format::cipher::{Cipher, ServerKey};
+use store_format::cipher::{Cipher, ServerKey};
 
 use crate::network::{ACCOUNT, Network, code, config};
 use crate::server::Process;

@@ -3,9 +3,9 @@
 use std::sync::LazyLock;
 
 use store::ConsumerStore;
-use store::format::checksum::Hasher;
-use store::format::cursor::{put_counted, put_uvarint};
-use store::format::snapshot::put_ranges;
+use store_format::checksum::Hasher;
+use store_format::cursor::{put_counted, put_uvarint};
+use store_format::snapshot::put_ranges;
 
 use super::Applied;
 

@@ -7,20 +7,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use clock::Timestamp;
+use digest::Digests;
 use jetstream::{DirectGets, Input, StreamContext, consumer_store_config, store_config};
 use jetstream_api::{ConsumerConfig, StreamConfig, json, read_consumer_config, read_stream_config};
-use store::format::consumer::ConsumerState;
-use store::format::message_ids::MessageId;
+use snapshot::SnapshotPace;
 use store::{
     AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, Durability, MemoryConsumerStore, Removal, ReplicaStore,
     StoreConfig, StoredMessage, StreamStore,
 };
+use store_format::consumer::ConsumerState;
+use store_format::message_ids::MessageId;
 
 use crate::change::{Change, ConsumerChange, StreamEntry};
 use crate::error::LocalFault;
 use crate::message_ids::MessageIds;
-use digest::Digests;
-use snapshot::SnapshotPace;
 
 pub use digest::Digest;
 pub(crate) use digest::hash;

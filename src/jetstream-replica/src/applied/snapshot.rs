@@ -1,6 +1,6 @@
 //! Snapshots of a replica: making one, when one is due, and continuing from one.
 //!
-//! The store writes the file ([`store::format::snapshot`]). The replica adds these bytes, with numbers, times and bytes as in entries:
+//! The store writes the file ([`store_format::snapshot`]). The replica adds these bytes, with numbers, times and bytes as in entries:
 //!
 //! | field | type |
 //! |---|---|
@@ -21,14 +21,14 @@ use clock::{Moment, Timestamp};
 use jetstream_api::{StreamConfig, json};
 use level::Level;
 use raft_group::{Bug, GroupId, LogPoint, Membership};
-use store::format::FormatError;
-use store::format::consumer::ConsumerState;
-use store::format::cursor::{Cursor, put_counted, put_uvarint};
-use store::format::snapshot::StoreSnapshot;
 use store::{
-    ConsumerStore, FileStore, HeldSnapshot, MemoryConsumerStore, ReplicaStore, SequenceSet, SnapshotOutcome,
-    SnapshotWrite, StoreConfig, StoreLocation,
+    ConsumerStore, FileStore, HeldSnapshot, MemoryConsumerStore, ReplicaStore, SnapshotOutcome, SnapshotWrite,
+    StoreConfig, StoreLocation,
 };
+use store_format::consumer::ConsumerState;
+use store_format::cursor::{Cursor, put_counted, put_uvarint};
+use store_format::snapshot::StoreSnapshot;
+use store_format::{FormatError, SequenceSet};
 
 use super::{Applied, AppliedConsumer, EntryId, configured, read_config};
 use crate::change::{check_level, consumer_config, name, number, put_consumer_config, put_time, time};

@@ -29,10 +29,10 @@
 
 use clock::Timestamp;
 use level::Level;
-use store::format::FormatError;
-use store::format::consumer::ConsumerState;
-use store::format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
 use store::{AckPolicy, ConsumerStoreConfig, Delivery, Filter, NewMessage, Purge, Removal};
+use store_format::FormatError;
+use store_format::consumer::ConsumerState;
+use store_format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
 
 /// The longest entry, unless it has only one change.
 pub const ENTRY_LEN_MAX: usize = 1 << 20;
@@ -300,7 +300,7 @@ impl<'a> Change<'a> {
                 put_time(out, *time);
                 (4, &[])
             }
-            Self::Remove(seq, Removal::Mark) => numbers(out, 5, &[*seq]),
+            Self::Remove(seq, Removal::Tombstone) => numbers(out, 5, &[*seq]),
             Self::Remove(seq, Removal::Erase) => numbers(out, 6, &[*seq]),
             Self::Purge(purge) => {
                 let (scope, number, filter) = match purge {
@@ -358,7 +358,7 @@ impl<'a> Change<'a> {
             }
             3 => Self::Time(time(fields)?),
             4 => Self::Skip { count: number(fields)?, time: time(fields)? },
-            5 => Self::Remove(number(fields)?, Removal::Mark),
+            5 => Self::Remove(number(fields)?, Removal::Tombstone),
             6 => Self::Remove(number(fields)?, Removal::Erase),
             7 => Self::Purge(match (fields.u8("the scope of a purge")?, number(fields)?) {
                 (0, _) => Purge::All,

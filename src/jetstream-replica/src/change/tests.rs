@@ -1,7 +1,7 @@
 use clock::Rng;
 use jetstream_api::StreamConfig;
-use store::format::consumer::{Pending, SequencePair};
 use store::{MemoryStore, StoreConfig};
+use store_format::consumer::{Pending, SequencePair};
 
 use super::*;
 use crate::{Applied, EntryId};
@@ -35,7 +35,7 @@ fn change<'a>(kind: u64, rng: &mut Rng, bytes: &'a [u8]) -> Change<'a> {
         9 => Change::ClearSources,
         10 => Change::Source { name: one, seq: a, identity: two },
         11 => Change::Config(br#"{"name":"S","max_msgs":3,"max_age":5,"duplicate_window":9}"#),
-        12 => Change::Remove(a, Removal::Mark),
+        12 => Change::Remove(a, Removal::Tombstone),
         13 => Change::Remove(a, Removal::Erase),
         14 => Change::Skip { count: a >> 8, time },
         15 => Change::Expire { time, msgs_max: a, last_seq: b },

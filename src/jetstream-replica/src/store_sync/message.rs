@@ -18,11 +18,11 @@
 
 use level::Level;
 use raft_group::{GroupId, PeerId};
-use store::format::FormatError;
-use store::format::cursor::{Cursor, put_counted, put_uvarint};
-use store::format::record::{RECORD_LEN_MAX, encoded_len, is_possible_subject};
-use store::format::snapshot::{put_ranges, ranges};
-use store::{SequenceSet, StoredMessage};
+use store::StoredMessage;
+use store_format::cursor::{Cursor, put_counted, put_uvarint};
+use store_format::record::{RECORD_LEN_MAX, encoded_len, is_possible_subject};
+use store_format::snapshot::{put_ranges, ranges};
+use store_format::{FormatError, SequenceSet};
 
 use crate::applied::Digest;
 use crate::change::{number, put_time, time};

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use clock::Moment;
 use raft_group::{GroupId, Lane, ServerId};
-use store::{Removal, SequenceSet};
+use store::Removal;
+use store_format::SequenceSet;
 
 use super::Context;
 use super::message::{DeletedResponse, RepairMessage};
@@ -124,7 +125,7 @@ impl MissedDeletes {
         let within = deleted.ranges().map(|(first, last)| (first.max(state.first_seq), last.min(state.last_seq)));
         let missed_deletes = runs_without(within.filter(|(first, last)| first <= last), &store.deleted());
         let mut seqs = missed_deletes.into_iter().flat_map(|(first, last)| first..=last);
-        match seqs.try_for_each(|seq| store.remove(seq, Removal::Mark).map(drop)) {
+        match seqs.try_for_each(|seq| store.remove(seq, Removal::Tombstone).map(drop)) {
             Ok(()) if next == 0 => self.known_index = self.known_index.max(index),
             Ok(()) => return next,
             Err(error) => tracing::warn!("JetStream stream '{}' cannot be repaired: {error}", context.label()),

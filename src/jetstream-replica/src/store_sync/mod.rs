@@ -24,17 +24,18 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clock::Moment;
+use comparison::Comparison;
 use level::Level;
 use raft_group::{Lane, Member, RaftGroup, RaftSnapshot, Role, ServerId};
-use store::{SequenceSet, Staging};
-
-use crate::applied::Digest;
-use crate::{Applied, LocalFault, ReplicaFiles};
-use comparison::Comparison;
 use receiver::Receiver;
 use repair::Repair;
 use sender::Sender;
+use store::Staging;
+use store_format::SequenceSet;
 use work::Job;
+
+use crate::applied::Digest;
+use crate::{Applied, LocalFault, ReplicaFiles};
 
 pub use message::{Chunk, DeletedResponse, RepairMessage, RepairResponse, Step};
 pub use settings::{SyncSettings, TransferSlots};

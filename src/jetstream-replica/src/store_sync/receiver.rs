@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use clock::Moment;
 use raft_group::{PeerId, RaftSnapshot, ServerId};
-use store::format::compression::BLOCK_LEN_MAX;
 use store::{Base, Hold, Staging};
+use store_format::compression::BLOCK_LEN_MAX;
 
 use super::message::{Chunk, SNAPSHOT_PART, Step};
 use super::settings::Slot;

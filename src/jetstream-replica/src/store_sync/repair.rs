@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use clock::Moment;
 use raft_group::{GroupId, Lane, ServerId};
-use store::{SequenceSet, StoredMessage};
+use store::StoredMessage;
+use store_format::SequenceSet;
 
 use super::message::{RepairMessage, RepairResponse};
 use super::missed_deletes::MissedDeletes;

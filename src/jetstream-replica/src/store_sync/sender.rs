@@ -280,7 +280,7 @@ impl Sending {
 
 impl Progress {
     /// Counts the messages of a block as done.
-    pub(super) fn add(&mut self, snapshot: &store::format::snapshot::StoreSnapshot, block: u64) {
+    pub(super) fn add(&mut self, snapshot: &store_format::snapshot::StoreSnapshot, block: u64) {
         let blocks = &snapshot.index.blocks;
         let place = blocks.binary_search_by_key(&block, |listed| listed.number).ok().filter(|_| block != SNAPSHOT_PART);
         self.done_bytes = self.done_bytes.saturating_add(place.map_or(0, |place| blocks[place].bytes));

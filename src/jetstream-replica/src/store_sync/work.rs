@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use jetstream_api::StreamConfig;
-use store::format::checksum::Hasher;
-use store::format::snapshot::StoreSnapshot;
 use store::{Base, Fetch, HeldSnapshot, StagingAccess};
+use store_format::checksum::Hasher;
+use store_format::snapshot::StoreSnapshot;
 
 use crate::applied::{configured, describe_snapshot, hash};
 use crate::{LocalFault, ReplicaFiles};

@@ -6,7 +6,7 @@ use jetstream::{Input, InputKind};
 use jetstream_api::request::MsgDeleteRequest;
 use jetstream_api::{ConsumerConfig, Nanos};
 use raft_group::{RaftLog, Settings};
-use store::format::compression::is_compressed;
+use store_format::compression::is_compressed;
 
 use crate::cluster::{START, config, consumer};
 use crate::trio::{CREDIT, TICK, Trio, payload};

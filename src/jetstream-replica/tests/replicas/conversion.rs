@@ -10,8 +10,8 @@ use jetstream::{Input, InputKind, Outputs, Stream, StreamContext, store_config};
 use jetstream_api::request::MsgDeleteRequest;
 use jetstream_api::{StorageType, StreamConfig};
 use jetstream_replica::{Applied, EntryId, FoundFiles, Group, LeaderParts, LocalFault, ReplicaFiles, StreamLeader};
-use store::format::cipher::{Cipher, ServerKey};
 use store::{DirectoryKeys, Durability, FileStore, MemoryStore, Position, StoreConfig, StoreDirectory};
+use store_format::cipher::{Cipher, ServerKey};
 
 use crate::cluster::{Everybody, START, config, consumer, text};
 use crate::picture::Picture;

@@ -11,12 +11,13 @@ use jetstream_replica::{
 };
 use level::Level;
 use raft_group::{GroupId, HostEffect, HostInput, Lane, Liveness, PeerId};
-use store::format::checksum::Hasher;
-use store::format::consumer::{ConsumerState, Pending, SequencePair};
 use store::{
-    AckPolicy, ConsumerStoreConfig, Delivery, Filter, MemoryStore, NewMessage, Purge, Removal, SequenceSet,
-    StoreConfig, StoredMessage,
+    AckPolicy, ConsumerStoreConfig, Delivery, Filter, MemoryStore, NewMessage, Purge, Removal, StoreConfig,
+    StoredMessage,
 };
+use store_format::SequenceSet;
+use store_format::checksum::Hasher;
+use store_format::consumer::{ConsumerState, Pending, SequencePair};
 
 use crate::trio::Trio;
 
@@ -48,7 +49,7 @@ fn the_bytes_of_every_change_stay() {
         (Change::Append { message, place: Some((9, TIME)) }, 2, b"\x09\x06\x01s\x01hp"),
         (Change::Time(TIME), 3, &[6]),
         (Change::Skip { count: 9, time: TIME }, 4, &[9, 6]),
-        (Change::Remove(9, Removal::Mark), 5, &[9]),
+        (Change::Remove(9, Removal::Tombstone), 5, &[9]),
         (Change::Remove(9, Removal::Erase), 6, &[9]),
         (Change::Purge(Purge::All), 7, &[0, 0]),
         (Change::Purge(Purge::Below(9)), 7, &[1, 9]),

@@ -389,7 +389,7 @@ fn a_replica_that_differs_is_replaced_even_if_it_leads() {
         let mut trio = filled();
         let digest = trio.status(at).digest.expect("a check has followed the messages");
         assert_eq!(Vec::from_iter(trio.status(at).peers.iter().map(|peer| peer.1)), [digest; 2]);
-        trio.applied(at).store_mut().remove(50, Removal::Mark).unwrap();
+        trio.applied(at).store_mut().remove(50, Removal::Tombstone).unwrap();
         trio.publish(1);
         assert_eq!(trio.wait_until_equal().messages.len(), 101);
         assert_eq!(trio.counts.distrusts, [0, 1, 2].map(|server| u64::from(server == at)));

@@ -118,7 +118,7 @@ pub(crate) fn random_log(seed: u64, rounds: u64) -> (Vec<Vec<u8>>, Vec<Model>) {
                         message: NewMessage { subject, headers, payload: payload.as_bytes() },
                         place: None,
                     },
-                    66..74 => Change::Remove(seq, Removal::Mark),
+                    66..74 => Change::Remove(seq, Removal::Tombstone),
                     74..85 => Change::Remove(seq, Removal::Erase),
                     85 => Change::Purge(Purge::All),
                     86 => Change::Purge(Purge::Below(seq + 6)),

@@ -3,11 +3,11 @@
 use clock::Timestamp;
 use jetstream_api::StreamConfig;
 use jetstream_replica::Applied;
-use store::format::consumer::ConsumerState;
-use store::format::message_ids::MessageId;
-use store::format::schedule::Schedules;
-use store::format::sources::Sources;
 use store::{Filter, StoredMessage, StreamState};
+use store_format::consumer::ConsumerState;
+use store_format::message_ids::MessageId;
+use store_format::schedule::Schedules;
+use store_format::sources::Sources;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Picture {

@@ -8,10 +8,10 @@ use clock::{Moment, Rng};
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation, SimDisk};
 use jetstream::store_config;
 use jetstream_replica::{Applied, Change, EntryId, FoundSnapshot, Group, LocalFault, StreamEntry};
-use store::format::cipher::{Cipher, ServerKey};
 use store::{
     DirectoryKeys, Durability, FileStore, NewMessage, Removal, StoreConfig, StoreDirectory, StoreLocation, StreamStore,
 };
+use store_format::cipher::{Cipher, ServerKey};
 
 use crate::cluster::{START, config};
 use crate::model::{Model, random_log};
@@ -337,7 +337,7 @@ fn a_snapshot_is_due_after_many_entries_and_a_minute_after_an_erasure() {
         }
         [soon, later].map(|now| applied.is_snapshot_due(now))
     };
-    assert_eq!(apply(Change::Remove(1, Removal::Mark), false), [false, false]);
+    assert_eq!(apply(Change::Remove(1, Removal::Tombstone), false), [false, false]);
     assert_eq!(apply(Change::Remove(2, Removal::Erase), false), [false, true]);
     assert_eq!(apply(Change::RevokeIds(1), true), [false, false]);
     let long = vec![b'a'; 32 << 20];

@@ -18,8 +18,8 @@ use raft_group::{
     Assignment, Body, BootstrapServer, Entry, GroupId, HostEffect, HostInput, Leaders, Liveness, LogChange, LogTrust,
     MemoryLog, Message, Payload, RaftLog, RaftMessage, ServerChange, Settings, Start, StreamId, TrustRecord,
 };
-use store::format::cipher::{Cipher, ServerKey};
 use store::{DirectoryKeys, StoreDirectory};
+use store_format::cipher::{Cipher, ServerKey};
 
 use crate::cluster::{Everybody, START, text};
 use crate::picture::Picture;

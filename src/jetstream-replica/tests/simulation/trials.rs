@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use disk::Disk;
 use jetstream_meta::{Request, StreamRecord};
 use raft_group::{RaftLog, StreamId};
-use store::format::checksum::Hasher;
-use store::format::record::RecordKind;
-use store::format::scan::{Found, Scanner};
+use store_format::checksum::Hasher;
+use store_format::record::RecordKind;
+use store_format::scan::{BlockPart, Scanner};
 
 use crate::operator::ACCOUNT;
 use crate::server::Input;
@@ -63,7 +63,7 @@ impl World {
         for (path, bytes) in self.servers[slot].files.disk.files() {
             let number = path.to_str().and_then(|it| it.strip_prefix(&directory)?.strip_suffix(".blk")?.parse().ok());
             for found in number.into_iter().flat_map(|number| Scanner::new(&bytes, Hasher::for_block(name, number))) {
-                if let Found::Record { offset, len, record } = found
+                if let BlockPart::Record { offset, len, record } = found
                     && record.kind == RecordKind::Message
                 {
                     let header_len = 22 + record.subject.len()..26 + record.subject.len();

@@ -14,7 +14,7 @@ use jetstream_api::response::SnapshotStarted;
 use jetstream_api::{ApiError, ErrorCode, StreamState, json};
 use parking_lot::{Condvar, Mutex};
 use server_core::{AccountState, Batch, InternalDelivery, InternalReceiver};
-use store::BackupWriter;
+use store_backup::BackupWriter;
 use subject::subject::is_valid_publish_subject;
 
 use super::answer::{Answer, Outcome};

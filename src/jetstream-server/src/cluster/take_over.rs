@@ -19,8 +19,8 @@ use parking_lot::Mutex;
 use raft_group::ServerId;
 use serde_json::{Map, Value};
 use server_core::Batch;
-use store::format::inventory::{INVENTORY, Inventory};
 use store::{ConsumerStore, Durability, FileConsumerStore, StoreDirectory};
+use store_format::inventory::{INVENTORY, Inventory};
 
 use super::Cluster;
 use super::reconciler::Name;
@@ -272,7 +272,7 @@ fn read_part(context: &JetStreamContext, offset: u64) -> Result<InventoryMessage
 /// Makes the consumers on disk the chosen ones, durably. After a crash, the same choices complete it.
 fn write_consumers(directory: &StoreDirectory, (account, stream): &Name, beginning: &Beginning<'_>) -> Outcome<()> {
     let location = |name: &str| -> Outcome<_> {
-        store::reader::rules::check_name(name)?;
+        store::rules::check_name(name)?;
         Ok(directory.consumer_location(account, stream, name))
     };
     for name in &beginning.deleted {

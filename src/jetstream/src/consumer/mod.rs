@@ -224,7 +224,7 @@ impl Consumer {
 
     /// What was delivered and acknowledged.
     #[must_use]
-    pub(crate) fn store_state(&self) -> &store::format::consumer::ConsumerState {
+    pub(crate) fn store_state(&self) -> &store_format::consumer::ConsumerState {
         self.store.state()
     }
 

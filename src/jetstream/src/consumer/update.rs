@@ -1,8 +1,8 @@
 //! Changes of a consumer from outside: another configuration, another start, a stream that lost messages.
 
 use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, check_consumer_reset};
-use store::format::consumer::{ConsumerState, SequencePair};
 use store::{ConsumerStore, StoredMessage, StreamStore};
+use store_format::consumer::{ConsumerState, SequencePair};
 
 use super::pending::Cursor;
 use super::settings::{Settings, consumer_store_config};

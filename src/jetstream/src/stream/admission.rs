@@ -4,7 +4,7 @@
 //! on different threads cannot take the same room.
 
 use jetstream_api::ApiError;
-use store::format::record::encoded_len;
+use store_format::record::encoded_len;
 
 use super::Stream;
 use super::dedupe::Dedupe;

@@ -3,8 +3,8 @@
 use jetstream_api::{ConsumerConfig, DeliverPolicy};
 use serde::Serialize;
 use serde_json::value::RawValue;
-use store::format::consumer::{ConsumerState, SequencePair};
 use store::{Filter, StoredMessage};
+use store_format::consumer::{ConsumerState, SequencePair};
 
 use super::Stream;
 

@@ -284,7 +284,7 @@ impl Stream {
         self.store.revoke_message_ids(first);
         for seq in first..=self.last.seq {
             // A store that fails here refuses everything from now on, and recovery takes the rest away.
-            let _ = self.store.remove(seq, Removal::Mark);
+            let _ = self.store.remove(seq, Removal::Tombstone);
         }
     }
 

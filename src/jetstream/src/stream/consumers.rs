@@ -400,7 +400,7 @@ impl Stream {
         }
         if !self.consumers.need(seq, &self.loaded.subject) {
             // A store that fails says so to the next who writes; the message stays until then.
-            let _ = self.store.remove(seq, Removal::Mark);
+            let _ = self.store.remove(seq, Removal::Tombstone);
         }
     }
 
@@ -448,7 +448,7 @@ impl Stream {
         while self.store.load_next_into(&[], from, &mut self.loaded).unwrap_or(false) {
             from = self.loaded.seq + 1;
             if !self.consumers.need(self.loaded.seq, &self.loaded.subject) {
-                let _ = self.store.remove(self.loaded.seq, Removal::Mark);
+                let _ = self.store.remove(self.loaded.seq, Removal::Tombstone);
             }
         }
         self.handle_removed(context);

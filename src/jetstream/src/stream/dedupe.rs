@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clock::Timestamp;
 use hashbrown::{DefaultHashBuilder, HashTable};
-use store::format::message_ids::MessageId;
+use store_format::message_ids::MessageId;
 
 /// What is remembered of an id; its bytes stand in a buffer beside.
 #[derive(Debug, Clone, Copy)]

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, StreamConfig};
 use store::StreamStore;
-use store::format::consumer::ConsumerState;
-use store::format::message_ids::MessageId;
+use store_format::consumer::ConsumerState;
+use store_format::message_ids::MessageId;
 
 use super::{Stream, SubscriptionChange};
 use crate::environment::StreamContext;

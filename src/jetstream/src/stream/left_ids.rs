@@ -5,7 +5,7 @@
 
 use clock::Timestamp;
 use jetstream_api::StorageType;
-use store::format::message_ids::{KeptMessageIds, MessageId};
+use store_format::message_ids::{KeptMessageIds, MessageId};
 
 use super::Stream;
 

@@ -127,7 +127,7 @@ impl Stream {
                 break;
             }
             wanted = Some((batch.id.to_vec(), place - 1));
-            self.store.remove(seq, Removal::Mark)?;
+            self.store.remove(seq, Removal::Tombstone)?;
             seq -= 1;
             if place == 1 {
                 break;

@@ -100,7 +100,7 @@ impl Stream {
             return Err(self.missing(request.seq));
         }
         self.read_ids_if_used(context.now.wall);
-        let how = if request.no_erase { Removal::Mark } else { Removal::Erase };
+        let how = if request.no_erase { Removal::Tombstone } else { Removal::Erase };
         let removed = self.store.remove(request.seq, how);
         self.handle_removed(context);
         self.keep_left_ids(context.now.wall, true);

@@ -10,8 +10,8 @@ use jetstream_api::headers::{self, Rollup, parse_ttl};
 use jetstream_api::schedule::Schedule;
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jiff::tz::TimeZone;
-use store::format::schedule::ScheduleEntry;
 use store::{Filter, StoredMessage};
+use store_format::schedule::ScheduleEntry;
 use subject::overlap::filters_overlap;
 use subject::subject::is_valid_publish_subject;
 

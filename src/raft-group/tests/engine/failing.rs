@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 
-use disk::{Disk, Entry, Error, File, Metadata, OpenFiles, OpenMode, Operation, RealDisk, Result};
+use disk::{DirEntry, Disk, Error, File, Metadata, OpenFiles, OpenMode, Operation, RealDisk, Result};
 
 #[derive(Debug, Default)]
 pub(crate) struct Switches {
@@ -48,7 +48,7 @@ impl Disk for FailingDisk {
         RealDisk.sync_dir(path)
     }
 
-    fn list(&self, path: &Path) -> Result<Vec<Entry>> {
+    fn list(&self, path: &Path) -> Result<Vec<DirEntry>> {
         RealDisk.list(path)
     }
 

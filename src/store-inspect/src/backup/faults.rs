@@ -3,7 +3,7 @@
 use std::io;
 
 use serde_json::Value;
-use store::BackupItem;
+use store_backup::BackupItem;
 
 use crate::InspectError;
 

@@ -2,8 +2,10 @@
 
 mod faults;
 
-use store::BackupDamage;
-pub use store::reader::backup::{Backup, BackupFormat, BackupSummary, archive_state, consumer_value, raise_floor};
+use store_backup::BackupDamage;
+pub use store_backup::reader::backup::{
+    Backup, BackupFormat, BackupSummary, archive_state, consumer_value, raise_floor,
+};
 
 use self::faults::Faults;
 use crate::Result;
@@ -53,11 +55,11 @@ mod tests {
 
     use clock::Timestamp;
     use disk::{Disk, RealDisk};
-    use store::BackupWriter;
+    use store_backup::BackupWriter;
 
     use super::*;
     use crate::InspectError;
-    use crate::fixtures::backup_fixture;
+    use crate::backup_fixtures::backup_fixture;
     use crate::messages::Selection;
 
     fn messages(backup: &Backup) -> Vec<(u64, i64, [Vec<u8>; 3])> {

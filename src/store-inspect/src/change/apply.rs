@@ -7,15 +7,14 @@ use std::sync::Arc;
 use clock::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
-use store::SequenceSet;
-use store::format::checksum::Hasher;
-use store::format::cipher::{AssetKey, ServerKey};
-use store::format::consumer::{ConsumerState, SequencePair};
-use store::format::cursor::Cursor;
-use store::format::high_water::HighWater;
-use store::format::meta;
-use store::format::record::RecordKind;
-use store::reader::rules::Evidence;
+use store::rules::Evidence;
+use store_format::checksum::Hasher;
+use store_format::cipher::{AssetKey, ServerKey};
+use store_format::consumer::{ConsumerState, SequencePair};
+use store_format::cursor::Cursor;
+use store_format::high_water::HighWater;
+use store_format::record::RecordKind;
+use store_format::{SequenceSet, meta};
 
 use super::journal::{Journal, invalid};
 use super::metadata::{sealing_key, second_copies};
@@ -72,15 +71,17 @@ pub fn apply(changer: &Changer, plan: &Plan) -> Result<Applied> {
         .filter_map(|planned| planned.action.asset())
         .map(|of| (&*of.account, &*of.stream))
         .collect();
-    let mut marks: Vec<_> =
-        streams.into_iter().filter_map(|(account, stream)| Mark::read(&changer.root, account, stream)).collect();
+    let mut marks: Vec<_> = streams
+        .into_iter()
+        .filter_map(|(account, stream)| HighWaterMark::read(&changer.root, account, stream))
+        .collect();
     let mut journal = Journal::begin(&changer.root, plan, changer.now)?;
     for planned in &plan.actions {
         changer.act(&planned.action, &mut journal)?;
         if let Action::RestoreMeta { asset: AssetRef { account, stream, consumer: None } } = &planned.action
             && !marks.iter().any(|mark| (mark.account, mark.stream) == (account, stream))
         {
-            marks.extend(Mark::read_restored(&changer.root, account, stream)?);
+            marks.extend(HighWaterMark::read_restored(&changer.root, account, stream)?);
         }
         // The next action looks at it, too.
         let changed = planned.action.asset();
@@ -92,14 +93,14 @@ pub fn apply(changer: &Changer, plan: &Plan) -> Result<Applied> {
 }
 
 /// How far a stream had come, as its server has noted. Without this the note would mean nothing once blocks are other files.
-struct Mark<'a> {
+struct HighWaterMark<'a> {
     account: &'a str,
     stream: &'a str,
     evidence: Evidence,
     mark: HighWater,
 }
 
-impl<'a> Mark<'a> {
+impl<'a> HighWaterMark<'a> {
     /// The note of a stream, if it counts.
     fn read(root: &StoreRoot, account: &'a str, stream: &'a str) -> Option<Self> {
         let mut evidence = Evidence::new(&root.stream_dir(account, stream), stream);

@@ -2,8 +2,8 @@
 
 use clock::Timestamp;
 use serde::Serialize;
-use store::SequenceSet;
-use store::format::record::RecordKind;
+use store_format::SequenceSet;
+use store_format::record::RecordKind;
 
 use super::plan::{Action, AssetRef, Plan};
 use crate::Result;

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use store::format::consumer::ConsumerState;
+use store_format::consumer::ConsumerState;
 
 use super::adopt::replicas;
 use super::plan::{Action, AssetRef, Plan};
@@ -54,7 +54,7 @@ impl ClusterState {
             None => return Ok(String::new()),
             Some(Err(reason)) => {
                 return Ok(format!(
-                    "the consumers, acknowledgements and messages that only its mark and Raft log have, which cannot be read: {reason}"
+                    "the consumers, acknowledgements and messages that only its snapshot and Raft log have, which cannot be read: {reason}"
                 ));
             }
             Some(Ok(replica)) => replica,
@@ -88,7 +88,7 @@ impl ClusterState {
                 bytes
             });
             let asset = AssetRef::consumer(account, &entry.name, name);
-            let does = format!("writes consumer {name} of {} as its mark and Raft log have it", entry.name);
+            let does = format!("writes consumer {name} of {} as its snapshot and Raft log have it", entry.name);
             plan.push(Action::PutConsumer { asset, config, state }, does, "");
         }
         let deleted = entry.consumers.iter().filter(|name| !replica.consumers.contains_key(*name));

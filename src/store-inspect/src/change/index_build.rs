@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
-use store::SequenceSet;
-use store::format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
-use store::format::index::{Index, IndexBlock, IndexSubject};
-use store::format::record::{Record, RecordKind};
-use store::format::sequence_set;
 use store::header_value;
 use store::message_ttl;
+use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store_format::index::{Index, IndexBlock, IndexSubject};
+use store_format::record::{Record, RecordKind};
+use store_format::{SequenceSet, sequence_set};
 
 use super::journal::Journal;
 use super::rewrite::{block_path, file_of, key_path};

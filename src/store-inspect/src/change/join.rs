@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use clock::Timestamp;
 use store::Label;
-use store::format::inventory::INVENTORY;
+use store_format::inventory::INVENTORY;
 
 use super::adopt::{plan_detach, replicas, set_groups_aside};
 use super::detach::ClusterState;

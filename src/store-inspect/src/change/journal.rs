@@ -1,7 +1,7 @@
 //! [`Journal`]: what was replaced, written ahead, and putting it back.
 //!
 //! `nats-rs/undo/ID/journal.jsonl` holds one JSON object a line: first a head, then one step each, synced before the
-//! step is done. What a step replaces or removes is copied to `nats-rs/undo/ID/N` before that. The last line is a mark that
+//! step is done. What a step replaces or removes is copied to `nats-rs/undo/ID/N` before that. The last line is a status that
 //! all is done; behind it follows another when somebody begins to take the change back.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,7 +26,7 @@ const JOURNAL_LEN_MAX: u64 = 256 << 20;
 /// Date and time to the second: `20260131T120000`.
 pub(super) const STAMP_LEN: usize = 15;
 const UNDONE: &str = ".undone";
-/// The form of journals, and since which one they end with a mark.
+/// The form of journals, and since which one they end with a status.
 const SCHEMA_VERSION: u32 = 2;
 
 /// The first line.
@@ -60,7 +60,7 @@ pub(super) enum Step {
 /// How far a change is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "mark", rename_all = "kebab-case")]
-enum Mark {
+enum Status {
     /// All steps are done.
     Done,
     /// They are being taken back.
@@ -72,7 +72,7 @@ enum Mark {
 #[serde(untagged)]
 enum Line {
     Step(Step),
-    Mark(Mark),
+    Status(Status),
 }
 
 /// Writes steps ahead and does them.
@@ -127,7 +127,7 @@ impl Journal {
 
     /// Notes that all steps are done.
     pub(super) fn finish(&mut self) -> Result<()> {
-        self.append(&Mark::Done)
+        self.append(&Status::Done)
     }
 
     /// Where a directory may be prepared that a step then moves to its place.
@@ -206,16 +206,16 @@ pub struct UndoEntry {
 struct Written {
     head: Head,
     steps: Vec<Step>,
-    /// The last mark.
-    mark: Option<Mark>,
+    /// The last status.
+    status: Option<Status>,
     /// Length of the whole lines.
     len: u64,
 }
 
 impl Written {
     fn is_cut_short(&self) -> bool {
-        let is_marked = self.head.schema_version >= SCHEMA_VERSION;
-        !self.steps.is_empty() && is_marked && self.mark != Some(Mark::Done)
+        let has_status = self.head.schema_version >= SCHEMA_VERSION;
+        !self.steps.is_empty() && has_status && self.status != Some(Status::Done)
     }
 }
 
@@ -331,7 +331,7 @@ pub fn discard(root: &StoreRoot, id: &str) -> Result<u64> {
 
 /// Notes that a change is being taken back, behind the whole lines of its journal.
 fn note_undoing(root: &StoreRoot, dir: &Path, len: u64) -> Result<()> {
-    let mut text = serde_json::to_vec(&Mark::Undoing).map_err(|source| json_error(dir, source))?;
+    let mut text = serde_json::to_vec(&Status::Undoing).map_err(|source| json_error(dir, source))?;
     text.push(b'\n');
     let file = root.disk.open(&dir.join(JOURNAL), OpenMode::Write)?;
     file.set_len(len)?;
@@ -388,11 +388,11 @@ fn read_journal(root: &StoreRoot, dir: &Path) -> Result<Written> {
         // It was stopped before it had done anything.
         None => Head::of_name(&dir.file_name().unwrap_or_default().to_string_lossy()),
     };
-    let mut written = Written { head, steps: Vec::new(), mark: None, len: len as u64 };
+    let mut written = Written { head, steps: Vec::new(), status: None, len: len as u64 };
     for line in lines {
         match serde_json::from_slice(line).map_err(|source| json_error(dir, source))? {
             Line::Step(step) => written.steps.push(step),
-            Line::Mark(mark) => written.mark = Some(mark),
+            Line::Status(status) => written.status = Some(status),
         }
     }
     Ok(written)

@@ -47,7 +47,7 @@ fn messages_that_a_server_has_given_up_come_back_from_its_copy() {
             let message = NewMessage { subject: b"s.a", headers: b"", payload: &[seq; 30] };
             store.append(message, Timestamp::from_nanos(i64::from(seq))).expect("there is space");
         }
-        store.remove(17, store::Removal::Mark).expect("the disk works").expect("it was there");
+        store.remove(17, store::Removal::Tombstone).expect("the disk works").expect("it was there");
         store.stop().expect("there is space");
         drop(store);
         // An earlier version could not read this block, kept a copy, and rewrote it without its messages.

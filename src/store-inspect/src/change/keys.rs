@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use clock::Timestamp;
-use store::format::checksum::Hasher;
-use store::format::cipher::ServerKey;
-use store::format::index::Index;
-use store::format::meta;
-use store::reader::rules::key_copy_path;
+use store::rules::key_copy_path;
+use store_format::checksum::Hasher;
+use store_format::cipher::ServerKey;
+use store_format::index::Index;
+use store_format::meta;
 
 use super::journal::{Journal, invalid};
 use super::plan::{Action, AssetRef, Plan};

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use disk::{Disk, SimDisk};
-use store::format::consumer::{ConsumerState, SequencePair};
 use store::{FileStore, StoreConfig, StoreLocation};
+use store_format::consumer::{ConsumerState, SequencePair};
 
 use super::tests::{NOW, changer, findings, killed_stream};
 use super::{Extent, apply, plan_index, plan_repair};

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use serde_json::Value;
-use store::reader::rules::restorable_meta;
 use store::{DirectoryKeys, StoreDirectory};
 
 use super::plan::{Action, AssetRef, Plan};
@@ -179,5 +178,12 @@ pub(super) fn second_copies(
         Lock::Open(opened) => keys.as_configured(&opened),
     };
     let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, keys);
-    restorable_meta(root, &directory, (&asset.account, &asset.stream, asset.consumer.as_deref()))
+    let (account, stream, consumer) = (&asset.account, &asset.stream, asset.consumer.as_deref());
+    let dir = match consumer {
+        None => directory.stream_location(account, stream).dir,
+        Some(consumer) => directory.consumer_location(account, stream, consumer).dir,
+    };
+    directory
+        .restorable_meta(account, stream, consumer)
+        .map_err(InspectError::of_store(root.relative(&dir.join("meta.inf"))))
 }

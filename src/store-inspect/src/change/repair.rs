@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 
 use clock::Timestamp;
 use store::Filter;
-use store::SequenceSet;
+use store_format::SequenceSet;
 
 use super::journal::cut_short;
 use super::metadata::plan_restored;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use store::format::cipher::AssetKey;
-use store::format::compression;
-use store::format::record::{Record, RecordKind};
+use store_format::cipher::AssetKey;
+use store_format::compression;
+use store_format::record::{Record, RecordKind};
 
 use super::index_build;
 use super::journal::{Journal, invalid};
@@ -99,7 +99,7 @@ pub(super) fn restore_messages(
     let block =
         if is_there { reader.read_block(number)? } else { BlockBytes { plain: Vec::new(), ..kept.block.clone() } };
     // Messages ascend; what deletes some may follow in any order.
-    let (mut messages, mut marks) = (BTreeMap::new(), Vec::new());
+    let (mut messages, mut others) = (BTreeMap::new(), Vec::new());
     let bytes = |block: &BlockBytes, offset: usize, len: usize| {
         block.plain.get(offset..offset.saturating_add(len)).unwrap_or_default().to_vec()
     };
@@ -109,7 +109,7 @@ pub(super) fn restore_messages(
         Step::Other { offset, len, record, .. } if record.kind != RecordKind::Tombstone => {
             messages.insert(record.seq, bytes(&block, offset, len));
         }
-        Step::Other { offset, len, .. } => marks.extend(bytes(&block, offset, len)),
+        Step::Other { offset, len, .. } => others.extend(bytes(&block, offset, len)),
     });
     kept.block.walk(&reader.hasher(number), |step| {
         if let Step::Message { offset, len, record } = step
@@ -118,7 +118,7 @@ pub(super) fn restore_messages(
             messages.insert(record.seq, bytes(&kept.block, offset, len));
         }
     });
-    let content = messages.into_values().flatten().chain(marks).collect();
+    let content = messages.into_values().flatten().chain(others).collect();
     let is_last = reader.block_numbers()?.last().is_none_or(|last| *last <= number);
     if !is_there && let Some(key) = reader.kept_key(copy)? {
         journal.write(&key_path(reader, number), &key)?;

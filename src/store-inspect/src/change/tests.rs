@@ -8,16 +8,16 @@ use std::sync::Arc;
 
 use clock::{Rng, Timestamp};
 use disk::{CrashOutcome, Disk, OpenMode, SimDisk};
-use store::SequenceSet;
-use store::format::checksum::Hasher;
-use store::format::cipher::{Cipher, ServerKey};
-use store::format::index::Index;
-use store::format::meta::sum_text;
-use store::format::record::{Record, RecordKind};
 use store::{
     AckPolicy, ConsumerStore, ConsumerStoreConfig, DirectoryKeys, FileConsumerStore, FileStore, NewMessage, Removal,
     StoreConfig, StoreDirectory, StoreLocation,
 };
+use store_format::SequenceSet;
+use store_format::checksum::Hasher;
+use store_format::cipher::{Cipher, ServerKey};
+use store_format::index::Index;
+use store_format::meta::sum_text;
+use store_format::record::{Record, RecordKind};
 
 use super::{
     Action, AssetRef, Changer, Extent, Plan, Unsolved, apply, cut_short, index_build, plan_compaction, plan_consumer,
@@ -177,7 +177,7 @@ fn the_last_block_is_compacted_and_keeps_what_was_deleted_and_the_last_sequence(
     for removed in [1..=18, 3..=20, 1..=20] {
         let (disk, location, config, block) = killed_stream(0);
         let mut store = FileStore::open(location.clone(), config.clone(), NOW).expect("opens");
-        removed.clone().for_each(|seq| _ = store.remove(seq, Removal::Mark).expect("the disk works"));
+        removed.clone().for_each(|seq| _ = store.remove(seq, Removal::Tombstone).expect("the disk works"));
         store.stop().expect("the disk works");
         drop(store);
         let (root, scope) = StoreRoot::find(Arc::new(disk.clone()), Path::new("/js")).expect("a store");

@@ -13,8 +13,8 @@
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use store::format::FormatError;
-use store::format::cursor::Cursor;
+use store_format::FormatError;
+use store_format::cursor::Cursor;
 
 use super::{PeerState, operation, peer_text};
 
@@ -42,7 +42,7 @@ pub enum EntryKind {
 
 /// One entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct AppendedEntry {
     /// What it is for.
     pub kind: EntryKind,
     /// Its content.
@@ -63,7 +63,7 @@ pub struct AppendEntry {
     /// The index of the record before.
     pub previous_index: u64,
     /// What it carries.
-    pub entries: Vec<Entry>,
+    pub entries: Vec<AppendedEntry>,
 }
 
 impl EntryKind {
@@ -114,13 +114,13 @@ impl AppendEntry {
             let Some((kind, data)) = cursor.take(len, "an entry")?.split_first() else {
                 return Err(FormatError::Inconsistent { what: "an entry has no kind" });
             };
-            entries.push(Entry { kind: EntryKind::from_byte(*kind), data: data.to_vec() });
+            entries.push(AppendedEntry { kind: EntryKind::from_byte(*kind), data: data.to_vec() });
         }
         Ok(Self { leader, term, commit, previous_term, previous_index, entries })
     }
 }
 
-impl Entry {
+impl AppendedEntry {
     /// The entry as JSON: its kind, and what it says.
     #[must_use]
     pub fn to_json(&self) -> Value {

@@ -11,10 +11,10 @@ mod verify;
 use std::ops::ControlFlow;
 
 use serde::Serialize;
-use store::format::FormatError;
-use store::format::checksum::{CHECKSUM_LEN, Hasher};
-use store::format::cursor::Cursor;
-use store::format::inventory::LogEnd;
+use store_format::FormatError;
+use store_format::checksum::{CHECKSUM_LEN, Hasher};
+use store_format::cursor::Cursor;
+use store_format::inventory::LogEnd;
 
 use super::asset::AssetMeta;
 use super::key_ring::KeyRing;
@@ -26,7 +26,7 @@ use super::{InspectError, Result};
 
 pub(crate) use assigned::peers;
 pub use assigned::{AssignedStream, assigned_streams};
-pub use entry::{AppendEntry, Entry, EntryKind};
+pub use entry::{AppendEntry, AppendedEntry, EntryKind};
 pub use operation::operation;
 pub use snapshot::{Snapshot, assignments, state_json};
 pub use verify::verify_group;

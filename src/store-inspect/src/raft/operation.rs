@@ -1,9 +1,9 @@
 //! What normal entries say: the first byte is the operation.
 
 use serde_json::{Value, json};
-use store::format::FormatError;
-use store::format::compression::{decode_block, decompress_stream};
-use store::format::cursor::Cursor;
+use store_format::FormatError;
+use store_format::compression::{decode_block, decompress_stream};
+use store_format::cursor::Cursor;
 
 /// No operation is longer after decompression.
 const LEN_MAX: usize = 256 << 20;

@@ -5,12 +5,11 @@
 //! sequences, that of a consumer the content of `o.dat`.
 
 use serde_json::{Value, json};
-use store::format::FormatError;
-use store::format::checksum::Hasher;
-use store::format::compression::decode_block;
-use store::format::consumer::ConsumerState;
-use store::format::cursor::Cursor;
-use store::format::sequence_set;
+use store_format::checksum::Hasher;
+use store_format::compression::decode_block;
+use store_format::consumer::ConsumerState;
+use store_format::cursor::Cursor;
+use store_format::{FormatError, sequence_set};
 
 use super::{META_GROUP, PeerState, checked};
 
@@ -120,7 +119,7 @@ fn stream_state(state: &[u8]) -> Result<Value, FormatError> {
 /// A consumer's state as JSON, in the names of the server's answers.
 #[must_use]
 pub(crate) fn consumer_json(state: &ConsumerState) -> Value {
-    let pair = |pair: store::format::consumer::SequencePair| json!({ "consumer_seq": pair.consumer_seq, "stream_seq": pair.stream_seq });
+    let pair = |pair: store_format::consumer::SequencePair| json!({ "consumer_seq": pair.consumer_seq, "stream_seq": pair.stream_seq });
     let pending: Vec<Value> = state
         .pending
         .iter()

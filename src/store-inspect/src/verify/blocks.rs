@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use clock::Timestamp;
 use serde_json::Value;
-use store::SequenceSet;
-use store::format::index::IndexBlock;
-use store::format::record::RECORD_LEN_MIN;
-use store::reader::rules::is_told_right;
+use store::rules::is_told_right;
+use store_format::SequenceSet;
+use store_format::index::IndexBlock;
+use store_format::record::RECORD_LEN_MIN;
 
 use super::{Check, Depth, SubjectCheck};
 use crate::block::{BlockFault, DamagedBytes};

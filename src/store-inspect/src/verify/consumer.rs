@@ -1,6 +1,6 @@
 //! Consumers: metadata, and positions that fit each other and the stream.
 
-use store::format::consumer::ConsumerState;
+use store_format::consumer::ConsumerState;
 
 use super::Check;
 use super::metadata::{check_meta, is_never_created, never_created};

@@ -5,14 +5,12 @@ use std::path::Path;
 use disk::Disk;
 use serde_json::Value;
 use store::CATCH_UP;
-use store::format::checksum::Hasher;
-use store::format::schedule::Schedules;
-use store::format::snapshot::StoreSnapshot;
-use store::format::sources::Sources;
-use store::format::ttl::Expiries;
-use store::reader::rules::before_damage;
-use store::reader::rules::is_unmade;
-use store::reader::rules::meta_copy_path;
+use store::rules::{before_damage, is_unmade, meta_copy_path};
+use store_format::checksum::Hasher;
+use store_format::schedule::Schedules;
+use store_format::snapshot::StoreSnapshot;
+use store_format::sources::Sources;
+use store_format::ttl::Expiries;
 
 use super::{Check, Depth, runs_of};
 use crate::Result;
@@ -52,7 +50,7 @@ impl Check<'_> {
                 Severity::Error,
                 FindingKind::RaftDamaged,
                 &place,
-                format!("the mark is damaged: {error}"),
+                format!("the snapshot is damaged: {error}"),
             )
             .effect("this replica cannot continue from its log")
             .next("start the server; it fetches the stream from another replica");
@@ -260,7 +258,7 @@ fn check_config(json: &Value, place: &FindingPlace<'_>, name: &str, name_key: &s
 }
 
 /// Returns the finding for a file that a later version has written.
-pub(super) fn newer(place: &FindingPlace<'_>, error: &store::format::FormatError) -> Finding {
+pub(super) fn newer(place: &FindingPlace<'_>, error: &store_format::FormatError) -> Finding {
     Finding::new(
         Severity::Warning,
         FindingKind::MetaLevel,

@@ -13,7 +13,7 @@ pub(super) use blocks::runs_of;
 use std::collections::{BTreeMap, BTreeSet};
 
 use clock::Timestamp;
-use store::SequenceSet;
+use store_format::SequenceSet;
 use subjects::SubjectCheck;
 
 use super::Result;

@@ -10,8 +10,8 @@ use std::hash::BuildHasher;
 use std::ops::ControlFlow;
 
 use hashbrown::{DefaultHashBuilder, HashSet};
-use store::SequenceSet;
-use store::format::record::Record;
+use store_format::SequenceSet;
+use store_format::record::Record;
 
 use super::Check;
 use crate::finding::{Finding, FindingKind, Severity};

@@ -3,17 +3,17 @@
 //! A bucket that is larger than what may be in memory would read a whole block for most of its changes otherwise.
 
 use clock::Timestamp;
+use store_format::checksum::Hasher;
+use store_format::record::{RECORD_LEN_MAX, Record, RecordFault, RecordKind};
 
 use super::{Backing, BlockStore, Edge};
 use crate::error::Result;
-use crate::format::checksum::Hasher;
-use crate::format::record::{RECORD_LEN_MAX, Record, RecordFault, RecordKind};
 
 /// A message this close behind the last one goes on with it: then a whole block is worth reading.
 pub(super) const NEAR: u64 = 64;
 /// How much is read of a block for a single record at first.
 const PART_LEN: usize = 4096;
-/// At most this many parts are read for a single record: marks of removals may lie before it.
+/// At most this many parts are read for a single record: tombstones may lie before it.
 const PARTS_MAX: usize = 8;
 /// From so many messages of a block on, all of it is worth reading.
 const ALONE_MAX: usize = 64;

@@ -3,15 +3,15 @@
 use std::io::ErrorKind;
 
 use clock::Timestamp;
+use store_format::checksum::Hasher;
+use store_format::record::{
+    RECORD_LEN_MAX, RECORD_LEN_MIN, Record, RecordKind, SEQUENCE_MAX, encoded_len, is_possible_subject,
+};
 
 use super::{Backing, Block, BlockStore, Content, Edge, side_counts};
 use crate::config::{Durability, Limits};
 use crate::error::{Error, Refusal, Result};
 use crate::expiry::message_ttl;
-use crate::format::checksum::Hasher;
-use crate::format::record::{
-    RECORD_LEN_MAX, RECORD_LEN_MIN, Record, RecordKind, SEQUENCE_MAX, encoded_len, is_possible_subject,
-};
 use crate::ledger::Position;
 use crate::message::{NewMessage, header_value};
 use crate::replica_store::Ahead;
@@ -193,7 +193,7 @@ impl<B: Backing> BlockStore<B> {
         let edge = Edge { seq: record.seq, time: record.timestamp };
         if block.is_empty() {
             block.first = edge;
-            block.deleted = crate::sequence_set::SequenceSet::new();
+            block.deleted = store_format::SequenceSet::new();
         } else if block.last.seq + 1 < record.seq {
             block.deleted.insert_range(block.last.seq + 1, record.seq - 1);
         }
@@ -230,7 +230,7 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Adds a record without a message to the last block, which has room for it.
-    pub(super) fn push_mark(&mut self, record: &Record<'_>) {
+    pub(super) fn push_placeholder(&mut self, record: &Record<'_>) {
         self.turn_hasher();
         let Some(block) = self.blocks.back_mut() else { return };
         if let Some(content) = &mut block.content {
@@ -259,7 +259,7 @@ impl<B: Backing> BlockStore<B> {
         }
         self.make_room(RECORD_LEN_MIN)?;
         let edge = Edge { seq: to, time: now.max(self.last.time) };
-        self.push_mark(&Record::skip(to, edge.time));
+        self.push_placeholder(&Record::skip(to, edge.time));
         if let Some(block) = self.blocks.back_mut() {
             block.keep_last(edge);
         }

@@ -1,15 +1,15 @@
 //! [`Backing`]: where the bytes of blocks are kept.
 
 use clock::Timestamp;
+use store_format::block_file::BlockFile;
+use store_format::high_water::HighWater;
+use store_format::index::Index;
+use store_format::message_ids::{KeptMessageIds, MessageId};
+use store_format::snapshot::StoreSnapshot;
 
 use super::side_state::SideFiles;
 use crate::error::Result;
 use crate::file::StoreLocation;
-use crate::format::block_file::BlockFile;
-use crate::format::high_water::HighWater;
-use crate::format::index::Index;
-use crate::format::message_ids::{KeptMessageIds, MessageId};
-use crate::format::snapshot::StoreSnapshot;
 use crate::snapshot_write::SnapshotWrite;
 use crate::sync_request::SyncRequest;
 

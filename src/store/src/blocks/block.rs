@@ -1,11 +1,11 @@
 //! [`Block`]: what is known of one block, whether its content is in memory or not.
 
 use clock::Timestamp;
+use store_format::SequenceSet;
+use store_format::index::IndexBlock;
 
 use super::content::{Content, Parsed, Whole};
 use super::places::Places;
-use crate::format::index::IndexBlock;
-use crate::sequence_set::SequenceSet;
 
 /// A sequence and when it was stored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

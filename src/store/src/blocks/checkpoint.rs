@@ -1,14 +1,14 @@
 //! Writing the state, so that the next start need not read the blocks.
 
 use clock::Timestamp;
+use store_format::checksum::{CHECKSUM_LEN, Checksum};
+use store_format::high_water::{ANCHORS_MAX, HighWater};
+use store_format::index::{Index, IndexSubject};
+use store_format::sequence_set;
 
 use super::{Backing, BlockStore, SideFiles};
 use crate::config::Durability;
 use crate::error::Result;
-use crate::format::checksum::{CHECKSUM_LEN, Checksum};
-use crate::format::high_water::{ANCHORS_MAX, HighWater};
-use crate::format::index::{Index, IndexSubject};
-use crate::format::sequence_set;
 use crate::sync_request::SyncRequest;
 
 /// The state is not written when its deletions would take more than this; it is then rebuilt at the next start.
@@ -144,7 +144,7 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn note_high_water(&mut self, is_synced: bool) {
         let seq = self.visible_last();
         self.maintenance.high_water = seq;
-        // What follows the last mark of a replica is cut off at its next start.
+        // What follows the last snapshot of a replica is cut off at its next start.
         if B::IS_VOLATILE || seq == 0 || self.is_applying() {
             return;
         }

@@ -1,11 +1,11 @@
 //! Maintenance of full blocks: compression, and rewriting those that are mostly dead.
 
 use clock::Timestamp;
+use store_format::checksum::Hasher;
+use store_format::record::{RECORD_LEN_MIN, Record};
 
 use super::{Backing, Block, BlockStore, Edge, Parsed};
 use crate::error::Result;
-use crate::format::checksum::Hasher;
-use crate::format::record::{RECORD_LEN_MIN, Record};
 
 impl<B: Backing> BlockStore<B> {
     /// Does one piece of maintenance: writes a damaged block anew, or the state if that is due at `now`, compresses a full block, encrypts or compresses
@@ -92,11 +92,11 @@ impl<B: Backing> BlockStore<B> {
         Ok(self.blocks.iter().any(|block| block.number == number && is_mostly_dead(block)))
     }
 
-    /// Rewrites a block with its live messages and the tombstones that are still needed. With `marked`, the block as a mark lists
+    /// Rewrites a block with its live messages and the tombstones that are still needed. With `listed`, the block as a snapshot lists
     /// it, the messages stay that were live then.
-    pub(super) fn rewrite_block(&mut self, number: u64, marked: Option<&Block>) -> Result<()> {
+    pub(super) fn rewrite_block(&mut self, number: u64, listed: Option<&Block>) -> Result<()> {
         let Some(index) = self.blocks.iter().position(|block| block.number == number) else { return Ok(()) };
-        let Some(bytes) = self.compacted(index, marked)? else { return Ok(()) };
+        let Some(bytes) = self.compacted(index, listed)? else { return Ok(()) };
         let is_last = index + 1 == self.blocks.len();
         self.outdate_checkpoint();
         if self.config.is_compressed && !is_last {
@@ -112,13 +112,13 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// The plain bytes of a block without what is dead and not needed.
-    fn compacted(&mut self, index: usize, marked: Option<&Block>) -> Result<Option<Vec<u8>>> {
+    fn compacted(&mut self, index: usize, listed: Option<&Block>) -> Result<Option<Vec<u8>>> {
         self.ensure_loaded(index)?;
         let needed = self.needed_tombstones(index);
         let Some(block) = self.blocks.get(index) else { return Ok(None) };
         let Some(content) = &block.content else { return Ok(None) };
         let hasher = Hasher::for_block(&self.config.name, block.number);
-        let (mut bytes, kept) = (Vec::new(), marked.unwrap_or(block));
+        let (mut bytes, kept) = (Vec::new(), listed.unwrap_or(block));
         for slot in content.slots().filter(|slot| kept.is_live(slot.seq)) {
             if let Some(record) = content.record(slot) {
                 record.encode(&hasher, &mut bytes);
@@ -131,7 +131,7 @@ impl<B: Backing> BlockStore<B> {
         // The last message may be live in the block before, if this one has nothing but tombstones.
         if last.seq == self.last.seq && !self.is_live(last.seq) && !kept.is_live(last.seq) {
             // Its records may be all that tells of the last sequence.
-            last_mark(last, kept.is_empty()).encode(&hasher, &mut bytes);
+            last_placeholder(last, kept.is_empty()).encode(&hasher, &mut bytes);
         }
         Ok(Some(bytes))
     }
@@ -174,7 +174,7 @@ impl<B: Backing> BlockStore<B> {
         Ok(None)
     }
 
-    /// Prepares a block that is mostly dead to be written anew by a sync, which also covers the mark that makes the written state
+    /// Prepares a block that is mostly dead to be written anew by a sync, which also covers the tombstone that makes the written state
     /// unfit: that would take what goes for live. `None` if there is no such block.
     pub(super) fn prepare_rewriting(&mut self) -> Result<Option<Rewriting>> {
         let index = loop {
@@ -229,13 +229,13 @@ pub(super) struct Rewriting {
 
 /// What tells of a stream's last sequence when its message is gone. Other servers take a block to end with its last record that is no
 /// tombstone, and count what they know to be deleted behind that twice; in a block without messages they look for a tombstone.
-pub(super) const fn last_mark(last: Edge, is_block_empty: bool) -> Record<'static> {
+pub(super) const fn last_placeholder(last: Edge, is_block_empty: bool) -> Record<'static> {
     if is_block_empty { Record::tombstone(last.seq, last.time) } else { Record::skip(last.seq, last.time) }
 }
 
 /// Whether less than half of a block is live messages or tombstones, as far as its length is known.
 pub(super) fn is_mostly_dead(block: &Block) -> bool {
-    let marks = block.tombstones.as_ref().map_or(0, |tombstones| tombstones.len() * RECORD_LEN_MIN as u64);
-    let wanted = block.bytes.saturating_add(marks).saturating_mul(2);
+    let tombstones_len = block.tombstones.as_ref().map_or(0, |tombstones| tombstones.len() * RECORD_LEN_MIN as u64);
+    let wanted = block.bytes.saturating_add(tombstones_len).saturating_mul(2);
     !block.is_damaged && block.raw_len.is_some_and(|len| wanted < len as u64)
 }

@@ -1,6 +1,10 @@
 //! [`Content`]: the records of one block in memory, verified, found by sequence and by subject.
 
 use clock::Timestamp;
+use store_format::SequenceSet;
+use store_format::checksum::{CHECKSUM_LEN, Hasher};
+use store_format::record::{Record, RecordKind, SEQUENCE_MAX};
+use store_format::scan::{BlockPart, Scanner};
 
 use super::block::Edge;
 use super::chains::Chains;
@@ -8,10 +12,6 @@ use super::places::Places;
 use super::side_state::side_counts;
 use super::subject_hashes::SubjectHashes;
 use crate::filter::{Filter, any_matches};
-use crate::format::checksum::{CHECKSUM_LEN, Hasher};
-use crate::format::record::{Record, RecordKind, SEQUENCE_MAX};
-use crate::format::scan::{Found, Scanner};
-use crate::sequence_set::SequenceSet;
 
 /// Where a message lies in its block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,13 +121,13 @@ impl Parsed {
         let mut offsets = Vec::new();
         for found in Scanner::new(&bytes, *hasher) {
             match found {
-                Found::Record { offset, len, record } => {
+                BlockPart::Record { offset, len, record } => {
                     if let Some(start) = parsed.note_record((offset, len), &record) {
                         offsets.push(start);
                         on_message(&bytes, offset, &record);
                     }
                 }
-                Found::Damage { offset, len, is_zero, seq_hint, .. } => {
+                BlockPart::Damage { offset, len, is_zero, seq_hint, .. } => {
                     let after_seq = parsed.highest_seq();
                     parsed.damage.push(Damage { offset, len, is_zero, seq_hint, after_seq, before_seq: None });
                 }

@@ -33,7 +33,7 @@ impl<B: Backing> BlockStore<B> {
     pub fn prepare_for_go(&mut self) -> Result<u64> {
         self.ledger.check_healthy()?;
         if self.is_applying() {
-            // Mending would drop messages that the last mark lists.
+            // Mending would drop messages that the last snapshot lists.
             return Ok(0);
         }
         let damaged: Vec<u64> = self.blocks.iter().filter(|block| block.is_damaged).map(|block| block.number).collect();

@@ -1,11 +1,11 @@
 //! From assigned to durable: writing, syncing, and what may only happen after.
 
 use clock::Timestamp;
+use store_format::record::{Record, RecordKind};
 
 use super::{Backing, BlockStore, Edge};
 use crate::config::Durability;
 use crate::error::{Error, Result};
-use crate::format::record::{Record, RecordKind};
 use crate::ledger::{InFlight, Position};
 use crate::sync_request::{SyncOutcome, SyncRequest};
 
@@ -61,7 +61,7 @@ impl<B: Backing> BlockStore<B> {
         self.debts.obstacle = Some(error.to_string());
         let written = self.backing.written_len();
         let index = self.blocks.len() - 1;
-        let (messages, marks) = self.unwritten(written);
+        let (messages, tombstones) = self.unwritten(written);
         let first = messages.first().copied();
         for seq in &messages {
             // The last block's content is in memory, since it was just appended to.
@@ -79,7 +79,7 @@ impl<B: Backing> BlockStore<B> {
             block.raw_len = Some(written);
             block.is_damaged |= !is_cut;
         }
-        self.debts.tombstones.extend(marks);
+        self.debts.tombstones.extend(tombstones);
         match first {
             Some(revoked_from) => {
                 let is_skipped = self.debts.tombstones.iter().any(|(seq, _)| *seq >= revoked_from);
@@ -111,19 +111,19 @@ impl<B: Backing> BlockStore<B> {
 
     /// Messages and tombstones behind byte `written` of the last block. A skipped sequence becomes a tombstone.
     fn unwritten(&self, written: usize) -> (Vec<u64>, Vec<(u64, Timestamp)>) {
-        let (mut messages, mut marks) = (Vec::new(), Vec::new());
+        let (mut messages, mut tombstones) = (Vec::new(), Vec::new());
         let Some(content) = self.blocks.back().and_then(|block| block.content.as_ref()) else {
-            return (messages, marks);
+            return (messages, tombstones);
         };
         let mut rest = content.bytes().get(written..).unwrap_or_default();
         while let Ok((record, len)) = Record::frame(rest) {
             match record.kind {
                 RecordKind::Message => messages.push(record.seq),
-                RecordKind::Tombstone | RecordKind::Erased => marks.push((record.seq, record.timestamp)),
+                RecordKind::Tombstone | RecordKind::Erased => tombstones.push((record.seq, record.timestamp)),
             }
             rest = rest.get(len..).unwrap_or_default();
         }
-        (messages, marks)
+        (messages, tombstones)
     }
 
     /// Starts making everything assigned so far durable: writes it, and returns what has to be synced.
@@ -280,7 +280,7 @@ impl<B: Backing> BlockStore<B> {
                 // The search has found damage, which may have taken the message that had to go.
                 continue;
             }
-            self.remove_marked(index, seq)?;
+            self.remove_with_tombstone(index, seq)?;
             self.ledger.assign();
             if share.total == max + 1 {
                 return Ok(());
@@ -312,7 +312,7 @@ impl<B: Backing> BlockStore<B> {
     /// Removes the files of blocks whose end is durable.
     fn remove_doomed(&mut self) -> Result<()> {
         if !B::IS_VOLATILE && self.is_applying() {
-            // They wait for a mark.
+            // They wait for a snapshot.
             self.ledger.advance(self.ledger.assigned());
             return Ok(());
         }

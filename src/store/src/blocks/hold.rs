@@ -2,11 +2,12 @@
 
 use std::sync::{Arc, Weak};
 
+use store_format::FormatError;
+use store_format::snapshot::StoreSnapshot;
+
 use super::load::missing_ranges;
 use super::{Backing, Block, BlockStore, Parsed};
 use crate::error::{Error, Result};
-use crate::format::FormatError;
-use crate::format::snapshot::StoreSnapshot;
 use crate::held_snapshot::{HeldSnapshot, Hold};
 
 /// The holds on a store's blocks, including some that have ended.
@@ -72,10 +73,10 @@ pub(crate) fn verify_block(snapshot: &StoreSnapshot, number: u64, parsed: &Parse
     let ends_right =
         || bytes.len() as u64 == snapshot.tail_len && (bytes.is_empty() || bytes.ends_with(&index.last_checksum));
     let what = match listed.and_then(|place| index.blocks.get(place)) {
-        None => "the mark does not list it",
+        None => "the snapshot does not list it",
         Some(_) if !parsed.damage.is_empty() => "it is damaged",
         Some(listed) if !missing_ranges(&Block::from_index(listed), parsed).is_empty() => "it lacks messages",
-        Some(_) if is_file && number == index.last_block && !ends_right() => "it does not end as the mark says",
+        Some(_) if is_file && number == index.last_block && !ends_right() => "it does not end as the snapshot says",
         Some(_) => return Ok(()),
     };
     Err(Error::Format { file: format!("{number}.blk"), source: FormatError::Inconsistent { what } })

@@ -1,11 +1,12 @@
 //! Bringing the content of blocks into memory, and what is learned by it.
 
+use store_format::block_file::BlockFile;
+use store_format::checksum::Hasher;
+
 use super::places::Places;
 use super::{Backing, Block, BlockStore, Edge, Parsed};
 use crate::error::{Error, Result};
 use crate::filter::Filter;
-use crate::format::block_file::BlockFile;
-use crate::format::checksum::Hasher;
 use crate::per_subject::SubjectIndex;
 
 /// Fewer subjects are spread over so many messages that whole blocks are read for them.

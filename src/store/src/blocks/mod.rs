@@ -45,16 +45,17 @@ pub use side_state::SideFiles;
 pub(crate) use side_state::{SideState, side_counts};
 pub(crate) use tally::Tally;
 
+use store_format::SequenceSet;
+use store_format::checksum::Hasher;
+use store_format::index::IndexBlock;
+use store_format::schedule::Schedules;
+use store_format::sources::Sources;
+
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::expiry::ExpiryQueue;
-use crate::format::checksum::Hasher;
-use crate::format::index::IndexBlock;
-use crate::format::schedule::Schedules;
-use crate::format::sources::Sources;
 use crate::ledger::{Ledger, Position};
 use crate::per_subject::SubjectIndex;
-use crate::sequence_set::SequenceSet;
 use crate::state::{Lost, StreamState, Utilization};
 use crate::usage::{RemovedMessage, Usage, UsageChange};
 

@@ -3,14 +3,14 @@
 use std::collections::VecDeque;
 
 use clock::Timestamp;
+use store_format::checksum::Hasher;
+use store_format::record::Record;
 
 use super::{Backing, Block, BlockStore, Content, Debts, Edge};
 use crate::config::{Durability, StoreConfig};
 use crate::error::Result;
 use crate::expiry::lives_for_ever;
 use crate::filter::Filter;
-use crate::format::checksum::Hasher;
-use crate::format::record::Record;
 use crate::ledger::Position;
 use crate::message::StoredMessage;
 use crate::state::{Purge, Purged};
@@ -100,7 +100,7 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    /// As [`BlockStore::purge_all`], but the files stay until a mark no longer lists them.
+    /// As [`BlockStore::purge_all`], but the files stay until a snapshot no longer lists them.
     fn doom_all(&mut self, last: Edge) -> Result<()> {
         self.last = last;
         if let Err(error) = self.rotate() {
@@ -166,7 +166,7 @@ impl<B: Backing> BlockStore<B> {
     fn purge_below(&mut self, seq: u64) -> Result<()> {
         let whole = self.blocks.partition_point(|block| block.last.seq < seq).min(self.blocks.len() - 1);
         self.bury_ghosts()?;
-        // First the marks of what stays in a file, then the files that go whole.
+        // First the tombstones of what stays in a file, then the files that go whole.
         self.ensure_loaded(whole)?;
         let live = self.blocks.get(whole).map(live_seqs).unwrap_or_default();
         for below in live.into_iter().filter(|live| *live < seq) {
@@ -211,7 +211,7 @@ impl<B: Backing> BlockStore<B> {
         if let Some(seq) = filter.literal().and_then(|subject| self.subjects.get(subject)?.only_seq()) {
             // Nothing has to be looked for.
             let index = self.live_index(seq).filter(|_| seq <= to && count_max > 0);
-            return index.map_or(Ok(()), |index| self.remove_marked(index, seq));
+            return index.map_or(Ok(()), |index| self.remove_with_tombstone(index, seq));
         }
         let filters = std::slice::from_ref(filter);
         let mut left = count_max;
@@ -223,7 +223,7 @@ impl<B: Backing> BlockStore<B> {
                 }
                 left -= 1;
                 let Some(index) = self.live_index(seq) else { continue };
-                self.remove_marked(index, seq)?;
+                self.remove_with_tombstone(index, seq)?;
             }
         }
         Ok(())
@@ -291,7 +291,7 @@ impl<B: Backing> BlockStore<B> {
                 break;
             }
             match self.live_index(seq) {
-                Some(index) => self.remove_marked(index, seq)?,
+                Some(index) => self.remove_with_tombstone(index, seq)?,
                 None => self.side.expiries.remove(seq),
             }
             left -= 1;

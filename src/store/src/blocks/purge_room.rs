@@ -1,12 +1,13 @@
-//! Purges on a full disk: files that go whole free space for the marks of the rest; what needs more is refused.
+//! Purges on a full disk: files that go whole free space for the tombstones of the rest; what needs more is refused.
+
+use store_format::record::RECORD_LEN_MIN;
 
 use super::{Backing, BlockStore};
 use crate::error::Result;
 use crate::filter::Filter;
-use crate::format::record::RECORD_LEN_MIN;
 use crate::state::{Purge, Purged};
 
-/// What a file system may take beside the marks themselves.
+/// What a file system may take beside the tombstones themselves.
 const PAGE_LEN: u64 = 4096;
 
 /// Messages of one block, which is known by its number.
@@ -15,7 +16,7 @@ type Share = (u64, Vec<u64>);
 impl<B: Backing> BlockStore<B> {
     /// As [`BlockStore::purge`], for a client that can receive the error that the disk is full.
     ///
-    /// Each message that leaves a block in which others stay needs a mark. Where there is no room for these, blocks that go whole
+    /// Each message that leaves a block in which others stay needs a tombstone. Where there is no room for these, blocks that go whole
     /// are removed first. If this doesn't free enough either, nothing changes.
     ///
     /// # Errors
@@ -45,13 +46,13 @@ impl<B: Backing> BlockStore<B> {
         seq <= self.last.seq && self.blocks.front().is_some_and(|block| seq <= block.last.seq)
     }
 
-    /// Makes sure that there is room for the marks of a purge, which removes messages up to a sequence and up to a number.
+    /// Makes sure that there is room for the tombstones of a purge, which removes messages up to a sequence and up to a number.
     fn find_room(&mut self, filter: &Filter, (to, count_max): (u64, u64)) -> Result<()> {
         let total: u64 = self.subject_totals(filter).iter().map(|(_, total)| total).sum();
         if total.min(count_max) == 0 {
             return Ok(());
         }
-        match self.backing.check_room(marks_len(total.min(count_max))) {
+        match self.backing.check_room(tombstones_len(total.min(count_max))) {
             Err(error) if error.is_disk_full() => {}
             checked => return checked,
         }
@@ -64,18 +65,18 @@ impl<B: Backing> BlockStore<B> {
             shares.iter().try_for_each(|share| self.take_share_out(share))?;
             return self.purge_all(self.last);
         }
-        let (mut whole, mut freed, mut marks) = (Vec::new(), 0, 0);
+        let (mut whole, mut freed, mut tombstones) = (Vec::new(), 0, 0);
         for share in shares {
             if self.goes_whole(&share)? {
                 freed += self.backing.stored_len(share.0)?;
                 whole.push(share);
             } else {
-                marks += share.1.len() as u64;
+                tombstones += share.1.len() as u64;
             }
         }
-        if freed < marks_len(marks) {
+        if freed < tombstones_len(tombstones) {
             // Only part of the filter's messages may be wanted, so that there is room after all.
-            return self.backing.check_room(marks_len(count));
+            return self.backing.check_room(tombstones_len(count));
         }
         // The state would take the blocks for lost.
         self.outdate_checkpoint();
@@ -110,7 +111,7 @@ impl<B: Backing> BlockStore<B> {
     /// Whether nothing in a block is live or needed without these messages.
     fn goes_whole(&mut self, (number, seqs): &Share) -> Result<bool> {
         let Some(index) = self.blocks.iter().position(|block| block.number == *number) else { return Ok(false) };
-        // Its marks are only known then.
+        // Its tombstones are only known then.
         self.ensure_loaded(index)?;
         let Some(block) = self.blocks.get(index) else { return Ok(false) };
         // The last sequence must not be forgotten.
@@ -129,7 +130,7 @@ impl<B: Backing> BlockStore<B> {
     }
 }
 
-/// The space for the marks of this number of messages.
-const fn marks_len(count: u64) -> u64 {
+/// The space for the tombstones of this number of messages.
+const fn tombstones_len(count: u64) -> u64 {
     count.saturating_mul(RECORD_LEN_MIN as u64).saturating_add(PAGE_LEN)
 }

@@ -1,12 +1,12 @@
 //! Finding and counting messages. Blocks that cannot hold a match are not read.
 
 use clock::Timestamp;
+use store_format::record::Record;
 
 use super::alone::{End, NEAR};
 use super::{Backing, Block, BlockStore};
 use crate::error::{Error, Result};
 use crate::filter::Filter;
-use crate::format::record::Record;
 use crate::message::StoredMessage;
 use crate::per_subject::SubjectShare;
 use crate::state::SubjectState;

@@ -44,7 +44,7 @@ impl<B: Backing> BlockStore<B> {
         let numbers = self.blocks.iter().take(full).map(|block| block.number).filter(|number| *number >= from);
         let numbers: Vec<u64> = numbers.take(LOOKS_MAX).collect();
         if numbers.is_empty() {
-            // Others may wait for a mark.
+            // Others may wait for a snapshot.
             if full + 1 == self.blocks.len() {
                 (self.maintenance.reform_from, self.maintenance.reforms_compression) = (None, false);
             }

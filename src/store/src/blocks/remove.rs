@@ -1,12 +1,12 @@
 //! Taking messages out: tombstones, secure erasure, and blocks that become empty.
 
 use clock::Timestamp;
+use store_format::checksum::Hasher;
+use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
 
-use super::compaction::last_mark;
+use super::compaction::last_placeholder;
 use super::{Backing, BlockStore, Doomed, Edge};
 use crate::error::{Error, Result};
-use crate::format::checksum::Hasher;
-use crate::format::record::{RECORD_LEN_MIN, Record, RecordKind};
 use crate::ledger::Position;
 use crate::state::Removal;
 
@@ -26,7 +26,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(None);
         };
         let (number, before) = (self.blocks.get(index).map_or(0, |block| block.number), self.msgs);
-        self.remove_marked(index, seq)?;
+        self.remove_with_tombstone(index, seq)?;
         // Reading its block may have shown that it is damaged.
         self.note_removed_if_missing(seq, seq);
         if self.msgs == before {
@@ -49,7 +49,7 @@ impl<B: Backing> BlockStore<B> {
     /// The tombstone goes first: it makes the written state unfit, which would miss the record, and tells a record that a
     /// crash has left half overwritten from a loss. A full disk has no room for it; then the state goes.
     fn erase(&mut self, number: u64, seq: u64) -> Result<bool> {
-        let is_marked = match if B::IS_VOLATILE { Ok(Position::default()) } else { self.sync_now() } {
+        let is_tombstone_synced = match if B::IS_VOLATILE { Ok(Position::default()) } else { self.sync_now() } {
             Ok(_) => true,
             Err(error) if error.is_disk_full() => self.backing.remove_state().map(|()| false)?,
             Err(error) => return Err(error),
@@ -94,11 +94,11 @@ impl<B: Backing> BlockStore<B> {
         if let Some(content) = self.blocks.get_mut(index).and_then(|block| block.content.as_mut()) {
             content.overwrite(slot, &erased);
         }
-        Ok(!is_marked)
+        Ok(!is_tombstone_synced)
     }
 
     /// Takes a message off the books and leaves a tombstone, so that it stays deleted whatever the books say later.
-    pub(super) fn remove_marked(&mut self, index: usize, seq: u64) -> Result<()> {
+    pub(super) fn remove_with_tombstone(&mut self, index: usize, seq: u64) -> Result<()> {
         self.bury_ghosts()?;
         let Some(time) = self.take_out(index, seq)? else { return Ok(()) };
         self.bury(seq, time)?;
@@ -180,7 +180,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(());
         }
         match self.prepare_tail(RECORD_LEN_MIN) {
-            Ok(()) => self.push_mark(&Record::tombstone(seq, time)),
+            Ok(()) => self.push_placeholder(&Record::tombstone(seq, time)),
             Err(error) if error.is_disk_full() => self.debts.tombstones.push((seq, time)),
             Err(error) => return Err(error),
         }
@@ -192,11 +192,11 @@ impl<B: Backing> BlockStore<B> {
         while let Some((seq, time)) = self.debts.tombstones.last().copied() {
             self.prepare_tail(RECORD_LEN_MIN)?;
             let is_last_and_gone = seq == self.last.seq && !self.is_on_disk(seq);
-            let mark = match self.blocks.back() {
-                Some(block) if is_last_and_gone => last_mark(Edge { seq, time }, block.is_empty()),
+            let record = match self.blocks.back() {
+                Some(block) if is_last_and_gone => last_placeholder(Edge { seq, time }, block.is_empty()),
                 Some(_) | None => Record::tombstone(seq, time),
             };
-            self.push_mark(&mark);
+            self.push_placeholder(&record);
             self.debts.tombstones.pop();
         }
         Ok(())

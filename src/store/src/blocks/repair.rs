@@ -2,15 +2,16 @@
 //!
 //! Such a message is off the books, so entries can still be applied. Reads fail meanwhile, because they would skip it.
 
+use store_format::SequenceSet;
+use store_format::checksum::Hasher;
+use store_format::record::{Record, RecordKind};
+use store_format::scan::{BlockPart, Scanner};
+
 use super::{Backing, Block, BlockStore, Edge, Parsed};
 use crate::error::{Error, Result};
 use crate::expiry::message_ttl;
-use crate::format::checksum::Hasher;
-use crate::format::record::{Record, RecordKind};
-use crate::format::scan::{Found, Scanner};
 use crate::message::StoredMessage;
 use crate::per_subject::SubjectShare;
-use crate::sequence_set::SequenceSet;
 
 /// What a store to which a log is applied has found damaged.
 #[derive(Debug, Default)]
@@ -178,7 +179,7 @@ fn merged(bytes: &[u8], messages: &[&StoredMessage], hasher: &Hasher) -> Vec<u8>
         record.encode(hasher, out);
     };
     for found in Scanner::new(bytes, *hasher) {
-        let Found::Record { offset, len, record } = found else { continue };
+        let BlockPart::Record { offset, len, record } = found else { continue };
         let mut is_replaced = false;
         while let Some(message) = messages.next_if(|it| it.seq <= record.seq && record.kind != RecordKind::Tombstone) {
             put(&mut out, message);

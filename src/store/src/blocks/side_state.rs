@@ -11,16 +11,16 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use store_format::message_ids::{KeptMessageIds, MessageId};
+use store_format::record::Record;
+use store_format::schedule::{ScheduleEntry, Schedules};
+use store_format::snapshot::SnapshotSide;
+use store_format::sources::{SourceEntry, Sources};
+use store_format::ttl::Expiries;
 
 use super::{Backing, BlockStore, Edge};
 use crate::error::Result;
 use crate::expiry::{ExpiryQueue, has_ttl, is_told_right, message_ttl, own_expiry};
-use crate::format::message_ids::{KeptMessageIds, MessageId};
-use crate::format::record::Record;
-use crate::format::schedule::{ScheduleEntry, Schedules};
-use crate::format::snapshot::SnapshotSide;
-use crate::format::sources::{SourceEntry, Sources};
-use crate::format::ttl::Expiries;
 use crate::message::header_value;
 
 /// The header that makes a message a schedule.
@@ -205,7 +205,7 @@ impl SideState {
         }
     }
 
-    /// All of it, for the mark of a store that ends with `last_seq`.
+    /// All of it, for the snapshot of a store that ends with `last_seq`.
     pub(super) fn to_snapshot(&self, last_seq: u64) -> SnapshotSide {
         let Self { aging, are_expiries_told: _, expiries, schedules, sources } = self;
         let (of_schedules, of_sources) = (schedules.coverage, sources.coverage);

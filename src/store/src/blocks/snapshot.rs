@@ -5,14 +5,15 @@
 
 use std::collections::BTreeMap;
 
+use store_format::index::Index;
+use store_format::snapshot::StoreSnapshot;
+
 use super::compaction::is_mostly_dead;
 use super::hold::Holds;
 use super::repair::Repair;
 use super::{Backing, Block, BlockStore, Doomed, SideState};
 use crate::config::Durability;
 use crate::error::Result;
-use crate::format::index::Index;
-use crate::format::snapshot::StoreSnapshot;
 use crate::ledger::Position;
 use crate::permit::Permits;
 use crate::snapshot_write::{SnapshotFailure, SnapshotOutcome, SnapshotWrite};

@@ -43,7 +43,7 @@ impl SubjectHashes {
         let (mut ends, mut entries) = (starts.clone(), vec![0_u32; count]);
         for (place, hash) in (0..).zip(hashes) {
             let end = ends.get_mut(bucket_of(hash, bucket_count))?;
-            // What a subject hashes to has its mark above the place.
+            // What a subject hashes to has its fingerprint above the place.
             *entries.get_mut(*end as usize)? = (hash as u32 & !place_mask) | place;
             *end += 1;
         }
@@ -82,7 +82,7 @@ impl SubjectHashes {
     pub(super) fn places(&self, subject: &[u8], from: u32, to: u32) -> impl DoubleEndedIterator<Item = u32> + '_ {
         let hash = self.hasher.hash_one(subject);
         let mask = self.place_mask;
-        let mark = hash as u32 & !mask;
+        let fingerprint = hash as u32 & !mask;
         let bucket = bucket_of(hash, self.starts.len() - 1);
         let bounds = self.starts.get(bucket..bucket + 2).unwrap_or_default();
         let range = bounds.first().map_or(0, |start| *start as usize)..bounds.last().map_or(0, |end| *end as usize);
@@ -90,7 +90,7 @@ impl SubjectHashes {
         let start = entries.partition_point(|entry| entry & mask < from);
         let end = entries.partition_point(|entry| entry & mask < to).max(start);
         let within = entries.get(start..end).unwrap_or_default();
-        within.iter().filter(move |entry| *entry & !mask == mark).map(move |entry| entry & mask)
+        within.iter().filter(move |entry| *entry & !mask == fingerprint).map(move |entry| entry & mask)
     }
 }
 

@@ -99,10 +99,10 @@ fn subject_in(block: &[u8], start: u32, len: u16) -> &[u8] {
 #[cfg(test)]
 mod tests {
     use clock::Timestamp;
+    use store_format::checksum::Hasher;
+    use store_format::record::{Record, RecordKind};
 
     use super::*;
-    use crate::format::checksum::Hasher;
-    use crate::format::record::{Record, RecordKind};
 
     #[test]
     fn subjects_are_counted_in_order_with_their_last_message() {

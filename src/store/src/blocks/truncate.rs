@@ -1,12 +1,13 @@
 //! Going back: cutting off the newest messages, starting over, and taking over deletions of another replica.
 
+use store_format::SequenceSet;
+use store_format::checksum::Hasher;
+use store_format::record::{Record, RecordKind};
+use store_format::stream_state::EncodedState;
+
 use super::{Backing, BlockStore, Content, Edge};
 use crate::error::{Error, Result};
-use crate::format::checksum::Hasher;
-use crate::format::record::{Record, RecordKind};
-use crate::format::stream_state::EncodedState;
 use crate::ledger::Position;
-use crate::sequence_set::SequenceSet;
 use crate::state::Purged;
 
 impl<B: Backing> BlockStore<B> {
@@ -21,7 +22,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(self.ledger.assigned());
         }
         if self.is_applying() {
-            // Between two marks, blocks only grow.
+            // Between two snapshots, blocks only grow.
             return Err(Error::OutOfOrder { got: seq + 1, last: self.last.seq });
         }
         self.bury_ghosts()?;
@@ -126,7 +127,7 @@ impl<B: Backing> BlockStore<B> {
             let mut next = first;
             while let Some(seq) = self.next_live_seq(next).filter(|seq| *seq <= last) {
                 if let Some(index) = self.live_block(seq)? {
-                    self.remove_marked(index, seq)?;
+                    self.remove_with_tombstone(index, seq)?;
                 }
                 next = seq + 1;
             }

@@ -6,13 +6,12 @@
 use std::ops::Bound;
 
 use clock::Timestamp;
-
-use crate::consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStoreConfig, Delivery};
-use crate::format::FormatError;
-use crate::format::consumer::{ConsumerState, Pending, SequencePair};
-use crate::format::cursor::{Cursor, put_uvarint, put_varint};
+use store_format::FormatError;
+use store_format::consumer::{ConsumerState, Pending, SequencePair};
+use store_format::cursor::{Cursor, put_uvarint, put_varint};
 
 use super::log::FileStamp;
+use crate::consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStoreConfig, Delivery};
 
 /// One change of a consumer's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -108,7 +107,7 @@ impl Change {
             Self::RedeliveredForgotten { stream_seq } => put(REDELIVERED_FORGOTTEN, &[*stream_seq]),
             Self::Replaced(state) => {
                 out.push(REPLACED);
-                encode_state(state, out);
+                state.encode_exact(out);
             }
             Self::StateFile(stamp) => {
                 out.push(STATE_FILE);
@@ -133,7 +132,7 @@ impl Change {
             RESET => Self::Reset { stream_seq: number()? },
             REDELIVERED_REMOVED => Self::RedeliveredRemoved { below: number()? },
             REDELIVERED_FORGOTTEN => Self::RedeliveredForgotten { stream_seq: number()? },
-            REPLACED => Self::Replaced(Box::new(decode_state(cursor)?)),
+            REPLACED => Self::Replaced(Box::new(ConsumerState::decode_exact(cursor)?)),
             STATE_FILE => Self::StateFile(FileStamp::decode(cursor)?),
             _ => return Err(FormatError::UnknownKind { what: "a consumer's change", got: kind }),
         })
@@ -294,57 +293,4 @@ fn ack_one(state: &mut ConsumerState, consumer_seq: u64, stream_seq: u64) {
             state.ack_floor = SequencePair { consumer_seq: pending.consumer_seq - 1, stream_seq: seq - 1 };
         }
     }
-}
-
-impl ConsumerState {
-    /// Appends the state without the rounding of `o.dat`.
-    pub fn encode_exact(&self, out: &mut Vec<u8>) {
-        encode_state(self, out);
-    }
-
-    /// Reads what [`ConsumerState::encode_exact`] has written.
-    ///
-    /// # Errors
-    /// The bytes end too early.
-    pub fn decode_exact(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
-        decode_state(cursor)
-    }
-}
-
-/// Appends a state: four sequences, then pending and redelivered, each with its count. Times keep their nanoseconds.
-pub(super) fn encode_state(state: &ConsumerState, out: &mut Vec<u8>) {
-    for pair in [state.ack_floor, state.delivered] {
-        put_uvarint(out, pair.consumer_seq);
-        put_uvarint(out, pair.stream_seq);
-    }
-    put_uvarint(out, state.pending.len() as u64);
-    for (seq, pending) in &state.pending {
-        put_uvarint(out, *seq);
-        put_uvarint(out, pending.consumer_seq);
-        put_varint(out, pending.delivered_at.nanos());
-    }
-    put_uvarint(out, state.redelivered.len() as u64);
-    for (seq, count) in &state.redelivered {
-        put_uvarint(out, *seq);
-        put_uvarint(out, *count);
-    }
-}
-
-pub(super) fn decode_state(cursor: &mut Cursor<'_>) -> Result<ConsumerState, FormatError> {
-    let mut pair = |part| -> Result<SequencePair, FormatError> {
-        Ok(SequencePair { consumer_seq: cursor.uvarint(part)?, stream_seq: cursor.uvarint(part)? })
-    };
-    let (ack_floor, delivered) = (pair("the ack floor")?, pair("the last delivery")?);
-    let mut state = ConsumerState { delivered, ack_floor, ..ConsumerState::default() };
-    for _ in 0..cursor.uvarint("the number of pending messages")? {
-        let seq = cursor.uvarint("a pending message")?;
-        let consumer_seq = cursor.uvarint("a pending message")?;
-        let delivered_at = Timestamp::from_nanos(cursor.varint("a delivery time")?);
-        state.pending.insert(seq, Pending { consumer_seq, delivered_at });
-    }
-    for _ in 0..cursor.uvarint("the number of redeliveries")? {
-        let seq = cursor.uvarint("a redelivery")?;
-        state.redelivered.insert(seq, cursor.uvarint("a redelivery")?);
-    }
-    Ok(state)
 }

@@ -2,11 +2,11 @@
 
 use clock::Rng;
 use disk::{CrashOutcome, SimDisk};
+use store_format::consumer::ConsumerState;
 
 use super::FileConsumerStore;
 use super::tests::{apply, keys, location, sync};
 use crate::fixtures::{CrashCount, seeds};
-use crate::format::consumer::ConsumerState;
 use crate::{AckPolicy, ConsumerStore, ConsumerStoreConfig, Position, StateWrite, StoreKeys};
 
 const STEPS: u64 = 40;

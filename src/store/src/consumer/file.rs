@@ -11,6 +11,10 @@ use std::time::Duration;
 
 use clock::Timestamp;
 use disk::{Disk, File, IdleFile, OpenFiles, OpenMode};
+use store_format::FormatError;
+use store_format::checksum::{Checksum, Hasher};
+use store_format::cipher::AssetKey;
+use store_format::consumer::ConsumerState;
 
 use super::change::{Change, beside_refusal, check, check_follows};
 use super::fold_pace::FoldPace;
@@ -21,10 +25,6 @@ use crate::config::Durability;
 use crate::consumer_store::{ConsumerStore, ConsumerStoreConfig, Delivery};
 use crate::error::{Error, Result};
 use crate::file::StoreKeys;
-use crate::format::FormatError;
-use crate::format::checksum::{Checksum, Hasher};
-use crate::format::cipher::AssetKey;
-use crate::format::consumer::ConsumerState;
 use crate::journal::CreationJournal;
 use crate::key_copy::key_copy_path;
 use crate::ledger::{Ledger, Position};
@@ -34,7 +34,7 @@ use crate::sync_request::{SyncOutcome, SyncRequest, staging_path};
 
 const STATE: &str = "o.dat";
 /// What the name of the second copy of a consumer's `meta.inf` ends with.
-pub(crate) const CONSUMER_META: &str = ".meta";
+pub const CONSUMER_META: &str = ".meta";
 /// What the name of a consumer's directory ends with while it is removed.
 pub(crate) const REMOVED_CONSUMER: &str = ".removed";
 /// Longer files are not read.
@@ -80,7 +80,9 @@ impl ConsumerLocation {
         }
     }
 
-    pub(crate) fn log_path(&self) -> PathBuf {
+    /// The path of the log of changes since `o.dat` was written.
+    #[must_use]
+    pub fn log_path(&self) -> PathBuf {
         self.own_dir.join(own_name(&self.name, ".log"))
     }
 
@@ -157,7 +159,7 @@ struct Log {
 ///
 /// # Errors
 /// The disk fails; [`Error::Format`] if `o.dat` is damaged and there is no second copy.
-pub(crate) fn read_consumer_state(
+pub fn read_consumer_state(
     location: &ConsumerLocation,
     key: Option<&AssetKey>,
 ) -> Result<(ConsumerState, ConsumerRecovery, bool)> {

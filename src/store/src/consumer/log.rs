@@ -15,15 +15,15 @@
 //! before and after it gets its place ([`Change::StateFile`]), and fits them all.
 
 use clock::Timestamp;
+use store_format::FormatError;
+use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store_format::cipher::AssetKey;
+use store_format::consumer::ConsumerState;
+use store_format::cursor::{Cursor, put_uvarint, put_varint};
 
-use super::change::{Change, decode_state, encode_state};
+use super::change::Change;
 use crate::config::Durability;
 use crate::consumer_store::{AckPolicy, ConsumerStoreConfig};
-use crate::format::FormatError;
-use crate::format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
-use crate::format::cipher::AssetKey;
-use crate::format::consumer::ConsumerState;
-use crate::format::cursor::{Cursor, put_uvarint, put_varint};
 
 const MAGIC: [u8; 8] = *b"NRSOLOG1";
 /// What a [`Head`] ends with if its times are those of the wall clock.
@@ -266,21 +266,21 @@ impl Head {
             AckPolicy::FlowControl => 3,
         });
         put_uvarint(&mut out, self.config.max_deliver.unwrap_or(0));
-        encode_state(&self.state, &mut out);
+        self.state.encode_exact(&mut out);
         // Older readers stop before this.
         out.extend(self.has_wall_times.then_some(HAS_WALL_TIMES));
         out
     }
 
     fn decode(body: &[u8]) -> Result<Self, FormatError> {
-        let unknown = FormatError::Inconsistent { what: "the head of a log has an unknown mark" };
+        let unknown = FormatError::Inconsistent { what: "the head of a log has an unknown flag" };
         let mut cursor = Cursor::new(body);
-        let state_file = match cursor.u8("a mark")? {
+        let state_file = match cursor.u8("a flag")? {
             0 => None,
             1 => Some(FileStamp::decode(&mut cursor)?),
             _ => return Err(unknown),
         };
-        let meta = match cursor.u8("a mark")? {
+        let meta = match cursor.u8("a flag")? {
             0 => None,
             1 => Some(cursor.bytes8("a checksum")?),
             _ => return Err(unknown),
@@ -294,8 +294,8 @@ impl Head {
         };
         let max_deliver = Some(cursor.uvarint("the bound on deliveries")?).filter(|max| *max > 0);
         let config = ConsumerStoreConfig { ack_policy, max_deliver, durability: Durability::Synced };
-        let state = decode_state(&mut cursor)?;
-        let has_wall_times = cursor.remaining() > 0 && cursor.u8("a mark")? == HAS_WALL_TIMES;
+        let state = ConsumerState::decode_exact(&mut cursor)?;
+        let has_wall_times = cursor.remaining() > 0 && cursor.u8("a flag")? == HAS_WALL_TIMES;
         Ok(Self { state_file, meta, config, has_wall_times, state })
     }
 }

@@ -1,12 +1,12 @@
 //! [`MemoryConsumerStore`]: a consumer's state in memory only.
 
 use clock::Timestamp;
+use store_format::consumer::ConsumerState;
 
 use super::change::{Change, beside_refusal, check, check_follows};
 use super::state_write::StateWrite;
 use crate::consumer_store::{ConsumerStore, ConsumerStoreConfig, Delivery};
 use crate::error::Result;
-use crate::format::consumer::ConsumerState;
 use crate::ledger::{Ledger, Position};
 use crate::sync_request::{SyncOutcome, SyncRequest};
 

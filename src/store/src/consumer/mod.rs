@@ -58,8 +58,7 @@ mod state_write;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use file::read_consumer_state;
-pub(crate) use file::{CONSUMER_META, REMOVED_CONSUMER};
-pub use file::{ConsumerLocation, ConsumerRecovery, FileConsumerStore};
+pub(crate) use file::REMOVED_CONSUMER;
+pub use file::{CONSUMER_META, ConsumerLocation, ConsumerRecovery, FileConsumerStore, read_consumer_state};
 pub use memory::MemoryConsumerStore;
 pub use state_write::StateWrite;

@@ -7,12 +7,12 @@ use clock::Timestamp;
 use disk::{Disk, Fault, FaultKind, Operation, SimDisk};
 use proptest::collection::vec;
 use proptest::prelude::{Strategy, any, prop_assert, prop_assert_eq, prop_oneof, proptest};
+use store_format::cipher::{Cipher, ServerKey};
+use store_format::consumer::{ConsumerState, Pending, SequencePair};
 
 use super::log::{Head, LogCodec, Replayed};
 use super::{ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore};
 use crate::fixtures::Fixture;
-use crate::format::cipher::{Cipher, ServerKey};
-use crate::format::consumer::{ConsumerState, Pending, SequencePair};
 use crate::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery, Error, StateWrite, StoreKeys};
 
 const SECOND: i64 = 1_000_000_000;

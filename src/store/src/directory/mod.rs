@@ -11,7 +11,7 @@ mod replica;
 mod sweep;
 
 pub use labels::{CLUSTER_DIRECTORIES, Label};
-pub(crate) use sweep::is_unmade;
+pub use sweep::is_unmade;
 
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
@@ -19,13 +19,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::Disk;
+use store_format::cipher::{Cipher, ServerKey};
 
 use crate::config::Durability;
 use crate::consumer::{CONSUMER_META, ConsumerLocation, FileConsumerStore};
 use crate::consumer_store::ConsumerStoreConfig;
 use crate::error::{Error, Result};
 use crate::file::{Evidence, HIGH_WATER, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, StoreKeys, StoreLocation};
-use crate::format::cipher::{Cipher, ServerKey};
 use crate::journal::CreationJournal;
 use crate::key_copy::STREAM_KEY;
 use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir, create_dir_durably};
@@ -39,8 +39,10 @@ const REMOVED: &str = ".removed";
 const RESTORING: &str = ".restoring";
 const STREAMS: &str = "streams";
 pub(crate) const CONSUMERS: &str = "obs";
-pub(crate) const OWN_CONSUMERS: &str = "consumers";
-pub(crate) const OWN_META: &str = "stream.meta";
+/// The directory with our own files of a stream's consumers.
+pub const OWN_CONSUMERS: &str = "consumers";
+/// The name of the second copy of a stream's `meta.inf`.
+pub const OWN_META: &str = "stream.meta";
 
 /// The configured keys of a server, before an account's name makes them [`StoreKeys`].
 #[derive(Clone, Debug)]
@@ -135,6 +137,22 @@ impl StoreDirectory {
             dir: self.streams_dir(account).join(stream).join(CONSUMERS).join(consumer),
             own_dir: self.own_stream_dir(account, stream).join(OWN_CONSUMERS),
             keys: self.store_keys(account),
+        }
+    }
+
+    /// The metadata files of a stream or consumer that a start would restore from their second copies, with their bytes.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn restorable_meta(
+        &self,
+        account: &str,
+        stream: &str,
+        consumer: Option<&str>,
+    ) -> Result<Vec<(&'static str, Vec<u8>)>> {
+        match consumer {
+            None => self.stream_meta(account, stream).restorable(),
+            Some(consumer) => self.consumer_location(account, stream, consumer).meta_pair().restorable(),
         }
     }
 
@@ -395,7 +413,7 @@ impl StoreDirectory {
     ///
     /// # Errors
     /// [`Error::BadName`]; [`Error::AlreadyThere`].
-    pub(crate) fn stage(&self, account: &str, stream: &str) -> Result<Self> {
+    pub fn stage(&self, account: &str, stream: &str) -> Result<Self> {
         check_name(account)?;
         check_name(stream)?;
         if self.disk.exists(&self.stream_location(account, stream).dir)? {
@@ -411,7 +429,7 @@ impl StoreDirectory {
     ///
     /// # Errors
     /// The disk fails; the next sweep removes it.
-    pub(crate) fn discard(&self, staged: &Self) -> Result<()> {
+    pub fn discard(&self, staged: &Self) -> Result<()> {
         Ok(self.disk.remove_tree(&staged.root)?)
     }
 
@@ -420,7 +438,7 @@ impl StoreDirectory {
     ///
     /// # Errors
     /// [`Error::AlreadyThere`], or the disk fails.
-    pub(crate) fn take_staged(&self, staged: &Self, account: &str, stream: &str) -> Result<StoreLocation> {
+    pub fn take_staged(&self, staged: &Self, account: &str, stream: &str) -> Result<StoreLocation> {
         let location = self.stream_location(account, stream);
         if self.disk.exists(&location.dir)? {
             return Err(Error::AlreadyThere { name: stream.to_owned() });
@@ -461,7 +479,7 @@ fn own_stream_dir(store_dir: &Path, account: &str, stream: &str) -> PathBuf {
 }
 
 /// Where a consumer is in a store directory, without keys: for reading what needs none.
-pub(crate) fn consumer_place(
+pub fn consumer_place(
     disk: Arc<dyn Disk>,
     (store_dir, dir): (&Path, &Path),
     (account, stream, consumer): (&str, &str, &str),
@@ -476,8 +494,11 @@ pub(crate) fn consumer_place(
     }
 }
 
-/// Names become directories: they must not lead anywhere else, nor be hidden.
-pub(crate) fn check_name(name: &str) -> Result<()> {
+/// Checks the name of an account, stream or consumer. It becomes a directory, which must not be elsewhere or hidden.
+///
+/// # Errors
+/// [`Error::BadName`].
+pub fn check_name(name: &str) -> Result<()> {
     let is_good = !name.is_empty() && !name.starts_with('.') && !name.contains(['/', '\\', '\0']) && name.len() <= 255;
     if is_good { Ok(()) } else { Err(Error::BadName { name: name.to_owned() }) }
 }

@@ -18,7 +18,7 @@ const UPLOAD: &str = ".upload-";
 ///
 /// # Errors
 /// The disk fails.
-pub(crate) fn is_unmade(disk: &dyn Disk, dir: &Path) -> std::result::Result<bool, disk::Error> {
+pub fn is_unmade(disk: &dyn Disk, dir: &Path) -> std::result::Result<bool, disk::Error> {
     let entries = disk.list(dir)?;
     let is_made = |name: &str| name != "meta.key" && !name.ends_with(".tmp") && !is_half_named(name, &entries);
     if entries.iter().any(|entry| !entry.is_dir && is_made(&entry.name)) {

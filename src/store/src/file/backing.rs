@@ -5,6 +5,18 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use disk::{Buffers, Disk, File, IdleFile, OpenFiles, OpenMode};
+use store_format::block_file::BlockFile;
+use store_format::block_stamps::BlockStamp;
+use store_format::checksum::{CHECKSUM_LEN, Hasher};
+use store_format::cipher::AssetKey;
+use store_format::compression;
+use store_format::high_water::HighWater;
+use store_format::index::Index;
+use store_format::message_ids::{KeptMessageIds, MessageId};
+use store_format::schedule::Schedules;
+use store_format::snapshot::StoreSnapshot;
+use store_format::sources::Sources;
+use store_format::ttl::Expiries;
 
 use super::StoreLocation;
 use super::current_block::CurrentBlock;
@@ -13,18 +25,6 @@ use super::sources_copy::before_damage;
 use super::state_files::StateFiles;
 use crate::blocks::{Backing, SideFiles};
 use crate::error::{Error, Result};
-use crate::format::block_file::BlockFile;
-use crate::format::block_stamps::BlockStamp;
-use crate::format::checksum::{CHECKSUM_LEN, Hasher};
-use crate::format::cipher::AssetKey;
-use crate::format::compression;
-use crate::format::high_water::HighWater;
-use crate::format::index::Index;
-use crate::format::message_ids::{KeptMessageIds, MessageId};
-use crate::format::schedule::Schedules;
-use crate::format::snapshot::StoreSnapshot;
-use crate::format::sources::Sources;
-use crate::format::ttl::Expiries;
 use crate::permit::Permit;
 use crate::snapshot_write::SnapshotWrite;
 use crate::staged::{Staged, sealed};
@@ -756,7 +756,7 @@ impl Backing for FileBacking {
 }
 
 /// Where what is ours alone about a stream is kept: beside `jetstream`, where no other server looks.
-pub(crate) fn own_place(dir: &Path) -> Option<PathBuf> {
+pub fn own_place(dir: &Path) -> Option<PathBuf> {
     let jetstream = jetstream_above(dir)?;
     Some(jetstream.parent()?.join("nats-rs").join(dir.strip_prefix(jetstream).ok()?))
 }

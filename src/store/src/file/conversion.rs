@@ -7,13 +7,13 @@
 use std::path::{Path, PathBuf};
 
 use disk::{File, OpenMode};
+use store_format::block_file::BlockFile;
+use store_format::checksum::Hasher;
+use store_format::cipher::AssetKey;
+use store_format::scan::{BlockPart, Scanner};
 
 use super::backing::{FILE_LEN_MAX, FileBacking, KEY_FILE_LEN_MAX, jetstream_above, own_place};
 use crate::error::{Error, Result};
-use crate::format::block_file::BlockFile;
-use crate::format::checksum::Hasher;
-use crate::format::cipher::AssetKey;
-use crate::format::scan::{Found, Scanner};
 
 const CONVERT: &str = "convert";
 
@@ -100,7 +100,8 @@ impl FileBacking {
     /// Whether decrypted bytes are those of a block: they hold a record, or nothing at all.
     fn is_readable(&self, bytes: &[u8], number: u64) -> bool {
         let hasher = Hasher::for_block(self.stream(), number);
-        let has_record = |plain: &[u8]| Scanner::new(plain, hasher).any(|found| matches!(found, Found::Record { .. }));
+        let has_record =
+            |plain: &[u8]| Scanner::new(plain, hasher).any(|found| matches!(found, BlockPart::Record { .. }));
         bytes.is_empty() || has_record(&BlockFile::unpack(bytes.to_vec(), &hasher).plain)
     }
 

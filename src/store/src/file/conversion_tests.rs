@@ -1,7 +1,7 @@
 use disk::{CrashOutcome, Disk, SimDisk};
+use store_format::cipher::{Cipher, ServerKey};
 
 use super::*;
-use crate::format::cipher::{Cipher, ServerKey};
 use crate::{Error, NewMessage};
 
 const DIR: &str = "/data/jetstream/A/streams/TURNED";
@@ -139,7 +139,7 @@ fn compression_that_is_switched_reaches_the_blocks_that_were_full() {
         let config = StoreConfig { is_compressed, ..store.config().clone() };
         store.update_config(config).expect("the disk works");
         maintenance(&mut store).expect("the disk works");
-        assert!(heads().all(|head| crate::format::compression::is_compressed(&head) == is_compressed));
+        assert!(heads().all(|head| store_format::compression::is_compressed(&head) == is_compressed));
         check_whole(&mut store, "switched");
         store.drop_caches();
         check_whole(&mut store, "switched, from disk");

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use disk::{File, IdleFile};
-
-use crate::format::cipher::AssetKey;
+use store_format::cipher::AssetKey;
 
 /// The file grows by whole pages.
 const PAGE_LEN: usize = 4096;

@@ -7,12 +7,12 @@
 use std::path::{Path, PathBuf};
 
 use disk::{Disk, OpenMode};
+use store_format::block_stamps::{self, BlockStamp};
+use store_format::checksum::{Checksum, Hasher};
+use store_format::high_water::{self, HighWater, SLOT_LEN};
 
 use super::backing::{MSGS, own_place};
 use crate::error::Error;
-use crate::format::block_stamps::{self, BlockStamp};
-use crate::format::checksum::{Checksum, Hasher};
-use crate::format::high_water::{self, HighWater, SLOT_LEN};
 
 pub(crate) const HIGH_WATER: &str = "high-water";
 const BLOCK_STAMPS: &str = "block-stamps";
@@ -139,21 +139,21 @@ impl Evidence {
     }
 
     /// What the blocks looked like when the state with these last bytes was written.
-    pub(super) fn read_stamps(&self, disk: &dyn Disk, state_mark: Checksum) -> Option<Vec<BlockStamp>> {
+    pub(super) fn read_stamps(&self, disk: &dyn Disk, state_checksum: Checksum) -> Option<Vec<BlockStamp>> {
         let path = self.place.as_ref()?.join(BLOCK_STAMPS);
-        block_stamps::decode(&disk.read(&path, BLOCK_STAMPS_LEN_MAX).ok()?, state_mark, &self.hasher)
+        block_stamps::decode(&disk.read(&path, BLOCK_STAMPS_LEN_MAX).ok()?, state_checksum, &self.hasher)
     }
 
     /// Notes what the blocks look like. Not synced: a torn file has a wrong checksum and counts for nothing.
     pub(super) fn write_stamps(
         &self,
         disk: &dyn Disk,
-        state_mark: Checksum,
+        state_checksum: Checksum,
         stamps: &[BlockStamp],
     ) -> Result<(), disk::Error> {
         let Some(place) = &self.place else { return Ok(()) };
         disk.create_dir_all(place)?;
         let file = disk.open(&place.join(BLOCK_STAMPS), OpenMode::CreateOrEmpty)?;
-        file.write_all_at(&block_stamps::encode(state_mark, stamps, &self.hasher), 0)
+        file.write_all_at(&block_stamps::encode(state_checksum, stamps, &self.hasher), 0)
     }
 }

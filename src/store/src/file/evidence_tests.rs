@@ -348,7 +348,7 @@ fn the_state_is_written_by_time_and_only_after_changes() {
     append(&mut store, 1..=24);
     let mut at_second = |second: i64, changes: bool| {
         if changes {
-            store.remove(u64::try_from(second / 100).expect("small"), Removal::Mark).expect("the disk works");
+            store.remove(u64::try_from(second / 100).expect("small"), Removal::Tombstone).expect("the disk works");
             store.sync_now().expect("the disk works");
         }
         let index = Path::new(DIR).join("msgs/index.db");
@@ -387,7 +387,7 @@ fn expiry_stops_at_its_budget_and_goes_on() {
 
 #[test]
 fn notes_of_a_newer_version_keep_the_store_closed_and_damaged_ones_do_not() {
-    use crate::format::checksum::Hasher;
+    use store_format::checksum::Hasher;
 
     for (name, magic) in [("high-water", b"NRHW"), ("block-stamps", b"NRBS")] {
         let (disk, path) = (killed(), Path::new(MARK).with_file_name(name));

@@ -1,6 +1,6 @@
 //! [`StoreKeys`]: the configured keys of an encrypted store, and finding the one that fits a key file.
 
-use crate::format::cipher::{AssetKey, Cipher, ServerKey};
+use store_format::cipher::{AssetKey, Cipher, ServerKey};
 
 /// The configured keys of an encrypted store.
 #[derive(Clone, Debug)]

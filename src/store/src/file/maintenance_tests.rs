@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
+use store_format::checksum::Hasher;
+use store_format::compression::is_compressed;
+use store_format::index::Index;
 
 use super::*;
-use crate::format::checksum::Hasher;
-use crate::format::compression::is_compressed;
-use crate::format::index::Index;
 use crate::{Durability, Lost, NewMessage, Removal};
 
 #[test]
@@ -104,7 +104,7 @@ fn a_block_of_a_lazy_store_is_written_anew_while_it_goes_on() {
     let message = NewMessage { subject: b"a", headers: b"", payload: &[7; 20] };
     (1..=20).for_each(|_| _ = store.append(message, Timestamp::EPOCH).expect("there is space"));
     let remove = |store: &mut FileStore, seq| {
-        store.remove(seq, Removal::Mark).expect("the disk works").expect("it was there");
+        store.remove(seq, Removal::Tombstone).expect("the disk works").expect("it was there");
     };
     (2..=9).for_each(|seq| remove(&mut store, seq));
     let block = location.dir.join("msgs/1.blk");
@@ -144,7 +144,7 @@ fn a_full_block_of_a_lazy_store_is_compressed_while_it_goes_on() {
             store.start_maintenance_sync(Timestamp::EPOCH, false).expect("the disk works").expect("a block is due");
         assert!(!is_sealed(number), "nobody has waited for it");
         // It is taken out of the block that is being compressed.
-        store.remove(number * 10 - 5, Removal::Mark).expect("the disk works").expect("it was there");
+        store.remove(number * 10 - 5, Removal::Tombstone).expect("the disk works").expect("it was there");
         store.handle_synced(request.run()).expect("the disk works");
         assert!(is_sealed(number));
     }

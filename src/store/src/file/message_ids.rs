@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use clock::Timestamp;
 use disk::OpenMode;
+use store_format::FormatError;
+use store_format::message_ids::{self, KeptMessageIds, MessageId, MessageIds};
 
 use super::backing::{FILE_LEN_MAX, FileBacking, own_place};
 use crate::error::{Error, Result};
-use crate::format::FormatError;
-use crate::format::message_ids::{self, KeptMessageIds, MessageId, MessageIds};
 
 pub(crate) const MESSAGE_IDS: &str = "message-ids";
 pub(crate) const OLD_MESSAGE_IDS: &str = "message-ids.old";

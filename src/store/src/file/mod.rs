@@ -24,14 +24,14 @@ use std::sync::Arc;
 use clock::Timestamp;
 use disk::Disk;
 
-pub use backing::FileBacking;
-pub(crate) use backing::{MSGS, own_place};
+pub(crate) use backing::MSGS;
+pub use backing::{FileBacking, own_place};
 pub use evidence::Evidence;
 pub(crate) use evidence::HIGH_WATER;
 pub use keys::StoreKeys;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
 pub(crate) use open::books_of;
-pub(crate) use quarantine::QUARANTINE;
+pub use quarantine::QUARANTINE;
 pub use staged_files::CATCH_UP;
 pub(crate) use staged_files::StagedFiles;
 

@@ -1,15 +1,15 @@
 //! Files of blocks that have the numbers of others: they get their own back before anything is made of the store.
 
 use disk::OpenMode;
+use store_format::block_file::BlockFile;
+use store_format::block_stamps::BlockStamp;
+use store_format::checksum::{CHECKSUM_LEN, Hasher};
+use store_format::compression;
+use store_format::home::{begins_as, possible_homes};
+use store_format::record::Record;
 
 use super::backing::{FILE_LEN_MAX, FileBacking, INDEX};
 use crate::error::Result;
-use crate::format::block_file::BlockFile;
-use crate::format::block_stamps::BlockStamp;
-use crate::format::checksum::{CHECKSUM_LEN, Hasher};
-use crate::format::compression;
-use crate::format::home::{begins_as, possible_homes};
-use crate::format::record::Record;
 
 /// Of more blocks than this, only those are looked into that have changed since the state was written.
 const BLOCKS_ASKED_MAX: usize = 4;
@@ -83,9 +83,9 @@ impl FileBacking {
     /// What the blocks looked like when the state was written, without reading all of that.
     fn stamps_of_state(&self) -> Option<Vec<BlockStamp>> {
         let file = self.disk().open(&self.msgs_dir().join(INDEX), OpenMode::Read).ok()?;
-        let mut mark = [0; CHECKSUM_LEN];
-        file.read_exact_at(&mut mark, file.len().ok()?.checked_sub(CHECKSUM_LEN as u64)?).ok()?;
-        self.evidence.read_stamps(self.disk(), mark)
+        let mut checksum = [0; CHECKSUM_LEN];
+        file.read_exact_at(&mut checksum, file.len().ok()?.checked_sub(CHECKSUM_LEN as u64)?).ok()?;
+        self.evidence.read_stamps(self.disk(), checksum)
     }
 
     fn home_of(&self, number: u64, numbers: &[u64]) -> Result<Option<u64>> {

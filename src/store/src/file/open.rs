@@ -4,6 +4,11 @@ use std::collections::VecDeque;
 
 use clock::Timestamp;
 use disk::OpenMode;
+use store_format::checksum::CHECKSUM_LEN;
+use store_format::cipher::AssetKey;
+use store_format::high_water::HighWater;
+use store_format::index::Index;
+use store_format::record::Record;
 
 use super::backing::FileBacking;
 use super::recovery::{Recovery, Survey};
@@ -12,11 +17,6 @@ use crate::blocks::{Backing, Block, BlockStore, Books, Edge, MissingBlocks};
 use crate::config::{Durability, StoreConfig};
 use crate::error::{Error, Result};
 use crate::expiry::{ExpiryQueue, message_ttl};
-use crate::format::checksum::CHECKSUM_LEN;
-use crate::format::cipher::AssetKey;
-use crate::format::high_water::HighWater;
-use crate::format::index::Index;
-use crate::format::record::Record;
 use crate::per_subject::{SubjectIndex, SubjectShare};
 use crate::witness::{proven_last, witnesses};
 
@@ -102,7 +102,7 @@ fn heed_high_water(store: &mut FileStore, known: u64, high_water: Option<HighWat
     Ok(())
 }
 
-/// Reports what is missing at the end if the files beside the blocks tell of more than blocks and marks do.
+/// Reports what is missing at the end if the files beside the blocks tell of more than the blocks and the high-water mark do.
 fn heed_witnesses(store: &mut FileStore) {
     let (location, last) = (&store.backing().location, store.last_edge());
     let open = |context: &str, file: &[u8]| location.keys.as_ref()?.open(context, file);

@@ -55,7 +55,7 @@ fn a_purge_by_subject_removes_whole_blocks_first_on_a_full_disk() {
                 let mut store = open(&disk.after_crash(outcome));
                 let what = format!("{what:?}, stopped at {change} of {changes}, {outcome:?}");
                 assert!(store.lost().seqs.is_empty(), "{what}: {:?}", store.lost());
-                // A mark that is half written may have used up a sequence.
+                // A tombstone that is half written may have used up a sequence.
                 assert!([COUNT, COUNT + 1].contains(&store.state().last_seq), "{what}");
                 for seq in COUNT - left + 1..=COUNT {
                     assert!(store.load_seq(seq).expect("readable").is_some(), "{what}: {seq}");
@@ -70,7 +70,7 @@ fn a_purge_that_a_full_disk_has_no_room_for_changes_nothing() {
     let by_subject = Purge::Matching { filter: Filter::new(b"s.a"), below: None };
     for (what, gone) in [(by_subject, COUNT / 2), (Purge::Below(2), 1)] {
         let (disk, mut store) = filled(&["s.a", "s.b"]);
-        assert!(purge(&mut store, &what).expect_err("marks take space").is_disk_full(), "{what:?}");
+        assert!(purge(&mut store, &what).expect_err("tombstones take space").is_disk_full(), "{what:?}");
         store.sync_now().expect("there is nothing to be written");
         assert_eq!(store.state().msgs, COUNT);
         assert_eq!(open(&disk.after_crash(CrashOutcome::Kept)).state().msgs, COUNT);

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use disk::Disk;
+use store_format::cipher::AssetKey;
 
 use super::backing::{FILE_LEN_MAX, FileBacking, MSGS, own_place};
 use crate::error::{Error, Result};
-use crate::format::cipher::AssetKey;
 
 /// The directory of damaged blocks, in that of ours for the stream.
-pub(crate) const QUARANTINE: &str = "quarantine";
+pub const QUARANTINE: &str = "quarantine";
 
 /// What the copies of one stream take together; the oldest give way to new ones.
 pub(super) const QUARANTINE_LEN_MAX: u64 = 256 << 20;

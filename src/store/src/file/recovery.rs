@@ -8,19 +8,20 @@
 
 use std::collections::VecDeque;
 
+use store_format::SequenceSet;
+use store_format::checksum::Hasher;
+use store_format::high_water::HighWater;
+use store_format::index::{Index, IndexBlock};
+use store_format::record::{RECORD_LEN_MIN, Record, SEQUENCE_MAX};
+use store_format::scan::{ends_within_record, highest_believable, written_to_end};
+
 use super::backing::FileBacking;
 use super::open::{Owed, note_expiries};
 use crate::blocks::{Block, Books, Content, Damage, Edge, MissingBlocks, Parsed, Tally};
 use crate::config::{Limits, StoreConfig};
 use crate::error::{Error, Result};
 use crate::expiry::ExpiryQueue;
-use crate::format::checksum::Hasher;
-use crate::format::high_water::HighWater;
-use crate::format::index::{Index, IndexBlock};
-use crate::format::record::{RECORD_LEN_MIN, Record, SEQUENCE_MAX};
-use crate::format::scan::{ends_within_record, highest_believable, written_to_end};
 use crate::per_subject::{SubjectIndex, SubjectShare};
-use crate::sequence_set::SequenceSet;
 use crate::state::Lost;
 
 /// What one block tells by itself. Made without knowing the others, so that several are made at once.

@@ -5,6 +5,11 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use disk::{CrashOutcome, Disk, SimDisk};
+use store_format::checksum::Hasher;
+use store_format::index::Index;
+use store_format::schedule::{ScheduleEntry, Schedules};
+use store_format::sources::{SourceEntry, Sources};
+use store_format::ttl::Expiries;
 use store_inspect::finding::{Finding, FindingKind};
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{Scope, StoreRoot};
@@ -12,11 +17,6 @@ use store_inspect::verify::{Depth, verify_stream};
 
 use super::{FileStore, StoreLocation};
 use crate::config::StoreConfig;
-use crate::format::checksum::Hasher;
-use crate::format::index::Index;
-use crate::format::schedule::{ScheduleEntry, Schedules};
-use crate::format::sources::{SourceEntry, Sources};
-use crate::format::ttl::Expiries;
 use crate::message::NewMessage;
 use crate::state::{Purge, Removal};
 
@@ -68,7 +68,7 @@ fn what_a_stream_has_told_comes_back() {
     let again = append(&mut store, "s.b", SCHEDULED);
     store.set_schedule(b"s.b", again, at(25));
     store.remove_schedule(b"s.c");
-    store.remove(1, Removal::Mark).expect("the disk works").expect("it was there");
+    store.remove(1, Removal::Tombstone).expect("the disk works").expect("it was there");
     store.stop().expect("the disk works");
     drop(store);
     let store = open(&disk.after_crash(CrashOutcome::Lost));
@@ -82,7 +82,7 @@ fn after_a_kill_the_stamp_says_what_is_not_accounted_for() {
     let mut store = told(&disk);
     store.checkpoint().expect("the disk works");
     append(&mut store, "s.d", SCHEDULED);
-    store.remove(3, Removal::Mark).expect("the disk works").expect("it was there");
+    store.remove(3, Removal::Tombstone).expect("the disk works").expect("it was there");
     store.sync_now().expect("the disk works");
     drop(store);
     for is_indexed in [true, false] {

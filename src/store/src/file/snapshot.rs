@@ -2,15 +2,16 @@
 
 use std::path::PathBuf;
 
+use store_format::FormatError;
+use store_format::checksum::Hasher;
+use store_format::snapshot::StoreSnapshot;
+
 use super::backing::{FileBacking, INDEX, own_place};
 use super::open::{books_of, stream_key};
 use super::{FileStore, StagedFiles, StoreLocation};
 use crate::blocks::{Backing, BlockStore};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
-use crate::format::FormatError;
-use crate::format::checksum::Hasher;
-use crate::format::snapshot::StoreSnapshot;
 use crate::snapshot_write::SNAPSHOT;
 
 /// The directory of a stream's snapshot.

@@ -6,10 +6,10 @@
 use std::path::Path;
 
 use disk::{Disk, OpenMode};
+use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store_format::sources::Sources;
 
 use super::backing::own_place;
-use crate::format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
-use crate::format::sources::Sources;
 
 const COPY: &str = "sources";
 /// Longer files are none of ours.

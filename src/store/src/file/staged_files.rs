@@ -7,6 +7,8 @@
 use std::path::{Path, PathBuf};
 
 use disk::{Advice, Disk, OpenMode};
+use store_format::checksum::Hasher;
+use store_format::snapshot::StoreSnapshot;
 
 use super::StoreLocation;
 use super::backing::{FileBacking, INDEX};
@@ -14,8 +16,6 @@ use super::open::stream_key;
 use super::snapshot::dir_of;
 use crate::blocks::{Backing, Parsed};
 use crate::error::{Error, Result};
-use crate::format::checksum::Hasher;
-use crate::format::snapshot::StoreSnapshot;
 use crate::meta_pair::create_dir_durably;
 use crate::snapshot_write::SNAPSHOT;
 use crate::staged::sealed;

@@ -2,14 +2,15 @@
 
 use std::path::PathBuf;
 
+use store_format::block_stamps::BlockStamp;
+use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store_format::index::Index;
+use store_format::sources::Sources;
+
 use super::backing::{EXPIRIES, FileBacking, INDEX, SCHEDULES, SOURCES};
 use super::sources_copy::keep;
 use crate::blocks::SideFiles;
 use crate::error::{Error, Result};
-use crate::format::block_stamps::BlockStamp;
-use crate::format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
-use crate::format::index::Index;
-use crate::format::sources::Sources;
 use crate::staged::Staged;
 use crate::sync_request::{SyncRequest, staging_path};
 
@@ -19,7 +20,7 @@ pub(super) struct StateFiles {
     /// In the order in which they get their places, the index last; those without bytes are not to be there.
     files: Vec<(PathBuf, Option<Vec<u8>>)>,
     /// The last bytes of the index.
-    mark: Checksum,
+    checksum: Checksum,
     /// What the blocks look like. Where that can't be told the times of the files have to do.
     stamps: Option<Vec<BlockStamp>>,
     /// The bytes of `sources.db`, to be copied.
@@ -36,10 +37,10 @@ impl FileBacking {
         files.extend(sources.as_ref().map(|_| (self.location.dir.join(SOURCES), written.clone())));
         let bytes = index.encode(&Hasher::named(self.stream()), self.stream_key.as_deref());
         let bytes = bytes.map_err(|source| Error::Format { file: INDEX.to_owned(), source })?;
-        let mark = bytes.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default();
+        let checksum = bytes.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default();
         files.push((self.msgs_dir().join(INDEX), Some(bytes)));
         let stamps = index.blocks.iter().map(|block| self.block_stamp(block.number)).collect::<Result<_>>().ok();
-        Ok(StateFiles { files, mark, stamps, sources: written })
+        Ok(StateFiles { files, checksum, stamps, sources: written })
     }
 
     /// Writes the state; durable on return.
@@ -90,9 +91,9 @@ impl FileBacking {
 
     fn note_stamps(&self, state: &StateFiles) {
         // Without them the next start reads more.
-        let _ = state.stamps.as_ref().map(|stamps| self.evidence.write_stamps(self.disk(), state.mark, stamps));
+        let _ = state.stamps.as_ref().map(|stamps| self.evidence.write_stamps(self.disk(), state.checksum, stamps));
         // Without a copy damage goes unnoticed.
-        let keep = |file: &Vec<u8>| keep(self.disk(), &self.location.dir, self.stream(), state.mark, file);
+        let keep = |file: &Vec<u8>| keep(self.disk(), &self.location.dir, self.stream(), state.checksum, file);
         let _ = state.sources.as_ref().map(keep);
     }
 }

@@ -5,13 +5,13 @@ use std::time::Duration;
 use disk::{CrashOutcome, Disk, SimDisk};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
+use store_format::cipher::{Cipher, ServerKey};
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::StoreRoot;
 use store_inspect::verify::{Depth, verify_stream};
 
 use super::*;
 use crate::fixtures::{Fixture, config_from_json, seeds, time_after};
-use crate::format::cipher::{Cipher, ServerKey};
 use crate::{Filter, Limits, NewMessage, Removal, StoredMessage, StreamStore};
 
 const SINGLE: [&str; 11] = [
@@ -295,7 +295,7 @@ fn what_a_limit_has_taken_stays_away_when_there_is_room_again() {
         });
     }
     makes_room(by_count, |store| _ = store.truncate(7).expect("the disk works"));
-    makes_room(by_count, |store| _ = store.remove(8, Removal::Mark).expect("the disk works"));
+    makes_room(by_count, |store| _ = store.remove(8, Removal::Tombstone).expect("the disk works"));
 }
 
 #[test]
@@ -331,7 +331,7 @@ fn messages_are_found_by_time_beside_blocks_of_erased_ones() {
     (1..=18).for_each(|_| append(&mut store));
     // Blocks with a tombstone that is needed, and two messages that are erased later.
     for seq in [2, 5, 8, 11, 14, 17] {
-        remove(&mut store, seq, Removal::Mark);
+        remove(&mut store, seq, Removal::Tombstone);
         (0..2).for_each(|_| append(&mut store));
     }
     append(&mut store);
@@ -361,7 +361,7 @@ fn the_last_message_outlives_blocks_of_tombstones_behind_it() {
     let last = store.state().last_seq;
     // In every block a message is left, so that the tombstones are needed, until all but the last one go.
     for seq in (1..last).filter(|seq| seq % 5 != 0).chain((1..last).filter(|seq| seq % 5 == 0)) {
-        store.remove(seq, Removal::Mark).expect("the disk works").expect("it was there");
+        store.remove(seq, Removal::Tombstone).expect("the disk works").expect("it was there");
         store.sync_now().expect("the disk works");
         while store.maintain(Timestamp::EPOCH).expect("the disk works") {}
     }
@@ -491,7 +491,7 @@ fn after_a_kill_only_what_the_state_does_not_vouch_for_is_read() {
     for n in 25..40 {
         store.append(payload(n), Timestamp::EPOCH).expect("the disk works");
     }
-    store.remove(3, Removal::Mark).expect("the disk works").expect("it was there");
+    store.remove(3, Removal::Tombstone).expect("the disk works").expect("it was there");
     store.sync_now().expect("the disk works");
     drop(store);
     // Nobody looks at the second block, so nobody sees this.
@@ -645,8 +645,8 @@ fn what_comes_and_goes_is_told() {
     store.set_reports_removed(true);
     store.append(payload(1), Timestamp::EPOCH).expect("the disk works");
     store.sync_now().expect("the disk works");
-    store.remove(7, Removal::Mark).expect("the disk works").expect("it was there");
-    store.remove(9, Removal::Mark).expect("the disk works").expect("it was there");
+    store.remove(7, Removal::Tombstone).expect("the disk works").expect("it was there");
+    store.remove(9, Removal::Tombstone).expect("the disk works").expect("it was there");
     assert_eq!(store.take_usage_change(), crate::UsageChange { msgs: -1, bytes: -57 });
     assert_eq!(store.take_usage_change(), crate::UsageChange::default());
     let told: Vec<u64> = std::iter::from_fn(|| store.next_removed()).map(|removed| removed.seq).collect();

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use disk::{Disk, OpenMode, Result, work_in_order};
+use store_format::checksum::Hasher;
+use store_format::meta::sum_fits;
 
-use crate::format::checksum::Hasher;
-use crate::format::meta::sum_fits;
 use crate::meta_pair::{META, META_LEN_MAX, SUM};
 use crate::sync_request::staging_path;
 

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use disk::{Disk, Entry, File, Metadata, OpenFiles, OpenMode, Result};
+use disk::{DirEntry, Disk, File, Metadata, OpenFiles, OpenMode, Result};
 
 use super::CreationJournal;
 use crate::meta_pair::{META, SUM};
@@ -75,7 +75,7 @@ impl Disk for CreationJournal {
         self.disk.create_dir_all(path)
     }
 
-    fn list(&self, path: &Path) -> Result<Vec<Entry>> {
+    fn list(&self, path: &Path) -> Result<Vec<DirEntry>> {
         self.disk.list(path)
     }
 

@@ -2,9 +2,9 @@
 
 use clock::Timestamp;
 use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
+use store_format::cipher::{Cipher, ServerKey};
 
 use super::*;
-use crate::format::cipher::{Cipher, ServerKey};
 use crate::{
     AckPolicy, ConsumerStore, ConsumerStoreConfig, DirectoryKeys, FileConsumerStore, FileStore, NewMessage,
     StoreConfig, StoreDirectory,

@@ -189,7 +189,7 @@ impl Bench {
 
     pub(super) fn remove(&mut self, seq: u64) {
         let Some(message) = self.stream.store.load_seq(seq).expect("memory") else { return };
-        self.stream.store.remove(seq, Removal::Mark).expect("memory");
+        self.stream.store.remove(seq, Removal::Tombstone).expect("memory");
         self.stream.commit();
         call!(self, |consumer, upstream, context| consumer.handle_removed(seq, &message.subject, upstream, context));
     }

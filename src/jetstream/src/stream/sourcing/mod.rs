@@ -24,9 +24,8 @@ use clock::Moment;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, BATCH_PREFIX, EXPECTED_PREFIX};
 use jetstream_api::{ApiError, StreamConfig, StreamSource, StreamSourceInfo, short_hash};
-use store::format::sources::Sources;
-
 use request::{Asker, Role, Start};
+use store_format::sources::Sources;
 use upstream::{Accepted, Ask, Upstream, Verdict};
 
 use super::header_block::{self, text};

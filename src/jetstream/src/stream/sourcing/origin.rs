@@ -12,7 +12,7 @@
 use clock::Timestamp;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::{ApiError, ErrorCode};
-use store::format::sources::{SourceEntry, Sources};
+use store_format::sources::{SourceEntry, Sources};
 
 /// The name of the identity among the positions of sources. Their names contain spaces.
 const ENTRY_NAME: &[u8] = b"mirror";

@@ -2,8 +2,8 @@
 
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, SourceHeader};
-use store::format::sources::{SourceEntry, Sources};
 use store::{Filter, header_value};
+use store_format::sources::{SourceEntry, Sources};
 
 use super::Stream;
 use super::request::Role;

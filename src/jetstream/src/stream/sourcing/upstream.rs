@@ -10,8 +10,8 @@ use jetstream_api::api_subjects::{AckSubject, FLOW_CONTROL_PREFIX};
 use jetstream_api::headers;
 use jetstream_api::response::{ConsumerCreated, decode_response};
 use jetstream_api::{AckPolicy, ApiError, ConsumerInfo, ErrorCode, Nanos, StreamSource, StreamSourceInfo};
-use store::format::sources::SourceEntry;
 use store::{Position, header_value};
+use store_format::sources::SourceEntry;
 use subject::SubjectTransform;
 
 use super::SubscriptionChanges;

@@ -348,8 +348,7 @@ fn the_states_of_consumers_are_written_together_and_those_that_go_on_are_written
     };
     let other_servers_read = |name: &String| {
         let path = format!("/jetstream/A/streams/S/obs/{name}/o.dat");
-        let state =
-            store::format::consumer::ConsumerState::decode(&disk.contents(Path::new(&path)).unwrap_or_default());
+        let state = store_format::consumer::ConsumerState::decode(&disk.contents(Path::new(&path)).unwrap_or_default());
         state.expect("it is whole").ack_floor.stream_seq
     };
     names.iter().for_each(|name| assert_eq!(bench.take(name).as_deref(), Some("first")));

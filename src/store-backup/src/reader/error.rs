@@ -1,0 +1,119 @@
+//! Why an offline command cannot do what it is asked.
+
+use std::path::PathBuf;
+
+use store_format::FormatError;
+
+/// The result of an offline operation.
+pub type Result<T> = std::result::Result<T, InspectError>;
+
+/// A failed offline operation.
+#[derive(Debug, thiserror::Error)]
+pub enum InspectError {
+    /// The disk failed.
+    #[error(transparent)]
+    Disk(#[from] disk::Error),
+    /// There is no store at this place.
+    #[error("{} is not a JetStream store", dir.display())]
+    NotAStore {
+        /// The place.
+        dir: PathBuf,
+    },
+    /// The store holds no such thing.
+    #[error("the store has no {what} {name:?}")]
+    NotFound {
+        /// What was looked for: `stream`, `consumer`, `block` ...
+        what: &'static str,
+        /// Its name.
+        name: String,
+    },
+    /// A name fits more than one thing.
+    #[error("{name:?} exists in several accounts: {}", accounts.join(", "))]
+    Ambiguous {
+        /// The stream.
+        name: String,
+        /// Where it is.
+        accounts: Vec<String>,
+    },
+    /// The key that is needed is missing or does not fit.
+    #[error("{file} is encrypted, and none of the given keys opens it")]
+    Key {
+        /// The key file, relative to the store.
+        file: String,
+    },
+    /// A file's bytes are wrong.
+    #[error("{file}: {source}")]
+    Format {
+        /// The file, relative to the store.
+        file: String,
+        /// What is wrong.
+        source: FormatError,
+    },
+    /// A file is not the JSON that it should be.
+    #[error("{file}: {source}")]
+    Json {
+        /// The file.
+        file: String,
+        /// What is wrong.
+        source: serde_json::Error,
+    },
+    /// A backup cannot be read or written.
+    #[error("{file}: {source}")]
+    Backup {
+        /// The file.
+        file: String,
+        /// What is wrong.
+        source: std::io::Error,
+    },
+    /// A file is not as it was when the plan was made.
+    #[error("{file} has changed since the plan was created")]
+    Changed {
+        /// The file, relative to the store.
+        file: String,
+    },
+    /// What is asked for makes no sense for this store.
+    #[error("{reason}")]
+    Refused {
+        /// Why, as a sentence.
+        reason: String,
+    },
+}
+
+impl InspectError {
+    /// What the stores themselves report, about a file.
+    pub fn of_store(file: impl Into<String>) -> impl FnOnce(store::Error) -> Self {
+        let file = file.into();
+        move |error| match error {
+            store::Error::Disk(error) => Self::Disk(error),
+            store::Error::Backup(source) => Self::Backup { file, source },
+            store::Error::Format { source, .. } => Self::Format { file, source },
+            store::Error::Key { .. } => Self::Key { file },
+            error @ (store::Error::Full { .. }
+            | store::Error::Damaged { .. }
+            | store::Error::NotAsWritten { .. }
+            | store::Error::Poisoned { .. }
+            | store::Error::TooLarge { .. }
+            | store::Error::BadSubject
+            | store::Error::OutOfOrder { .. }
+            | store::Error::BeginsTooHigh { .. }
+            | store::Error::TooManyResults { .. }
+            | store::Error::Refused(_)
+            | store::Error::ConsumerRefused(_)
+            | store::Error::Meta { .. }
+            | store::Error::BadName { .. }
+            | store::Error::Missing { .. }
+            | store::Error::AlreadyThere { .. }) => Self::Backup { file, source: std::io::Error::other(error) },
+        }
+    }
+
+    /// Names the file whose bytes are wrong.
+    pub fn format(file: impl Into<String>) -> impl FnOnce(FormatError) -> Self {
+        let file = file.into();
+        move |source| Self::Format { file, source }
+    }
+
+    /// A request that makes no sense for this store.
+    pub fn refused(reason: impl Into<String>) -> Self {
+        Self::Refused { reason: reason.into() }
+    }
+}

@@ -1,0 +1,258 @@
+//! The Raft snapshot, in the file `mark`: the state of a replica after an entry of its log. It is ours alone.
+//!
+//! `77`, version `1`, `1` if the body is sealed with the stream's key and otherwise `0`, the body, and 8 bytes of checksum of all
+//! that under the stream's name. In the body, numbers are uvarints, times are varints, and bytes and lists follow their length:
+//!
+//! | field | type |
+//! |---|---|
+//! | the store's index, as a plain [`index.db`](super::index) but without a limit on its gaps | bytes |
+//! | the length of the last block | number |
+//! | where expiry by age continues | sequence, time |
+//! | expiries | list of time, sequence |
+//! | schedules | stamp, u8 (1 if the log has all changes), list of subject, due time, sequence |
+//! | sources | stamp, u8 (the same), list of name, sequence, identity |
+//! | blocks that still have the bytes of erased messages | list of numbers |
+//! | messages that are damaged here; those that are damaged on every replica | lists of first and last sequence |
+//! | what the replica adds | bytes |
+
+use clock::Timestamp;
+
+use crate::FormatError;
+use crate::checksum::{CHECKSUM_LEN, Hasher};
+use crate::cipher::AssetKey;
+use crate::cursor::{Cursor, put_counted, put_uvarint, put_varint};
+use crate::index::Index;
+use crate::record::SEQUENCE_MAX;
+use crate::schedule::{ScheduleEntry, Schedules};
+use crate::sequence_set::SequenceSet;
+use crate::sources::{SourceEntry, Sources};
+
+const MAGIC: u8 = 77;
+const VERSION: u8 = 1;
+
+/// What a snapshot says.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoreSnapshot {
+    /// Which messages exist, and in which blocks.
+    pub index: Index,
+    /// Where the last block ended, in plain bytes.
+    pub tail_len: u64,
+    /// What the store knows beside its messages.
+    pub side: SnapshotSide,
+    /// Blocks that still have the bytes of erased messages.
+    pub erasing: Vec<u64>,
+    /// Messages whose records are damaged, and that another replica may have.
+    pub missing: SequenceSet,
+    /// Messages that no replica has any more.
+    pub lost: SequenceSet,
+    /// What the replica adds: its place in the log, its consumers, its message IDs.
+    pub replica: Vec<u8>,
+}
+
+/// Expiries, schedules and sources in a snapshot.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SnapshotSide {
+    /// Where expiry by age continues: a sequence, and a time that no later message is older than.
+    pub aging: (u64, Timestamp),
+    /// When which message expires.
+    pub expiries: Vec<(Timestamp, u64)>,
+    /// The schedules, and whether the log has all their changes.
+    pub schedules: (Schedules, bool),
+    /// The positions of sources, and whether the log has all their changes.
+    pub sources: (Sources, bool),
+}
+
+impl StoreSnapshot {
+    /// The file's bytes; sealed with `key` in an encrypted store.
+    ///
+    /// # Errors
+    /// [`FormatError`] if sealing fails.
+    pub fn encode(&self, hasher: &Hasher, key: Option<&AssetKey>) -> Result<Vec<u8>, FormatError> {
+        let SnapshotSide { aging, expiries, schedules, sources } = &self.side;
+        let mut body = Vec::new();
+        put_counted(&mut body, &self.index.encode(hasher, None)?);
+        put_uvarint(&mut body, self.tail_len);
+        put_uvarint(&mut body, aging.0);
+        put_varint(&mut body, aging.1.nanos());
+        put_list(&mut body, expiries, |out, (due_at, seq)| {
+            put_varint(out, due_at.nanos());
+            put_uvarint(out, *seq);
+        });
+        put_uvarint(&mut body, schedules.0.stamp);
+        body.push(schedules.1.into());
+        put_list(&mut body, &schedules.0.entries, |out, entry| {
+            put_counted(out, &entry.subject);
+            put_varint(out, entry.due_at.nanos());
+            put_uvarint(out, entry.seq);
+        });
+        put_uvarint(&mut body, sources.0.stamp);
+        body.push(sources.1.into());
+        put_list(&mut body, &sources.0.entries, |out, entry| {
+            put_counted(out, &entry.name);
+            put_uvarint(out, entry.seq);
+            put_counted(out, &entry.identity);
+        });
+        put_list(&mut body, &self.erasing, |out, number| put_uvarint(out, *number));
+        put_ranges(&mut body, &self.missing);
+        put_ranges(&mut body, &self.lost);
+        put_counted(&mut body, &self.replica);
+        if let Some(key) = key {
+            body = key.seal(&body)?;
+        }
+        let head = [MAGIC, VERSION, key.is_some().into()];
+        Ok([head.as_slice(), &body, &hasher.checksum(&[&head, &body])].concat())
+    }
+
+    /// Reads a file; `key` is the stream's in an encrypted store.
+    ///
+    /// # Errors
+    /// [`FormatError`]. Any error makes the whole file worthless.
+    pub fn decode(file: &[u8], hasher: &Hasher, key: Option<&AssetKey>) -> Result<Self, FormatError> {
+        let truncated = FormatError::Truncated { part: "the snapshot" };
+        let (summed, checksum) = file.split_last_chunk::<CHECKSUM_LEN>().ok_or(truncated.clone())?;
+        let (&[magic, version, is_sealed], body) = summed.split_first_chunk().ok_or(truncated)?;
+        if hasher.checksum(&[summed]) != *checksum {
+            return Err(FormatError::Checksum);
+        }
+        if magic != MAGIC {
+            return Err(FormatError::Magic { got: magic, expected: MAGIC });
+        }
+        if version != VERSION {
+            return Err(FormatError::Version { got: version, known_max: VERSION });
+        }
+        match is_sealed {
+            0 => Self::decode_body(body, hasher),
+            _ => Self::decode_body(&key.ok_or(FormatError::Decrypt)?.unseal(body)?, hasher),
+        }
+    }
+
+    fn decode_body(body: &[u8], hasher: &Hasher) -> Result<Self, FormatError> {
+        let cursor = &mut Cursor::new(body);
+        let time = |cursor: &mut Cursor<'_>| cursor.varint("a time").map(Timestamp::from_nanos);
+        let bytes = |cursor: &mut Cursor<'_>| cursor.counted("a name").map(<[u8]>::to_vec);
+        let number = |cursor: &mut Cursor<'_>| cursor.uvarint("a number");
+        let index = Index::decode(cursor.counted("the index")?, hasher, None)?;
+        let (tail_len, aging) = (number(cursor)?, (number(cursor)?, time(cursor)?));
+        let expiries = list(cursor, |cursor| Ok((time(cursor)?, number(cursor)?)))?;
+        let (stamp, is_current) = (number(cursor)?, cursor.u8("the schedules")? != 0);
+        let entries = list(cursor, |cursor| {
+            Ok(ScheduleEntry { subject: bytes(cursor)?, due_at: time(cursor)?, seq: number(cursor)? })
+        })?;
+        let schedules = (Schedules { stamp, entries }, is_current);
+        let (stamp, is_current) = (number(cursor)?, cursor.u8("the sources")? != 0);
+        let entries = list(cursor, |cursor| {
+            Ok(SourceEntry { name: bytes(cursor)?, seq: number(cursor)?, identity: bytes(cursor)? })
+        })?;
+        let side = SnapshotSide { aging, expiries, schedules, sources: (Sources { stamp, entries }, is_current) };
+        let (erasing, missing, lost) = (list(cursor, number)?, ranges(cursor)?, ranges(cursor)?);
+        let replica = cursor.counted("the replica")?.to_vec();
+        if cursor.remaining() > 0 {
+            return Err(FormatError::Inconsistent { what: "the snapshot is longer than its fields" });
+        }
+        Ok(Self { index, tail_len, side, erasing, missing, lost, replica })
+    }
+}
+
+/// Appends a set as its number of runs, then the first and last sequence of each.
+pub fn put_ranges(out: &mut Vec<u8>, set: &SequenceSet) {
+    put_list(out, &set.ranges().collect::<Vec<_>>(), |out, (first, last)| {
+        put_uvarint(out, *first);
+        put_uvarint(out, *last);
+    });
+}
+
+/// Reverses [`put_ranges`].
+///
+/// # Errors
+/// The bytes end early, or the runs are not ascending.
+pub fn ranges(cursor: &mut Cursor<'_>) -> Result<SequenceSet, FormatError> {
+    let (mut set, mut before) = (SequenceSet::new(), 0);
+    for _ in 0..cursor.uvarint("the number of runs")? {
+        let (first, last) = (cursor.uvarint("a sequence")?, cursor.uvarint("a sequence")?);
+        if first <= before || last < first || last > SEQUENCE_MAX {
+            return Err(FormatError::Inconsistent { what: "runs of sequences are not ascending" });
+        }
+        set.insert_range(first, last);
+        before = last;
+    }
+    Ok(set)
+}
+
+fn put_list<T>(out: &mut Vec<u8>, items: &[T], put: impl Fn(&mut Vec<u8>, &T)) {
+    put_uvarint(out, items.len() as u64);
+    items.iter().for_each(|item| put(out, item));
+}
+
+/// Nothing is reserved for the count; one that is too high runs into the end.
+fn list<T>(
+    cursor: &mut Cursor<'_>,
+    read: impl Fn(&mut Cursor<'_>) -> Result<T, FormatError>,
+) -> Result<Vec<T>, FormatError> {
+    let mut items = Vec::new();
+    for _ in 0..cursor.uvarint("the length of a list")? {
+        items.push(read(cursor)?);
+    }
+    Ok(items)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cipher::Cipher;
+    use crate::index::IndexBlock;
+
+    fn snapshot() -> StoreSnapshot {
+        let at = Timestamp::from_nanos;
+        let blocks = vec![IndexBlock { number: 3, bytes: 40, first_seq: 7, last_seq: 7, ..IndexBlock::default() }];
+        let index = Index { msgs: 1, bytes: 40, first_seq: 7, last_seq: 7, blocks, last_block: 3, ..Index::default() };
+        let schedules =
+            Schedules { stamp: 8, entries: vec![ScheduleEntry { subject: b"s".to_vec(), due_at: at(9), seq: 7 }] };
+        let sources =
+            Sources { stamp: 2, entries: vec![SourceEntry { name: b"O".to_vec(), seq: 4, identity: b"i".to_vec() }] };
+        let side = SnapshotSide {
+            aging: (6, at(-5)),
+            expiries: vec![(at(11), 7)],
+            schedules: (schedules, true),
+            sources: (sources, false),
+        };
+        let (mut missing, mut lost) = (SequenceSet::new(), SequenceSet::new());
+        missing.insert_range(3, 5);
+        lost.insert(1);
+        StoreSnapshot { index, tail_len: 70, side, erasing: vec![1, 2], missing, lost, replica: b"secret".to_vec() }
+    }
+
+    #[test]
+    fn the_bytes_of_a_snapshot_stay() {
+        let hasher = Hasher::named("S");
+        let mut file = vec![77, 1, 0];
+        put_counted(&mut file, &snapshot().index.encode(&hasher, None).expect("it is short"));
+        file.extend([70, 6, 9, 1, 22, 7, 8, 1, 1, 1, b's', 18, 7, 2, 0, 1, 1, b'O', 4, 1, b'i']);
+        file.extend([2, 1, 2, 1, 3, 5, 1, 1, 1, 6].iter().chain(b"secret"));
+        file.extend(hasher.checksum(&[&file]));
+        assert_eq!(snapshot().encode(&hasher, None), Ok(file));
+    }
+
+    #[test]
+    fn a_snapshot_comes_back_whole_or_not_at_all() {
+        let hasher = Hasher::named("S");
+        for key in [None, Some(AssetKey::generate(Cipher::ChaCha))] {
+            let file = snapshot().encode(&hasher, key.as_ref()).expect("it is short");
+            assert_eq!(StoreSnapshot::decode(&file, &hasher, key.as_ref()), Ok(snapshot()));
+            assert_eq!(file.windows(6).any(|part| part == b"secret"), key.is_none());
+            assert_eq!(StoreSnapshot::decode(&file, &hasher, None).is_ok(), key.is_none());
+            assert!(StoreSnapshot::decode(&file, &Hasher::named("T"), key.as_ref()).is_err());
+            for at in 0..file.len() {
+                let mut changed = file.clone();
+                changed[at] ^= 1;
+                let cut_and_summed = [&file[..at], &hasher.checksum(&[&file[..at]])].concat();
+                assert!(StoreSnapshot::decode(&changed, &hasher, key.as_ref()).is_err(), "{at}");
+                assert!(StoreSnapshot::decode(&file[..at], &hasher, key.as_ref()).is_err(), "{at}");
+                assert_eq!(
+                    StoreSnapshot::decode(&cut_and_summed, &hasher, key.as_ref()).is_ok(),
+                    cut_and_summed == file,
+                    "{at}"
+                );
+            }
+        }
+    }
+}
