@@ -50,12 +50,12 @@ const LAYERS: &[(&str, u8)] = &[
     ("mqtt", 4),
     ("server", 6),
     ("tui", 4),
-    ("cli-base", 4),
-    ("cli-offline", 5),
-    ("cli-audit", 5),
-    ("cli-auth", 5),
-    ("cli-cluster", 5),
-    ("cli-jetstream", 6),
+    ("cmd-base", 4),
+    ("cmd-auth", 5),
+    ("cmd-messaging", 5),
+    ("cmd-store", 5),
+    ("cmd-jetstream", 6),
+    ("cmd-server", 6),
     ("nats-rs", 7),
     ("tests", 8),
 ];
@@ -190,7 +190,9 @@ fn declares(parent: &Path, module: &str) -> bool {
 /// The packages of the workspace with those they depend on, tests left out.
 fn dependencies() -> BTreeMap<String, Vec<String>> {
     let mut manifests: Vec<PathBuf> = ["cmd", "tui", "tests"].iter().map(|name| root().join(name)).collect();
-    manifests.extend(fs::read_dir(root().join("src")).expect("src is there").flatten().map(|entry| entry.path()));
+    for folder in ["src", "cmd"] {
+        manifests.extend(fs::read_dir(root().join(folder)).expect("it exists").flatten().map(|entry| entry.path()));
+    }
     let mut found = BTreeMap::new();
     for folder in manifests {
         let Ok(manifest) = fs::read_to_string(folder.join("Cargo.toml")) else { continue };
@@ -238,7 +240,11 @@ fn dependencies_point_down() {
 #[test]
 fn the_workspace_holds_no_copies_of_lints() {
     for (folder, _) in LAYERS.iter().filter(|(name, _)| !["nats-rs", "tests", "jetstream"].contains(name)) {
-        let path = if *folder == "tui" { root().join("tui") } else { root().join("src").join(folder) };
+        let path = match folder.strip_prefix("cmd-") {
+            Some(name) => root().join("cmd").join(name),
+            None if *folder == "tui" => root().join("tui"),
+            None => root().join("src").join(folder),
+        };
         let Ok(manifest) = fs::read_to_string(path.join("Cargo.toml")) else { continue };
         assert!(manifest.contains("[lints]\nworkspace = true"), "{folder} has to take the lints of the workspace");
     }

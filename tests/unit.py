@@ -37,7 +37,8 @@ class Program:
     output: str = ""
 
     def __str__(self):
-        return f"{self.directory.name}::{self.name}"
+        family = "cmd-" if self.directory.parent == ROOT / "cmd" else ""
+        return f"{family}{self.directory.name}::{self.name}"
 
 
 def artifacts():

@@ -4,8 +4,8 @@ use std::ffi::OsString;
 
 use clap::builder::PossibleValue;
 use clap::{Arg, Args, Command, CommandFactory, FromArgMatches, Parser};
-use cli_base::global::{GlobalArgs, hidden_options};
-use cli_base::personality::Personality;
+use cmd_base::global::{GlobalArgs, hidden_options};
+use cmd_base::personality::Personality;
 
 use crate::{commands, numbers};
 
@@ -134,7 +134,7 @@ fn version() -> String {
 
 #[cfg(test)]
 mod tests {
-    use cli_base::output::OutputFormat;
+    use cmd_base::output::OutputFormat;
 
     use super::*;
 

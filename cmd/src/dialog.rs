@@ -8,9 +8,9 @@ use std::io::{self, IsTerminal};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::parser::ValueSource;
 use clap::{Arg, Command};
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
-use cli_base::{output, prompt, shell};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::{output, prompt, shell};
 
 use crate::names::{Line, Named};
 use crate::{cli, runtime};

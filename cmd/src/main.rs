@@ -16,7 +16,6 @@ mod hidden_arguments;
 mod names;
 mod nats_top;
 mod numbers;
-mod official;
 mod runtime;
 mod spelling;
 
@@ -27,9 +26,9 @@ use std::process::ExitCode;
 
 use clap::Command;
 use clap::error::ErrorKind;
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::output::{self, OutputFormat};
-use cli_base::personality::Personality;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::output::{self, OutputFormat};
+use cmd_base::personality::Personality;
 
 use crate::cli::Cli;
 

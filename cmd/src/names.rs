@@ -3,9 +3,9 @@
 use std::ffi::OsString;
 
 use clap::{ArgMatches, FromArgMatches};
-use cli_base::error::CommandError;
-use cli_base::global::GlobalArgs;
-use cli_base::invocation::Invocation;
+use cmd_base::error::CommandError;
+use cmd_base::global::GlobalArgs;
+use cmd_base::invocation::Invocation;
 use jetstream_api::key_value::BucketName;
 use jetstream_api::object_store::bucket_of_stream;
 

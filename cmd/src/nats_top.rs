@@ -6,7 +6,7 @@
 use std::ffi::OsString;
 
 use clap::ValueEnum;
-use cli_base::output::OutputFormat;
+use cmd_base::output::OutputFormat;
 
 /// Flags with a value, and the flags of `top` that they correspond to.
 const VALUES: [(&str, &str); 12] = [

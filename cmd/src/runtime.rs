@@ -1,9 +1,9 @@
 //! Runs asynchronous code of a command until it is done or a signal comes.
 
-use cli_base::error::CommandError;
-use cli_base::global::GlobalArgs;
-use cli_base::interrupt::Signals;
-use cli_base::invocation::Invocation;
+use cmd_base::error::CommandError;
+use cmd_base::global::GlobalArgs;
+use cmd_base::interrupt::Signals;
+use cmd_base::invocation::Invocation;
 
 /// Runs `command` to its end, and prints what is left of its output.
 ///

@@ -6,7 +6,7 @@
 use std::ffi::OsString;
 
 use clap::ValueEnum;
-use cli_base::output::OutputFormat;
+use cmd_base::output::OutputFormat;
 
 use crate::commands::top;
 use crate::early_flags;

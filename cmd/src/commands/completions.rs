@@ -1,8 +1,8 @@
 //! `nats-rs completions SHELL`.
 
 use clap_complete::Shell;
-use cli_base::error::CommandError;
-use cli_base::invocation::Invocation;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
 
 use crate::completion;
 

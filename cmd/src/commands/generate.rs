@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use cli_base::error::CommandError;
+use cmd_base::error::CommandError;
 
 use crate::generate;
 

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
-use cli_base::output;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::output;
 
 use crate::generate;
 

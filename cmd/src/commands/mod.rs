@@ -1,38 +1,23 @@
-//! The commands: one file each, one directory per noun. A command is its arguments and a function.
+//! The list of all commands, and those that are about the program, its server or its settings. The other crates under `cmd/`
+//! have the rest: one file each, one directory per noun. A command is its arguments and a function.
 
-mod account;
-mod auth;
-mod bench;
 mod cheat;
 mod completions;
 mod config;
 mod context;
-mod errors;
-mod events;
 mod generate;
-mod latency;
 mod man;
-mod publish;
-mod raft;
-mod reply;
-mod request;
-mod rtt;
-mod schema;
 pub(crate) mod serve;
-mod server;
-mod service;
 pub(crate) mod signal;
-mod subscribe;
 pub(crate) mod top;
-mod trace;
-mod traffic;
-mod wait;
 
 use clap::Subcommand;
-use cli_base::error::CommandError;
-use cli_base::invocation::Invocation;
-use cli_jetstream::{apply, backup, consumer, counter, kv, object, stream};
-use cli_offline::store;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_jetstream::{account, apply, backup, consumer, counter, errors, kv, object, schema, stream};
+use cmd_messaging::{bench, events, latency, publish, reply, request, rtt, service, subscribe, trace, traffic, wait};
+use cmd_server::{audit, meta, raft, server};
+use cmd_store::store;
 
 use crate::cli::ServeArgs;
 
@@ -125,16 +110,16 @@ pub(crate) enum Command {
     Backup(backup::Command),
     /// Show and steer the meta group of a JetStream cluster (system account)
     #[command(subcommand)]
-    Meta(cli_cluster::meta::Command),
+    Meta(meta::Command),
     /// Inspect the Raft groups of running servers, or of a store
     #[command(subcommand)]
     Raft(raft::Command),
     /// Manage operators, accounts, users and nkeys
     #[command(subcommand)]
-    Auth(auth::Command),
+    Auth(cmd_auth::Command),
     /// Collect monitoring data of servers in an archive, and check it
     #[command(subcommand)]
-    Audit(cli_audit::Command),
+    Audit(audit::Command),
     /// Print command examples by topic
     Cheat(cheat::Args),
     /// Print shell completions
@@ -197,10 +182,10 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Config(command) => config::run(command, invocation).await,
         Command::Store(command) => store::run(*command, invocation).await,
         Command::Backup(command) => backup::run(command, invocation).await,
-        Command::Meta(command) => cli_cluster::meta::run(&command, invocation).await,
+        Command::Meta(command) => meta::run(&command, invocation).await,
         Command::Raft(command) => raft::run(command, invocation).await,
-        Command::Auth(command) => auth::run(&command, invocation).await,
-        Command::Audit(command) => cli_audit::run(&command, server::AUDITED_ASSETS, invocation).await,
+        Command::Auth(command) => cmd_auth::run(&command, invocation).await,
+        Command::Audit(command) => audit::run(&command, invocation).await,
         Command::Cheat(args) => cheat::run(&args, invocation),
         Command::Completions(args) => completions::run(&args, invocation),
         Command::Man(args) => man::run(&args, invocation).await,

@@ -7,7 +7,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use cli_base::error::CommandError;
+use cmd_base::error::CommandError;
 use options::{ConfigInputs, FlagOverrides, Invocation, Loaded, ServeArguments};
 use server::{Server, Start, StartError};
 

@@ -3,8 +3,8 @@
 use std::ffi::OsStr;
 use std::path::Path;
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::words::one_of;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::words::one_of;
 use options::{SignalCommand, SignalRequest};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, kill_process};

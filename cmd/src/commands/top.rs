@@ -8,12 +8,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::ValueEnum;
-use cli_base::argument;
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::interrupt::Signal;
-use cli_base::invocation::Invocation;
-use cli_base::output::{self, OutputFormat};
 use client::TlsFiles;
+use cmd_base::argument;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::interrupt::Signal;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{self, OutputFormat};
 use tui::snapshot::{self, Snapshot};
 use tui::{
     ColorChoice, ConnectionState, ConsumerKey, GroupKey, HttpSource, Options, ServerKey, SortKey, Source, StartView,

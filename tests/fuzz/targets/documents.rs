@@ -1,6 +1,6 @@
 //! What people write: values on the command line, documents in JSON and YAML, lines to import.
 
-use cli_base::{document, record_line, settings};
+use cmd_base::{document, record_line, settings};
 
 pub const VALUE_WORDS: &[&str] = &[
     "1",

@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
-use cli_base::change_report::ChangeReport;
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
-use cli_base::nearest::nearest;
-use cli_base::output::{Block, Table, View};
+use cmd_base::change_report::ChangeReport;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::nearest::nearest;
+use cmd_base::output::{Block, Table, View};
 use serde::Serialize;
 
 /// The topics with what they are about and their examples.
@@ -121,7 +121,7 @@ mod tests {
     /// Splits a line as a shell does, up to the first redirection.
     fn words(line: &str) -> Vec<OsString> {
         let line = line.split(" < ").next().unwrap_or(line);
-        cli_base::translate::split_words(line).expect("quotes that match").into_iter().map(OsString::from).collect()
+        cmd_base::translate::split_words(line).expect("quotes that match").into_iter().map(OsString::from).collect()
     }
 
     #[test]

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
-use cli_base::output::{Block, View};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, View};
 use conf::Position;
 use serde::Serialize;
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
-use cli_base::output::Block;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::output::Block;
 use serde::Serialize;
 
 use super::flatten::{Setting, flatten};

@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
-use cli_base::nearest::nearest;
-use cli_base::output::{Block, Fields, Table};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::nearest::nearest;
+use cmd_base::output::{Block, Fields, Table};
 use options::KeyHelp;
 use serde::Serialize;
 

@@ -5,10 +5,10 @@ use std::io::{self, Read, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt, chown};
 use std::path::{Path, PathBuf};
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::interrupt::interruptible;
-use cli_base::invocation::Invocation;
-use cli_base::output::Block;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::interrupt::interruptible;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::Block;
 use serde::Serialize;
 
 use super::read_file;

@@ -11,8 +11,8 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use clap::Subcommand;
-use cli_base::error::CommandError;
-use cli_base::invocation::Invocation;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
 use conf::ConfigInputs;
 
 /// What can be done with configuration files.

@@ -1,9 +1,9 @@
 //! `nats-rs context add`.
 
-use cli_base::error::CommandError;
-use cli_base::invocation::Invocation;
 use client::secret::{self, Environment};
 use client::{Context, ContextFiles};
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
 
 use super::info;
 

@@ -1,7 +1,7 @@
 //! `nats-rs context copy`.
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
 
 use super::add::Changes;
 

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
 use client::Context;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
 
 use super::info;
 

@@ -1,12 +1,11 @@
 //! `nats-rs context info`.
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
-use cli_base::output::{Block, Fields, View};
 use client::{Context, ContextFiles};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::official::context::NamedContext;
+use cmd_base::output::{Block, Fields, View};
 use serde::Serialize;
-
-use crate::official::context::NamedContext;
 
 /// Stands in for secrets.
 const HIDDEN: &str = "[hidden]";

@@ -1,11 +1,10 @@
 //! `nats-rs context ls`.
 
-use cli_base::error::CommandError;
-use cli_base::invocation::Invocation;
-use cli_base::output::{Block, Table};
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::official::context::NamedContext;
+use cmd_base::output::{Block, Table};
 use serde::Serialize;
-
-use crate::official::context::NamedContext;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]

@@ -12,8 +12,8 @@ mod unselect;
 mod validate;
 
 use clap::Subcommand;
-use cli_base::error::CommandError;
-use cli_base::invocation::Invocation;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
 
 /// Context subcommands.
 #[derive(Debug, Subcommand)]

@@ -1,8 +1,8 @@
 //! `nats-rs context rm`.
 
-use cli_base::change_report::ChangeReport;
-use cli_base::error::CommandError;
-use cli_base::invocation::Invocation;
+use cmd_base::change_report::ChangeReport;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]

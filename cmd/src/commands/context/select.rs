@@ -1,7 +1,7 @@
 //! `nats-rs context select`.
 
-use cli_base::error::CommandError;
-use cli_base::invocation::Invocation;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
 
 use super::info;
 

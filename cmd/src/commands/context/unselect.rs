@@ -1,8 +1,8 @@
 //! `nats-rs context unselect`.
 
-use cli_base::change_report::ChangeReport;
-use cli_base::error::CommandError;
-use cli_base::invocation::Invocation;
+use cmd_base::change_report::ChangeReport;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
 
 /// Leaves no context selected; does nothing when none was.
 pub(crate) fn run(invocation: &mut Invocation) -> Result<(), CommandError> {

@@ -1,9 +1,9 @@
 //! `nats-rs context validate`.
 
-use cli_base::error::{CommandError, CommandErrorKind};
-use cli_base::invocation::Invocation;
-use cli_base::output::{Block, Table};
 use client::ContextFiles;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
 use serde::Serialize;
 
 /// Arguments of the command.

@@ -1,0 +1,53 @@
+//! What every command of the toolkit works with: its flags, its output, its errors, its connection, its right to ask.
+//!
+//! Owns how a command speaks: tables and JSON on standard output, progress and questions on standard error, exit statuses and
+//! hints. The commands are in the other crates under `cmd/`, and in the program itself.
+
+pub mod argument;
+pub mod change_report;
+pub mod condition;
+pub mod connection_report;
+pub mod consuming;
+pub mod document;
+pub mod edit;
+mod editor;
+pub mod error;
+pub mod global;
+pub mod graph;
+pub mod interrupt;
+pub mod invocation;
+pub mod live;
+pub mod message;
+pub mod nearest;
+pub mod official;
+pub mod output;
+pub mod payload;
+pub mod personality;
+pub mod plan;
+pub mod progress;
+pub mod prompt;
+pub mod quantity;
+pub mod question;
+pub mod record_line;
+pub mod settings;
+pub mod shell;
+pub mod stored_message;
+pub mod stream_move;
+pub mod system_account;
+pub mod template;
+pub mod translate;
+pub mod wait;
+pub mod waiting;
+pub mod words;
+
+/// Runs the one of several commands that was chosen: each variant is named with its function.
+///
+/// The futures are boxed, so that a command's is not part of every other one's.
+#[macro_export]
+macro_rules! run_chosen {
+    ($command:expr, $invocation:expr, { $($variant:ident => $($function:ident)::+),+ $(,)? }) => {
+        match $command {
+            $(Command::$variant(args) => Box::pin($($function)::+(&args, $invocation)).await,)+
+        }
+    };
+}

@@ -1,0 +1,13 @@
+//! The shapes that the official tool gives to the JSON of servers, contexts and connections.
+//!
+//! Only functions from our results to its shapes; which one is printed is decided by [`crate::output::Output`].
+//! `cmd/testdata/official-json.txt` lists the keys.
+
+pub mod context;
+pub mod round_trip;
+pub mod server;
+
+/// A list; without items there is none.
+pub fn list<T>(items: &[T]) -> Option<&[T]> {
+    (!items.is_empty()).then_some(items)
+}

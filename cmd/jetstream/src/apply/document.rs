@@ -1,0 +1,248 @@
+//! The file that describes the desired state.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use cmd_base::document;
+use cmd_base::error::CommandError;
+use cmd_base::interrupt::interruptible;
+use cmd_base::settings;
+use jetstream_api::key_value::{BucketConfig, BucketName};
+use jetstream_api::object_store::ObjectStoreConfig;
+use jetstream_api::{Nanos, StorageType};
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+use super::wrong_file;
+
+/// The file.
+#[derive(Debug, Default)]
+pub(super) struct Document {
+    /// Streams, also those of buckets, each with the settings that are named.
+    pub(super) streams: Vec<WantedStream>,
+    /// Whether none of the lists has a value. That is an emptied file rather than the wish to have nothing, which `[]` says.
+    pub(super) is_blank: bool,
+}
+
+/// A stream that shall be there.
+#[derive(Debug)]
+pub(super) struct WantedStream {
+    /// `stream`, `kv` or `object-store`.
+    pub(super) kind: &'static str,
+    /// Its settings, by their names in the API.
+    pub(super) settings: Map<String, Value>,
+    /// Its consumers; `None` if they are not the file's business.
+    pub(super) consumers: Option<Vec<Map<String, Value>>>,
+}
+
+/// A bucket in the file.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Bucket {
+    bucket: String,
+    #[serde(default)]
+    description: String,
+    #[serde(default)]
+    history: Option<u8>,
+    #[serde(default)]
+    ttl: Option<i64>,
+    #[serde(default)]
+    marker_ttl: Option<i64>,
+    #[serde(default)]
+    max_bucket_size: Option<i64>,
+    #[serde(default)]
+    max_value_size: Option<i32>,
+    #[serde(default)]
+    storage: StorageType,
+    #[serde(default)]
+    replicas: Option<u8>,
+    #[serde(default)]
+    compress: bool,
+    #[serde(default)]
+    metadata: std::collections::BTreeMap<String, String>,
+}
+
+impl Document {
+    /// Reads a file.
+    ///
+    /// # Errors
+    /// It cannot be read, or is none.
+    pub(super) async fn read(path: PathBuf) -> Result<Self, CommandError> {
+        interruptible(move || Self::read_now(&path)).await
+    }
+
+    fn read_now(path: &Path) -> Result<Self, CommandError> {
+        let text = document::read_text(path)?;
+        let read = document::parse(&text).and_then(|mut value| Self::of(&mut value));
+        read.map_err(|problem| wrong_file(path, problem))
+    }
+
+    fn of(value: &mut Value) -> Result<Self, String> {
+        settings::to_api_form(value)?;
+        let Value::Object(mut top) = value.take() else {
+            return Err("it must contain the lists \"streams\", \"kv\" or \"object_stores\"".to_owned());
+        };
+        let (streams, kv) = (list(&mut top, "streams")?, list(&mut top, "kv")?);
+        let object_stores = list(&mut top, "object_stores")?;
+        if let Some(other) = top.keys().next() {
+            return Err(format!("{other:?} does not belong here; put it into an entry of \"streams\" or \"kv\""));
+        }
+        let is_blank = streams.is_none() && kv.is_none() && object_stores.is_none();
+        let mut document = Self { streams: Vec::new(), is_blank };
+        for mut settings in streams.unwrap_or_default() {
+            let consumers = match settings.remove("consumers") {
+                // A key without a value says nothing, so that no consumer is deleted for it.
+                None | Some(Value::Null) => None,
+                Some(list) => Some(serde_json::from_value(list).map_err(|error| format!("consumers: {error}"))?),
+            };
+            let name = settings.get("name").and_then(Value::as_str).unwrap_or_default();
+            if name.is_empty() {
+                return Err("a stream has no name".to_owned());
+            }
+            check_fields::<jetstream_api::StreamConfig>(&settings, "StreamConfig", name)?;
+            for consumer in consumers.iter().flatten() {
+                check_fields::<jetstream_api::ConsumerConfig>(consumer, "ConsumerConfig", name)?;
+                if consumer_name(consumer).is_empty() {
+                    return Err(format!("a consumer of {name} has no name"));
+                }
+            }
+            document.streams.push(WantedStream { kind: "stream", settings, consumers });
+        }
+        for bucket in kv.unwrap_or_default() {
+            document.streams.push(key_value(bucket)?);
+        }
+        for bucket in object_stores.unwrap_or_default() {
+            document.streams.push(object_store(bucket)?);
+        }
+        Ok(document)
+    }
+}
+
+/// Takes one of the lists out of the file; `None` if it has no value.
+fn list(top: &mut Map<String, Value>, name: &str) -> Result<Option<Vec<Map<String, Value>>>, String> {
+    let items = match top.remove(name) {
+        None | Some(Value::Null) => return Ok(None),
+        Some(Value::Array(items)) => items,
+        Some(_) => return Err(format!("{name}: expected a list, in which each entry starts with \"- \"")),
+    };
+    let fields = |item: Value| match item.as_object() {
+        Some(fields) => Ok(fields.clone()),
+        None => Err(format!("{name}: {item} has no settings; write \"- name: …\"")),
+    };
+    items.into_iter().map(fields).collect::<Result<_, _>>().map(Some)
+}
+
+/// The name of a consumer in the file.
+pub(super) fn consumer_name(settings: &Map<String, Value>) -> &str {
+    let text = |name: &str| settings.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
+    text("name").or(text("durable_name")).unwrap_or_default()
+}
+
+/// Unknown settings are mistakes, which a server would tell less clearly.
+fn check_fields<T: serde::de::DeserializeOwned + Default>(
+    settings: &Map<String, Value>,
+    kind: &'static str,
+    name: &str,
+) -> Result<(), String> {
+    let text = Value::Object(settings.clone()).to_string();
+    let strict = jetstream_api::json::Strictness::Strict;
+    jetstream_api::json::decode::<T>(text.as_bytes(), kind, strict)
+        .map(drop)
+        .map_err(|problem| format!("{name}: {problem}"))
+}
+
+fn bucket_of(fields: Map<String, Value>) -> Result<(BucketName, Bucket), String> {
+    let bucket: Bucket = serde_json::from_value(Value::Object(fields)).map_err(|error| format!("bucket: {error}"))?;
+    let name = BucketName::new(&bucket.bucket).map_err(|error| error.to_string())?;
+    Ok((name, bucket))
+}
+
+fn span(nanos: Option<i64>) -> Option<Duration> {
+    nanos.and_then(|nanos| Nanos::new(nanos).positive())
+}
+
+fn key_value(fields: Map<String, Value>) -> Result<WantedStream, String> {
+    let (name, bucket) = bucket_of(fields)?;
+    let config = BucketConfig {
+        description: bucket.description,
+        history: bucket.history.unwrap_or(1),
+        ttl: span(bucket.ttl),
+        value_len_max: bucket.max_value_size,
+        bytes_max: bucket.max_bucket_size,
+        storage: bucket.storage,
+        replicas: bucket.replicas.unwrap_or(1),
+        is_compressed: bucket.compress,
+        marker_ttl: span(bucket.marker_ttl),
+        metadata: bucket.metadata,
+        ..BucketConfig::default()
+    };
+    wanted("kv", &config.to_stream(&name).map_err(|error| error.to_string())?)
+}
+
+fn object_store(fields: Map<String, Value>) -> Result<WantedStream, String> {
+    let (name, bucket) = bucket_of(fields)?;
+    let config = ObjectStoreConfig {
+        description: bucket.description,
+        ttl: span(bucket.ttl),
+        bytes_max: bucket.max_bucket_size,
+        storage: bucket.storage,
+        replicas: bucket.replicas.unwrap_or(1),
+        is_compressed: bucket.compress,
+        metadata: bucket.metadata,
+        ..ObjectStoreConfig::default()
+    };
+    wanted("object-store", &config.to_stream(&name))
+}
+
+fn wanted(kind: &'static str, config: &jetstream_api::StreamConfig) -> Result<WantedStream, String> {
+    match serde_json::to_value(config).map_err(|error| error.to_string())? {
+        Value::Object(mut settings) => {
+            // Zero means the server's own value here, which is another number once the stream is there.
+            settings.retain(|name, value| {
+                !(is_zero(value)
+                    && ["duplicate_window", "max_msgs", "max_consumers", "max_msg_size", "max_msgs_per_subject"]
+                        .contains(&name.as_str()))
+            });
+            Ok(WantedStream { kind, settings, consumers: None })
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Array(_) => {
+            Err("a configuration must be a map".to_owned())
+        }
+    }
+}
+
+fn is_zero(value: &Value) -> bool {
+    value.as_i64() == Some(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn spans_are_texts_or_nanoseconds() {
+        let mut value = json!({"streams": [{"name": "S", "max_age": "1h", "consumers": [{"name": "C", "backoff": ["1s", 5_000_000]}]}],
+            "kv": [{"bucket": "B", "ttl": "1m", "history": 3}]});
+        let document = Document::of(&mut value).expect("valid");
+        assert_eq!(document.streams[0].settings["max_age"], 3_600_000_000_000_i64);
+        let consumers = document.streams[0].consumers.as_ref().expect("named");
+        assert_eq!(consumers[0]["backoff"], json!([1_000_000_000, 5_000_000]));
+        assert_eq!(document.streams[1].settings["max_msgs_per_subject"], 3);
+    }
+
+    #[test]
+    fn mistakes_are_named() {
+        for mut wrong in [
+            json!({"stream": []}),
+            json!({"streams": [{"subjects": ["a"]}]}),
+            json!({"streams": [{"name": "S", "max_ages": 1}]}),
+            json!({"streams": [{"name": "S", "consumers": [{"ack_policy": "none"}]}]}),
+            json!({"kv": [{"bucket": "a b"}]}),
+            json!({"streams": [{"name": "S", "max_age": "soon"}]}),
+        ] {
+            assert!(Document::of(&mut wrong.clone()).is_err(), "{}", wrong.take());
+        }
+    }
+}

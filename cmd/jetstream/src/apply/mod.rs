@@ -1,0 +1,162 @@
+//! `nats-rs apply|diff|export-config`: streams, consumers, buckets and object stores as a file describes them.
+
+mod document;
+mod export;
+mod plan;
+
+use std::path::PathBuf;
+
+use client::{DryRun, JetStream};
+use cmd_base::edit::{Change, DIFFERENT};
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
+use serde::Serialize;
+
+use self::document::Document;
+pub use self::export::{Args as ExportArgs, run as export};
+use self::plan::{Action, Step};
+
+/// Arguments of `apply`.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// YAML or JSON file; -: standard input. Settings that it omits stay unchanged
+    #[arg(short, long, value_name = "FILE")]
+    file: PathBuf,
+    /// Delete streams that the file omits, and consumers that it omits of streams it contains
+    #[arg(long)]
+    prune: bool,
+    /// Only print the differences; exit status 4 if there are any
+    #[arg(long)]
+    dry_run: bool,
+}
+
+/// Arguments of `diff`.
+#[derive(Debug, clap::Args)]
+pub struct DiffArgs {
+    /// YAML or JSON file; -: standard input
+    #[arg(short, long, value_name = "FILE")]
+    file: PathBuf,
+    /// Also report streams and consumers that the file omits
+    #[arg(long)]
+    prune: bool,
+}
+
+/// What was or would be done to one thing.
+#[derive(Debug, Serialize)]
+struct Outcome {
+    #[serde(flatten)]
+    step: Step,
+    /// Whether it was done.
+    is_done: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<String>,
+}
+
+/// Makes everything as the file says; doing it again changes nothing.
+pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let document = Document::read(args.file.clone()).await?;
+    let jetstream = invocation.jetstream().await?;
+    let steps = plan::plan(&document, &jetstream, args.prune).await?;
+    plan::check_supported(&steps, &jetstream).await?;
+    if args.dry_run {
+        return dry_run(steps, &jetstream, invocation).await;
+    }
+    let changes = blocks(steps.iter().filter(|step| step.action != Action::Unchanged).map(Row::planned), "Changes");
+    let deletions = steps.iter().filter(|step| step.action == Action::Delete).count();
+    let updates = steps.iter().filter(|step| step.action == Action::Update).count();
+    if deletions > 0 {
+        let names: Vec<&str> =
+            steps.iter().filter(|step| step.action == Action::Delete).map(|step| step.name.as_str()).collect();
+        let question = format!("Delete {} with all their contents, and change {updates}?", names.join(", "));
+        invocation.confirm_changes(&changes, &question).await?;
+    } else if updates > 0 {
+        let question = format!("Change {}?", cmd_base::quantity::counted(updates as u64, "asset"));
+        invocation.confirm_changes(&changes, &question).await?;
+    }
+    let (mut outcomes, mut failures) = (Vec::new(), Vec::new());
+    for step in steps {
+        let done =
+            if step.action == Action::Unchanged { Ok(false) } else { step.carry_out(&jetstream).await.map(|()| true) };
+        let (is_done, error) = match done {
+            Ok(is_done) => (is_done, None),
+            Err(error) => {
+                let text = error.to_string();
+                failures.push(CommandError::from(error));
+                (false, Some(text))
+            }
+        };
+        outcomes.push(Outcome { step, is_done, error });
+    }
+    invocation.output.show_list(&outcomes, |outcomes| blocks(outcomes.iter().map(Row::of), "Applied"))?;
+    CommandError::of_many(failures, outcomes.len(), "nothing could be applied", "could not be applied")
+}
+
+/// Shows what `apply` would do.
+pub async fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let document = Document::read(args.file.clone()).await?;
+    let jetstream = invocation.jetstream().await?;
+    let steps = plan::plan(&document, &jetstream, args.prune).await?;
+    let outcomes: Vec<Outcome> = steps.into_iter().map(|step| Outcome { step, is_done: false, error: None }).collect();
+    show_plan(&outcomes, invocation)?;
+    status_of(&outcomes)
+}
+
+/// Shows what would be changed, and fails if the server would reject a part of it.
+async fn dry_run(steps: Vec<Step>, jetstream: &JetStream, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let mut dry_run = DryRun::of(jetstream).await?;
+    let (mut outcomes, mut failures) = (Vec::new(), Vec::new());
+    for step in steps {
+        let error = step.try_out(&mut dry_run).await.err();
+        let text = error.as_ref().map(ToString::to_string);
+        failures.extend(error.map(CommandError::from));
+        outcomes.push(Outcome { step, is_done: false, error: text });
+    }
+    show_plan(&outcomes, invocation)?;
+    CommandError::of_many(failures, outcomes.len(), "the server would reject this", "would be rejected by the server")?;
+    status_of(&outcomes)
+}
+
+fn show_plan(outcomes: &[Outcome], invocation: &mut Invocation) -> Result<(), CommandError> {
+    Ok(invocation.output.show_list(outcomes, |outcomes| blocks(outcomes.iter().map(Row::of), "Changes"))?)
+}
+
+fn status_of(outcomes: &[Outcome]) -> Result<(), CommandError> {
+    let differs = outcomes.iter().any(|outcome| outcome.step.action != Action::Unchanged);
+    if differs { Err(CommandError::status(DIFFERENT)) } else { Ok(()) }
+}
+
+/// A row for people.
+struct Row<'a> {
+    step: &'a Step,
+    error: Option<&'a str>,
+}
+
+impl<'a> Row<'a> {
+    fn planned(step: &'a Step) -> Self {
+        Self { step, error: None }
+    }
+
+    fn of(outcome: &'a Outcome) -> Self {
+        Self { step: &outcome.step, error: outcome.error.as_deref() }
+    }
+}
+
+fn blocks<'a>(rows: impl Iterator<Item = Row<'a>>, title: &str) -> Vec<Block> {
+    let mut rows = rows.peekable();
+    if rows.peek().is_none() {
+        return vec![Block::sentence("The file is empty, and so is the account")];
+    }
+    let mut table = Table::titled(title).text("Kind").text("Name").text("Action").text("Settings");
+    for Row { step, error } in rows {
+        let failed = error.map(|error| format!("failed: {error}"));
+        let settings: Vec<String> = step.changes.iter().map(Change::to_text).chain(failed).collect();
+        table.push([step.kind.to_owned(), step.name.clone(), step.action.word().to_owned(), settings.join("\n")]);
+    }
+    vec![Block::Table(table)]
+}
+
+/// A file could not be used.
+fn wrong_file(path: &std::path::Path, what: impl std::fmt::Display) -> CommandError {
+    cmd_base::document::wrong_file(path, what).hint("create a file with 'nats-rs export-config'")
+}

@@ -1,0 +1,38 @@
+//! `nats-rs backup`: backups of streams in both forms: taken and put back over the network, looked into without a server.
+
+mod create;
+mod restore;
+
+use clap::Subcommand;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+
+pub use self::create::{
+    AccountArgs as AccountBackupArgs, StreamArgs as StreamBackupArgs, account as backup_account,
+    stream as backup_stream,
+};
+pub use self::restore::{AccountArgs as AccountRestoreArgs, RestoreArgs, account as restore_account, restore};
+
+/// Backup subcommands.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Back up streams over the network
+    Create(Box<create::CreateArgs>),
+    /// Restore streams over the network
+    Restore(Box<RestoreArgs>),
+    #[command(flatten)]
+    /// What needs no server
+    Offline(cmd_store::backup::Command),
+}
+
+/// Runs one of them.
+///
+/// # Errors
+/// As the command says.
+pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
+    match command {
+        Command::Create(args) => create::create(&args, invocation).await,
+        Command::Restore(args) => restore(&args, invocation).await,
+        Command::Offline(command) => cmd_store::backup::run(command, invocation),
+    }
+}

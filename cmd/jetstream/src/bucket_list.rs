@@ -1,0 +1,68 @@
+//! The list of all key-value buckets or object stores.
+
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
+use cmd_base::quantity;
+use jetstream_api::StreamInfo;
+use serde::Serialize;
+
+/// How buckets of one kind are listed.
+pub(crate) struct BucketList<T> {
+    /// The heading of the table.
+    pub title: &'static str,
+    /// What is said when there are none.
+    pub none: &'static str,
+    /// Whether the number of messages means anything to people.
+    pub has_values: bool,
+    /// The name of the bucket that a stream holds, if it holds one.
+    pub name_of: fn(&str) -> Option<String>,
+    /// What programs get of a bucket.
+    pub status: fn(&str, StreamInfo) -> T,
+}
+
+impl<T: Serialize> BucketList<T> {
+    /// Lists the buckets among streams, those with the most bytes last.
+    pub(crate) fn show(
+        &self,
+        streams: Vec<StreamInfo>,
+        is_names_only: bool,
+        invocation: &mut Invocation,
+    ) -> Result<(), CommandError> {
+        let named = |info: StreamInfo| (self.name_of)(&info.config.name).map(|name| (name, info));
+        let mut found: Vec<(String, StreamInfo)> = streams.into_iter().filter_map(named).collect();
+        found.sort_by(|a, b| a.0.cmp(&b.0));
+        if is_names_only {
+            let names: Vec<String> = found.into_iter().map(|(name, _)| name).collect();
+            return Ok(invocation.output.show_names(&names)?);
+        }
+        found.sort_by_key(|(_, info)| info.state.bytes);
+        let table = self.blocks(&found);
+        let rows: Vec<T> = found.into_iter().map(|(name, info)| (self.status)(&name, info)).collect();
+        Ok(invocation.output.show_list(&rows, |_| table)?)
+    }
+
+    fn blocks(&self, found: &[(String, StreamInfo)]) -> Vec<Block> {
+        if found.is_empty() {
+            return vec![Block::sentence(self.none)];
+        }
+        let mut table =
+            Table::titled(self.title).text("Bucket").text("Description").text("Created").minor().number("Size");
+        if self.has_values {
+            table = table.number("Values");
+        }
+        table = table.text("Last Update");
+        let now = clock::Clock::real().wall();
+        for (name, info) in found {
+            let values = self.has_values.then(|| quantity::count(info.state.messages));
+            let last = info.state.last_ts.map_or_else(|| "never".to_owned(), |time| quantity::span(now.since(time)));
+            let mut row = vec![name.clone(), info.config.description.clone()];
+            row.push(quantity::date(info.created));
+            row.push(quantity::bytes(info.state.bytes));
+            row.extend(values);
+            row.push(last);
+            table.push(row);
+        }
+        vec![Block::Table(table)]
+    }
+}

@@ -1,0 +1,180 @@
+//! `nats-rs consumer next`.
+
+use std::time::Duration;
+
+use async_nats::Message;
+use cmd_base::argument;
+use cmd_base::consuming::{acknowledge_message, unheard};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::message::{MessageRecord, body_lines, header_lines};
+use cmd_base::output::Style;
+use cmd_base::quantity;
+use jetstream_api::Nanos;
+use jetstream_api::api_subjects::AckSubject;
+use jetstream_api::request::NextRequest;
+use serde::Serialize;
+
+/// The most messages asked for at once.
+const BATCH_MAX: u64 = 256;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Name of the stream
+    stream: String,
+    /// Name of the consumer
+    name: String,
+    /// Number of messages to receive
+    #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    count: u64,
+    /// Do not acknowledge messages
+    #[arg(long)]
+    no_ack: bool,
+    /// Acknowledge messages (default)
+    #[arg(long, conflicts_with_all = ["no_ack", "nak", "term"])]
+    ack: bool,
+    /// Negatively acknowledge messages, so that they are redelivered
+    #[arg(long, conflicts_with_all = ["no_ack", "term"])]
+    nak: bool,
+    /// Terminate messages (no redelivery)
+    #[arg(long, conflicts_with = "no_ack")]
+    term: bool,
+    /// Maximum time to wait for messages
+    #[arg(long, value_name = "DURATION", value_parser = argument::duration)]
+    wait: Option<Duration>,
+    /// Print only message bodies, unchanged
+    #[arg(short, long)]
+    raw: bool,
+}
+
+/// A message with what its reply subject tells.
+#[derive(Debug, Serialize)]
+struct Taken {
+    stream: String,
+    consumer: String,
+    stream_seq: u64,
+    consumer_seq: u64,
+    delivered: u64,
+    pending: u64,
+    #[serde(flatten)]
+    message: MessageRecord,
+}
+
+/// Takes messages; having got fewer than asked for is a timeout.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    let wait = args.wait.unwrap_or(invocation.timeout());
+    invocation.output.expect_records();
+    let mut taken: u64 = 0;
+    let mut handed_back = Vec::new();
+    let mut end = None;
+    while end.is_none() && taken < args.count {
+        let batch = (args.count - taken).min(BATCH_MAX);
+        let request = NextRequest {
+            batch: i64::try_from(batch).unwrap_or(1),
+            expires: Nanos::from(wait),
+            ..NextRequest::default()
+        };
+        let mut pull = jetstream.begin_pull(&args.stream, &args.name, &request).await?;
+        while let Some(message) = pulled(&jetstream, (&args.stream, &args.name), pull.next().await).await? {
+            taken += 1;
+            print(args, &message, taken, invocation)?;
+            invocation.output.flush()?;
+            if args.nak {
+                handed_back.push(message);
+            } else {
+                acknowledge(args, &message, &jetstream).await?;
+            }
+        }
+        end = pull.end().map(str::to_owned);
+    }
+    // Handed back earlier, they would only come again.
+    for message in &handed_back {
+        acknowledge(args, message, &jetstream).await?;
+    }
+    match end.filter(|_| taken < args.count) {
+        Some(end) => Err(ended(args.count, taken, wait, &end)),
+        None => Ok(()),
+    }
+}
+
+/// What to say of a pull that ended early.
+fn ended(count: u64, taken: u64, wait: Duration, end: &str) -> CommandError {
+    if !end.starts_with("408") && !end.starts_with("404") {
+        return CommandError::message(CommandErrorKind::Failed, format!("received {taken} of {count} messages: {end}"));
+    }
+    let wait = quantity::span(wait);
+    let text = if taken == 0 {
+        format!("no message arrived within {wait}")
+    } else {
+        format!("received {taken} of {count} messages; no more arrived within {wait}")
+    };
+    CommandError::message(CommandErrorKind::Timeout, text)
+        .hint("'nats-rs consumer info' shows the unprocessed messages; --wait changes the maximum wait")
+}
+
+/// Returns the result of a pull. "No responders" means an unknown consumer only if the stream has a leader.
+pub(super) async fn pulled<T>(
+    jetstream: &client::JetStream,
+    (stream, consumer): (&str, &str),
+    result: Result<T, client::Error>,
+) -> Result<T, CommandError> {
+    match result {
+        Ok(value) => Ok(value),
+        Err(error) => Err(unheard(stream, consumer, jetstream.explain(stream, error).await)),
+    }
+}
+
+/// Acknowledges with an answer, so that it is known to have arrived.
+async fn acknowledge(args: &Args, message: &Message, jetstream: &client::JetStream) -> Result<(), CommandError> {
+    let body: &'static [u8] = match (args.no_ack, args.nak, args.term) {
+        (true, _, _) => return Ok(()),
+        (false, true, _) => b"-NAK",
+        (false, false, true) => b"+TERM",
+        (false, false, false) => b"+ACK",
+    };
+    acknowledge_message(message, body, jetstream).await
+}
+
+fn print(args: &Args, message: &Message, number: u64, invocation: &mut Invocation) -> Result<(), CommandError> {
+    print_message(&args.stream, &args.name, message, number, args.raw, invocation)
+}
+
+/// Prints a message with what its reply subject tells.
+pub(super) fn print_message(
+    stream: &str,
+    consumer: &str,
+    message: &Message,
+    number: u64,
+    is_raw: bool,
+    invocation: &mut Invocation,
+) -> Result<(), CommandError> {
+    if is_raw {
+        invocation.output.bytes(&message.payload)?;
+        return Ok(invocation.output.bytes(b"\n")?);
+    }
+    let place = message.reply.as_ref().and_then(|reply| AckSubject::parse(reply));
+    let record = Taken {
+        stream: stream.to_owned(),
+        consumer: consumer.to_owned(),
+        stream_seq: place.map_or(0, |place| place.stream_seq),
+        consumer_seq: place.map_or(0, |place| place.consumer_seq),
+        delivered: place.map_or(0, |place| place.delivered),
+        pending: place.map_or(0, |place| place.pending),
+        message: MessageRecord::of(message, Some(number)),
+    };
+    Ok(invocation.output.record(&record, |style| lines(&record, message, style))?)
+}
+
+fn lines(record: &Taken, message: &Message, style: Style) -> String {
+    let head = format!(
+        "[{number}] Subject: {subject} Stream Seq: {seq} Delivered: {times} Pending: {pending}\n",
+        number = record.message.number.unwrap_or_default(),
+        subject = cmd_base::output::harmless(&message.subject, style),
+        seq = record.stream_seq,
+        times = record.delivered,
+        pending = record.pending,
+    );
+    head + &header_lines(message, style) + &body_lines(&message.payload, style) + "\n"
+}

@@ -1,0 +1,39 @@
+//! `nats-rs consumer pause`.
+
+use clock::Timestamp;
+use cmd_base::argument;
+use cmd_base::change_report::{ChangeReport, Guard};
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Name of the stream
+    stream: String,
+    /// Name of the consumer
+    name: String,
+    /// Time to resume (UTC by default), or duration of the pause
+    #[arg(value_parser = argument::future)]
+    until: Timestamp,
+    #[command(flatten)]
+    guard: Guard,
+}
+
+/// Pauses a consumer.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    let mut until = args.until;
+    if args.guard.allows(invocation, &format!("Pause the consumer {} until {until}?", args.name)).await? {
+        let paused = jetstream.pause_consumer(&args.stream, &args.name, Some(until)).await?;
+        until = paused.pause_until.unwrap_or(until);
+    } else {
+        jetstream.dry_run_pause_consumer(&args.stream, &args.name).await?;
+    }
+    let change_report =
+        ChangeReport::new("pause", args.guard.is_dry(), format!("paused the consumer {} until {until}", args.name))
+            .with("stream", args.stream.clone())
+            .with("consumer", args.name.clone())
+            .with("pause_until", until.to_string());
+    Ok(invocation.output.show(&change_report)?)
+}

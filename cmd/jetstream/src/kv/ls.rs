@@ -1,0 +1,96 @@
+//! `nats-rs kv ls`.
+
+use client::{KeyValue, KeyValueScope};
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
+use jetstream_api::key_value::{BucketName, Operation};
+
+use super::entry::{EntryRecord, KeyRecord};
+use super::info::BucketStatus;
+use crate::bucket_list::BucketList;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Name of the bucket, to list its keys; default: list the buckets
+    bucket: Option<String>,
+    /// Only matching keys
+    key: Option<String>,
+    /// Print only names
+    #[arg(short, long)]
+    names: bool,
+    /// Also show revisions and times of the keys
+    #[arg(short, long)]
+    verbose: bool,
+    /// With --verbose: also show values
+    #[arg(long)]
+    display_value: bool,
+}
+
+/// Lists buckets or keys.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    match &args.bucket {
+        Some(bucket) => keys(args, bucket, invocation).await,
+        None => buckets(args, invocation).await,
+    }
+}
+
+async fn buckets(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    let mut streams = jetstream.streams("$KV.>").await?.items;
+    // Copies of buckets store no subjects of their own.
+    if jetstream.stream_names("").await?.len() > streams.len() {
+        streams = jetstream.streams("").await?.items;
+    }
+    let list = BucketList {
+        title: "Key-Value Buckets",
+        none: "No key-value buckets",
+        has_values: true,
+        name_of: |stream| BucketName::of_stream(stream).map(|name| name.as_str().to_owned()),
+        status: BucketStatus::of,
+    };
+    list.show(streams, args.names, invocation)
+}
+
+async fn keys(args: &Args, name: &str, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    let bucket = KeyValue::open(&jetstream, name).await?;
+    let filters: Vec<String> = args.key.iter().filter(|key| !key.is_empty()).cloned().collect();
+    let has_values = args.verbose && args.display_value;
+    let entries = bucket.entries(&filters, KeyValueScope::Last, !has_values).await?;
+    let present = entries.iter().filter(|entry| entry.operation == Operation::Put);
+    let records: Vec<EntryRecord> = present.map(|entry| EntryRecord::of(name, entry)).collect();
+    if has_values {
+        return Ok(invocation.output.show_list(&records, |records| value_blocks(name, records))?);
+    }
+    let records: Vec<KeyRecord> = records.into_iter().map(EntryRecord::without_value).collect();
+    if args.verbose {
+        return Ok(invocation.output.show_list(&records, |records| key_blocks(name, records))?);
+    }
+    let names: Vec<String> = records.iter().map(|record| record.key.clone()).collect();
+    if args.names || invocation.output.is_table() {
+        if names.is_empty() && !args.names {
+            invocation.remark("No keys found in bucket");
+        }
+        return Ok(invocation.output.show_names(&names)?);
+    }
+    Ok(invocation.output.show_list(&records, |_| Vec::new())?)
+}
+
+fn key_blocks(bucket: &str, records: &[KeyRecord]) -> Vec<Block> {
+    let mut table = Table::titled(format!("Keys of {bucket}")).text("Key").text("Created").number("Revision");
+    for record in records {
+        table.push([record.key.clone(), record.created.clone(), record.revision.to_string()]);
+    }
+    vec![Block::Table(table)]
+}
+
+fn value_blocks(bucket: &str, records: &[EntryRecord]) -> Vec<Block> {
+    let mut table =
+        Table::titled(format!("Contents of {bucket}")).text("Key").text("Created").number("Revision").text("Value");
+    for record in records {
+        table.push([record.key.clone(), record.created.clone(), record.revision.to_string(), record.cell()]);
+    }
+    vec![Block::Table(table)]
+}

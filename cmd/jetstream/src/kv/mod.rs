@@ -1,0 +1,85 @@
+//! `nats-rs kv`: key-value buckets of any server with JetStream.
+
+mod add;
+mod compact;
+mod create;
+mod del;
+mod diff;
+mod edit;
+mod entry;
+mod export;
+mod get;
+mod history;
+mod import;
+mod info;
+mod ls;
+mod purge;
+mod put;
+mod revert;
+mod settings;
+mod sync;
+mod update;
+mod value;
+mod watch;
+
+use clap::Subcommand;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::run_chosen;
+
+pub use self::export::not_written;
+
+/// Key-value subcommands.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Create a bucket
+    #[command(visible_alias = "new")]
+    Add(Box<add::Args>),
+    /// Edit a bucket
+    Edit(Box<edit::Args>),
+    /// Put a value
+    Put(put::Args),
+    /// Get the value of a key
+    Get(get::Args),
+    /// Put a value if the key has none
+    Create(create::Args),
+    /// Put a value if the key has not changed since a revision
+    Update(update::Args),
+    /// Delete a key, or a whole bucket
+    #[command(visible_alias = "rm")]
+    Del(del::Args),
+    /// Delete keys and their history
+    Purge(purge::Args),
+    /// Show the history of a key
+    History(history::Args),
+    /// Restore an earlier value of a key
+    Revert(revert::Args),
+    /// Show a bucket
+    #[command(visible_aliases = ["view", "status"])]
+    Info(info::Args),
+    /// Watch changes live
+    Watch(watch::Args),
+    /// List the buckets, or the keys of one
+    #[command(visible_alias = "list")]
+    Ls(ls::Args),
+    /// Remove delete markers of old deleted keys
+    Compact(compact::Args),
+    /// Export the entries of a bucket as JSON lines
+    Export(export::Args),
+    /// Import exported entries
+    Import(import::Args),
+    /// Compare two buckets, also of different servers
+    Diff(diff::Args),
+    /// Copy keys and values from one bucket to another
+    Sync(sync::Args),
+}
+
+/// Runs one of them.
+pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
+    run_chosen!(command, invocation, {
+        Add => add::run, Edit => edit::run, Put => put::run, Get => get::run, Create => create::run,
+        Update => update::run, Del => del::run, Purge => purge::run, History => history::run, Revert => revert::run,
+        Info => info::run, Watch => watch::run, Ls => ls::run, Compact => compact::run, Export => export::run,
+        Import => import::run, Diff => diff::run, Sync => sync::run,
+    })
+}

@@ -1,0 +1,31 @@
+//! `nats-rs kv update`.
+
+use client::KeyValue;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+
+use super::put::Stored;
+use super::value::value;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Name of the bucket
+    bucket: String,
+    /// Key
+    key: String,
+    /// Value; read from standard input if empty
+    value: String,
+    /// Expected revision of the key; 0: the key must not exist
+    revision: u64,
+}
+
+/// Stores a value behind another.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let value = value(Some(&args.value)).await?;
+    let jetstream = invocation.jetstream().await?;
+    let bucket = KeyValue::open(&jetstream, &args.bucket).await?;
+    let revision = bucket.update(&args.key, value, args.revision).await?;
+    let stored = Stored { bucket: args.bucket.clone(), key: args.key.clone(), revision, text: args.value.clone() };
+    Ok(invocation.output.show(&stored)?)
+}

@@ -1,0 +1,17 @@
+//! Commands that manage what JetStream keeps on a running server: streams, consumers, buckets, counters, backups and
+//! accounts; and those that explain its schemas and errors.
+
+pub mod account;
+pub mod apply;
+pub mod backup;
+mod bucket_flags;
+mod bucket_list;
+pub mod consumer;
+pub mod counter;
+pub mod errors;
+pub mod kv;
+mod leaders;
+pub mod object;
+mod official;
+pub mod schema;
+pub mod stream;

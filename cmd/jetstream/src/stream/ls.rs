@@ -1,0 +1,80 @@
+//! `nats-rs stream ls`.
+
+use cmd_base::argument;
+use cmd_base::condition::ExpressionFlag;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
+use cmd_base::quantity;
+use jetstream_api::StreamInfo;
+
+use super::is_internal;
+use crate::official;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Only streams that store any of these subjects
+    #[arg(long, value_name = "SUBJECT", default_value = "", value_parser = argument::one_subject)]
+    subject: String,
+    /// Print only names
+    #[arg(short, long)]
+    names: bool,
+    #[command(flatten)]
+    condition: ExpressionFlag,
+    /// Include the streams of buckets and of the server
+    #[arg(short, long)]
+    all: bool,
+}
+
+/// Lists the streams.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    // The official tool names all streams, and leaves out internal ones only where it says more of them.
+    let is_complete = args.all || (args.names && invocation.personality().is_official());
+    let is_shown = |name: &str| is_complete || !is_internal(name);
+    if args.names && !args.condition.is_given() {
+        let mut names = jetstream.stream_names(&args.subject).await?;
+        names.retain(|name| is_shown(name));
+        return Ok(invocation.output.show_names(&names)?);
+    }
+    let mut listed = jetstream.streams(&args.subject).await?;
+    listed.items.retain(|info| is_shown(&info.config.name));
+    args.condition.retain(&mut listed.items)?;
+    listed.items.sort_by(|a, b| a.config.name.cmp(&b.config.name));
+    if args.names {
+        let names: Vec<&str> = listed.items.iter().map(|info| info.config.name.as_str()).collect();
+        return Ok(invocation.output.show_names(&names)?);
+    }
+    invocation.output.show_list_as(&listed.items, blocks, || official::stream_names(&listed.items))?;
+    super::report::remark_unlisted(&listed, "stream", invocation);
+    Ok(())
+}
+
+/// Streams for people.
+pub(super) fn blocks(streams: &[StreamInfo]) -> Vec<Block> {
+    if streams.is_empty() {
+        return vec![Block::sentence("No streams")];
+    }
+    let mut table = Table::titled("Streams")
+        .text("Name")
+        .text("Description")
+        .text("Created")
+        .minor()
+        .number("Messages")
+        .number("Size")
+        .text("Last Message");
+    for info in streams {
+        let now = clock::Clock::real().wall();
+        let last = info.state.last_ts.map_or_else(|| "never".to_owned(), |time| quantity::span(now.since(time)));
+        table.push([
+            info.config.name.clone(),
+            info.config.description.clone(),
+            quantity::date(info.created),
+            quantity::count(info.state.messages),
+            quantity::bytes(info.state.bytes),
+            last,
+        ]);
+    }
+    vec![Block::Table(table)]
+}

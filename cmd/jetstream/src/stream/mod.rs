@@ -1,0 +1,134 @@
+//! `nats-rs stream`: streams of any server with JetStream, and the messages in them.
+
+mod add;
+pub(super) mod cat;
+mod check;
+mod clone;
+mod cluster;
+pub mod config_flags;
+mod copy;
+mod edit;
+mod export;
+mod find;
+mod gaps;
+mod get;
+mod graph;
+mod import;
+pub(super) mod info;
+mod ls;
+mod purge;
+mod reading;
+mod redrive;
+mod replica_hashes;
+mod replicas;
+pub(super) mod report;
+mod rm;
+mod rmm;
+mod seal;
+mod search;
+mod state;
+mod subjects;
+mod view;
+mod wait;
+
+use clap::Subcommand;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::run_chosen;
+
+pub(super) use self::add::refused;
+
+use super::backup;
+
+/// Stream subcommands.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Create a stream
+    #[command(visible_aliases = ["create", "new"])]
+    Add(Box<add::Args>),
+    /// Edit a stream
+    #[command(visible_alias = "update")]
+    Edit(Box<edit::Args>),
+    /// Create a stream with the configuration of another one, without messages
+    #[command(visible_alias = "cp")]
+    Copy(Box<copy::Args>),
+    /// List the streams
+    #[command(visible_aliases = ["list", "l"])]
+    Ls(ls::Args),
+    /// Compare streams: messages, bytes, consumers, replication
+    Report(report::Args),
+    /// Find streams by configuration and state
+    #[command(visible_alias = "query")]
+    Find(Box<find::Args>),
+    /// Show a stream
+    #[command(visible_aliases = ["nfo", "i"])]
+    Info(info::Args),
+    /// Show the state of a stream
+    State(state::Args),
+    /// List the subjects of a stream's messages
+    #[command(visible_alias = "subj")]
+    Subjects(subjects::Args),
+    /// Delete a stream with its messages and consumers
+    #[command(visible_aliases = ["delete", "del"])]
+    Rm(rm::Args),
+    /// Purge messages from a stream
+    Purge(purge::Args),
+    /// Delete one message and overwrite it on disk
+    #[command(visible_alias = "delete-msg")]
+    Rmm(rmm::Args),
+    /// Make a stream read-only (cannot be undone)
+    Seal(seal::Args),
+    /// Show messages page by page
+    View(view::Args),
+    /// Show one message
+    Get(get::Args),
+    /// List deleted sequences between the first and the last message
+    Gaps(gaps::Args),
+    /// Graph message rates and counts
+    Graph(graph::Args),
+    /// Export messages as JSON lines
+    Export(export::Args),
+    /// Import exported messages
+    Import(import::Args),
+    /// Search message bodies and headers
+    #[command(visible_alias = "grep")]
+    Search(Box<search::Args>),
+    /// Create a stream with the configuration and messages of another one
+    Clone(Box<clone::Args>),
+    /// Republish messages that exceeded a consumer's delivery limit
+    ///
+    /// Each message has an ID (Nats-Msg-Id) made of its stream, sequence and time, so the command can be repeated
+    /// safely: within the duplicate window, the stream stores nothing twice.
+    Redrive(redrive::Args),
+    /// Check replicas, sources and mirror of a stream, and optionally hash its messages
+    Check(check::Args),
+    /// Manage a stream's replicas and leader
+    #[command(subcommand, visible_alias = "c")]
+    Cluster(cluster::Command),
+    /// Wait until a stream meets a condition
+    Wait(wait::Args),
+    /// Back up a stream
+    #[command(visible_alias = "snapshot")]
+    Backup(Box<backup::StreamBackupArgs>),
+    /// Restore a stream from a backup
+    Restore(Box<backup::RestoreArgs>),
+    /// Print messages; select them by subject, sequence or time
+    Cat(cat::Args),
+}
+
+/// Runs one of them.
+pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
+    run_chosen!(command, invocation, {
+        Add => add::run, Edit => edit::run, Copy => copy::run, Ls => ls::run, Report => report::run,
+        Find => find::run, Info => info::run, State => state::run, Subjects => subjects::run, Rm => rm::run,
+        Purge => purge::run, Rmm => rmm::run, Seal => seal::run, View => view::run, Get => get::run,
+        Gaps => gaps::run, Graph => graph::run, Export => export::run, Import => import::run, Search => search::run,
+        Clone => clone::run, Redrive => redrive::run, Check => check::run, Cluster => cluster::run, Wait => wait::run,
+        Backup => backup::backup_stream, Restore => backup::restore, Cat => cat::run,
+    })
+}
+
+/// Whether a stream belongs to a bucket or to the server itself, and is not listed unless asked for.
+fn is_internal(name: &str) -> bool {
+    ["KV_", "OBJ_", "MQTT_", "$MQTT_"].iter().any(|prefix| name.starts_with(prefix))
+}

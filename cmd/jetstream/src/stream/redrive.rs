@@ -1,0 +1,132 @@
+//! `nats-rs stream redrive`.
+
+use std::collections::BTreeSet;
+
+use client::{JetStream, ReadOptions};
+use cmd_base::change_report::{ChangeReport, Guard};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::quantity::counted;
+use cmd_base::stored_message::StoredRecord;
+use jetstream_api::headers::MSG_ID;
+use jetstream_api::request::MsgGetRequest;
+use serde::Deserialize;
+
+use super::import::headers_again;
+
+/// What the advisories begin with that tell of messages that were given up.
+const ADVISORIES: [&str; 2] =
+    ["$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES", "$JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED"];
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Name of the stream
+    name: String,
+    /// Consumer whose delivery limit was exceeded; default: any consumer
+    consumer: Option<String>,
+    /// Sequences of the messages; default: those named in advisories
+    #[arg(long, value_name = "SEQUENCES", value_delimiter = ',')]
+    seq: Vec<u64>,
+    /// Stream that stores the advisories; default: found automatically
+    #[arg(long, value_name = "STREAM")]
+    advisories: Option<String>,
+    /// Include messages that a client terminated
+    #[arg(long)]
+    terminated: bool,
+    /// Publish to this subject instead of the original ones
+    #[arg(long, value_name = "SUBJECT")]
+    to: Option<String>,
+    #[command(flatten)]
+    guard: Guard,
+}
+
+/// The part of an advisory that says which message it is about.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct GivenUp {
+    stream: String,
+    stream_seq: u64,
+}
+
+/// Publishes messages anew that a consumer gave up on.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    let config = jetstream.stream(&args.name).await?.config;
+    let wanted =
+        if args.seq.is_empty() { given_up(args, &jetstream).await? } else { args.seq.iter().copied().collect() };
+    let mut messages = Vec::new();
+    let mut gone = Vec::new();
+    for seq in wanted {
+        match jetstream.message(&config.name, &MsgGetRequest { seq, ..MsgGetRequest::default() }).await? {
+            Some(message) => messages.push(StoredRecord::of(&args.name, message)),
+            None => gone.push(seq),
+        }
+    }
+    for seq in &gone {
+        invocation.remark(&format!("message {seq} does not exist"));
+    }
+    let what = format!("{} of the stream {}", counted(messages.len() as u64, "message"), args.name);
+    let seqs: Vec<u64> = messages.iter().map(|record| record.seq).collect();
+    let mut duplicates = Vec::new();
+    if args.guard.allows(invocation, &format!("Republish {what}?")).await? {
+        for record in messages {
+            let seq = record.seq;
+            if publish_again(record, args.to.as_deref(), &jetstream).await? {
+                duplicates.push(seq);
+            }
+        }
+    }
+    if !duplicates.is_empty() {
+        let count = counted(duplicates.len() as u64, "message");
+        invocation.remark(&format!("{count} skipped as duplicates"));
+    }
+    let republished = counted((seqs.len() - duplicates.len()) as u64, "message");
+    let sentence = format!("republished {republished} of the stream {}", args.name);
+    let change_report = ChangeReport::new("redrive", args.guard.is_dry(), sentence)
+        .with("stream", args.name.clone())
+        .with("sequences", seqs)
+        .with("duplicates", duplicates)
+        .with("missing", gone);
+    Ok(invocation.output.show(&change_report)?)
+}
+
+/// Publishes a message once more; whether the stream had it from an earlier call.
+async fn publish_again(record: StoredRecord, to: Option<&str>, jetstream: &JetStream) -> Result<bool, CommandError> {
+    let mut headers = headers_again(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
+    // With its own id it would be taken for a duplicate of itself.
+    headers.insert(MSG_ID, format!("redrive:{}:{}:{}", record.stream, record.seq, record.time));
+    let subject = to.unwrap_or(&record.subject);
+    jetstream.check_sole_receiver(subject).await?;
+    let ack = jetstream.publish(subject, Some(headers), record.body.into()).await?;
+    Ok(ack.duplicate)
+}
+
+/// The messages that advisories in a stream tell of.
+async fn given_up(args: &Args, jetstream: &JetStream) -> Result<BTreeSet<u64>, CommandError> {
+    let consumer = args.consumer.as_deref().unwrap_or("*");
+    let kinds = ADVISORIES.iter().take(if args.terminated { 2 } else { 1 });
+    let filters: Vec<String> = kinds.map(|kind| format!("{kind}.{}.{consumer}", args.name)).collect();
+    let first = filters.first().cloned().unwrap_or_default();
+    let keeper = match &args.advisories {
+        Some(stream) => stream.clone(),
+        None => jetstream.stream_names(&first).await?.into_iter().next().ok_or_else(|| {
+            CommandError::message(
+                CommandErrorKind::NotFound,
+                "no stream stores the advisories about exceeded delivery limits",
+            )
+            .hint_command("store future advisories", ["stream", "add", "ADVISORIES", "--subjects", &first])
+            .hint("name messages directly with --seq")
+        })?,
+    };
+    let mut reader = jetstream.read(&keeper, ReadOptions { filters, ..ReadOptions::default() }).await?;
+    let mut found = BTreeSet::new();
+    while let Some(message) = reader.next_present().await? {
+        let advisory: GivenUp = serde_json::from_slice(&message.data).unwrap_or_default();
+        if advisory.stream == args.name && advisory.stream_seq > 0 {
+            found.insert(advisory.stream_seq);
+        }
+    }
+    reader.close().await;
+    Ok(found)
+}

@@ -1,0 +1,239 @@
+//! `nats-rs stream report`.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use client::Listed;
+use client::survey::PeerState;
+use cmd_base::argument;
+use cmd_base::condition::ExpressionFlag;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
+use cmd_base::quantity;
+use jetstream_api::{ClusterInfo, StreamInfo};
+
+use super::info::upstream_row;
+use super::is_internal;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Only streams that store any of these subjects
+    #[arg(long, value_name = "SUBJECT", default_value = "", value_parser = argument::one_subject)]
+    subject: String,
+    /// Only streams of this cluster
+    #[arg(long, value_name = "NAME")]
+    cluster: Option<String>,
+    /// Most consumers first
+    #[arg(long)]
+    consumers: bool,
+    /// Most messages first
+    #[arg(short, long)]
+    messages: bool,
+    /// By name
+    #[arg(short, long)]
+    name: bool,
+    /// Streams in memory last
+    #[arg(short = 't', long)]
+    storage: bool,
+    /// Show exact numbers
+    #[arg(short, long)]
+    raw: bool,
+    /// Also show the number of streams that each server leads
+    #[arg(short, long)]
+    leaders: bool,
+    /// Write the replication graph in Graphviz format; -: to standard output
+    #[arg(long, value_name = "FILE")]
+    dot: Option<PathBuf>,
+    #[command(flatten)]
+    condition: ExpressionFlag,
+    /// Include the streams of buckets and of the server
+    #[arg(short, long)]
+    all: bool,
+}
+
+/// Compares streams; those with the most bytes come first unless asked otherwise.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let listed = invocation.jetstream().await?.streams(&args.subject).await?;
+    remark_unlisted(&listed, "stream", invocation);
+    let mut streams = listed.items;
+    streams.retain(|info| args.all || !is_internal(&info.config.name));
+    if let Some(wanted) = &args.cluster {
+        streams.retain(|info| info.cluster.as_ref().is_some_and(|cluster| cluster.name == *wanted));
+    }
+    args.condition.retain(&mut streams)?;
+    streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
+    if let Some(path) = &args.dot {
+        let graph = replication_graph(&streams);
+        if path.as_os_str() == "-" {
+            return Ok(invocation.output.text(&graph)?);
+        }
+        std::fs::write(path, graph).map_err(|error| {
+            CommandError::from(std::io::Error::new(error.kind(), format!("cannot write {}: {error}", path.display())))
+        })?;
+    }
+    if args.consumers {
+        streams.sort_by_key(|info| Reverse(info.state.consumer_count));
+    } else if args.messages {
+        streams.sort_by_key(|info| Reverse(info.state.messages));
+    } else if args.storage {
+        streams.sort_by_key(|info| info.config.storage);
+    } else if !args.name {
+        streams.sort_by_key(|info| Reverse(info.state.bytes));
+    }
+    let view = |streams: &[StreamInfo]| {
+        let mut blocks = blocks(streams, args.raw);
+        blocks.extend(args.leaders.then(|| leaders(streams.iter().map(|info| info.cluster.as_ref()))));
+        blocks
+    };
+    Ok(invocation.output.show_list(&streams, view)?)
+}
+
+fn blocks(streams: &[StreamInfo], is_raw: bool) -> Vec<Block> {
+    if streams.is_empty() {
+        return vec![Block::sentence("No streams")];
+    }
+    let number = |value: u64| if is_raw { value.to_string() } else { quantity::count(value) };
+    let bytes = |value: u64| if is_raw { value.to_string() } else { quantity::bytes(value) };
+    let mut table = Table::titled("Stream Report")
+        .text("Stream")
+        .text("Storage")
+        .text("Placement")
+        .minor()
+        .number("Consumers")
+        .number("Messages")
+        .number("Bytes")
+        .number("Lost")
+        .number("Deleted")
+        .minor()
+        .text("API Level")
+        .minor()
+        .text("Replicas");
+    for info in streams {
+        let placement = info.config.placement.as_ref();
+        table.push([
+            info.config.name.clone(),
+            info.config.storage.to_string(),
+            placement
+                .map_or_else(String::new, |placement| format!("{} {}", placement.cluster, placement.tags.join(" "))),
+            number(info.state.consumer_count),
+            number(info.state.messages),
+            bytes(info.state.bytes),
+            number(info.state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64)),
+            number(info.state.num_deleted),
+            level(&info.config.metadata),
+            peers(info.cluster.as_ref()),
+        ]);
+    }
+    let mut blocks = vec![Block::Table(table)];
+    blocks.extend(replication(streams));
+    blocks
+}
+
+/// Prints the names of the streams or consumers that exist, but are not in a list.
+pub(crate) fn remark_unlisted<T>(listed: &Listed<T>, noun: &str, invocation: &Invocation) {
+    for name in listed.missing.iter().filter(|name| !listed.offline.contains_key(*name)) {
+        invocation.remark(&format!("The {noun} {name} did not respond"));
+    }
+    for (name, reason) in &listed.offline {
+        invocation.remark(&format!("The {noun} {name} is offline: {reason}"));
+    }
+}
+
+/// The API level that an asset needs.
+pub(crate) fn level(metadata: &BTreeMap<String, String>) -> String {
+    metadata.get(jetstream_api::REQUIRED_LEVEL_KEY).cloned().unwrap_or_default()
+}
+
+/// The servers of an asset: the leader with `*`, those that are not current with `!`.
+pub(crate) fn peers(cluster: Option<&ClusterInfo>) -> String {
+    let Some(cluster) = cluster else { return String::new() };
+    let leader = (!cluster.leader.is_empty()).then(|| PeerState::Leader.marked(&cluster.leader));
+    let replica = |peer: &jetstream_api::PeerInfo| PeerState::of(peer).marked(&peer.name);
+    leader.into_iter().chain(cluster.replicas.iter().map(replica)).collect::<Vec<_>>().join(", ")
+}
+
+/// How many streams or consumers each server leads.
+pub(crate) fn leaders<'a>(clusters: impl Iterator<Item = Option<&'a ClusterInfo>>) -> Block {
+    let mut counts: BTreeMap<(&str, &str), u64> = BTreeMap::new();
+    for cluster in clusters.flatten().filter(|cluster| !cluster.leader.is_empty()) {
+        *counts.entry((&cluster.name, &cluster.leader)).or_default() += 1;
+    }
+    if counts.is_empty() {
+        return Block::sentence("No leaders, because no stream is replicated");
+    }
+    let total: u64 = counts.values().sum();
+    let mut table = Table::titled("Leaders").text("Server").text("Cluster").number("Leads").number("Share");
+    for ((cluster, leader), count) in counts {
+        let share = format!("{} %", count.saturating_mul(100) / total.max(1));
+        table.push([leader.to_owned(), cluster.to_owned(), quantity::count(count), share]);
+    }
+    Block::Table(table)
+}
+
+/// Which stream takes messages from which, in the language of Graphviz.
+fn replication_graph(streams: &[StreamInfo]) -> String {
+    // A name in quotes may hold anything but these two.
+    let quoted = |name: &str| format!("\"{}\"", name.replace('\\', "\\\\").replace('"', "\\\""));
+    let mut graph = "digraph replication {\n  rankdir=LR;\n  node [shape=box];\n".to_owned();
+    for info in streams {
+        let own = quoted(&info.config.name);
+        graph.push_str(&format!("  {own};\n"));
+        let mirror = info.config.mirror.as_deref().into_iter().map(|mirror| ("mirror", mirror));
+        for (kind, source) in mirror.chain(info.config.sources.iter().map(|source| ("source", source))) {
+            let origin = match source.external.as_ref().map_or("", |external| external.api.as_str()) {
+                "" => quoted(&source.name),
+                api => quoted(&format!("{} ({api})", source.name)),
+            };
+            graph.push_str(&format!("  {origin} -> {own} [label={kind}];\n"));
+        }
+    }
+    graph.push_str("}\n");
+    graph
+}
+
+fn replication(streams: &[StreamInfo]) -> Option<Block> {
+    let mut table = Table::titled("Replication Report")
+        .text("Stream")
+        .text("Kind")
+        .text("Source")
+        .number("Lag")
+        .text("Last Seen")
+        .text("Error");
+    let mut is_empty = true;
+    for info in streams {
+        let mirror = info.mirror.iter().map(|mirror| ("mirror", mirror));
+        for (kind, upstream) in mirror.chain(info.sources.iter().map(|source| ("source", source))) {
+            is_empty = false;
+            table.push([info.config.name.clone()].into_iter().chain(upstream_row(kind, upstream)));
+        }
+    }
+    (!is_empty).then_some(Block::Table(table))
+}
+
+#[cfg(test)]
+mod tests {
+    use jetstream_api::{StreamConfig, StreamSource};
+
+    use super::*;
+
+    #[test]
+    fn the_graph_shows_where_messages_come_from() {
+        let source = |name: &str| StreamSource { name: name.to_owned(), ..StreamSource::default() };
+        let config =
+            StreamConfig { name: "ALL".to_owned(), sources: vec![source("A"), source("B")], ..StreamConfig::default() };
+        let graph = replication_graph(&[StreamInfo { config, ..StreamInfo::default() }]);
+        assert!(graph.contains("  \"A\" -> \"ALL\" [label=source];\n  \"B\" -> \"ALL\" [label=source];\n"), "{graph}");
+    }
+
+    #[test]
+    fn leaders_are_counted_by_server() {
+        let led = |leader: &str| ClusterInfo { leader: leader.to_owned(), ..ClusterInfo::default() };
+        let clusters = [led("a"), led("b"), led("a"), led("")];
+        let text = leaders(clusters.iter().map(Some)).render(cmd_base::output::Style::default());
+        assert!(text.contains("66 %") && text.contains("33 %"), "{text}");
+        assert!(leaders([None].into_iter()).render(cmd_base::output::Style::default()).contains("No leaders"));
+    }
+}

@@ -1,0 +1,109 @@
+//! `nats-rs stream wait`.
+
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::quantity::counted;
+use cmd_base::waiting::{Attempt, Times, until};
+use jetstream_api::StreamInfo;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Name of the stream
+    name: String,
+    /// Condition: exists, gone, leader, current, lag=N, msgs=N, seq=N or consumers=N; at least N, for lag at most N
+    #[arg(long, value_name = "CONDITION", value_parser = condition, default_value = "current")]
+    until: Condition,
+    #[command(flatten)]
+    times: Times,
+}
+
+/// What can be waited for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Condition {
+    Exists,
+    Gone,
+    Leader,
+    Current,
+    Lag(u64),
+    Messages(u64),
+    Sequence(u64),
+    Consumers(u64),
+}
+
+/// Waits.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    let sentence = format!("the stream {}, {}", args.name, args.until.words());
+    until(&sentence, args.times, invocation, async |_| match jetstream.stream(&args.name).await {
+        Ok(info) => Ok(args.until.judge(&info)),
+        Err(client::Error::Api { error }) if error.is(jetstream_api::ErrorCode::StreamNotFound) => {
+            let is_met = args.until == Condition::Gone;
+            Ok(if is_met { Attempt::Met } else { Attempt::Unmet("the stream does not exist".to_owned()) })
+        }
+        Err(error) => Err(error.into()),
+    })
+    .await
+}
+
+impl Condition {
+    fn words(self) -> String {
+        match self {
+            Self::Exists => "existing".to_owned(),
+            Self::Gone => "gone".to_owned(),
+            Self::Leader => "with a leader".to_owned(),
+            Self::Current => "all replicas current".to_owned(),
+            Self::Lag(lag) => format!("at most {} behind its sources", counted(lag, "message")),
+            Self::Messages(count) => format!("with {}", counted(count, "message")),
+            Self::Sequence(seq) => format!("at sequence {seq}"),
+            Self::Consumers(count) => format!("with {}", counted(count, "consumer")),
+        }
+    }
+
+    fn judge(self, info: &StreamInfo) -> Attempt {
+        let cluster = info.cluster.clone().unwrap_or_default();
+        // A server that is no part of a cluster leads what it has.
+        let is_led = info.config.num_replicas <= 1 || !cluster.leader.is_empty();
+        let late: Vec<&str> = cluster
+            .replicas
+            .iter()
+            .filter(|peer| !peer.current || peer.offline)
+            .map(|peer| peer.name.as_str())
+            .collect();
+        let lag: u64 = info.mirror.iter().chain(&info.sources).map(|upstream| upstream.lag).sum();
+        let reach = |now: u64, wanted: u64, what: &str| {
+            if now >= wanted { Attempt::Met } else { Attempt::Unmet(format!("it has {now} {what}")) }
+        };
+        match self {
+            Self::Exists => Attempt::Met,
+            Self::Gone => Attempt::Unmet("the stream still exists".to_owned()),
+            Self::Leader | Self::Current if !is_led => Attempt::Unmet("it has no leader".to_owned()),
+            Self::Current if !late.is_empty() => Attempt::Unmet(format!("not current: {}", late.join(", "))),
+            Self::Leader | Self::Current => Attempt::Met,
+            Self::Lag(most) if lag > most => Attempt::Unmet(format!("it is {} behind", counted(lag, "message"))),
+            Self::Lag(_) => Attempt::Met,
+            Self::Messages(count) => reach(info.state.messages, count, "messages"),
+            Self::Sequence(seq) => reach(info.state.last_seq, seq, "as last sequence"),
+            Self::Consumers(count) => reach(info.state.consumer_count, count, "consumers"),
+        }
+    }
+}
+
+fn condition(text: &str) -> Result<Condition, String> {
+    let wrong = || "exists, gone, leader, current, lag=N, msgs=N, seq=N or consumers=N".to_owned();
+    let number = |value: &str| human_input::count(value).map_err(|_| wrong());
+    match text.split_once('=') {
+        None => match text {
+            "exists" => Ok(Condition::Exists),
+            "gone" => Ok(Condition::Gone),
+            "leader" => Ok(Condition::Leader),
+            "current" => Ok(Condition::Current),
+            _ => Err(wrong()),
+        },
+        Some(("lag", value)) => number(value).map(Condition::Lag),
+        Some(("msgs", value)) => number(value).map(Condition::Messages),
+        Some(("seq", value)) => number(value).map(Condition::Sequence),
+        Some(("consumers", value)) => number(value).map(Condition::Consumers),
+        Some(_) => Err(wrong()),
+    }
+}

@@ -1,0 +1,207 @@
+//! `nats-rs events`: advisories and metrics of servers and JetStream as they happen.
+
+mod render;
+
+use bytes::Bytes;
+use client::{Connection, ReadOptions, ReadStart, SharedReader};
+use clock::Timestamp;
+use cmd_base::argument;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use futures_util::StreamExt;
+use futures_util::stream::{BoxStream, SelectAll, try_unfold};
+use regex::{Regex, RegexBuilder};
+use serde::Serialize;
+use serde_json::Value;
+
+/// Subjects of events about connections.
+const SERVER_ADVISORIES: [&str; 3] =
+    ["$SYS.ACCOUNT.*.CONNECT", "$SYS.ACCOUNT.*.DISCONNECT", "$SYS.SERVER.*.CLIENT.AUTH.ERR"];
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// All kinds of events
+    #[arg(short, long)]
+    all: bool,
+    /// One line per event
+    #[arg(long, conflicts_with = "cloudevent")]
+    short: bool,
+    /// Print events as CloudEvents 1.0
+    #[arg(long)]
+    cloudevent: bool,
+    /// Only events whose JSON matches this regular expression (case-insensitive)
+    #[arg(long, value_name = "REGEX", value_parser = filter)]
+    filter: Option<Regex>,
+    /// JetStream metrics
+    #[arg(long)]
+    js_metric: bool,
+    /// JetStream advisories
+    #[arg(long)]
+    js_advisory: bool,
+    /// Hide connection events, which are shown by default
+    #[arg(long)]
+    no_srv_advisory: bool,
+    /// Accepted for compatibility: connection events are shown unless --no-srv-advisory is given
+    #[arg(long, hide = true)]
+    srv_advisory: bool,
+    /// Also show events on these subjects
+    #[arg(long, value_name = "SUBJECT", value_parser = argument::words)]
+    subjects: Vec<argument::WordList>,
+    /// Read events from a stream that stores them, instead of subscribing
+    #[arg(long, value_name = "STREAM", conflicts_with_all = ["all", "js_metric", "js_advisory", "subjects"])]
+    stream: Option<String>,
+    /// With --stream: start at this time (UTC by default), or with events of this age; default: all
+    #[arg(long, value_name = "TIME", value_parser = argument::past, requires = "stream")]
+    since: Option<Timestamp>,
+    /// Exit after this many events
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..))]
+    count: Option<u64>,
+}
+
+/// An event for programs.
+#[derive(Debug, Serialize)]
+struct EventRecord<'a> {
+    subject: &'a str,
+    event: &'a Value,
+}
+
+/// Prints events until a signal comes or the count is reached.
+pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let reader = match &args.stream {
+        Some(stream) => {
+            let start = args.since.map_or(ReadStart::First, ReadStart::Time);
+            let options = ReadOptions { start, ..ReadOptions::default() };
+            Some(SharedReader::new(invocation.jetstream().await?.read(stream, options).await?))
+        }
+        None => None,
+    };
+    let mut events = match &reader {
+        Some(reader) => read(reader.clone()),
+        None => listen(args, invocation).await?,
+    };
+    if !invocation.output.is_official_document() {
+        invocation.output.expect_records();
+    }
+    let stop = invocation.interrupted();
+    tokio::pin!(stop);
+    let mut shown = 0;
+    while args.count.is_none_or(|count| shown < count) {
+        let event = tokio::select! {
+            _ = &mut stop => break,
+            event = events.next() => event.ok_or(client::Error::ConnectionLost)??,
+        };
+        let text = String::from_utf8_lossy(&event.body);
+        if args.filter.as_ref().is_none_or(|filter| filter.is_match(&text)) {
+            show(args, &event.subject, &text, invocation)?;
+            shown += 1;
+        }
+    }
+    drop(events);
+    if let Some(reader) = reader {
+        reader.close().await;
+    }
+    Ok(())
+}
+
+/// An event as it came.
+struct Event {
+    subject: String,
+    body: Bytes,
+}
+
+type Events = BoxStream<'static, Result<Event, CommandError>>;
+
+/// Events that happen from now on.
+async fn listen(args: &Args, invocation: &Invocation) -> Result<Events, CommandError> {
+    let prefix = invocation.context()?.jetstream.event_prefix;
+    let subjects = subjects(args, &prefix);
+    if subjects.is_empty() {
+        return Err(CommandError::usage("no events selected").hint("select all events with --all"));
+    }
+    let connection = invocation.connect().await?;
+    let mut events = SelectAll::new();
+    for subject in &subjects {
+        events.push(connection.subscribe(subject, None).await?);
+        if invocation.output.is_table() && !args.cloudevent {
+            invocation.remark(&format!("Listening for events on {subject}"));
+        }
+    }
+    connection.sync().await?;
+    for subject in &subjects {
+        connection
+            .denied(subject)
+            .map_err(|error| CommandError::from(error).hint("server events need a system account user"))?;
+    }
+    if !args.no_srv_advisory && !is_system_user(&connection).await? {
+        invocation.remark("warning: this user does not belong to the system account, so server events may be missing");
+    }
+    // The connection has to live as long as it is listened to.
+    let event = move |message: async_nats::Message| {
+        let _ = &connection;
+        Ok(Event { subject: message.subject.to_string(), body: message.payload })
+    };
+    Ok(events.map(event).boxed())
+}
+
+/// Events that a stream has kept, and those that it stores from now on.
+fn read(reader: SharedReader) -> Events {
+    let next = |reader: SharedReader| async move {
+        let message = reader.next().await?;
+        Ok::<_, CommandError>(Some((Event { subject: message.subject, body: message.data }, reader)))
+    };
+    try_unfold(reader, next).boxed()
+}
+
+/// Whether servers answer this user, which they do in the system account and where it exports its services.
+async fn is_system_user(connection: &Connection) -> Result<bool, CommandError> {
+    match connection.request("$SYS.REQ.SERVER.PING", None, Bytes::new()).await {
+        Ok(_) => Ok(true),
+        Err(
+            client::Error::NoResponders { .. }
+            | client::Error::PermissionDenied { .. }
+            | client::Error::RequestTimeout { .. },
+        ) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
+fn subjects(args: &Args, prefix: &str) -> Vec<String> {
+    let mut subjects = Vec::new();
+    let event_subject = |kind: &str| match prefix {
+        "" => format!("$JS.EVENT.{kind}.>"),
+        prefix => format!("{prefix}.{kind}.>"),
+    };
+    if args.js_advisory || args.all {
+        subjects.push(event_subject("ADVISORY"));
+    }
+    if args.js_metric || args.all {
+        subjects.push(event_subject("METRIC"));
+    }
+    if !args.no_srv_advisory || args.all {
+        subjects.extend(SERVER_ADVISORIES.map(str::to_owned));
+    }
+    subjects.extend(argument::all_words(&args.subjects));
+    subjects
+}
+
+fn show(args: &Args, subject: &str, text: &str, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let event: Value = serde_json::from_str(text).unwrap_or_else(|_| Value::String(text.to_owned()));
+    if args.cloudevent {
+        let event = render::cloud_event(subject, &event);
+        let text = serde_json::to_string_pretty(&event).unwrap_or_default();
+        invocation.output.record_as(&event, |_| format!("{text}\n"), &text)?;
+    } else {
+        let record = EventRecord { subject, event: &event };
+        let view = |_| {
+            let text = if args.short { render::short(subject, &event) } else { render::full(subject, &event) };
+            cmd_base::output::escaped(&text)
+        };
+        invocation.output.record_as(&record, view, text)?;
+    }
+    Ok(invocation.output.flush()?)
+}
+
+fn filter(text: &str) -> Result<Regex, String> {
+    RegexBuilder::new(text).case_insensitive(true).build().map_err(|error| error.to_string())
+}

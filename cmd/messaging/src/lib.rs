@@ -1,0 +1,14 @@
+//! Commands that send, receive, follow and measure messages.
+
+pub mod bench;
+pub mod events;
+pub mod latency;
+pub mod publish;
+pub mod reply;
+pub mod request;
+pub mod rtt;
+pub mod service;
+pub mod subscribe;
+pub mod trace;
+pub mod traffic;
+pub mod wait;

@@ -1,0 +1,322 @@
+//! `nats-rs sub`: prints, dumps or counts messages.
+
+mod graph;
+mod matching;
+mod print;
+mod report;
+mod stored;
+
+use std::time::Duration;
+
+use async_nats::Message;
+use client::{Connection, JetStream, NoticeKind, SharedReader};
+use cmd_base::argument;
+use cmd_base::consuming::acknowledge_message;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::translate;
+use futures_util::StreamExt;
+use futures_util::stream::SelectAll;
+
+use self::graph::Graph;
+use self::matching::Matcher;
+use self::print::Printer;
+use self::report::Report;
+use self::stored::{Place, StoredArgs};
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Subjects to subscribe to
+    #[arg(required_unless_present_any = ["inbox", "stream"])]
+    subjects: Vec<String>,
+    /// Queue group
+    #[arg(long)]
+    queue: Option<String>,
+    /// Subscribe to a generated inbox
+    #[arg(short, long)]
+    inbox: bool,
+    /// Exit after this many messages
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..))]
+    count: Option<u64>,
+    /// Exit after this long without a message
+    #[arg(long, value_name = "DURATION", value_parser = argument::duration)]
+    wait: Option<Duration>,
+    /// Subjects to omit
+    #[arg(short = 'I', long, value_name = "SUBJECT", value_parser = argument::words)]
+    ignore_subject: Vec<argument::WordList>,
+    /// Show requests and their replies together
+    #[arg(long)]
+    match_replies: bool,
+    /// Acknowledge messages from a consumer
+    #[arg(long)]
+    ack: bool,
+    #[command(flatten)]
+    form: FormArgs,
+    #[command(flatten)]
+    report: ReportArgs,
+    #[command(flatten)]
+    stored: StoredArgs,
+}
+
+/// How messages are shown.
+#[derive(Debug, clap::Args)]
+pub(crate) struct FormArgs {
+    /// Print only message bodies
+    #[arg(short, long)]
+    raw: bool,
+    /// Program that receives each body on standard input and whose output is printed instead; {{Subject}} is
+    /// replaced
+    #[arg(long, value_name = "COMMAND", value_parser = translate::split_words_value)]
+    translate: Option<translate::Words>,
+    /// Write each message to a file in this directory; -: to standard output, each followed by a zero byte
+    #[arg(long, value_name = "DIRECTORY", conflicts_with = "raw")]
+    dump: Option<String>,
+    /// Show headers but no bodies
+    #[arg(long)]
+    headers_only: bool,
+    /// Show only subjects
+    #[arg(long)]
+    subjects_only: bool,
+    /// Show the time of each message
+    #[arg(short, long, conflicts_with = "delta_time")]
+    timestamp: bool,
+    /// Show the time since the start of the command
+    #[arg(short, long)]
+    delta_time: bool,
+}
+
+/// Counting instead of showing.
+#[derive(Debug, clap::Args)]
+pub(crate) struct ReportArgs {
+    /// Count messages and bytes by subject
+    #[arg(long)]
+    report_subjects: bool,
+    /// Count messages and bytes by subscription
+    #[arg(long, conflicts_with = "report_subjects")]
+    report_subscriptions: bool,
+    /// Maximum number of subjects in a report
+    #[arg(long, value_name = "COUNT", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..))]
+    report_top: u64,
+    /// Graph messages per second, for up to 4 subjects
+    #[arg(long, conflicts_with_all = ["report_subjects", "report_subscriptions", "match_replies"])]
+    graph: bool,
+}
+
+/// What came in: a message of one of the subscriptions, or an answer to match.
+struct Incoming {
+    /// Index of the subscription; answers have none.
+    subscription: Option<usize>,
+    message: Message,
+    /// Where it is stored, if a stream is read.
+    place: Option<Place>,
+}
+
+type Subscriptions = SelectAll<futures_util::stream::BoxStream<'static, Result<Incoming, CommandError>>>;
+
+/// Prints until the count is reached, nothing comes for the time given, or a signal comes.
+pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    let connection = jetstream.connection().clone();
+    let ignored = argument::all_words(&args.ignore_subject);
+    // Between words, commas separate subjects. Inside of a word, a comma belongs to the subject, as in the official tool.
+    let words = args.subjects.iter().flat_map(|words| words.split_whitespace());
+    let mut subjects: Vec<String> =
+        words.map(|word| word.trim_end_matches(',').to_owned()).filter(|word| !word.is_empty()).collect();
+    if args.inbox && subjects.is_empty() {
+        subjects.push(connection.client().new_inbox());
+    }
+    let Source { name, mut incoming, reader } = subscribe(args, &subjects, &jetstream).await?;
+    if (invocation.output.is_table() && !args.form.raw && args.form.dump.is_none()) || args.inbox {
+        invocation.remark(&format!("Subscribing on {name}"));
+    }
+    let mut sink = Sink::new(args, &subjects)?;
+    if !sink.is_report() && args.form.dump.is_none() {
+        invocation.output.expect_records();
+    }
+    let stop = invocation.interrupted();
+    tokio::pin!(stop);
+    let mut tick = tokio::time::interval(Duration::from_secs(1));
+    let mut number = 0;
+    let mut last = tokio::time::Instant::now();
+    let mut complaint = None;
+    while !sink.is_complete(args.count, number) {
+        let idle_end = args.wait.map(|wait| last + wait);
+        tokio::select! {
+            biased;
+            _ = &mut stop => break,
+            next = incoming.next() => {
+                let next = match next {
+                    Some(next) => next?,
+                    None if args.stored.is_wanted() => break,
+                    None => return Err(client::Error::ConnectionLost.into()),
+                };
+                last = tokio::time::Instant::now();
+                if !is_ignored(&next, &ignored) && !is_over(args.count, number, &next) {
+                    number += u64::from(next.subscription.is_some());
+                    let delivered = args.is_acknowledged().then(|| next.message.clone());
+                    sink.take(next, number, invocation).await?;
+                    if let Some(message) = delivered {
+                        acknowledge_message(&message, b"+ACK", &jetstream).await?;
+                    }
+                }
+            }
+            notice = connection.next_notice() => {
+                // A server that is away is told of once, not at every attempt to reach it.
+                if complaint.as_ref() != Some(&notice) {
+                    complain(&notice, invocation)?;
+                    complaint = Some(notice);
+                }
+            }
+            _ = tick.tick() => sink.tick(invocation)?,
+            () = tokio::time::sleep_until(idle_end.unwrap_or(last)), if idle_end.is_some() => break,
+        }
+    }
+    drop(incoming);
+    if let Some(reader) = reader {
+        reader.close().await;
+    }
+    sink.finish(invocation)
+}
+
+/// Where messages come from.
+struct Source {
+    /// For people.
+    name: String,
+    incoming: Subscriptions,
+    /// Of a stream; it is to be closed at the end.
+    reader: Option<SharedReader>,
+}
+
+/// Begins to receive.
+async fn subscribe(args: &Args, subjects: &[String], jetstream: &JetStream) -> Result<Source, CommandError> {
+    let mut incoming: Subscriptions = SelectAll::new();
+    if args.stored.is_wanted() {
+        if args.queue.is_some() || args.inbox || args.match_replies {
+            return Err(CommandError::usage("--queue, --inbox and --match-replies do not apply to stored messages"));
+        }
+        let is_headers_only = args.form.headers_only || args.form.subjects_only;
+        let stored = args.stored.open(subjects, args.count, is_headers_only, jetstream).await?;
+        incoming.push(stored.messages);
+        return Ok(Source { name: format!("the stream {}", stored.stream), incoming, reader: stored.reader });
+    }
+    let connection: &Connection = jetstream.connection();
+    let received = |subscription, message| Ok(Incoming { subscription, message, place: None });
+    if args.match_replies {
+        let inbox = connection.client().new_inbox();
+        let prefix = inbox.rsplit_once('.').map_or("_INBOX", |(prefix, _)| prefix).to_owned();
+        let answers = connection.subscribe(&format!("{prefix}.>"), None).await?;
+        incoming.push(answers.map(move |message| received(None, message)).boxed());
+    }
+    for (index, subject) in subjects.iter().enumerate() {
+        let messages = connection.subscribe(subject, args.queue.as_deref()).await?;
+        incoming.push(messages.map(move |message| received(Some(index), message)).boxed());
+    }
+    connection.sync().await?;
+    for subject in subjects {
+        connection.denied(subject)?;
+    }
+    Ok(Source { name: subjects.join(", "), incoming, reader: None })
+}
+
+impl Args {
+    /// Whether messages of a consumer are acknowledged; those of a durable one always are.
+    fn is_acknowledged(&self) -> bool {
+        self.ack || self.stored.has_consumer()
+    }
+}
+
+/// Messages after the last one wanted are left out, while answers to earlier requests are still awaited.
+fn is_over(count: Option<u64>, number: u64, next: &Incoming) -> bool {
+    next.subscription.is_some() && count.is_some_and(|count| number >= count)
+}
+
+fn is_ignored(next: &Incoming, filters: &[String]) -> bool {
+    let subject = next.message.subject.as_bytes();
+    filters.iter().any(|filter| subject::overlap::filters_overlap(subject, filter.as_bytes()))
+}
+
+fn complain(notice: &client::Notice, invocation: &Invocation) -> Result<(), CommandError> {
+    match notice.kind {
+        NoticeKind::Permissions => return CommandError::of_notice(notice).map_or(Ok(()), Err),
+        NoticeKind::SlowConsumer => {
+            invocation.remark("warning: messages were lost because this client did not read them fast enough")
+        }
+        NoticeKind::Connected
+        | NoticeKind::Disconnected
+        | NoticeKind::LameDuck
+        | NoticeKind::Server
+        | NoticeKind::Client => invocation.remark(&format!("warning: {}", notice.text)),
+    }
+    Ok(())
+}
+
+/// What happens to messages.
+enum Sink {
+    Print(Printer),
+    Match(Printer, Matcher),
+    Report(Report),
+    Graph(Graph),
+}
+
+impl Sink {
+    fn new(args: &Args, subjects: &[String]) -> Result<Self, CommandError> {
+        if args.report.graph {
+            return Ok(Self::Graph(Graph::new(subjects)?));
+        }
+        if args.report.report_subjects {
+            return Ok(Self::Report(Report::by_subject(args.report.report_top)));
+        }
+        if args.report.report_subscriptions {
+            return Ok(Self::Report(Report::by_subscription(subjects, args.report.report_top)));
+        }
+        let printer = Printer::new(&args.form)?;
+        Ok(if args.match_replies { Self::Match(printer, Matcher::default()) } else { Self::Print(printer) })
+    }
+
+    fn is_report(&self) -> bool {
+        matches!(self, Self::Report(_))
+    }
+
+    fn is_complete(&self, count: Option<u64>, number: u64) -> bool {
+        let is_reached = count.is_some_and(|count| number >= count);
+        match self {
+            Self::Match(_, matcher) => is_reached && matcher.is_empty(),
+            Self::Print(_) | Self::Report(_) | Self::Graph(_) => is_reached,
+        }
+    }
+
+    async fn take(&mut self, next: Incoming, number: u64, invocation: &mut Invocation) -> Result<(), CommandError> {
+        match self {
+            Self::Report(report) => report.count(&next),
+            Self::Graph(graph) => graph.count(&next),
+            Self::Print(printer) => printer.print(number, &next, None, invocation).await?,
+            Self::Match(printer, matcher) => match next.subscription {
+                None => {
+                    if let Some((number, request)) = matcher.request_of(&next.message) {
+                        let request = Incoming { subscription: Some(0), message: request, place: None };
+                        printer.print(number, &request, Some(&next.message), invocation).await?;
+                    }
+                }
+                Some(_) if next.message.reply.is_some() => matcher.remember(number, next.message),
+                Some(_) => printer.print(number, &next, None, invocation).await?,
+            },
+        }
+        Ok(())
+    }
+
+    fn tick(&mut self, invocation: &mut Invocation) -> Result<(), CommandError> {
+        match self {
+            Self::Report(report) => report.refresh(invocation),
+            Self::Graph(graph) => graph.draw(invocation),
+            Self::Print(_) | Self::Match(..) => Ok(invocation.output.flush()?),
+        }
+    }
+
+    fn finish(&mut self, invocation: &mut Invocation) -> Result<(), CommandError> {
+        match self {
+            Self::Report(report) => report.finish(invocation),
+            Self::Print(_) | Self::Match(..) | Self::Graph(_) => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! `nats-rs raft ls`, `info` and `peers` on running servers.
+
+use clap::Subcommand;
+use client::survey::{RaftGroup, RaftMember, Survey};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::plan::listed;
+use cmd_base::quantity;
+use cmd_base::system_account::{Cluster, system_error};
+use serde::Serialize;
+
+use crate::meta::last_seen;
+
+/// Raft subcommands that query servers.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Show a group as each of its members sees it (system account)
+    Info(Args),
+    /// List the members of a group (system account)
+    Peers(Args),
+}
+
+/// Arguments of `info` and `peers`.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Name of the group or of its stream; _meta_ is the meta group
+    group: String,
+    /// Only groups of this account
+    #[arg(long, value_name = "NAME")]
+    account: Option<String>,
+}
+
+/// Runs one of them.
+pub(super) async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let (Command::Info(args) | Command::Peers(args)) = command;
+    let (cluster, mut groups) = query(args.account.as_deref(), invocation).await?;
+    let domain = cluster.meta()?.domain;
+    groups.retain(|group| {
+        let is_named = group.group == args.group || (group.stream == args.group && group.consumer.is_empty());
+        is_named && group.domain == domain
+    });
+    match (groups.as_slice(), command) {
+        ([group], Command::Info(_)) => Ok(invocation.output.show(&GroupView(group))?),
+        ([group], Command::Peers(_)) => {
+            Ok(invocation.output.show_list(&group.members, |all| vec![member_table(all)])?)
+        }
+        ([], _) => Err(CommandError::message(CommandErrorKind::NotFound, format!("no Raft group {:?}", args.group))
+            .hint("list the groups with 'nats-rs raft ls'; a stream with one replica has none")),
+        (several, _) => Err(CommandError::usage(format!("several accounts have a stream {:?}", args.group))
+            .hint(format!("choose one with --account: {}", listed(several.iter().map(|group| &group.account))))),
+    }
+}
+
+/// Lists the groups of all servers.
+pub(super) async fn list(account: Option<&str>, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let (_, groups) = query(account, invocation).await?;
+    Ok(invocation.output.show_list(&groups, |groups| {
+        if groups.is_empty() {
+            return vec![Block::sentence("No Raft groups")];
+        }
+        let mut table = Table::titled("Raft Groups (* leader, ! not current)").text("Group").text("Account").minor();
+        table = table
+            .text("Replicates")
+            .number("Term")
+            .number("Committed")
+            .number("Log")
+            .minor()
+            .number("Lag")
+            .text("Members");
+        for group in groups {
+            let numbers = [group.term, group.committed, group.log_entries, group.lag()].map(quantity::count);
+            let texts = [group.group.clone(), group.account.clone(), group.asset()];
+            table.push(texts.into_iter().chain(numbers).chain([group.marked_members()]));
+        }
+        vec![Block::Table(table)]
+    })?)
+}
+
+/// Queries the groups of one account, or of all.
+pub(crate) async fn query(
+    account: Option<&str>,
+    invocation: &Invocation,
+) -> Result<(Cluster, Vec<RaftGroup>), CommandError> {
+    let cluster = Cluster::survey(invocation, Survey::group_options()).await?;
+    cluster.meta_groups()?;
+    let groups = cluster.survey.query_groups(&cluster.source, account).await.map_err(system_error)?;
+    Ok((cluster, groups))
+}
+
+#[derive(Serialize)]
+#[serde(transparent)]
+struct GroupView<'a>(&'a RaftGroup);
+
+impl View for GroupView<'_> {
+    fn view(&self) -> Vec<Block> {
+        let group = self.0;
+        let fields = Fields::titled(format!("Raft Group {}", group.group))
+            .row_if("Domain", &group.domain)
+            .row("Account", &group.account)
+            .row_if("Replicates", group.asset())
+            .row("Leader", if group.leader.is_empty() { "none" } else { &group.leader })
+            .row("Quorum", format!("{} of {}", group.quorum_needed, group.members.len()))
+            .row("Term", quantity::count(group.term))
+            .row("Committed", quantity::count(group.committed))
+            .row("Applied", quantity::count(group.applied))
+            .row("Log Entries", quantity::count(group.log_entries));
+        vec![Block::Fields(fields), member_table(&group.members)]
+    }
+}
+
+fn member_table(members: &[RaftMember]) -> Block {
+    let mut table =
+        Table::new().text("Server").text("Peer ID").minor().text("State").number("Term").number("Last Entry");
+    table = table.number("Applied").number("Lag").number("Last Seen").minor();
+    for member in members {
+        let state = match member.condition.as_str() {
+            "" => member.state.to_string(),
+            condition => format!("{}: {condition}", member.state),
+        };
+        let own =
+            [member.term, member.last_index, member.applied].map(|it| it.map_or_else(String::new, quantity::count));
+        let texts = [member.server.clone(), member.peer.clone(), state];
+        table.push(texts.into_iter().chain(own).chain([quantity::count(member.lag), last_seen(member.active_ns)]));
+    }
+    Block::Table(table)
+}

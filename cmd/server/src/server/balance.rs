@@ -1,0 +1,111 @@
+//! `nats-rs server cluster balance`: closes connections of servers that have more than their share.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use client::{ConnectionRow, ServerAnswer, ServerSelection, ServerSource, connection_rows, order_server};
+use cmd_base::change_report::{ChangeReport, Guard};
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::plan::Plan;
+use cmd_base::system_account::{no_answer, system_error};
+use cmd_base::{argument, quantity};
+use monitor_api::server_subject::{ServerRequest, kick_request};
+use monitor_api::{ConnectionRequest, ConnzOptions, NoOptions, ServerStats};
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Spread the disconnections over this time
+    #[arg(value_parser = argument::duration, default_value = "2m")]
+    duration: Duration,
+    /// Only disconnect from this server
+    #[arg(long, value_name = "SERVER")]
+    server_name: Option<String>,
+    /// Only servers of this cluster
+    #[arg(long, value_name = "CLUSTER")]
+    cluster: Option<String>,
+    /// Only connections that have been idle for this long
+    #[arg(long, value_name = "DURATION", value_parser = argument::duration)]
+    idle: Option<Duration>,
+    /// Only connections of this account
+    #[arg(long)]
+    account: Option<String>,
+    /// Only connections of that account that subscribe to this subject
+    #[arg(long, requires = "account")]
+    subject: Option<String>,
+    /// Only connections of this kind; may be repeated
+    #[arg(long, value_parser = ["Client", "Leafnode"], ignore_case = true, default_value = "Client")]
+    kind: Vec<String>,
+    #[command(flatten)]
+    guard: Guard,
+}
+
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let connection = invocation.connect().await?;
+    let (own, source) = (connection.client().server_info(), ServerSource::Connection(connection.clone()));
+    let all = ServerSelection::All;
+    let servers: Vec<ServerAnswer<ServerStats>> =
+        source.ask(ServerRequest::Statsz, &NoOptions {}, &all, None).await.map_err(system_error)?;
+    if servers.is_empty() {
+        return Err(no_answer());
+    }
+    let (account, filter_subject) =
+        (args.account.clone().unwrap_or_default(), args.subject.clone().unwrap_or_default());
+    let options = ConnzOptions { account, filter_subject, ..ConnzOptions::default() };
+    let mut rows = connection_rows(&source, &options, &all).await.map_err(system_error)?;
+    rows.retain(|row| {
+        let identity = &row.connection.identity;
+        let is_own = row.at.server_id == own.server_id && identity.cid == own.client_id;
+        !is_own && args.kind.iter().any(|kind| kind.eq_ignore_ascii_case(&identity.kind))
+    });
+    let mut clusters: BTreeMap<&str, BTreeMap<&str, Vec<&ConnectionRow>>> = BTreeMap::new();
+    for server in servers.iter().map(|answer| &answer.server) {
+        if !server.cluster.is_empty() && args.cluster.as_ref().is_none_or(|name| *name == server.cluster) {
+            let held = rows.iter().filter(|row| row.at.server_id == server.id).collect();
+            clusters.entry(&server.cluster).or_default().insert(&server.name, held);
+        }
+    }
+    let (mut plan, mut closing) = (Plan::default(), Vec::new());
+    for servers in clusters.values() {
+        let share = servers.values().map(Vec::len).sum::<usize>().div_ceil(servers.len().max(1));
+        for (name, held) in servers.iter().filter(|(name, _)| args.server_name.as_deref().is_none_or(|it| it == **name))
+        {
+            let idle = |row: &ConnectionRow| row.server.time.since(row.connection.identity.last_activity);
+            let mut chosen = held.clone();
+            chosen.retain(|row| args.idle.is_none_or(|least| idle(row) >= least));
+            chosen.sort_by_key(|row| std::cmp::Reverse(idle(row)));
+            chosen.truncate(held.len().saturating_sub(share));
+            if !chosen.is_empty() {
+                plan.step(format!(
+                    "{name} closes {} of its {} connections, the idlest first",
+                    chosen.len(),
+                    held.len()
+                ));
+            }
+            closing.extend(chosen);
+        }
+    }
+    if closing.is_empty() {
+        let sentence = "closed no connection: no server has matching ones beyond its share";
+        return plan.report(ChangeReport::new("balance", args.guard.is_dry(), sentence).with("closed", 0), invocation);
+    }
+    plan.warn(format!("the clients reconnect to a server of their choice, within {}", quantity::span(args.duration)));
+    plan.warn("messages on their way to or from these clients may be lost");
+    let mut closed = closing.len() as u64;
+    if plan.is_approved(args.guard, &format!("Close {}?", quantity::counted(closed, "connection")), invocation).await? {
+        let pause = args.duration / u32::try_from(closed).unwrap_or(u32::MAX);
+        for (index, row) in closing.iter().enumerate() {
+            if index > 0 {
+                tokio::time::sleep(pause).await;
+            }
+            let request = ConnectionRequest { cid: row.connection.identity.cid };
+            let answer =
+                order_server(&connection, &kick_request(&row.at.server_id), &request).await.map_err(system_error)?;
+            // The client may have left by itself.
+            closed -= u64::from(answer.report.is_err());
+        }
+    }
+    let sentence = format!("closed {}", quantity::counted(closed, "connection"));
+    plan.report(ChangeReport::new("balance", args.guard.is_dry(), sentence).with("closed", closed), invocation)
+}

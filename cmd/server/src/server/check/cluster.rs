@@ -1,0 +1,300 @@
+//! `nats-rs server check meta`, `raft` and `replicas`.
+
+use std::time::Duration;
+
+use client::survey::{MetaGroup, MetaPeer, PeerState, PlacedStream, RaftGroup, Survey};
+use client::{Check, CheckStatus, Metric};
+use cmd_base::argument;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::plan::listed;
+use cmd_base::quantity;
+use cmd_base::system_account::{Cluster, leaderless};
+use monitor_api::JszOptions;
+
+use crate::raft;
+
+/// The time between the two surveys that show whether replicas stay different.
+const SETTLING: Duration = Duration::from_millis(500);
+
+/// Arguments of `meta` and `raft`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct GroupArgs {
+    /// Number of servers that the meta group must have
+    #[arg(long, value_name = "SERVERS")]
+    expect: Option<u64>,
+    #[command(flatten)]
+    lag: LagFlag,
+    /// Critical if the meta leader has not heard from a server for longer; 0: never
+    #[arg(long, value_name = "DURATION", value_parser = argument::duration, default_value = "10s")]
+    seen_critical: Duration,
+}
+
+/// Arguments of `replicas`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct ReplicaArgs {
+    /// Only streams of this account
+    #[arg(long, value_name = "NAME")]
+    account: Option<String>,
+    /// Only streams with this name
+    #[arg(long = "stream", value_name = "NAME")]
+    only_stream: Option<String>,
+    /// Warn if the streams have lost more messages to disk damage; raise it to accept known losses
+    #[arg(long, value_name = "MESSAGES", default_value_t = 0)]
+    lost_warn: u64,
+    #[command(flatten)]
+    lag: LagFlag,
+}
+
+#[derive(Clone, Copy, Debug, clap::Args)]
+struct LagFlag {
+    /// Critical if a member lacks more entries; 0: never
+    #[arg(long, value_name = "ENTRIES", default_value_t = 1000)]
+    lag_critical: u64,
+}
+
+impl LagFlag {
+    const fn is_exceeded(self, lag: u64) -> bool {
+        self.lag_critical > 0 && lag > self.lag_critical
+    }
+}
+
+/// Checks the meta group.
+pub(super) async fn meta(args: &GroupArgs, invocation: &Invocation) -> Check {
+    let mut check = Check::new("meta", "JetStream Meta Cluster");
+    match Cluster::survey(invocation, JszOptions::default()).await.and_then(|cluster| cluster.meta()) {
+        Ok(meta) => {
+            judge_meta(&meta, args, &mut check);
+            check.ok_if_clean(format!("{} peers led by {}", meta.peers.len(), meta.leader));
+        }
+        Err(error) => check.critical(error.summary()),
+    }
+    check
+}
+
+/// Checks the meta group and all other Raft groups.
+pub(super) async fn raft(args: &GroupArgs, invocation: &Invocation) -> Check {
+    let mut check = Check::new("raft", "JetStream Raft Groups");
+    match raft::query(None, invocation).await.and_then(|(cluster, groups)| Ok((cluster.meta()?, groups))) {
+        Ok((meta, mut groups)) => {
+            judge_meta(&meta, args, &mut check);
+            groups.retain(|group| !group.is_meta() && group.domain == meta.domain);
+            judge_groups(&groups, args.lag, &mut check);
+            check.ok_if_clean(format!(
+                "{} and the meta group have leaders",
+                quantity::counted(groups.len() as u64, "group")
+            ));
+        }
+        Err(error) => check.critical(error.summary()),
+    }
+    check
+}
+
+/// Checks that all streams have their replicas, and that these store the same.
+pub(super) async fn replicas(args: &ReplicaArgs, invocation: &Invocation) -> Check {
+    let mut check = Check::new("replicas", "JetStream Replicas");
+    if let Err(error) = check_replicas(args, invocation, &mut check).await {
+        check.critical(error.summary());
+    }
+    check
+}
+
+async fn check_replicas(args: &ReplicaArgs, invocation: &Invocation, check: &mut Check) -> Result<(), CommandError> {
+    let mut cluster = Cluster::survey(invocation, Survey::stream_options()).await?;
+    let meta = cluster.meta()?;
+    if meta.leader.is_empty() {
+        // Streams may still run, but no server knows all of them for certain.
+        let status = if meta.waiting_for.is_empty() { CheckStatus::Warning } else { CheckStatus::Critical };
+        check.add(status, leaderless(&meta).summary());
+    }
+    let is_wanted = |account: &str, name: &str| {
+        args.account.as_deref().is_none_or(|it| it == account)
+            && args.only_stream.as_deref().is_none_or(|it| it == name)
+    };
+    let wanted = |cluster: &Cluster| -> Vec<PlacedStream> {
+        cluster.streams(&meta).into_iter().filter(|stream| is_wanted(&stream.account, &stream.name)).collect()
+    };
+    let streams = wanted(&cluster);
+    if streams.is_empty() && args.only_stream.is_some() {
+        check.critical("stream not found");
+    }
+    judge_streams(&streams, args.lag, check);
+    judge_losses(&streams, args.lost_warn, check);
+    let mut diverged = Vec::new();
+    let suspects: Vec<&PlacedStream> = streams.iter().filter(|stream| !stream.diverged(stream).is_empty()).collect();
+    if !suspects.is_empty() {
+        tokio::time::sleep(SETTLING).await;
+        cluster.refresh().await?;
+        for now in wanted(&cluster) {
+            let earlier =
+                suspects.iter().find(|earlier| (&earlier.account, &earlier.name) == (&now.account, &now.name));
+            let servers = earlier.map(|earlier| now.diverged(earlier)).unwrap_or_default();
+            diverged.extend(servers.iter().map(|server| format!("{} on {server}", now.title())));
+        }
+    }
+    let help = "Replicas whose counts or sequences differ from their leader's";
+    count(check, ("replicas_diverged", help), (CheckStatus::Critical, "different from the leader"), &diverged);
+    let servers = cluster.survey.servers().iter().filter(|(_, jsz)| jsz.config.domain == meta.domain);
+    let orphans: Vec<String> = servers
+        .flat_map(|(server, jsz)| jsz.orphans.iter().map(move |orphan| (server, orphan)))
+        .filter(|(_, orphan)| is_wanted(&orphan.account, &orphan.name))
+        .map(|(server, orphan)| format!("{} > {} on {}", orphan.account, orphan.name, server.name))
+        .collect();
+    count(
+        check,
+        ("orphans", "Streams on disk that the meta group does not know"),
+        (CheckStatus::Warning, "orphaned"),
+        &orphans,
+    );
+    check.ok_if_clean(format!("{} with all replicas", quantity::counted(streams.len() as u64, "stream")));
+    Ok(())
+}
+
+fn judge_meta(meta: &MetaGroup, args: &GroupArgs, check: &mut Check) {
+    if meta.leader.is_empty() {
+        check.critical(leaderless(meta).summary());
+    }
+    let peers = meta.peers.len() as u64;
+    if let Some(expected) = args.expect.filter(|expected| *expected != peers) {
+        check.critical(format!("{peers} peers of expected {expected}"));
+    }
+    gauge(check, ("peers", "Servers in the meta group"), meta.peers.len());
+    let named = |is_meant: &dyn Fn(&MetaPeer) -> bool| -> Vec<String> {
+        meta.peers.iter().filter(|peer| is_meant(peer)).map(|peer| peer.name.clone()).collect()
+    };
+    let is_silent = |nanos| !args.seen_critical.is_zero() && Duration::from_nanos(nanos) > args.seen_critical;
+    let is_online = |peer: &MetaPeer| peer.state != PeerState::Offline;
+    let findings = [
+        ("peer_offline", "Servers that are offline", "offline", named(&|peer| !is_online(peer))),
+        ("peer_not_current", "Servers that lack entries", "not current", named(&|peer| is_behind(peer.state))),
+        (
+            "peer_inactive",
+            "Servers that were silent for too long",
+            "inactive",
+            named(&|peer| is_online(peer) && peer.active_ns.is_some_and(is_silent)),
+        ),
+        (
+            "peer_lagged",
+            "Servers that lack too many entries",
+            "lagged",
+            named(&|peer| is_online(peer) && args.lag.is_exceeded(peer.lag)),
+        ),
+    ];
+    for (name, help, finding, servers) in findings {
+        count(check, (name, help), (CheckStatus::Critical, finding), &servers);
+    }
+}
+
+fn judge_groups(groups: &[RaftGroup], lag: LagFlag, check: &mut Check) {
+    let title = |group: &RaftGroup| format!("{} > {}", group.account, group.asset());
+    gauge(check, ("groups", "Raft groups of streams and consumers"), groups.len());
+    let leaderless: Vec<String> = groups.iter().filter(|group| group.leader.is_empty()).map(title).collect();
+    count(
+        check,
+        ("groups_leaderless", "Groups without a leader"),
+        (CheckStatus::Critical, "without a leader"),
+        &leaderless,
+    );
+    let members = groups.iter().flat_map(|group| {
+        group
+            .members
+            .iter()
+            .map(move |it| (format!("{} on {}", title(group), it.server), it.state, it.lag, it.condition.as_str()))
+    });
+    judge_members(members, lag, ["members_offline", "members_lagged", "members_recovering"], check);
+}
+
+fn judge_streams(streams: &[PlacedStream], lag: LagFlag, check: &mut Check) {
+    let named = |is_meant: fn(&PlacedStream) -> bool| -> Vec<String> {
+        streams.iter().filter(|stream| is_meant(stream)).map(PlacedStream::title).collect()
+    };
+    gauge(check, ("streams", "Streams"), streams.len());
+    let leaderless = named(|stream| stream.leader.is_empty());
+    count(
+        check,
+        ("streams_leaderless", "Streams without a leader"),
+        (CheckStatus::Critical, "without a leader"),
+        &leaderless,
+    );
+    let short = named(|stream| (stream.replicas.len() as u64) < stream.num_replicas);
+    count(
+        check,
+        ("streams_short", "Streams with fewer replicas than configured"),
+        (CheckStatus::Critical, "with too few replicas"),
+        &short,
+    );
+    let moving = named(|stream| !stream.desired.is_empty());
+    count(check, ("streams_moving", "Streams whose replicas are changing"), (CheckStatus::Warning, "moving"), &moving);
+    let replicas = streams.iter().flat_map(|stream| {
+        stream
+            .replicas
+            .iter()
+            .map(move |it| (format!("{} on {}", stream.title(), it.server), it.state, it.lag, it.condition.as_str()))
+    });
+    judge_members(replicas, lag, ["replicas_offline", "replicas_lagged", "replicas_recovering"], check);
+}
+
+fn judge_losses(streams: &[PlacedStream], accepted: u64, check: &mut Check) {
+    let lost: u64 = streams.iter().map(|stream| stream.lost_messages).sum();
+    gauge(check, ("messages_lost", "Messages that disk damage has taken"), usize::try_from(lost).unwrap_or(usize::MAX));
+    if lost > accepted {
+        let names: Vec<_> = streams.iter().filter(|it| it.lost_messages > 0).map(PlacedStream::title).collect();
+        check.add(CheckStatus::Warning, format!("{} lost: {}", quantity::counted(lost, "message"), listed(&names)));
+    }
+}
+
+/// Judges members by name, state, lag and condition. A small lag is normal while clients write.
+fn judge_members<'a>(
+    members: impl Iterator<Item = (String, PeerState, u64, &'a str)>,
+    limit: LagFlag,
+    metrics: [&'static str; 3],
+    check: &mut Check,
+) {
+    let (mut offline, mut lagged, mut recovering) = (Vec::new(), Vec::new(), Vec::new());
+    for (name, state, lag, condition) in members {
+        match state {
+            PeerState::Offline => offline.push(name),
+            PeerState::Joining => recovering.push(format!("{name} (joining)")),
+            PeerState::Lagging if limit.is_exceeded(lag) => lagged.push(name),
+            PeerState::Lagging | PeerState::Current | PeerState::Leader if !condition.is_empty() => {
+                recovering.push(format!("{name} ({condition})"));
+            }
+            PeerState::Lagging | PeerState::Current | PeerState::Leader | PeerState::Unknown => {}
+        }
+    }
+    count(
+        check,
+        (metrics[0], "Replicas on servers that are offline"),
+        (CheckStatus::Critical, "with a replica offline"),
+        &offline,
+    );
+    count(check, (metrics[1], "Replicas that lack too many entries"), (CheckStatus::Critical, "lagging"), &lagged);
+    count(
+        check,
+        (metrics[2], "Replicas that join, catch up or are repaired"),
+        (CheckStatus::Warning, "recovering"),
+        &recovering,
+    );
+}
+
+const fn is_behind(state: PeerState) -> bool {
+    matches!(state, PeerState::Lagging | PeerState::Joining)
+}
+
+/// Adds the number of things as a metric, and a finding if there are any.
+fn count(
+    check: &mut Check,
+    metric: (&'static str, &'static str),
+    (status, finding): (CheckStatus, &str),
+    names: &[String],
+) {
+    gauge(check, metric, names.len());
+    if !names.is_empty() {
+        check.add(status, format!("{} {finding}: {}", names.len(), listed(names)));
+    }
+}
+
+#[expect(clippy::cast_precision_loss, reason = "monitoring systems count in floating point")]
+fn gauge(check: &mut Check, (name, help): (&'static str, &'static str), value: usize) {
+    check.metric(Metric { help, name, value: value as f64, ..Metric::default() });
+}

@@ -1,0 +1,238 @@
+//! `nats-rs server check`: plugins for monitoring systems.
+//!
+//! Exit statuses are those of Nagios plugins (0 OK, 1 warning, 2 critical, 3 unknown), except for Prometheus, whose
+//! collectors expect 0. A check that could not be made is critical: what it watches is out of reach.
+
+mod certs;
+mod cluster;
+mod connection;
+mod consumer;
+mod credential;
+mod exporter;
+mod jetstream;
+mod jetstream_asset;
+mod kv;
+mod message;
+mod request;
+mod server;
+mod stream;
+
+use std::fs;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use clap::{Subcommand, ValueEnum};
+use client::Check;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Fields, OutputFormat, Table};
+
+use crate::audit::AssetChecks;
+
+/// How audits judge streams and consumers.
+pub(crate) const AUDITED_ASSETS: AssetChecks =
+    AssetChecks { stream: stream::check_by_metadata, consumer: consumer::check_by_metadata };
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Output format; default: nagios, unless --output is given
+    #[arg(long, global = true, value_enum)]
+    format: Option<Format>,
+    /// Prefix of Prometheus metric names
+    #[arg(long, global = true, default_value = "nats_server_check")]
+    namespace: String,
+    /// Write the result to this file
+    #[arg(long, global = true, value_name = "FILE")]
+    outfile: Option<PathBuf>,
+    #[command(subcommand)]
+    check: Command,
+}
+
+/// The checks.
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Connect time, server round trip, and publish-to-self round trip
+    #[command(visible_alias = "conn")]
+    Connection(connection::Args),
+    /// Load, uptime, certificates and settings of a server (system account)
+    Server(server::Args),
+    /// Certificate expiry on all servers (system account)
+    #[command(visible_alias = "certificates")]
+    Certs(certs::Args),
+    /// Response of a service
+    #[command(visible_alias = "req")]
+    Request(Box<request::Args>),
+    /// Sources, mirror, replicas, messages and subjects of a stream
+    Stream(Box<stream::Args>),
+    /// Backlog and activity of a consumer
+    Consumer(Box<consumer::Args>),
+    /// Age and content of the last message of a subject
+    #[command(visible_alias = "msg")]
+    Message(message::Args),
+    /// JetStream usage of the account, and replicas of its streams
+    #[command(visible_alias = "js")]
+    Jetstream(jetstream::Args),
+    /// Leader and servers of the meta group (system account)
+    Meta(cluster::GroupArgs),
+    /// The meta group, and the leaders and members of all other Raft groups (system account)
+    Raft(cluster::GroupArgs),
+    /// Number, state and content of the replicas of all streams, and orphans (system account)
+    Replicas(cluster::ReplicaArgs),
+    /// A key-value bucket, and a key in it
+    Kv(kv::Args),
+    /// Expiry of a credentials file
+    Credential(credential::Args),
+    /// Serve the results of configured checks to Prometheus
+    Exporter(exporter::Args),
+}
+
+/// Forms of the result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// One line with state, findings and values
+    Nagios,
+    /// One JSON document
+    Json,
+    /// Prometheus metrics
+    Prometheus,
+    /// Tables for people
+    Text,
+}
+
+/// Makes the check, tells the result and sets the exit status.
+pub(crate) async fn run(args: Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let Args { format, namespace, outfile, check } = args;
+    if let Command::Exporter(args) = &check {
+        return exporter::run(args, &namespace, invocation).await;
+    }
+    let result = make(&check, invocation).await?;
+    match (format, &outfile) {
+        (None, None) if !invocation.output.is_table() => tell_programs(&result, invocation)?,
+        (format, outfile) => {
+            let format = format.unwrap_or(default_format(invocation));
+            let text = render(&result, format, &namespace)?;
+            match outfile {
+                Some(path) => write_file(path, &text)?,
+                None => invocation.output.text(&text)?,
+            }
+        }
+    }
+    match result.status().exit_status() {
+        0 => Ok(()),
+        _ if format == Some(Format::Prometheus) => Ok(()),
+        status => Err(CommandError::status(status)),
+    }
+}
+
+/// Makes one check. What fails on the way is a finding, except for wrong arguments.
+async fn make(check: &Command, invocation: &Invocation) -> Result<Check, CommandError> {
+    Ok(match check {
+        Command::Connection(args) => connection::check(args, invocation).await,
+        Command::Server(args) => server::check(args, invocation).await,
+        Command::Certs(args) => certs::check(args, invocation).await,
+        Command::Request(args) => request::check(args, invocation).await?,
+        Command::Stream(args) => stream::check(args, invocation).await,
+        Command::Consumer(args) => consumer::check(args, invocation).await,
+        Command::Message(args) => message::check(args, invocation).await,
+        Command::Jetstream(args) => jetstream::check(args, invocation).await,
+        Command::Meta(args) => cluster::meta(args, invocation).await,
+        Command::Raft(args) => cluster::raft(args, invocation).await,
+        Command::Replicas(args) => cluster::replicas(args, invocation).await,
+        Command::Kv(args) => kv::check(args, invocation).await,
+        Command::Credential(args) => credential::check(args),
+        Command::Exporter(_) => return Err(CommandError::usage("the exporter is not a check")),
+    })
+}
+
+fn default_format(invocation: &Invocation) -> Format {
+    match invocation.output.format() {
+        OutputFormat::Table => Format::Nagios,
+        OutputFormat::Json | OutputFormat::Yaml | OutputFormat::Jsonl => Format::Json,
+    }
+}
+
+/// The result in the form that --output asks for.
+fn tell_programs(result: &Check, invocation: &mut Invocation) -> std::io::Result<()> {
+    invocation.output.show(&Told(result))
+}
+
+/// The text of the result, with a line break at its end.
+fn render(result: &Check, format: Format, namespace: &str) -> Result<String, CommandError> {
+    Ok(match format {
+        Format::Nagios => result.to_nagios() + "\n",
+        Format::Prometheus => result.to_prometheus(namespace),
+        Format::Json => serde_json::to_string_pretty(result).map_err(std::io::Error::other)? + "\n",
+        Format::Text => blocks(result).iter().map(Block::plain).collect::<Vec<_>>().join("\n"),
+    })
+}
+
+/// A result for the common output.
+#[derive(serde::Serialize)]
+#[serde(transparent)]
+struct Told<'a>(&'a Check);
+
+impl cmd_base::output::View for Told<'_> {
+    fn view(&self) -> Vec<Block> {
+        blocks(self.0)
+    }
+}
+
+fn blocks(result: &Check) -> Vec<Block> {
+    let mut findings = Table::titled("Status Detail").text("Status").text("Message");
+    for (status, text) in result.findings() {
+        findings.push([status.name().to_owned(), text.to_owned()]);
+    }
+    let mut metrics = Table::titled("Check Metrics")
+        .text("Metric")
+        .number("Value")
+        .text("Unit")
+        .number("Critical Threshold")
+        .number("Warning Threshold")
+        .text("Description");
+    for metric in result.metrics() {
+        metrics.push([
+            metric.name.to_owned(),
+            number(metric.value),
+            metric.unit.to_owned(),
+            number(metric.critical),
+            number(metric.warning),
+            metric.help.to_owned(),
+        ]);
+    }
+    let mut blocks = vec![Block::Fields(Fields::default().row(result.name(), result.status().name()))];
+    blocks.extend(result.findings().next().map(|_| Block::Table(findings)));
+    blocks.extend(result.metrics().first().map(|_| Block::Table(metrics)));
+    blocks
+}
+
+/// At most three decimals, none for whole numbers.
+fn number(value: f64) -> String {
+    let text = format!("{value:.3}");
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// Replaces a file as a whole, so that a collector never reads half a result; only its owner may read it.
+fn write_file(path: &Path, text: &str) -> Result<(), CommandError> {
+    let name = path.file_name().ok_or_else(|| CommandError::usage("--outfile needs a file name"))?;
+    let mut temporary_name = std::ffi::OsString::from(".");
+    temporary_name.push(name);
+    temporary_name.push(format!(".{}", std::process::id()));
+    let temporary = path.with_file_name(temporary_name);
+    let written = write_private(&temporary, text).and_then(|()| fs::rename(&temporary, path));
+    written.map_err(|error| {
+        // The failure itself matters more than a leftover.
+        fs::remove_file(&temporary).ok();
+        CommandError::from(std::io::Error::new(error.kind(), format!("cannot write {}: {error}", path.display())))
+    })
+}
+
+fn write_private(path: &Path, text: &str) -> std::io::Result<()> {
+    let mut options = fs::File::options();
+    options.write(true).create_new(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let mut file = options.open(path)?;
+    file.write_all(text.as_bytes())?;
+    file.sync_all()
+}

@@ -1,0 +1,139 @@
+//! `nats-rs server report downgrade`: what an older server would not run.
+
+use std::collections::BTreeSet;
+
+use client::{ServerAnswer, ServerSource};
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table, View};
+use cmd_base::system_account::system_error;
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{Jsz, JszOptions};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::ReportArgs;
+
+/// Accounts asked for at once.
+const ACCOUNTS_PAGE: i64 = 1024;
+/// Pages beyond this number are not asked for.
+const PAGES_MAX: i64 = 10_000;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// API level of the older server: 0 for 2.10, 1 for 2.11, 2 for 2.12
+    #[arg(value_name = "LEVEL")]
+    api_level: u64,
+    /// Include all consumers of these streams
+    #[arg(short, long)]
+    all: bool,
+    #[command(flatten)]
+    pub(super) common: ReportArgs,
+}
+
+/// What needs a newer server.
+#[derive(Debug, Default, Serialize)]
+struct Downgrade {
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    streams: BTreeSet<StreamRow>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    consumers: BTreeSet<ConsumerRow>,
+}
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+struct StreamRow {
+    account: String,
+    name: String,
+    api_level: u64,
+}
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+struct ConsumerRow {
+    account: String,
+    stream: String,
+    name: String,
+    api_level: u64,
+}
+
+pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let mut found = Downgrade::default();
+    for page in 0..PAGES_MAX {
+        let options = JszOptions {
+            accounts: true,
+            streams: true,
+            consumer: true,
+            config: true,
+            offset: page * ACCOUNTS_PAGE,
+            limit: ACCOUNTS_PAGE,
+            ..JszOptions::default()
+        };
+        let answers: Vec<ServerAnswer<Jsz>> =
+            source.ask(ServerRequest::Jsz, &options, &args.common.selection(), None).await.map_err(system_error)?;
+        let reports: Vec<Jsz> = answers.into_iter().filter_map(|answer| answer.report.ok()).collect();
+        reports.iter().for_each(|report| found.add(report, args));
+        if reports.iter().all(|report| report.account_details.is_empty()) {
+            break;
+        }
+    }
+    Ok(invocation.output.show(&found)?)
+}
+
+impl Downgrade {
+    /// Adds what a server has; copies on several servers count once.
+    fn add(&mut self, report: &Jsz, args: &Args) {
+        for account in &report.account_details {
+            for stream in &account.streams {
+                let level = level(&serde_json::to_value(&stream.config).unwrap_or_default());
+                let is_too_new = level > args.api_level;
+                if is_too_new {
+                    let (account, name) = (account.name.clone(), stream.name.clone());
+                    self.streams.insert(StreamRow { account, name, api_level: level });
+                }
+                for consumer in &stream.consumer_detail {
+                    let consumer = serde_json::to_value(consumer).unwrap_or_default();
+                    let api_level = self::level(&consumer["config"]);
+                    if api_level > args.api_level || (is_too_new && args.all) {
+                        self.consumers.insert(ConsumerRow {
+                            account: account.name.clone(),
+                            stream: stream.name.clone(),
+                            name: consumer["name"].as_str().unwrap_or_default().to_owned(),
+                            api_level,
+                        });
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// The API level that a configuration needs, as servers note it.
+fn level(config: &Value) -> u64 {
+    config["metadata"]["_nats.req.level"].as_str().and_then(|level| level.parse().ok()).unwrap_or(0)
+}
+
+impl View for Downgrade {
+    fn view(&self) -> Vec<Block> {
+        let mut blocks = Vec::new();
+        if !self.streams.is_empty() {
+            let mut table = Table::titled("Streams").text("Account").text("Stream").number("API Level");
+            for row in &self.streams {
+                table.push([row.account.clone(), row.name.clone(), row.api_level.to_string()]);
+            }
+            blocks.push(Block::Table(table));
+        }
+        if !self.consumers.is_empty() {
+            let mut table =
+                Table::titled("Consumers").text("Account").text("Stream").text("Consumer").number("API Level");
+            for row in &self.consumers {
+                let names = [&row.account, &row.stream, &row.name].map(Clone::clone);
+                table.push(names.into_iter().chain([row.api_level.to_string()]));
+            }
+            blocks.push(Block::Table(table));
+        }
+        if blocks.is_empty() {
+            blocks.push(Block::sentence("A server of this API level runs all streams and consumers"));
+        }
+        blocks
+    }
+}

@@ -1,0 +1,191 @@
+//! `nats-rs server report`: tables about what servers carry.
+
+mod accounts;
+mod connections;
+mod downgrade;
+mod gateways;
+mod health;
+mod jetstream;
+mod leafnodes;
+mod routes;
+mod usage;
+
+use std::cmp::Reverse;
+use std::time::Duration;
+
+use clap::Subcommand;
+use client::{ServerSelection, ServerSource};
+use cmd_base::argument;
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+
+use monitor_api::ServerFilter;
+use serde::Serialize;
+
+use super::source::SourceArgs;
+use super::warn_of_missing_servers;
+
+/// The reports.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Traffic per account
+    #[command(visible_alias = "acct")]
+    Accounts(accounts::Args),
+    /// Client connections
+    #[command(visible_aliases = ["conn", "conns", "connz"])]
+    Connections(connections::Args),
+    /// CPU use of each server
+    Cpu(usage::Args),
+    /// Memory use of each server
+    Mem(usage::Args),
+    /// Health of the servers; exit status 4 if there are problems
+    Health(health::Args),
+    /// JetStream usage per server
+    #[command(visible_aliases = ["js", "jsz"])]
+    Jetstream(jetstream::Args),
+    /// Streams and consumers that need a newer server than the given API level
+    Downgrade(downgrade::Args),
+    /// Connections between servers of a cluster
+    #[command(visible_alias = "route")]
+    Routes(routes::Args),
+    /// Connections between clusters
+    #[command(visible_aliases = ["super", "gateway"])]
+    Gateways(gateways::Args),
+    /// Leafnode connections
+    #[command(visible_aliases = ["leaf", "leafz"])]
+    Leafnodes(leafnodes::Args),
+}
+
+/// Flags of every report.
+#[derive(Clone, Debug, clap::Args)]
+pub(crate) struct ReportArgs {
+    /// Only this server, by name
+    #[arg(long, value_name = "SERVER")]
+    host: Option<String>,
+    /// Only servers of this cluster
+    #[arg(long, value_name = "CLUSTER")]
+    cluster: Option<String>,
+    /// Only servers that have all these tags
+    #[arg(long, value_name = "TAG", value_parser = argument::words)]
+    tags: Vec<argument::WordList>,
+    /// Repeat the report at this interval, a duration or a number of seconds
+    #[arg(long, value_name = "INTERVAL", value_parser = argument::interval)]
+    watch: Option<Duration>,
+    /// Reverse the order
+    #[arg(short = 'R', long)]
+    reverse: bool,
+    #[command(flatten)]
+    source: SourceArgs,
+}
+
+impl ReportArgs {
+    fn selection(&self) -> ServerSelection {
+        match (&self.host, &self.cluster, self.tags.is_empty()) {
+            (None, None, true) => ServerSelection::All,
+            (Some(name), None, true) => ServerSelection::One(name.clone()),
+            (name, cluster, _) => ServerSelection::Matching(ServerFilter {
+                server_name: name.clone().unwrap_or_default(),
+                cluster: cluster.clone().unwrap_or_default(),
+                tags: argument::all_words(&self.tags),
+                exact_match: true,
+                ..ServerFilter::default()
+            }),
+        }
+    }
+
+    /// Sorts rows by a field of their JSON, named as in the official tool: largest numbers first, texts by the alphabet.
+    fn sort<T: Serialize>(rows: &mut [T], name: &str) {
+        let plain = format!("/{}", name.replace('-', "_"));
+        let fields = match name {
+            "name" => vec!["/remote_name", "/name", "/server"],
+            "subs" => vec!["/subscriptions"],
+            "msgs" => vec!["/messages"],
+            "mbytes" => vec!["/bytes"],
+            "mem" => vec!["/memory"],
+            "file" | "store" => vec!["/storage"],
+            "api" => vec!["/api/total"],
+            "err" => vec!["/api/errors"],
+            _ => vec![plain.as_str()],
+        };
+        rows.sort_by_cached_key(|row| {
+            let row = serde_json::to_value(row).unwrap_or_default();
+            let value = fields.iter().find_map(|field| row.pointer(field));
+            let number = value.and_then(serde_json::Value::as_u64);
+            (Reverse(number), value.and_then(|value| value.as_str().map(str::to_owned)))
+        });
+    }
+
+    /// Brings rows that are sorted best first into the order asked for, and cuts them.
+    fn arrange<T>(&self, rows: &mut Vec<T>, top: usize) {
+        rows.truncate(top);
+        if self.reverse {
+            rows.reverse();
+        }
+    }
+}
+
+impl Command {
+    fn common(&self) -> &ReportArgs {
+        match self {
+            Self::Accounts(args) => &args.common,
+            Self::Connections(args) => &args.common,
+            Self::Cpu(args) | Self::Mem(args) => &args.common,
+            Self::Health(args) => &args.common,
+            Self::Jetstream(args) => &args.common,
+            Self::Downgrade(args) => &args.common,
+            Self::Routes(args) => &args.common,
+            Self::Gateways(args) => &args.common,
+            Self::Leafnodes(args) => &args.common,
+        }
+    }
+}
+
+/// Makes a report, once or again and again.
+pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let source = command.common().source.open(invocation).await?;
+    let Some(interval) = command.common().watch else { return once(&command, &source, invocation).await };
+    loop {
+        invocation.output.clear_screen()?;
+        let outcome = once(&command, &source, invocation).await;
+        invocation.output.flush()?;
+        outcome?;
+        tokio::time::sleep(interval).await;
+    }
+}
+
+async fn once(command: &Command, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let outcome = match command {
+        Command::Accounts(args) => accounts::run(args, source, invocation).await,
+        Command::Connections(args) => connections::run(args, source, invocation).await,
+        Command::Cpu(args) => usage::run(args, usage::Resource::Cpu, source, invocation).await,
+        Command::Mem(args) => usage::run(args, usage::Resource::Memory, source, invocation).await,
+        Command::Health(args) => health::run(args, source, invocation).await,
+        Command::Jetstream(args) => jetstream::run(args, source, invocation).await,
+        Command::Downgrade(args) => downgrade::run(args, source, invocation).await,
+        Command::Routes(args) => routes::run(args, source, invocation).await,
+        Command::Gateways(args) => gateways::run(args, source, invocation).await,
+        Command::Leafnodes(args) => leafnodes::run(args, source, invocation).await,
+    };
+    warn_of_missing_servers(source, invocation);
+    outcome
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn rows_are_sorted_by_the_fields_of_their_json() {
+        let mut rows = [
+            json!({"server": "b", "subscriptions": 5, "api": {"total": 1}}),
+            json!({"server": "a", "subscriptions": 7, "api": {"total": 0}}),
+        ];
+        let mut first = |name: &str| {
+            ReportArgs::sort(&mut rows, name);
+            rows[0]["server"].clone()
+        };
+        assert_eq!(["name", "api", "subs", "server"].map(&mut first), ["a", "b", "a", "a"]);
+    }
+}

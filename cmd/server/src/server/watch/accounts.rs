@@ -1,0 +1,127 @@
+//! `nats-rs server watch accounts`.
+
+use std::time::{Duration, Instant};
+
+use async_nats::Message;
+use client::{AccountRow, ServerAnswer, account_rows};
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
+use cmd_base::quantity;
+use monitor_api::server_subject::ACCOUNT_PING_STATZ;
+use monitor_api::{AccountConnectionsEvent, AccountStat, Accstatz, ServerApiResponse, ServerInfo};
+
+use super::{Known, Load, LoadOrder, WatchArgs, Watched, follow};
+
+/// Pairs of server and account beyond this number are not remembered.
+const STATS_MAX: usize = 100_000;
+/// The event that servers send about their accounts.
+const EVENTS: &str = "$SYS.ACCOUNT.*.SERVER.CONNS";
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Sort by this value, largest first
+    #[arg(long, value_enum, default_value_t)]
+    sort: LoadOrder,
+    #[command(flatten)]
+    common: WatchArgs,
+}
+
+/// The newest figures of each account on each server.
+struct Accounts {
+    args: Args,
+    known: Known<(String, String), AccountStat>,
+}
+
+/// Watches the accounts.
+pub(super) async fn run(args: Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let common = args.common.clone();
+    let mut accounts = Accounts { args, known: Known::new(STATS_MAX) };
+    follow(&mut accounts, (ACCOUNT_PING_STATZ, EVENTS), &common, invocation).await
+}
+
+/// The figures in a message: an event about one account, or an answer about all of a server.
+fn news(message: &Message) -> Option<(ServerInfo, Vec<AccountStat>)> {
+    if message.subject.starts_with("$SYS.ACCOUNT.") {
+        let event: AccountConnectionsEvent = serde_json::from_slice(&message.payload).ok()?;
+        return Some((event.server, vec![event.stat]));
+    }
+    let answer: ServerApiResponse<Accstatz> = serde_json::from_slice(&message.payload).ok()?;
+    Some((answer.server, answer.data.into_report()?.account_statz))
+}
+
+impl Watched for Accounts {
+    fn take(&mut self, message: &Message, invocation: &mut Invocation) -> Result<u64, CommandError> {
+        let Some((server, stats)) = news(message) else { return Ok(0) };
+        let mut records = 0;
+        if !invocation.output.is_table() {
+            for row in rows_of(&server, &stats) {
+                invocation.output.record(&row, |_| String::new())?;
+                records += 1;
+            }
+        }
+        for stat in stats {
+            self.known.remember((server.id.clone(), stat.account.clone()), stat, Instant::now());
+        }
+        Ok(records)
+    }
+
+    fn view(&self) -> Vec<Block> {
+        let mut rows = sums(self.known.present(Instant::now()));
+        self.args.sort.sort(&mut rows, load);
+        let shown = self.args.common.shown(rows.len());
+        let mut table = Table::titled(format!("Top {shown} of {} accounts", rows.len()))
+            .text("Account")
+            .number("Servers")
+            .minor()
+            .number("Connections")
+            .number("Leafnodes")
+            .minor()
+            .number("Subscriptions")
+            .minor()
+            .number("Slow")
+            .text("Sent")
+            .text("Received");
+        for row in rows.iter().take(shown) {
+            table.push(cells(row));
+        }
+        vec![Block::Table(table)]
+    }
+}
+
+/// The figures that one server tells, as rows.
+fn rows_of(server: &ServerInfo, stats: &[AccountStat]) -> Vec<AccountRow> {
+    let report = Accstatz { account_statz: stats.to_vec(), ..Accstatz::default() };
+    account_rows(&[ServerAnswer { server: server.clone(), rtt: Duration::ZERO, report: Ok(report) }])
+}
+
+fn sums<'a>(known: impl Iterator<Item = &'a AccountStat>) -> Vec<AccountRow> {
+    let report = Accstatz { account_statz: known.cloned().collect(), ..Accstatz::default() };
+    account_rows(&[ServerAnswer { server: ServerInfo::default(), rtt: Duration::ZERO, report: Ok(report) }])
+}
+
+fn load(row: &AccountRow) -> Load {
+    Load {
+        connections: row.connections,
+        subscriptions: row.subscriptions,
+        slow_consumers: row.slow_consumers,
+        sent: (row.out_msgs, row.out_bytes),
+        received: (row.in_msgs, row.in_bytes),
+    }
+}
+
+fn cells(row: &AccountRow) -> [String; 8] {
+    let load = load(row);
+    let [sent, received] = load.traffic_cells();
+    [
+        if row.name.is_empty() { row.account.clone() } else { format!("{} ({})", row.account, row.name) },
+        row.servers.to_string(),
+        quantity::count(load.connections),
+        quantity::count(row.leafnodes),
+        quantity::count(load.subscriptions),
+        quantity::count(load.slow_consumers),
+        sent,
+        received,
+    ]
+}

@@ -1,0 +1,120 @@
+//! `nats-rs backup`, as far as it needs no server: what is in a backup, whether it is whole, its other form.
+
+mod cat;
+mod convert;
+mod diff;
+mod summary;
+mod to_store;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use clap::Subcommand;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::quantity;
+use disk::RealDisk;
+use serde_json::Value;
+use store_backup::BackupDamage;
+use store_inspect::backup::Backup;
+use store_inspect::finding::messages_text;
+
+pub use self::convert::{ToBackupArgs, to_backup, to_newer};
+use crate::store::inspect_error;
+
+/// The file with a stream's content in the directory of a backup, in both forms.
+pub const DATA_FILE: &str = "stream.tar.s2";
+/// Its name in backups of the newer form by newer tools.
+pub const DATA_FILE_NEWER: &str = "stream.arc.s2";
+/// The file with its configuration and state.
+pub const HEAD_FILE: &str = "backup.json";
+/// The file with the hashes of both.
+pub const MANIFEST_FILE: &str = "nats-rs-manifest.json";
+
+/// Offline backup subcommands.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Restore a backup into a store, offline
+    ToStore(to_store::Args),
+    /// Show format, messages, consumers and configuration of a backup
+    Info(summary::InfoArgs),
+    /// List backups
+    #[command(visible_alias = "list")]
+    Ls(summary::LsArgs),
+    /// Check for damage; exit status 4 if there is any
+    #[command(visible_alias = "check")]
+    Validate(summary::ValidateArgs),
+    /// Print messages
+    Cat(cat::Args),
+    /// Convert a backup to the format of servers 2.15 and later, or to the older one
+    Convert(convert::Args),
+    /// Compare the messages of two backups
+    Diff(diff::Args),
+}
+
+/// Runs one of them.
+///
+/// # Errors
+/// As the command says.
+pub fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
+    match command {
+        Command::ToStore(args) => to_store::run(&args, invocation),
+        Command::Info(args) => summary::info(&args, invocation),
+        Command::Ls(args) => summary::ls(&args, invocation),
+        Command::Validate(args) => summary::validate(&args, invocation),
+        Command::Cat(args) => cat::run(&args, invocation),
+        Command::Convert(args) => convert::run(&args, invocation),
+        Command::Diff(args) => diff::run(&args, invocation),
+    }
+}
+
+/// What is done about damage.
+#[derive(Clone, Copy, Debug, clap::Args)]
+pub(super) struct PartialArgs {
+    /// Continue after damage, and omit damaged messages
+    #[arg(long)]
+    partial: bool,
+}
+
+impl PartialArgs {
+    /// Opens a backup, and says what is left out.
+    fn read(self, path: &Path, invocation: &Invocation) -> Result<Backup, CommandError> {
+        if !self.partial {
+            return read(path);
+        }
+        let backup = Backup::read_partial(Arc::new(RealDisk), path).map_err(inspect_error)?;
+        let damage = store_inspect::backup::damage(&backup).map_err(inspect_error)?;
+        if damage != BackupDamage::default() {
+            invocation.remark(&format!("Omitted: {}", damage_text(&damage)));
+        }
+        Ok(backup)
+    }
+}
+
+/// What damage has taken, in words.
+fn damage_text(damage: &BackupDamage) -> String {
+    let runs: Vec<(u64, u64)> = damage.seqs.ranges().collect();
+    let lost = if runs.is_empty() { "unidentified messages".to_owned() } else { messages_text(&runs) };
+    let end = if damage.is_cut { ", and its end is missing" } else { "" };
+    format!("{lost}; {} of the backup are damaged{end}", quantity::bytes(damage.bytes))
+}
+
+/// The configuration of a backup's stream, without which no stream is made of it.
+fn known_config(backup: &Backup) -> Result<Value, CommandError> {
+    let hint = if backup.has_head() {
+        "its backup.json contains no configuration: add one under \"config\""
+    } else {
+        "put the backup.json of the backup beside its file"
+    };
+    backup.config().filter(Value::is_object).ok_or_else(|| {
+        CommandError::message(CommandErrorKind::Refused, "the stream's configuration is unknown").hint(hint)
+    })
+}
+
+/// Opens a backup of either form.
+///
+/// # Errors
+/// It can't be read.
+pub fn read(path: &Path) -> Result<Backup, CommandError> {
+    Backup::read(Arc::new(RealDisk), path).map_err(inspect_error)
+}

@@ -1,0 +1,269 @@
+//! `nats-rs store cat|export`: messages, also of damaged stores.
+
+use std::fs::File;
+use std::io::{BufWriter, Write};
+use std::ops::ControlFlow;
+use std::path::{Path, PathBuf};
+
+use clock::Timestamp;
+use cmd_base::argument::{self, WordList};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::quantity;
+use data_encoding::BASE64;
+use serde::Serialize;
+use store::Filter;
+use store_inspect::InspectError;
+use store_inspect::messages::{FoundMessage, Selection, for_each};
+use store_inspect::picture::Picture;
+use store_inspect::stream::StreamReader;
+
+use super::place::{StoreArgs, inspect_error};
+
+/// Which messages.
+#[derive(Clone, Debug, clap::Args)]
+pub(crate) struct SelectionArgs {
+    /// Start at this sequence
+    #[arg(long, value_name = "SEQ")]
+    from: Option<u64>,
+    /// End at this sequence
+    #[arg(long, value_name = "SEQ")]
+    to: Option<u64>,
+    /// Only the message with this sequence
+    #[arg(long, value_name = "SEQ", conflicts_with_all = ["from", "to"])]
+    seq: Option<u64>,
+    /// Only messages stored since this time (UTC by default), or of at most this age
+    #[arg(long, value_name = "TIME", value_parser = argument::past)]
+    since: Option<Timestamp>,
+    /// Only messages stored before this time (UTC by default), or of at least this age
+    #[arg(long, value_name = "TIME", value_parser = argument::past)]
+    until: Option<Timestamp>,
+    /// Only messages of these subjects; * and > are wildcards
+    #[arg(long, value_name = "SUBJECT", value_parser = filters)]
+    subject: Vec<WordList>,
+    /// Maximum number of messages
+    #[arg(long, value_name = "COUNT")]
+    limit: Option<u64>,
+    /// Include deleted messages whose records still exist
+    #[arg(long)]
+    deleted: bool,
+}
+
+fn filters(text: &str) -> Result<WordList, String> {
+    let filters = argument::words(text)?;
+    if filters.0.iter().all(|filter: &String| subject::subject::is_valid_subject(filter)) {
+        Ok(filters)
+    } else {
+        Err("not a valid subject".to_owned())
+    }
+}
+
+impl SelectionArgs {
+    /// How many messages are wanted at most.
+    pub(crate) fn count_max(&self) -> u64 {
+        self.limit.unwrap_or(u64::MAX)
+    }
+
+    /// Which messages are wanted.
+    pub(crate) fn selection(&self) -> Selection {
+        Selection {
+            first_seq: self.seq.or(self.from).unwrap_or(0),
+            last_seq: self.seq.or(self.to),
+            since: self.since,
+            until: self.until,
+            filters: argument::all_words(&self.subject).iter().map(|subject| Filter::new(subject.as_bytes())).collect(),
+            with_deleted: self.deleted,
+        }
+    }
+}
+
+/// Arguments of `cat`.
+#[derive(Debug, clap::Args)]
+pub struct CatArgs {
+    #[command(flatten)]
+    store: StoreArgs,
+    /// Stream
+    stream: Option<String>,
+    #[command(flatten)]
+    selection: SelectionArgs,
+    /// Print only message bodies, unchanged, each followed by a line break
+    #[arg(long)]
+    raw: bool,
+}
+
+/// Arguments of `export`.
+#[derive(Debug, clap::Args)]
+pub struct ExportArgs {
+    #[command(flatten)]
+    store: StoreArgs,
+    /// Stream
+    stream: Option<String>,
+    #[command(flatten)]
+    selection: SelectionArgs,
+    /// File to write; it must not exist; -: standard output
+    #[arg(long, value_name = "FILE")]
+    to_file: PathBuf,
+}
+
+/// A message. The payload is `data` if it is text, else `data_base64`.
+#[derive(Debug, Serialize)]
+pub(crate) struct Message {
+    seq: u64,
+    time: String,
+    subject: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    headers: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    data: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    data_base64: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    deleted: bool,
+}
+
+impl Message {
+    pub(crate) fn of(found: &FoundMessage<'_>) -> Self {
+        let record = found.record;
+        let data = std::str::from_utf8(record.payload).ok().map(str::to_owned);
+        Self {
+            seq: record.seq,
+            time: record.timestamp.to_string(),
+            subject: String::from_utf8_lossy(record.subject).into_owned(),
+            headers: String::from_utf8_lossy(record.headers).into_owned(),
+            data_base64: if data.is_none() { Some(BASE64.encode(record.payload)) } else { None },
+            data,
+            deleted: !found.is_live,
+        }
+    }
+
+    /// The message for people.
+    pub(crate) fn text(&self) -> String {
+        let deleted = if self.deleted { " (deleted)" } else { "" };
+        let mut text = format!("[{}] {} {}{deleted}\n", self.seq, self.time, self.subject);
+        for line in self.headers.lines().skip(1).filter(|line| !line.is_empty()) {
+            text.push_str(&format!("  {line}\n"));
+        }
+        let data = self.data.as_deref().or(self.data_base64.as_deref()).unwrap_or_default();
+        text.push_str(&format!("{data}\n\n"));
+        text
+    }
+}
+
+/// A failure in the middle of reading.
+pub enum ReadError {
+    Inspect(InspectError),
+    Command(CommandError),
+}
+
+impl From<InspectError> for ReadError {
+    fn from(error: InspectError) -> Self {
+        Self::Inspect(error)
+    }
+}
+
+impl From<std::io::Error> for ReadError {
+    fn from(error: std::io::Error) -> Self {
+        Self::Command(error.into())
+    }
+}
+
+impl From<ReadError> for CommandError {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Inspect(error) => inspect_error(error),
+            ReadError::Command(error) => error,
+        }
+    }
+}
+
+/// Prints messages.
+pub(super) fn cat(args: &CatArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let place = args.store.open(invocation)?;
+    let entry = place.stream(args.stream.as_ref())?;
+    let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
+    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
+    let mut left = args.selection.count_max();
+    let mut shown = 0;
+    if !args.raw {
+        invocation.output.expect_records();
+    }
+    let outcome: Result<(), ReadError> = for_each(&reader, &picture, &args.selection.selection(), |found| {
+        if left == 0 {
+            return Ok(ControlFlow::Break(()));
+        }
+        (left, shown) = (left - 1, shown + 1);
+        if args.raw {
+            invocation.output.bytes(found.record.payload)?;
+            invocation.output.bytes(b"\n")?;
+        } else {
+            let message = Message::of(&found);
+            invocation.output.record(&message, |style| cmd_base::output::harmless(&message.text(), style))?;
+        }
+        Ok(ControlFlow::Continue(()))
+    });
+    outcome?;
+    if let (0, Some(seq)) = (shown, args.selection.seq) {
+        let error = CommandError::message(CommandErrorKind::NotFound, format!("message {seq} does not exist"));
+        return Err(error.hint("show deleted messages with --deleted, lost ones with 'nats-rs store verify'"));
+    }
+    Ok(())
+}
+
+/// What an export came to.
+#[derive(Debug, Serialize)]
+struct Exported {
+    file: String,
+    messages: u64,
+    /// The last message, from which a later export can go on.
+    last_seq: u64,
+}
+
+impl cmd_base::output::View for Exported {
+    fn view(&self) -> Vec<cmd_base::output::Block> {
+        let messages = quantity::counted(self.messages, "message");
+        vec![cmd_base::output::Block::sentence(format!("{messages} up to {} written to {}", self.last_seq, self.file))]
+    }
+}
+
+fn create(path: &Path) -> Result<File, CommandError> {
+    File::create_new(path).map_err(|error| {
+        let message = format!("cannot create {}: {error}", path.display());
+        CommandError::message(CommandErrorKind::Failed, message)
+    })
+}
+
+/// Writes messages to a file.
+pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let place = args.store.open(invocation)?;
+    let entry = place.stream(args.stream.as_ref())?;
+    let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
+    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
+    let progress = invocation.progress(true);
+    let bar = progress.bar("messages", picture.totals.msgs);
+    let file = if args.to_file.as_os_str() == "-" { None } else { Some(create(&args.to_file)?) };
+    let target: Box<dyn Write> = match &file {
+        None => Box::new(std::io::stdout()),
+        Some(file) => Box::new(file),
+    };
+    let mut out = BufWriter::with_capacity(1 << 20, target);
+    let mut left = args.selection.count_max();
+    let (mut messages, mut last_seq) = (0, 0);
+    let outcome: Result<(), ReadError> = for_each(&reader, &picture, &args.selection.selection(), |found| {
+        if left == 0 {
+            return Ok(ControlFlow::Break(()));
+        }
+        left -= 1;
+        let text = serde_json::to_vec(&Message::of(&found)).map_err(std::io::Error::other)?;
+        out.write_all(&text)?;
+        out.write_all(b"\n")?;
+        (messages, last_seq) = (messages + 1, found.record.seq);
+        bar.inc(1);
+        Ok(ControlFlow::Continue(()))
+    });
+    outcome?;
+    out.flush()?;
+    progress.clear();
+    let Some(file) = &file else { return Ok(()) };
+    file.sync_all()?;
+    Ok(invocation.output.show(&Exported { file: args.to_file.display().to_string(), messages, last_seq })?)
+}

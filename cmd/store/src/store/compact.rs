@@ -1,0 +1,30 @@
+//! `nats-rs store compact`.
+
+use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
+use store_inspect::change::plan_compaction;
+
+use super::changing::{ChangeArgs, propose};
+use super::place::{StoreArgs, inspect_error, now};
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    #[command(flatten)]
+    store: StoreArgs,
+    /// Streams to compact; default: all
+    streams: Vec<String>,
+    /// Only rewrite blocks in which less than this percentage is live
+    #[arg(long, value_name = "PERCENT", default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..=100))]
+    live_below: u64,
+    #[command(flatten)]
+    change: ChangeArgs,
+}
+
+/// Gives back the space of deleted messages.
+pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let place = args.store.open(invocation)?;
+    let streams = place.streams(&args.streams)?;
+    let plan = plan_compaction(&place.root, &streams, &place.keys, args.live_below, now()).map_err(inspect_error)?;
+    propose(&plan, &place, &args.change, None, invocation).await
+}

@@ -1,0 +1,260 @@
+//! `nats-rs store hash|diff`: whether stores hold the same.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
+use cmd_base::progress::Progress;
+use cmd_base::quantity;
+use disk::RealDisk;
+use serde::Serialize;
+use serde_json::Value;
+use store_inspect::InspectError;
+use store_inspect::digest::{digest, sha256_text};
+use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
+use store_inspect::messages::{Selection, for_each};
+use store_inspect::picture::Picture;
+use store_inspect::stream::StreamReader;
+
+use super::place::{Place, StoreArgs, inspect_error};
+
+/// Arguments of `hash`.
+#[derive(Debug, clap::Args)]
+pub struct HashArgs {
+    #[command(flatten)]
+    store: StoreArgs,
+    /// Streams to hash; default: all
+    streams: Vec<String>,
+    /// One hash per this many sequences, to locate differences between replicas
+    #[arg(long, value_name = "COUNT", default_value_t = 0)]
+    ranges: u64,
+}
+
+#[derive(Debug, Serialize)]
+struct HashRow {
+    account: String,
+    stream: String,
+    first_seq: u64,
+    last_seq: u64,
+    messages: u64,
+    sha256: String,
+}
+
+/// Hashes streams.
+pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let place = args.store.open(invocation)?;
+    let mut rows = Vec::new();
+    let progress = invocation.progress(true);
+    for entry in place.streams(&args.streams)? {
+        let (reader, picture) = load(&place, &entry)?;
+        let bar = progress.bar(&entry.name, picture.totals.msgs);
+        let digests = digest(&reader, &picture, &Selection::default(), args.ranges, &mut || bar.inc(1));
+        let digests = digests.map_err(inspect_error)?;
+        bar.finish_and_clear();
+        if digests.is_empty() {
+            let (first_seq, last_seq) = (picture.totals.first_seq, picture.totals.last_seq);
+            let sha256 = sha256_text(b"");
+            rows.push(HashRow {
+                account: entry.account.clone(),
+                stream: entry.name.clone(),
+                first_seq,
+                last_seq,
+                messages: 0,
+                sha256,
+            });
+        }
+        rows.extend(digests.into_iter().map(|digest| HashRow {
+            account: entry.account.clone(),
+            stream: entry.name.clone(),
+            first_seq: digest.first_seq,
+            last_seq: digest.last_seq,
+            messages: digest.msgs,
+            sha256: digest.sha256,
+        }));
+    }
+    Ok(invocation.output.show_list(&rows, |rows| {
+        let mut table = Table::new()
+            .text("Account")
+            .minor()
+            .text("Stream")
+            .number("First")
+            .number("Last")
+            .number("Messages")
+            .text("SHA-256");
+        for row in rows {
+            let numbers = [row.first_seq, row.last_seq, row.messages].map(quantity::count);
+            let [first, last, messages] = numbers;
+            table.push([row.account.clone(), row.stream.clone(), first, last, messages, row.sha256.clone()]);
+        }
+        vec![Block::Table(table)]
+    })?)
+}
+
+fn load(place: &Place, entry: &StreamEntry) -> Result<(StreamReader, Picture), CommandError> {
+    let reader = StreamReader::open(&place.root, entry, &place.keys).map_err(inspect_error)?;
+    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
+    Ok((reader, picture))
+}
+
+/// Arguments of `diff`.
+#[derive(Debug, clap::Args)]
+pub struct DiffArgs {
+    #[command(flatten)]
+    store: StoreArgs,
+    /// The other store
+    other: PathBuf,
+    /// Streams to compare; default: all
+    streams: Vec<String>,
+}
+
+/// One difference.
+#[derive(Debug, Serialize)]
+struct Difference {
+    account: String,
+    stream: String,
+    /// `config`, `missing`, `extra`, `different`, `state`.
+    what: &'static str,
+    /// Runs of sequences.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    sequences: Vec<(u64, u64)>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    detail: String,
+}
+
+/// Compares streams; differences end with the status of findings.
+pub(super) fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let place = args.store.open(invocation)?;
+    let other_dir = std::path::absolute(&args.other)?;
+    let (root, scope) = StoreRoot::find(Arc::new(RealDisk), &other_dir).map_err(inspect_error)?;
+    let other = Place { root, scope, keys: place.keys.clone() };
+    let ours = by_name(place.streams(&args.streams)?);
+    let theirs: BTreeMap<(String, String), StreamEntry> = match args.streams.as_slice() {
+        [] => by_name(other.streams(&[])?),
+        names => by_name(other.root.streams(&Scope::default()).map_err(inspect_error)?)
+            .into_iter()
+            .filter(|((_, name), _)| names.contains(name))
+            .collect(),
+    };
+    let progress = invocation.progress(true);
+    let mut found = Vec::new();
+    for (key, entry) in &ours {
+        match theirs.get(key) {
+            None => found.push(missing(key, "the other store does not have this stream")),
+            Some(their) => compare((&place, entry), (&other, their), &progress, &mut found)?,
+        }
+    }
+    found.extend(
+        theirs.keys().filter(|key| !ours.contains_key(*key)).map(|key| missing(key, "only the other store has it")),
+    );
+    invocation.output.show_list(&found, view)?;
+    if found.is_empty() {
+        return Ok(());
+    }
+    let text = quantity::counted(found.len() as u64, "difference");
+    Err(CommandError::message(CommandErrorKind::Findings, text))
+}
+
+fn by_name(entries: Vec<StreamEntry>) -> BTreeMap<(String, String), StreamEntry> {
+    entries.into_iter().map(|entry| ((entry.account.clone(), entry.name.clone()), entry)).collect()
+}
+
+fn missing((account, stream): &(String, String), detail: &str) -> Difference {
+    let (account, stream) = (account.clone(), stream.clone());
+    Difference { account, stream, what: "state", sequences: Vec::new(), detail: detail.to_owned() }
+}
+
+fn compare(
+    (a, entry): (&Place, &StreamEntry),
+    (b, their): (&Place, &StreamEntry),
+    progress: &Progress,
+    found: &mut Vec<Difference>,
+) -> Result<(), CommandError> {
+    let difference = |what, sequences, detail| Difference {
+        account: entry.account.clone(),
+        stream: entry.name.clone(),
+        what,
+        sequences,
+        detail,
+    };
+    let ((reader_a, picture_a), (reader_b, picture_b)) = (load(a, entry)?, load(b, their)?);
+    let names = differing_fields(reader_a.meta().json(), reader_b.meta().json());
+    if !names.is_empty() {
+        found.push(difference("config", Vec::new(), names.join(", ")));
+    }
+    if picture_a.totals.last_seq != picture_b.totals.last_seq {
+        let detail = format!("last sequence {} and {}", picture_a.totals.last_seq, picture_b.totals.last_seq);
+        found.push(difference("state", Vec::new(), detail));
+    }
+    let bar = progress.bar(&entry.name, picture_a.totals.msgs + picture_b.totals.msgs);
+    let hashes_a = message_hashes(&reader_a, &picture_a, &|| bar.inc(1))?;
+    let hashes_b = message_hashes(&reader_b, &picture_b, &|| bar.inc(1))?;
+    bar.finish_and_clear();
+    let missing: Vec<u64> = hashes_a.keys().filter(|seq| !hashes_b.contains_key(seq)).copied().collect();
+    let extra: Vec<u64> = hashes_b.keys().filter(|seq| !hashes_a.contains_key(seq)).copied().collect();
+    let differs = |(seq, hash): &(&u64, &[u8; 16])| hashes_b.get(seq).is_some_and(|other| other != *hash);
+    let different: Vec<u64> = hashes_a.iter().filter(differs).map(|(seq, _)| *seq).collect();
+    for (what, seqs) in [("missing", missing), ("extra", extra), ("different", different)] {
+        if !seqs.is_empty() {
+            found.push(difference(what, runs(&seqs), String::new()));
+        }
+    }
+    Ok(())
+}
+
+/// Fields of a configuration that two replicas have with different values; when it was made is told by each for itself.
+fn differing_fields(a: Option<&Value>, b: Option<&Value>) -> Vec<String> {
+    let (Some(a), Some(b)) = (a.and_then(Value::as_object), b.and_then(Value::as_object)) else { return Vec::new() };
+    let names: std::collections::BTreeSet<&String> = a.keys().chain(b.keys()).collect();
+    names.into_iter().filter(|name| name.as_str() != "Created" && a.get(*name) != b.get(*name)).cloned().collect()
+}
+
+/// Half a SHA-256 of each message by its sequence.
+fn message_hashes(
+    reader: &StreamReader,
+    picture: &Picture,
+    hashed: &dyn Fn(),
+) -> Result<BTreeMap<u64, [u8; 16]>, CommandError> {
+    let mut hashes = BTreeMap::new();
+    for_each(reader, picture, &Selection::default(), |message| {
+        let record = message.record;
+        let nanos = record.timestamp.nanos().to_le_bytes();
+        let text = [record.subject, b"\0", record.headers, b"\0", record.payload, &nanos].concat();
+        let hash = sha256_text(&text);
+        if let Some(half) = hash.as_bytes().first_chunk::<16>() {
+            hashes.insert(record.seq, *half);
+        }
+        hashed();
+        Ok::<_, InspectError>(ControlFlow::Continue(()))
+    })
+    .map_err(inspect_error)?;
+    Ok(hashes)
+}
+
+/// Ascending sequences as runs of first and last.
+pub(crate) fn runs(seqs: &[u64]) -> Vec<(u64, u64)> {
+    let mut runs: Vec<(u64, u64)> = Vec::new();
+    for seq in seqs {
+        match runs.last_mut() {
+            Some(run) if run.1 + 1 == *seq => run.1 = *seq,
+            Some(_) | None => runs.push((*seq, *seq)),
+        }
+    }
+    runs
+}
+
+fn view(differences: &[Difference]) -> Vec<Block> {
+    if differences.is_empty() {
+        return vec![Block::sentence("No differences.")];
+    }
+    let mut text = String::new();
+    for found in differences {
+        let sequences = store_inspect::finding::sequence_text(&found.sequences);
+        let detail = if sequences.is_empty() { &found.detail } else { &sequences };
+        text.push_str(&format!("{}/{}: {}: {detail}\n", found.account, found.stream, found.what));
+    }
+    vec![Block::Text(text)]
+}

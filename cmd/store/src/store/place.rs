@@ -1,0 +1,222 @@
+//! Which store, account, stream and key a command is about.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use clock::{Clock, Timestamp};
+use cmd_base::document::read_text;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use disk::RealDisk;
+use store_inspect::InspectError;
+use store_inspect::key_ring::KeyRing;
+use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
+use store_inspect::stream::StreamReader;
+
+use super::in_use;
+
+pub(crate) const KEYS: &str = "Keys of encrypted stores";
+
+/// Where a store is and how it is opened.
+#[derive(Clone, Debug, clap::Args)]
+pub(crate) struct StoreArgs {
+    /// Server's store_dir, the jetstream directory in it, or the directory of an account or stream
+    dir: PathBuf,
+    /// Only streams of this account
+    #[arg(long, value_name = "NAME")]
+    account: Option<String>,
+    #[command(flatten)]
+    keys: KeyArgs,
+}
+
+/// Keys, tried one after the other.
+#[derive(Clone, Debug, clap::Args)]
+pub(crate) struct KeyArgs {
+    /// Encryption key, as in the server's configuration
+    #[arg(long, value_name = "KEY", help_heading = KEYS)]
+    key: Vec<String>,
+    /// File with an encryption key; surrounding whitespace is ignored
+    #[arg(long, value_name = "FILE", help_heading = KEYS)]
+    key_file: Vec<PathBuf>,
+    /// Encryption key, from the environment
+    #[arg(long, env = "NATS_RS_STORE_KEY", hide_env_values = true, hide = true, value_name = "KEY")]
+    key_of_environment: Option<String>,
+}
+
+/// An opened store.
+#[derive(Clone, Debug)]
+pub(crate) struct Place {
+    pub root: StoreRoot,
+    pub scope: Scope,
+    pub keys: KeyRing,
+}
+
+impl KeyArgs {
+    /// The keys in the order of flags, files, environment.
+    fn texts(&self) -> Result<Vec<String>, CommandError> {
+        let mut keys = self.key.clone();
+        for path in &self.key_file {
+            keys.push(read_key(path)?);
+        }
+        keys.extend(self.key_of_environment.clone().filter(|key| !key.is_empty()));
+        Ok(keys)
+    }
+
+    /// The same as what opens stores.
+    pub(crate) fn ring(&self) -> Result<KeyRing, CommandError> {
+        Ok(KeyRing::new(&self.texts()?))
+    }
+
+    /// The one key to encrypt with; `None` if there is none.
+    pub(crate) fn one(&self) -> Result<Option<String>, CommandError> {
+        let mut keys = self.texts()?;
+        match keys.len() {
+            0 | 1 => Ok(keys.pop()),
+            _ => Err(CommandError::usage("several keys were given, but a store is written with only one")
+                .hint("NATS_RS_STORE_KEY is used in addition to --key and --key-file")),
+        }
+    }
+}
+
+/// The key in a file.
+pub(crate) fn read_key(path: &Path) -> Result<String, CommandError> {
+    let text = read_text(path)?;
+    let key = text.trim();
+    if key.is_empty() {
+        // No server can be configured with that.
+        return Err(CommandError::usage(format!("the key file {} is empty", path.display())));
+    }
+    Ok(key.to_owned())
+}
+
+impl StoreArgs {
+    pub(crate) fn new(dir: PathBuf, account: Option<String>, keys: KeyArgs) -> Self {
+        Self { dir, account, keys }
+    }
+
+    /// Finds the store, without a look at who else uses it.
+    pub(crate) fn find(&self) -> Result<Place, CommandError> {
+        let dir = std::path::absolute(&self.dir)?;
+        let (root, mut scope) = StoreRoot::find(Arc::new(RealDisk), &dir).map_err(inspect_error)?;
+        if self.account.is_some() {
+            scope.account.clone_from(&self.account);
+        }
+        Ok(Place { root, scope, keys: self.keys.ring()? })
+    }
+
+    /// Finds the store to read it; a remark tells if a server has it open.
+    pub(crate) fn open(&self, invocation: &Invocation) -> Result<Place, CommandError> {
+        let place = self.find()?;
+        if let Some(holder) = in_use::survey(&place.root).holders.first() {
+            invocation.remark(&format!("warning: the store is in use: {holder}; the data read may be inconsistent"));
+        } else {
+            in_use::warn_of_unfinished(&place.root, invocation);
+        }
+        Ok(place)
+    }
+}
+
+impl Place {
+    /// The streams that are meant: those named, else all of the scope.
+    pub(crate) fn streams(&self, names: &[String]) -> Result<Vec<StreamEntry>, CommandError> {
+        if names.is_empty() {
+            return self.root.streams(&self.scope).map_err(inspect_error);
+        }
+        let mut streams = Vec::new();
+        for name in names {
+            let scope = Scope { stream: Some(name.clone()), ..self.scope.clone() };
+            streams.extend(self.root.streams(&scope).map_err(inspect_error)?);
+        }
+        Ok(streams)
+    }
+
+    /// The streams that the given keys can open; a remark names the others.
+    ///
+    /// # Errors
+    /// There are only others.
+    pub(crate) fn unlocked(
+        &self,
+        streams: Vec<StreamEntry>,
+        invocation: &Invocation,
+    ) -> Result<Vec<StreamEntry>, CommandError> {
+        let (open, locked) = self.split(streams)?;
+        locked.iter().for_each(|error| invocation.remark(&format!("warning: skipped: {error}")));
+        Ok(open)
+    }
+
+    /// The same streams, if at least one of them can be looked into.
+    ///
+    /// # Errors
+    /// As of [`Place::unlocked`].
+    pub(crate) fn if_any_unlocked(&self, streams: Vec<StreamEntry>) -> Result<Vec<StreamEntry>, CommandError> {
+        self.split(streams.clone())?;
+        Ok(streams)
+    }
+
+    /// The streams that the given keys open, and why the others stay closed.
+    fn split(&self, streams: Vec<StreamEntry>) -> Result<(Vec<StreamEntry>, Vec<InspectError>), CommandError> {
+        let (mut open, mut locked) = (Vec::new(), Vec::new());
+        for entry in streams {
+            let reader = StreamReader::open(&self.root, &entry, &self.keys).map_err(inspect_error)?;
+            match reader.state_key() {
+                Err(error) if !reader.opens_blocks().map_err(inspect_error)? => locked.push(error),
+                Ok(_) | Err(_) => open.push(entry),
+            }
+        }
+        if open.is_empty() && !locked.is_empty() {
+            return Err(inspect_error(locked.swap_remove(0)));
+        }
+        Ok((open, locked))
+    }
+
+    /// The one stream that is meant.
+    pub(crate) fn stream(&self, name: Option<&String>) -> Result<StreamEntry, CommandError> {
+        let stream = name.cloned().or_else(|| self.scope.stream.clone());
+        self.root.stream(&Scope { stream, ..self.scope.clone() }).map_err(inspect_error)
+    }
+}
+
+/// The present time.
+pub(crate) fn now() -> Timestamp {
+    Clock::real().wall()
+}
+
+/// The error of a directory that is no store, with the stores that lie right in it.
+fn not_a_store(dir: PathBuf, error: InspectError) -> CommandError {
+    let entries = std::fs::read_dir(&dir).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut stores: Vec<String> =
+        entries.filter(|path| path.join("jetstream").is_dir()).map(|path| path.display().to_string()).collect();
+    stores.sort();
+    let made = CommandError::new(CommandErrorKind::NotFound, error);
+    if stores.is_empty() {
+        return made.hint("give the server's store_dir, or the jetstream directory in it");
+    }
+    made.hint(format!("the directory contains several stores, name one: {}", stores.join(", ")))
+}
+
+/// A failure of the offline reader as one of a command.
+pub(crate) fn inspect_error(error: InspectError) -> CommandError {
+    let (kind, hint) = match &error {
+        InspectError::NotAStore { dir } => return not_a_store(dir.clone(), error),
+        InspectError::NotFound { .. } => {
+            (CommandErrorKind::NotFound, Some("list the contents with 'nats-rs store tree DIR'"))
+        }
+        InspectError::Ambiguous { .. } => (CommandErrorKind::Usage, Some("select one with --account")),
+        InspectError::Key { .. } => (
+            CommandErrorKind::Denied,
+            Some("name the file with the key with --key-file; 'nats-rs store key check' shows which files it opens"),
+        ),
+        InspectError::Changed { .. } => (CommandErrorKind::Refused, Some("create a new plan")),
+        InspectError::Refused { .. } => (CommandErrorKind::Refused, None),
+        InspectError::Format { .. } | InspectError::Json { .. } => {
+            (CommandErrorKind::Failed, Some("'nats-rs store verify' lists all damage"))
+        }
+        InspectError::Disk(error) if error.is_not_found() => (CommandErrorKind::NotFound, None),
+        InspectError::Disk(_) | InspectError::Backup { .. } => (CommandErrorKind::Failed, None),
+    };
+    let made = CommandError::new(kind, error);
+    match hint {
+        Some(hint) => made.hint(hint),
+        None => made,
+    }
+}
