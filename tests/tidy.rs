@@ -67,6 +67,14 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
     ("store-format", "clock", "records and states contain timestamps"),
 ];
 
+/// Large types: the crate, the type's name and aliases, and its number of methods. These numbers may only fall: a new feature
+/// gets a struct of its own.
+const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
+    ("store", &["BlockStore", "FileStore", "MemoryStore"], 300),
+    ("jetstream", &["Stream"], 231),
+    ("jetstream-server", &["StreamOwner"], 119),
+];
+
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package lies in the workspace").to_owned()
 }
@@ -248,4 +256,56 @@ fn the_workspace_holds_no_copies_of_lints() {
         let Ok(manifest) = fs::read_to_string(path.join("Cargo.toml")) else { continue };
         assert!(manifest.contains("[lints]\nworkspace = true"), "{folder} has to take the lints of the workspace");
     }
+}
+
+/// The type for which a line such as `impl<B: Backing> ReplicaStore for BlockStore<B> {` starts a block.
+fn implemented_type(line: &str) -> Option<&str> {
+    let rest = line.strip_prefix("impl").filter(|rest| rest.starts_with([' ', '<']))?;
+    let mut depth = 0;
+    let after_generics = rest.trim_start_matches(|letter| {
+        depth += i32::from(letter == '<') - i32::from(letter == '>');
+        depth > 0 || letter == '>' || letter == ' '
+    });
+    let path = after_generics.split_once(" for ").map_or(after_generics, |(_, path)| path);
+    path.split(['<', ' ']).next()?.rsplit("::").next()
+}
+
+/// The `fn` items in all `impl` blocks of a type, also those of traits. It relies on the indentation that rustfmt produces, and
+/// does not expand macros.
+fn count_methods(text: &str, names: &[&str]) -> usize {
+    let (mut count, mut is_inside, mut is_for_tests) = (0, false, false);
+    for line in text.lines() {
+        let item = line.trim_start();
+        if item.starts_with("#[") || item.starts_with("//") {
+            is_for_tests |= item == "#[cfg(test)]";
+            continue;
+        }
+        if !line.starts_with(' ') && !["", "where", "{"].contains(&line) {
+            is_inside = !is_for_tests && implemented_type(line).is_some_and(|name| names.contains(&name));
+        } else if is_inside && !is_for_tests && line.len() - item.len() == 4 {
+            let is_qualifier =
+                |word: &&str| word.starts_with("pub") || word.ends_with(')') || ["const", "async"].contains(word);
+            count += usize::from(item.split(' ').find(|word| !is_qualifier(word)) == Some("fn"));
+        }
+        is_for_tests = false;
+    }
+    count
+}
+
+#[test]
+fn large_types_only_lose_methods() {
+    let mut wrong = Vec::new();
+    for (package, names, listed) in METHOD_COUNTS {
+        let mut paths = Vec::new();
+        sources(&root().join("src").join(package), &mut paths);
+        paths.retain(|path| !is_test(path) && !relative(path).ends_with("_tests.rs"));
+        let count_in = |path| count_methods(&fs::read_to_string(path).expect("sources are UTF-8"), names);
+        let (name, count) = (names[0], paths.iter().map(count_in).sum::<usize>());
+        if count > *listed {
+            wrong.push(format!("{name} has {count} methods, {listed} are allowed: give the feature its own struct"));
+        } else if count < *listed {
+            wrong.push(format!("{name} has only {count} methods: lower its entry in METHOD_COUNTS from {listed}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
