@@ -7,7 +7,7 @@ use disk::RealDisk;
 use serde_json::{Value, json};
 use store::{
     AckPolicy, ConsumerStore, ConsumerStoreConfig, FileConsumerStore, FileStore, Filter, NewMessage, Removal,
-    StoreConfig, StoreDirectory,
+    StoreConfig, StoreDirectory, StreamStore,
 };
 use store_backup::{BackupWriter, write_files_backup};
 use store_inspect::backup::{archive_state, raise_floor};

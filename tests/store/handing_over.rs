@@ -7,7 +7,7 @@ use clock::{Clock, Timestamp};
 use data_encoding::BASE64;
 use disk::RealDisk;
 use serde_json::{Value, json};
-use store::{FileStore, Filter, NewMessage, Purge, Removal, StoreConfig, StoreKeys, StoreLocation};
+use store::{FileStore, Filter, NewMessage, Purge, Removal, StoreConfig, StoreKeys, StoreLocation, StreamStore};
 use store_format::cipher::{Cipher, ServerKey};
 
 use crate::server_side::Reference;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use clock::Rng;
 use disk::RealDisk;
-use store::{FileStore, StoreConfig, StoreLocation};
+use store::{FileStore, StoreConfig, StoreLocation, StreamStore};
 use support::MountedImage;
 
 /// Kills in a quick run.

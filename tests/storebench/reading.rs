@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use clock::Rng;
-use store::{Durability, FileStore, Filter, StoreConfig};
+use store::{Durability, FileStore, Filter, StoreConfig, StreamStore};
 
 use crate::Setting;
 use crate::append::{fill, open};

@@ -13,6 +13,7 @@ use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
 use store_format::cipher::{Cipher, ServerKey};
 
 use crate::fixtures::{CrashCount, seeds};
+use crate::stream_store::StreamStore;
 use crate::{
     Appended, Durability, FileStore, Filter, Limits, NewMessage, Position, Purge, Removal, Result, StoreConfig,
     StoreKeys, StoreLocation,
@@ -90,7 +91,7 @@ impl Witness {
         let limits = store.config().limits;
         if limits.msgs_max.is_some() || limits.msgs_per_subject_max.is_some() {
             for (seq, entry) in &mut self.entries {
-                if entry.fate == Fate::Kept && !store.is_live(*seq) {
+                if entry.fate == Fate::Kept && !store.catalog().is_live(*seq) {
                     entry.fate = Fate::Open;
                 }
             }
@@ -122,7 +123,7 @@ impl Witness {
         let was_durable = |seq: u64| self.entries.get(&seq).is_some_and(|entry| entry.stored <= self.durable);
         assert!(!store.lost().seqs.iter().any(was_durable), "{what}: {}", describe(store));
         // What was torn at the very end was never acknowledged, so nobody has lost it.
-        let last = store.blocks().back().expect("there is always one");
+        let last = store.catalog().blocks().back().expect("there is always one");
         let end = last.content.as_ref().map_or(0, |content| content.bytes().len() as u64);
         let is_end = |(block, offset, len): &(u64, u64, u64)| *block == last.number && offset + len == end;
         assert!(!store.lost().places.iter().any(is_end), "{what}: {}", describe(store));
@@ -139,7 +140,7 @@ fn is_full(store: &FileStore, subject: &str) -> bool {
 
 /// The blocks of a store, for the reader of a failure.
 fn describe(store: &FileStore) -> String {
-    let blocks = store.blocks().iter().map(|block| {
+    let blocks = store.catalog().blocks().iter().map(|block| {
         let dead: Vec<(u64, u64)> = block.deleted.ranges().collect();
         let slots = block.content.as_ref().map(|content| content.slots().map(|slot| slot.seq).collect::<Vec<_>>());
         format!("{}: {}..={} without {dead:?}, {slots:?}", block.number, block.first.seq, block.last.seq)
@@ -298,7 +299,7 @@ fn recover(disk: &SimDisk, config: &StoreConfig, cipher: Option<Cipher>, mut wit
     let open = || FileStore::open(location(disk, cipher), config.clone(), now).expect("every crash point recovers");
     let mut store = open();
     witness.check(&mut store, what);
-    let live: Vec<u64> = (1..=store.state().last_seq).filter(|seq| store.is_live(*seq)).collect();
+    let live: Vec<u64> = (1..=store.state().last_seq).filter(|seq| store.catalog().is_live(*seq)).collect();
     let message = NewMessage { subject: b"after", headers: b"", payload: b"" };
     let appended = store.append(message, now).expect("the disk works");
     assert!(appended.seq > witness.last_promised, "{what}: sequence {} again", appended.seq);
@@ -309,7 +310,7 @@ fn recover(disk: &SimDisk, config: &StoreConfig, cipher: Option<Cipher>, mut wit
     witness.entries.insert(appended.seq, entry);
     let limits = config.limits;
     let is_limited = limits.msgs_max.is_some() || limits.msgs_per_subject_max.is_some();
-    assert!(is_limited || live.iter().all(|seq| store.is_live(*seq)), "{what}");
+    assert!(is_limited || live.iter().all(|seq| store.catalog().is_live(*seq)), "{what}");
     store.stop().expect("the disk works");
     let state = store.state();
     let mut again = open();

@@ -53,7 +53,7 @@ mod sync_request;
 mod usage;
 mod witness;
 
-pub use blocks::{Backing, BlockStore, NoBacking, ScrubStep, SideFiles};
+pub use blocks::{Backing, BlockStore, MessageReader, NoBacking, ScrubStep, SideFiles};
 pub use config::{Durability, Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite};
 pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery};

@@ -12,6 +12,7 @@ use store_format::cipher::{Cipher, ServerKey};
 
 use crate::blocks::Backing;
 use crate::fixtures::seeds;
+use crate::stream_store::StreamStore;
 use crate::{
     BlockStore, Durability, Error, FileStore, Filter, Limits, MemoryStore, NewMessage, Purge, Refusal, Removal,
     StoreConfig, StoreKeys, StoreLocation, StoredMessage, SyncRequest,
@@ -255,7 +256,7 @@ fn purge<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rng
 
 /// Asks the store everything that the model can answer.
 fn compare<B: Backing>(store: &mut BlockStore<B>, model: &Model, rng: &mut Rng) {
-    let live: Vec<u64> = (1..=model.last_seq).filter(|seq| store.is_live(*seq)).collect();
+    let live: Vec<u64> = (1..=model.last_seq).filter(|seq| store.catalog().is_live(*seq)).collect();
     assert_eq!(live, model.live.keys().copied().collect::<Vec<u64>>());
     let state = store.state();
     assert_eq!((state.msgs, state.bytes, state.last_seq), (model.live.len() as u64, model.bytes(), model.last_seq));

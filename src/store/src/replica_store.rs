@@ -5,7 +5,6 @@ use std::sync::Arc;
 use clock::Timestamp;
 use store_format::SequenceSet;
 
-use crate::blocks::{Backing, BlockStore};
 use crate::config::Limits;
 use crate::error::Result;
 use crate::held_snapshot::{HeldSnapshot, Hold};
@@ -26,13 +25,15 @@ pub struct Ahead {
 
 /// A store to which the entries of a log are applied: [`crate::FileStore`] or [`crate::MemoryStore`].
 pub trait ReplicaStore: StreamStore {
-    /// See [`BlockStore::begin_applying`].
+    /// Lets a log be applied to the store from now on. Changes count as durable at once, limits take effect within the call and
+    /// refuse nothing, and blocks only grow between two snapshots. A write that fails poisons the store, also on a full disk.
+    /// No sync may be under way.
     ///
     /// # Errors
-    /// See there.
+    /// The disk fails, or the store is poisoned.
     fn begin_applying(&mut self) -> Result<()>;
 
-    /// See [`BlockStore::admits`].
+    /// See [`crate::BlockStore::admits`].
     ///
     /// # Errors
     /// See there.
@@ -44,151 +45,73 @@ pub trait ReplicaStore: StreamStore {
     /// Whether there is a message with this sequence, also if its record is damaged.
     fn contains(&self, seq: u64) -> bool;
 
-    /// See [`BlockStore::expire_up_to`].
+    /// See [`crate::BlockStore::expire_up_to`].
     ///
     /// # Errors
     /// See there.
     fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64>;
 
-    /// See [`BlockStore::start_snapshot`].
+    /// Starts a snapshot of the present state, with the bytes that the replica adds. The caller runs it while the store continues, and
+    /// hands the outcome to [`ReplicaStore::handle_snapshot_written`]. `None` while another one is under way, in memory, and if no log is
+    /// applied.
     ///
     /// # Errors
-    /// See there.
+    /// The disk fails or is full, or the store is poisoned.
     fn start_snapshot(&mut self, replica: Vec<u8>) -> Result<Option<SnapshotWrite>>;
 
-    /// See [`BlockStore::handle_snapshot_written`].
+    /// Takes the outcome of a snapshot; returns the length of its file. [`crate::BlockStore::maintain`] may have work afterwards.
     ///
     /// # Errors
-    /// See there.
+    /// The blocks could not be synced, which poisons the store. Or the file could not be written: then the snapshot before still
+    /// counts, and another one can be started.
     fn handle_snapshot_written(&mut self, outcome: SnapshotOutcome) -> Result<u64>;
 
-    /// See [`BlockStore::blocks_awaiting_snapshot`].
+    /// How many blocks maintenance could remove or rewrite after another snapshot.
     fn blocks_awaiting_snapshot(&self) -> usize;
 
-    /// See [`BlockStore::hold_snapshot`].
+    /// Returns a snapshot of the present state, with the bytes that the replica adds, and keeps its blocks readable. It syncs nothing.
     ///
     /// # Errors
-    /// See there.
+    /// The disk fails or is full, or the store is poisoned.
     fn hold_snapshot(&mut self, replica: Vec<u8>) -> Result<HeldSnapshot>;
 
-    /// See [`BlockStore::hold_files`].
+    /// Stops maintenance from removing and rewriting block files while the result exists.
     fn hold_files(&mut self) -> Arc<Hold>;
 
-    /// See [`BlockStore::copy_block`].
+    /// The bytes of a block of a store in memory; `None` for files, which other threads read themselves.
     fn copy_block(&self, number: u64) -> Option<Vec<u8>>;
 
-    /// See [`BlockStore::end_applying`].
+    /// Reverses [`ReplicaStore::begin_applying`] for a store in memory. Files are reopened instead.
     fn end_applying(&mut self);
 
-    /// See [`BlockStore::missing`].
+    /// See [`crate::BlockStore::missing`].
     fn missing(&self) -> Option<&SequenceSet>;
 
-    /// See [`BlockStore::has_damaged_blocks`].
+    /// Whether [`ReplicaStore::mend_blocks`] has work.
     fn has_damaged_blocks(&self) -> bool;
 
-    /// See [`BlockStore::set_allows_gaps`].
+    /// Lets reads succeed although messages are missing, or makes them fail again.
     fn set_allows_gaps(&mut self, allows_gaps: bool);
 
-    /// See [`BlockStore::scrub_number`].
+    /// Reads one block from its file, as the scrub does. Returns its length.
     ///
     /// # Errors
-    /// See there.
+    /// The disk fails, or the store is poisoned.
     fn scrub_number(&mut self, number: u64) -> Result<u64>;
 
-    /// See [`BlockStore::block_before`].
+    /// Returns the number of the last block before `number`.
     fn block_before(&self, number: u64) -> Option<u64>;
 
-    /// See [`BlockStore::is_mending_after_snapshot`].
+    /// Whether a snapshot has to follow the damage first: the block in which the last one ends is never rewritten.
     fn is_mending_after_snapshot(&self) -> bool;
 
-    /// See [`BlockStore::forget_missing`].
+    /// Stops waiting for missing messages: the log has removed them, or they are lost on every replica.
     fn forget_missing(&mut self, seqs: &SequenceSet, is_lost: bool);
 
-    /// See [`BlockStore::mend_blocks`].
+    /// Puts missing messages back, given in ascending order, and rewrites damaged blocks without the damage. Their files are copied
+    /// to the quarantine first. It is durable on return, and the next snapshot lists the messages again.
     ///
     /// # Errors
-    /// See there.
+    /// The disk fails or is full, or the store is poisoned.
     fn mend_blocks(&mut self, messages: &[StoredMessage]) -> Result<()>;
-}
-
-impl<B: Backing> ReplicaStore for BlockStore<B> {
-    fn begin_applying(&mut self) -> Result<()> {
-        Self::begin_applying(self)
-    }
-
-    fn admits(&mut self, message: NewMessage<'_>, limits: &Limits, ahead: Ahead) -> Result<()> {
-        Self::admits(self, message, limits, ahead)
-    }
-
-    fn last_seq(&self) -> u64 {
-        self.last_edge().seq
-    }
-
-    fn contains(&self, seq: u64) -> bool {
-        self.is_live(seq) || Self::missing(self).is_some_and(|missing| missing.contains(seq))
-    }
-
-    fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64> {
-        Self::expire_up_to(self, now, msgs_max, last_seq)
-    }
-
-    fn start_snapshot(&mut self, replica: Vec<u8>) -> Result<Option<SnapshotWrite>> {
-        Self::start_snapshot(self, replica)
-    }
-
-    fn handle_snapshot_written(&mut self, outcome: SnapshotOutcome) -> Result<u64> {
-        Self::handle_snapshot_written(self, outcome)
-    }
-
-    fn blocks_awaiting_snapshot(&self) -> usize {
-        Self::blocks_awaiting_snapshot(self)
-    }
-
-    fn hold_snapshot(&mut self, replica: Vec<u8>) -> Result<HeldSnapshot> {
-        Self::hold_snapshot(self, replica)
-    }
-
-    fn hold_files(&mut self) -> Arc<Hold> {
-        Self::hold_files(self)
-    }
-
-    fn copy_block(&self, number: u64) -> Option<Vec<u8>> {
-        Self::copy_block(self, number)
-    }
-
-    fn end_applying(&mut self) {
-        Self::end_applying(self);
-    }
-
-    fn missing(&self) -> Option<&SequenceSet> {
-        Self::missing(self)
-    }
-
-    fn has_damaged_blocks(&self) -> bool {
-        Self::has_damaged_blocks(self)
-    }
-
-    fn set_allows_gaps(&mut self, allows_gaps: bool) {
-        Self::set_allows_gaps(self, allows_gaps);
-    }
-
-    fn scrub_number(&mut self, number: u64) -> Result<u64> {
-        Self::scrub_number(self, number)
-    }
-
-    fn block_before(&self, number: u64) -> Option<u64> {
-        Self::block_before(self, number)
-    }
-
-    fn is_mending_after_snapshot(&self) -> bool {
-        Self::is_mending_after_snapshot(self)
-    }
-
-    fn forget_missing(&mut self, seqs: &SequenceSet, is_lost: bool) {
-        Self::forget_missing(self, seqs, is_lost);
-    }
-
-    fn mend_blocks(&mut self, messages: &[StoredMessage]) -> Result<()> {
-        Self::mend_blocks(self, messages)
-    }
 }

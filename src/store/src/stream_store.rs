@@ -16,7 +16,7 @@ use crate::state::{Appended, FilteredState, Lost, Purge, Purged, Removal, Stream
 use crate::sync_request::{SyncOutcome, SyncRequest};
 use crate::usage::{RemovedMessage, UsageChange};
 
-/// Declares the trait, and hands every call to the method of [`BlockStore`] of the same name.
+/// Declares the trait, and passes every call to the method of the same name: reads to [`crate::MessageReader`], others to [`BlockStore`].
 macro_rules! stream_store {
     ($(#[$outer:meta])*
      $(fn $name:ident(&mut self $(, $arg:ident: $kind:ty)*) $(-> $result:ty)?;)*
@@ -32,7 +32,7 @@ macro_rules! stream_store {
                 fn $name(&mut self $(, $arg: $kind)*) $(-> $result)?;
             )*
             $(
-                #[doc = concat!("See [`BlockStore::", stringify!($read_name), "`].")]
+                #[doc = concat!("See [`crate::MessageReader::", stringify!($read_name), "`].")]
                 ///
                 /// # Errors
                 /// See there; on a replica also [`crate::Error::Missing`].
@@ -79,7 +79,7 @@ macro_rules! stream_store {
                 BlockStore::$name(self $(, $arg)*)
             })*
             $(fn $read_name(&mut self $(, $read_arg: $read_kind)*) -> $read_result {
-                let found = BlockStore::$read_name(self $(, $read_arg)*)?;
+                let found = self.reader().$read_name($($read_arg),*)?;
                 self.check_complete()?;
                 Ok(found)
             })*

@@ -5,8 +5,10 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use disk::{CrashOutcome, Disk, SimDisk};
-use store::StoreDirectory;
-use store::{AckPolicy, ConsumerStoreConfig, FileConsumerStore, FileStore, NewMessage, StoreConfig, StoreLocation};
+use store::{
+    AckPolicy, ConsumerStoreConfig, FileConsumerStore, FileStore, NewMessage, StoreConfig, StoreDirectory,
+    StoreLocation, StreamStore,
+};
 
 use super::tests::NOW;
 use super::{Changer, Extent, apply, plan_repair, undo};

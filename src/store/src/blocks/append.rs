@@ -3,15 +3,13 @@
 use std::io::ErrorKind;
 
 use clock::Timestamp;
-use store_format::checksum::Hasher;
 use store_format::record::{
     RECORD_LEN_MAX, RECORD_LEN_MIN, Record, RecordKind, SEQUENCE_MAX, encoded_len, is_possible_subject,
 };
 
-use super::{Backing, Block, BlockStore, Content, Edge, side_counts};
+use super::{Backing, BlockStore, Edge};
 use crate::config::{Durability, Limits};
 use crate::error::{Error, Refusal, Result};
-use crate::expiry::message_ttl;
 use crate::ledger::Position;
 use crate::message::{NewMessage, header_value};
 use crate::replica_store::Ahead;
@@ -30,8 +28,8 @@ impl<B: Backing> BlockStore<B> {
     /// [`Error::Refused`] by a limit, [`Error::TooLarge`], [`Error::BadSubject`], a full disk, or a poisoned store.
     /// Nothing has changed then.
     pub fn append(&mut self, message: NewMessage<'_>, now: Timestamp) -> Result<Appended> {
-        let seq = self.last.seq + 1;
-        self.append_at(message, seq, now.max(self.last.time))
+        let seq = self.catalog.last().seq + 1;
+        self.append_at(message, seq, now.max(self.catalog.last().time))
     }
 
     /// Stores a message under a given sequence and time, as a mirror or replica does. The sequence must be the next.
@@ -40,8 +38,8 @@ impl<B: Backing> BlockStore<B> {
     /// As [`BlockStore::append`], and [`Error::OutOfOrder`].
     pub fn append_at(&mut self, message: NewMessage<'_>, seq: u64, timestamp: Timestamp) -> Result<Appended> {
         self.check_takes_in()?;
-        if seq != self.last.seq + 1 || seq > SEQUENCE_MAX {
-            return Err(Error::OutOfOrder { got: seq, last: self.last.seq });
+        if seq != self.catalog.last().seq + 1 || seq > SEQUENCE_MAX {
+            return Err(Error::OutOfOrder { got: seq, last: self.catalog.last().seq });
         }
         let NewMessage { subject, headers, payload } = message;
         let record = Record { kind: RecordKind::Message, seq, timestamp, subject, headers, payload };
@@ -51,7 +49,9 @@ impl<B: Backing> BlockStore<B> {
         let limits = Limits { refuses_new: self.config.limits.refuses_new && !is_applying, ..self.config.limits };
         self.admits(message, &limits, Ahead::default())?;
         self.make_room(len)?;
-        self.push_message(&record);
+        let has_ttl = self.catalog.push_message(&self.config.name, &record);
+        self.side.add(&record, has_ttl && self.config.allows_ttl);
+        self.usage.stored(len as u64);
         let position = match B::IS_VOLATILE || is_applying {
             true => self.settle_at_once(subject)?,
             false => self.ledger.assign_message(seq, len as u64),
@@ -82,7 +82,7 @@ impl<B: Backing> BlockStore<B> {
     /// unless the bytes are at theirs and the new message is longer than that one.
     fn check_refusal(&mut self, message: NewMessage<'_>, len: u64, limits: &Limits, ahead: Ahead) -> Result<()> {
         let NewMessage { subject, headers, .. } = message;
-        let on_subject = self.subjects.get(subject).map_or(0, |share| share.total);
+        let on_subject = self.catalog.subjects().get(subject).map_or(0, |share| share.total);
         let on_subject = on_subject.saturating_add_signed(ahead.on_subject);
         let is_subject_full = limits.msgs_per_subject_max.is_some_and(|max| on_subject >= max);
         // A rollup takes the place of all that is there.
@@ -90,22 +90,17 @@ impl<B: Backing> BlockStore<B> {
         if is_subject_full && limits.refuses_new_per_subject && !is_rollup() {
             return Err(Refusal::MaxMsgsPerSubject.into());
         }
-        if !is_subject_full && limits.msgs_max.is_some_and(|max| self.msgs.saturating_add_signed(ahead.msgs) >= max) {
+        if !is_subject_full
+            && limits.msgs_max.is_some_and(|max| self.catalog.msgs().saturating_add_signed(ahead.msgs) >= max)
+        {
             return Err(Refusal::MaxMsgs.into());
         }
-        let bytes = self.bytes.saturating_add_signed(ahead.bytes);
+        let bytes = self.catalog.bytes().saturating_add_signed(ahead.bytes);
         let is_over = limits.bytes_max.is_some_and(|max| bytes.saturating_add(len) > max);
-        if is_over && !(is_subject_full && self.first_len_on(subject)? >= len) {
+        if is_over && !(is_subject_full && self.reader().first_len_on(subject)? >= len) {
             return Err(Refusal::MaxBytes.into());
         }
         Ok(())
-    }
-
-    fn first_len_on(&mut self, subject: &[u8]) -> Result<u64> {
-        match self.first_on(subject)? {
-            Some((index, seq)) => self.len_of(index, seq),
-            None => Ok(0),
-        }
     }
 
     /// Lets the last block take `len` more bytes, behind what is owed to it. What is in the way is kept for [`BlockStore::obstacle`].
@@ -119,42 +114,25 @@ impl<B: Backing> BlockStore<B> {
 
     /// Makes sure that the last block can take `len` more bytes, with a new block if need be.
     pub(super) fn prepare_tail(&mut self, len: usize) -> Result<()> {
-        let index = self.blocks.len() - 1;
+        let index = self.catalog.last_index();
         self.ensure_loaded(index)?;
-        let Some(block) = self.blocks.get(index) else { return Ok(()) };
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         let used = block.raw_len.unwrap_or(0);
         let is_full = used > 0 && used.saturating_add(len) > self.config.block_len;
         let (is_damaged, block_len) = (block.is_damaged, self.config.block_len);
-        if !is_full && let Some(content) = self.blocks.get_mut(index).and_then(|block| block.content.as_mut()) {
-            content.make_room(len, block_len);
+        if !is_full {
+            self.catalog.reserve(len, block_len);
         }
         // Nothing is written behind bytes that are no record: a reader might stop there.
         if is_full || is_damaged { self.rotate() } else { Ok(()) }
     }
 
     pub(super) fn rotate(&mut self) -> Result<()> {
-        let Some(full) = self.blocks.back().map(|block| block.number) else { return Ok(()) };
+        let Some(full) = self.catalog.blocks().back().map(|block| block.number) else { return Ok(()) };
         self.write_tail()?;
         let next = self.create_next(full + 1)?;
-        let content = if B::IS_VOLATILE { Content::in_memory(self.config.block_len) } else { Content::default() };
-        let mut len = 0;
-        if let Some(before) = self.blocks.back_mut().and_then(|block| block.content.as_mut()) {
-            if B::IS_VOLATILE {
-                before.shrink();
-            }
-            len = before.bytes().len().min(self.config.block_len);
-        }
-        self.blocks.push_back(Block::with_content(next, self.last, content));
+        self.catalog.add_block(next, &self.config, &self.ledger, B::IS_VOLATILE);
         self.debts.unsealed.push_back(full);
-        // What nobody looks at need not be kept.
-        let is_looked_at = self.cache.lookups != std::mem::replace(&mut self.cache.seen_lookups, self.cache.lookups);
-        let buffer = self.evict(self.blocks.len() - 1, if is_looked_at { self.config.cache_len_max } else { 0 });
-        if !B::IS_VOLATILE
-            && let Some(content) = self.blocks.back_mut().and_then(|block| block.content.as_mut())
-        {
-            // The next one gets as long as this one, so it need not grow step by step.
-            content.take_buffer(buffer.unwrap_or_default(), len);
-        }
         Ok(())
     }
 
@@ -179,69 +157,11 @@ impl<B: Backing> BlockStore<B> {
         if B::IS_VOLATILE {
             return Ok(());
         }
-        let content = self.blocks.back().and_then(|block| block.content.as_ref());
+        let content = self.catalog.tail();
         // A content that is not in memory has been written.
         let Some(content) = content else { return Ok(()) };
         let unwritten = content.bytes().get(self.backing.written_len()..).unwrap_or_default();
         self.backing.write(unwritten, self.config.durability == Durability::Written)
-    }
-
-    /// Adds a message to the last block and to the books.
-    fn push_message(&mut self, record: &Record<'_>) {
-        self.turn_hasher();
-        let Some(block) = self.blocks.back_mut() else { return };
-        let edge = Edge { seq: record.seq, time: record.timestamp };
-        if block.is_empty() {
-            block.first = edge;
-            block.deleted = store_format::SequenceSet::new();
-        } else if block.last.seq + 1 < record.seq {
-            block.deleted.insert_range(block.last.seq + 1, record.seq - 1);
-        }
-        let len = record.encoded_len();
-        block.last = edge;
-        block.bytes += len as u64;
-        block.raw_len = block.raw_len.map(|raw_len| raw_len + len);
-        if let Some(content) = &mut block.content {
-            content.push(record, &self.tail_hasher.1);
-        }
-        let (ttls, schedules) = side_counts(record);
-        (block.ttls, block.schedules) = (block.ttls + ttls, block.schedules + schedules);
-        if self.config.allows_ttl
-            && ttls > 0
-            && let Some(ttl) = message_ttl(record.headers)
-        {
-            self.side.expiries.insert(record.seq, record.timestamp + ttl);
-        }
-        // A mirror's messages are as old as in their origin.
-        self.side.aging.time = self.side.aging.time.min(edge.time);
-        self.subjects.add(record.subject, block.number, record.seq);
-        self.last = edge;
-        self.msgs += 1;
-        self.bytes += len as u64;
-        self.usage.stored(len as u64);
-    }
-
-    /// Makes the hasher that of the last block.
-    fn turn_hasher(&mut self) {
-        let number = self.blocks.back().map_or(0, |block| block.number);
-        if self.tail_hasher.0 != number {
-            self.tail_hasher = (number, Hasher::for_block(&self.config.name, number));
-        }
-    }
-
-    /// Adds a record without a message to the last block, which has room for it.
-    pub(super) fn push_placeholder(&mut self, record: &Record<'_>) {
-        self.turn_hasher();
-        let Some(block) = self.blocks.back_mut() else { return };
-        if let Some(content) = &mut block.content {
-            content.push(record, &self.tail_hasher.1);
-        }
-        block.raw_len = block.raw_len.map(|len| len + record.encoded_len());
-        if record.kind == RecordKind::Tombstone
-            && let Some(tombstones) = &mut block.tombstones
-        {
-            tombstones.insert(record.seq);
-        }
     }
 
     /// Uses up `count` sequences for messages that were never stored, as a mirror does for gaps of its origin.
@@ -250,20 +170,17 @@ impl<B: Backing> BlockStore<B> {
     /// [`Error::OutOfOrder`] if sequences run out, a full disk, or a poisoned store. Nothing has changed then.
     pub fn skip(&mut self, count: u64, now: Timestamp) -> Result<Position> {
         self.check_takes_in()?;
-        let to = self.last.seq.saturating_add(count);
+        let to = self.catalog.last().seq.saturating_add(count);
         if to > SEQUENCE_MAX {
-            return Err(Error::OutOfOrder { got: to, last: self.last.seq });
+            return Err(Error::OutOfOrder { got: to, last: self.catalog.last().seq });
         }
         if count == 0 {
             return Ok(self.ledger.assigned());
         }
         self.make_room(RECORD_LEN_MIN)?;
-        let edge = Edge { seq: to, time: now.max(self.last.time) };
-        self.push_placeholder(&Record::skip(to, edge.time));
-        if let Some(block) = self.blocks.back_mut() {
-            block.keep_last(edge);
-        }
-        self.last = edge;
+        let edge = Edge { seq: to, time: now.max(self.catalog.last().time) };
+        self.catalog.push_placeholder(&self.config.name, &Record::skip(to, edge.time));
+        self.catalog.skip_to(edge);
         self.change()
     }
 

@@ -4,7 +4,7 @@ use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MIN, Record};
 
-use super::{Backing, Block, BlockStore, Edge, Parsed};
+use super::{Backing, Block, BlockStore, Edge};
 use crate::error::Result;
 
 impl<B: Backing> BlockStore<B> {
@@ -19,7 +19,7 @@ impl<B: Backing> BlockStore<B> {
         if !B::IS_VOLATILE && self.is_applying() {
             return self.maintain_replica();
         }
-        if self.visible_last() > self.maintenance.high_water {
+        if self.high_water.is_behind(self.visible_last()) {
             self.note_high_water(false);
         }
         if self.mend_next(now)? || self.checkpoint_if_due(now)? {
@@ -32,13 +32,13 @@ impl<B: Backing> BlockStore<B> {
         if self.reform_next()? || self.drop_next_empty()? {
             return Ok(true);
         }
-        let last = self.blocks.len() - 1;
-        let due = self.blocks.iter().take(last).position(is_mostly_dead);
-        let Some(number) = due.and_then(|index| self.blocks.get(index)).map(|block| block.number) else {
+        let last = self.catalog.last_index();
+        let due = self.catalog.blocks().iter().take(last).position(is_mostly_dead);
+        let Some(number) = due.and_then(|index| self.catalog.blocks().get(index)).map(|block| block.number) else {
             return Ok(false);
         };
         if self.prepare_compaction(number)? {
-            let is_due = self.blocks.iter().any(|block| block.number == number && is_mostly_dead(block));
+            let is_due = self.catalog.blocks().iter().any(|block| block.number == number && is_mostly_dead(block));
             if is_due {
                 self.rewrite_block(number, None)?;
             }
@@ -48,9 +48,9 @@ impl<B: Backing> BlockStore<B> {
 
     /// Takes one empty block off the books that is not needed; whether there was one.
     pub(super) fn drop_next_empty(&mut self) -> Result<bool> {
-        let last = self.blocks.len() - 1;
+        let last = self.catalog.last_index();
         let empty: Vec<usize> =
-            (0..last).filter(|index| self.blocks.get(*index).is_some_and(Block::is_empty)).collect();
+            (0..last).filter(|index| self.catalog.blocks().get(*index).is_some_and(Block::is_empty)).collect();
         for index in empty {
             if self.drop_block(index)? {
                 return Ok(true);
@@ -62,16 +62,18 @@ impl<B: Backing> BlockStore<B> {
     /// Whether the next maintenance syncs what was written: for the state, or before a block is written anew.
     pub(super) fn is_maintenance_slow(&self, now: Timestamp) -> bool {
         let is_unsealed = self.config.is_compressed && !self.debts.unsealed.is_empty();
-        is_unsealed || self.is_checkpoint_due(now) || self.blocks.iter().take(self.blocks.len() - 1).any(is_mostly_dead)
+        is_unsealed
+            || self.is_checkpoint_due(now)
+            || self.catalog.blocks().iter().take(self.catalog.last_index()).any(is_mostly_dead)
     }
 
     pub(super) fn seal(&mut self, number: u64) -> Result<()> {
-        let Some(index) = self.blocks.iter().position(|block| block.number == number) else { return Ok(()) };
-        if !self.config.is_compressed || index + 1 == self.blocks.len() {
+        let Some(index) = self.catalog.index_of(number) else { return Ok(()) };
+        if !self.config.is_compressed || index + 1 == self.catalog.blocks().len() {
             return Ok(());
         }
         self.ensure_loaded(index)?;
-        let Some(block) = self.blocks.get(index).filter(|block| !block.is_damaged) else { return Ok(()) };
+        let Some(block) = self.catalog.blocks().get(index).filter(|block| !block.is_damaged) else { return Ok(()) };
         let Some(content) = &block.content else { return Ok(()) };
         self.backing.seal_block(number, content.bytes())?;
         self.outdate_checkpoint();
@@ -81,23 +83,27 @@ impl<B: Backing> BlockStore<B> {
     /// Makes the written state unfit if the block holds records that the state might take for live. Returns whether
     /// the block is still due, now that everything is durable.
     fn prepare_compaction(&mut self, number: u64) -> Result<bool> {
-        let Some(index) = self.blocks.iter().position(|block| block.number == number) else { return Ok(false) };
+        let Some(index) = self.catalog.index_of(number) else { return Ok(false) };
         self.ensure_loaded(index)?;
-        let Some(block) = self.blocks.get(index) else { return Ok(false) };
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(false) };
         let slots = block.content.iter().flat_map(|content| content.slots());
         let dead = slots.map(|slot| slot.seq).find(|seq| !block.is_live(*seq));
         if let Some(dead) = dead {
             self.outdate_index(dead, block.last.time)?;
         }
-        Ok(self.blocks.iter().any(|block| block.number == number && is_mostly_dead(block)))
+        Ok(self.catalog.blocks().iter().any(|block| block.number == number && is_mostly_dead(block)))
     }
 
     /// Rewrites a block with its live messages and the tombstones that are still needed. With `listed`, the block as a snapshot lists
     /// it, the messages stay that were live then.
     pub(super) fn rewrite_block(&mut self, number: u64, listed: Option<&Block>) -> Result<()> {
-        let Some(index) = self.blocks.iter().position(|block| block.number == number) else { return Ok(()) };
+        debug_assert!(
+            B::IS_VOLATILE || listed.is_some() == self.is_applying(),
+            "a replica keeps what its snapshot lists"
+        );
+        let Some(index) = self.catalog.index_of(number) else { return Ok(()) };
         let Some(bytes) = self.compacted(index, listed)? else { return Ok(()) };
-        let is_last = index + 1 == self.blocks.len();
+        let is_last = index + 1 == self.catalog.blocks().len();
         self.outdate_checkpoint();
         if self.config.is_compressed && !is_last {
             self.backing.seal_block(number, &bytes)?;
@@ -107,7 +113,8 @@ impl<B: Backing> BlockStore<B> {
         if is_last {
             self.backing.turn_to(number, bytes.len())?;
         }
-        self.adopt_compacted(index, bytes);
+        self.save_for_holds(index);
+        self.catalog.adopt_compacted(&self.config.name, index, bytes, B::IS_VOLATILE);
         Ok(())
     }
 
@@ -115,7 +122,7 @@ impl<B: Backing> BlockStore<B> {
     fn compacted(&mut self, index: usize, listed: Option<&Block>) -> Result<Option<Vec<u8>>> {
         self.ensure_loaded(index)?;
         let needed = self.needed_tombstones(index);
-        let Some(block) = self.blocks.get(index) else { return Ok(None) };
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(None) };
         let Some(content) = &block.content else { return Ok(None) };
         let hasher = Hasher::for_block(&self.config.name, block.number);
         let (mut bytes, kept) = (Vec::new(), listed.unwrap_or(block));
@@ -129,31 +136,11 @@ impl<B: Backing> BlockStore<B> {
         }
         let last = block.last;
         // The last message may be live in the block before, if this one has nothing but tombstones.
-        if last.seq == self.last.seq && !self.is_live(last.seq) && !kept.is_live(last.seq) {
+        if last.seq == self.catalog.last().seq && !self.catalog.is_live(last.seq) && !kept.is_live(last.seq) {
             // Its records may be all that tells of the last sequence.
             last_placeholder(last, kept.is_empty()).encode(&hasher, &mut bytes);
         }
         Ok(Some(bytes))
-    }
-
-    /// Takes over into the books that a block consists of these bytes now. What has been removed since they were made stays so.
-    fn adopt_compacted(&mut self, index: usize, bytes: Vec<u8>) {
-        let before = self.edge_before(index);
-        let is_last_block = index + 1 == self.blocks.len();
-        self.save_for_holds(index);
-        let Some(block) = self.blocks.get_mut(index) else { return };
-        let parsed = Parsed::from_bytes(bytes, &Hasher::for_block(&self.config.name, block.number));
-        let mut rebuilt = Block::from_parsed(block.number, parsed, before, |seq| block.is_live(seq));
-        if B::IS_VOLATILE {
-            // Transfers and erasures rely on blocks in memory having no checksums.
-            rebuilt.content = rebuilt.content.map(|content| super::content::Content::unsummed(content.bytes()));
-        }
-        if is_last_block || block.last.seq == self.last.seq {
-            rebuilt.keep_last(block.last);
-        }
-        debug_assert_eq!((block.msgs(), block.bytes), (rebuilt.msgs(), rebuilt.bytes));
-        rebuilt.used_at = block.used_at;
-        *block = rebuilt;
     }
 
     /// Prepares a full block to be compressed by a sync. `None` if none is due.
@@ -161,10 +148,10 @@ impl<B: Backing> BlockStore<B> {
         while self.config.is_compressed
             && let Some(number) = self.debts.unsealed.front().copied()
         {
-            let full = self.blocks.len() - 1;
-            if let Some(index) = self.blocks.iter().take(full).position(|block| block.number == number) {
+            let full = self.catalog.last_index();
+            if let Some(index) = self.catalog.blocks().iter().take(full).position(|block| block.number == number) {
                 self.ensure_loaded(index)?;
-                let content = self.blocks.get(index).filter(|block| !block.is_damaged);
+                let content = self.catalog.blocks().get(index).filter(|block| !block.is_damaged);
                 if let Some(content) = content.and_then(|block| block.content.as_ref()) {
                     return Ok(Some(Rewriting { number, bytes: content.bytes().to_vec(), is_same: true }));
                 }
@@ -178,20 +165,20 @@ impl<B: Backing> BlockStore<B> {
     /// unfit: that would take what goes for live. `None` if there is no such block.
     pub(super) fn prepare_rewriting(&mut self) -> Result<Option<Rewriting>> {
         let index = loop {
-            let full = self.blocks.len() - 1;
-            let Some(index) = self.blocks.iter().take(full).position(is_mostly_dead) else { return Ok(None) };
+            let full = self.catalog.last_index();
+            let Some(index) = self.catalog.blocks().iter().take(full).position(is_mostly_dead) else { return Ok(None) };
             self.ensure_loaded(index)?;
             if !self.drop_block(index)? {
                 break index;
             }
         };
-        let Some(block) = self.blocks.get(index) else { return Ok(None) };
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(None) };
         let (number, time) = (block.number, block.last.time);
         let slots = block.content.iter().flat_map(|content| content.slots());
         let dead = slots.map(|slot| slot.seq).find(|seq| !block.is_live(*seq));
         dead.map_or(Ok(()), |dead| self.bury(dead, time))?;
         // Reading may have shown that it is damaged.
-        if !self.blocks.get(index).is_some_and(is_mostly_dead) {
+        if !self.catalog.blocks().get(index).is_some_and(is_mostly_dead) {
             return Ok(None);
         }
         Ok(self.compacted(index, None)?.map(|bytes| Rewriting { number, bytes, is_same: false }))
@@ -203,8 +190,10 @@ impl<B: Backing> BlockStore<B> {
         let Some(Rewriting { number, bytes, is_same }) = self.maintenance.rewriting.take().map(|it| *it) else {
             return;
         };
-        let full = self.blocks.len() - 1;
-        let Some(index) = self.blocks.iter().take(full).position(|block| block.number == number) else { return };
+        let full = self.catalog.last_index();
+        let Some(index) = self.catalog.blocks().iter().take(full).position(|block| block.number == number) else {
+            return;
+        };
         if !is_written || self.backing.put_staged_block(number).is_err() {
             self.maintenance.has_failed_aside = true;
             return;
@@ -212,7 +201,8 @@ impl<B: Backing> BlockStore<B> {
         self.debts.unsealed.retain(|unsealed| *unsealed != number);
         self.outdate_checkpoint();
         if !is_same {
-            self.adopt_compacted(index, bytes);
+            self.save_for_holds(index);
+            self.catalog.adopt_compacted(&self.config.name, index, bytes, B::IS_VOLATILE);
         }
     }
 }

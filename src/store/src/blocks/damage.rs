@@ -36,7 +36,8 @@ impl<B: Backing> BlockStore<B> {
             // Mending would drop messages that the last snapshot lists.
             return Ok(0);
         }
-        let damaged: Vec<u64> = self.blocks.iter().filter(|block| block.is_damaged).map(|block| block.number).collect();
+        let damaged: Vec<u64> =
+            self.catalog.blocks().iter().filter(|block| block.is_damaged).map(|block| block.number).collect();
         let mut rewritten = 0;
         for number in damaged {
             rewritten += u64::from(self.mend(number)?);
@@ -56,9 +57,7 @@ impl<B: Backing> BlockStore<B> {
         // The state that is there would take what the rewriting drops for live.
         self.backing.remove_state()?;
         self.rewrite_block(number, None)?;
-        if let Some(block) = self.blocks.iter_mut().find(|block| block.number == number) {
-            block.is_damaged = false;
-        }
+        self.catalog.set_mended(number);
         self.lost.mended_blocks += 1;
         Ok(true)
     }
@@ -67,7 +66,7 @@ impl<B: Backing> BlockStore<B> {
     /// kill loses nothing more by the damage. Whether there was one.
     pub(super) fn mend_next(&mut self, now: Timestamp) -> Result<bool> {
         let is_waiting = self.maintenance.mending_failed_at.is_some_and(|at| at <= now && now < at + MENDING_PAUSE);
-        let damaged = self.blocks.iter().find(|block| block.is_damaged).map(|block| block.number);
+        let damaged = self.catalog.blocks().iter().find(|block| block.is_damaged).map(|block| block.number);
         let Some(number) = damaged.filter(|_| !is_waiting) else { return Ok(false) };
         match self.mend(number) {
             Ok(true) => {
@@ -88,7 +87,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// What is known of a block's damage, as a line of JSON.
     pub(super) fn damage_note(&self, number: u64) -> String {
-        let block = self.blocks.iter().find(|block| block.number == number);
+        let block = self.catalog.blocks().iter().find(|block| block.number == number);
         let (first, last) = block.map_or((0, 0), |block| (block.first.seq, block.last.seq));
         let stream = serde_json::Value::from(self.config.name.as_str());
         let mut note = format!("{{\"stream\":{stream},\"block\":{number},\"first_seq\":{first},\"last_seq\":{last},");
@@ -112,13 +111,13 @@ impl<B: Backing> BlockStore<B> {
             return Ok(ScrubStep { is_round_done: true, ..step });
         }
         while step.bytes < bytes_max.max(1) && !step.is_round_done {
-            let index = self.blocks.partition_point(|block| block.number <= self.cache.scrubbed);
-            step.is_round_done = index + 1 >= self.blocks.len();
-            self.cache.scrubbed = self.blocks.get(index).map_or(0, |block| block.number);
-            if let Some(next) = self.blocks.get(index + 1) {
+            let index = self.catalog.blocks().partition_point(|block| block.number <= self.maintenance.scrubbed);
+            step.is_round_done = index + 1 >= self.catalog.blocks().len();
+            self.maintenance.scrubbed = self.catalog.blocks().get(index).map_or(0, |block| block.number);
+            if let Some(next) = self.catalog.blocks().get(index + 1) {
                 self.backing.read_ahead(next.number);
             } else {
-                self.cache.scrubbed = 0;
+                self.maintenance.scrubbed = 0;
                 if !self.is_tail_written() {
                     // It is busy, and will be a full block before long.
                     break;
@@ -131,71 +130,27 @@ impl<B: Backing> BlockStore<B> {
 
     /// Whether everything in the last block is in its file.
     fn is_tail_written(&self) -> bool {
-        let content = self.blocks.back().and_then(|block| block.content.as_ref());
-        content.is_none_or(|content| content.bytes().len() == self.backing.written_len())
+        self.catalog.tail().is_none_or(|content| content.bytes().len() == self.backing.written_len())
     }
 
+    /// Verifies one block, and replaces a damaged file if the block is intact in memory.
     pub(super) fn scrub_block(&mut self, index: usize, step: &mut ScrubStep) -> Result<()> {
-        let Some(block) = self.blocks.get_mut(index) else { return Ok(()) };
-        let number = block.number;
-        let before = block.content.take();
-        let outcome = self.parse_block(number);
-        step.bytes += outcome.as_ref().map_or(0, |parsed| parsed.content.bytes().len() as u64);
-        outcome.iter().for_each(|parsed| self.note_misplaced(index, parsed));
-        let Some(block) = self.blocks.get_mut(index) else { return Ok(()) };
-        match (outcome, before) {
-            (Err(error), before) => {
-                block.content = before;
-                Err(error)
-            }
-            (Ok(parsed), Some(content)) => {
-                let found = parsed.content.bytes();
-                let is_short = found.len() < content.bytes().len();
-                let is_new_damage = (is_short || !parsed.damage.is_empty()) && !block.is_damaged;
-                let differs = parsed.has_damaged_form || (is_new_damage && found != content.bytes());
-                block.content = Some(content);
-                if differs { self.put_back(index, &parsed, step) } else { Ok(()) }
-            }
-            (Ok(parsed), None) => {
-                self.reconcile(index, parsed);
-                if self.cache.needs_recount {
-                    self.recount_subjects()?;
-                }
-                let has_subjects = self.is_searched_by_subject();
-                if let Some(block) = self.blocks.get_mut(index) {
-                    block.unload(has_subjects);
-                }
-                Ok(())
-            }
-        }
-    }
-
-    /// Notes live messages on subjects that the stream doesn't have, by its books. They stay as they are.
-    fn note_misplaced(&mut self, index: usize, parsed: &Parsed) {
-        let Some(block) = self.blocks.get(index).filter(|_| !self.cache.needs_recount) else { return };
-        // Some streams don't track subjects.
-        if self.subjects.len() == 0 {
-            return;
-        }
-        for slot in parsed.content.slots().filter(|slot| block.is_live(slot.seq)) {
-            let record = parsed.content.record(slot);
-            if record.is_some_and(|record| self.subjects.get(record.subject).is_none()) {
-                self.lost.misplaced.insert(slot.seq);
-            }
-        }
+        let (len, damaged) = self.reader().verify(index)?;
+        step.bytes += len;
+        damaged.map_or(Ok(()), |damaged| self.put_back(index, &damaged, step))
     }
 
     /// Writes a block anew from memory, after its damaged file was copied to where such are kept.
     fn put_back(&mut self, index: usize, damaged: &Parsed, step: &mut ScrubStep) -> Result<()> {
         self.ledger.check_healthy()?;
-        let Some(block) = self.blocks.get(index) else { return Ok(()) };
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         let Some(content) = &block.content else { return Ok(()) };
         let number = block.number;
         let places: Vec<String> = damaged.damage.iter().map(|part| format!("[{},{}]", part.offset, part.len)).collect();
         let note = format!("{{\"block\":{number},\"damaged_bytes\":[{}],\"lost_in_stream\":[]}}\n", places.join(","));
         if self.backing.quarantine(number, &note)? {
             // Nothing can be appended to a compressed block.
-            let is_last = index + 1 == self.blocks.len();
+            let is_last = index + 1 == self.catalog.blocks().len();
             if self.config.is_compressed && !is_last {
                 self.backing.seal_block(number, content.bytes())?;
             } else {

@@ -1,7 +1,6 @@
 //! From assigned to durable: writing, syncing, and what may only happen after.
 
 use clock::Timestamp;
-use store_format::record::{Record, RecordKind};
 
 use super::{Backing, BlockStore, Edge};
 use crate::config::Durability;
@@ -60,8 +59,8 @@ impl<B: Backing> BlockStore<B> {
     fn revoke_unwritten(&mut self, error: disk::Error) -> Error {
         self.debts.obstacle = Some(error.to_string());
         let written = self.backing.written_len();
-        let index = self.blocks.len() - 1;
-        let (messages, tombstones) = self.unwritten(written);
+        let index = self.catalog.last_index();
+        let (messages, tombstones) = self.catalog.unwritten(written);
         let first = messages.first().copied();
         for seq in &messages {
             // The last block's content is in memory, since it was just appended to.
@@ -71,20 +70,15 @@ impl<B: Backing> BlockStore<B> {
             self.ledger.revoke_from(first);
         }
         let is_cut = self.backing.cut_to_written().is_ok();
-        let last = self.last;
-        if let Some(block) = self.blocks.back_mut() {
-            if let Some(content) = &mut block.content {
-                content.cut(written);
-            }
-            block.raw_len = Some(written);
-            block.is_damaged |= !is_cut;
-        }
+        let last = self.catalog.last();
+        self.catalog.cut_tail(written, is_cut);
         self.debts.tombstones.extend(tombstones);
         match first {
             Some(revoked_from) => {
                 let is_skipped = self.debts.tombstones.iter().any(|(seq, _)| *seq >= revoked_from);
                 if is_cut && !is_skipped {
-                    self.go_back_to(index, revoked_from - 1);
+                    self.catalog.go_back_to(index, revoked_from - 1);
+                    self.side.aging = Edge::default();
                 } else {
                     // The sequences are used up: what was written of them must not meet a namesake.
                     self.debts.tombstones.push((last.seq, last.time));
@@ -94,36 +88,6 @@ impl<B: Backing> BlockStore<B> {
             }
             None => Error::Disk(error),
         }
-    }
-
-    /// Makes a sequence of the last block, or the one before it, the last one again. Nothing above it is in any file.
-    fn go_back_to(&mut self, index: usize, seq: u64) {
-        let before = self.edge_before(index);
-        let Some(block) = self.blocks.get_mut(index) else { return };
-        let content = block.content.as_ref();
-        let record = content.and_then(|content| content.record(content.slots().next_back()?));
-        let last = Edge { seq, time: record.map_or(before.time, |record| record.timestamp) };
-        block.go_back_to(last);
-        self.last = last;
-        self.side.aging = Edge::default();
-        self.cache.forget_sequences();
-    }
-
-    /// Messages and tombstones behind byte `written` of the last block. A skipped sequence becomes a tombstone.
-    fn unwritten(&self, written: usize) -> (Vec<u64>, Vec<(u64, Timestamp)>) {
-        let (mut messages, mut tombstones) = (Vec::new(), Vec::new());
-        let Some(content) = self.blocks.back().and_then(|block| block.content.as_ref()) else {
-            return (messages, tombstones);
-        };
-        let mut rest = content.bytes().get(written..).unwrap_or_default();
-        while let Ok((record, len)) = Record::frame(rest) {
-            match record.kind {
-                RecordKind::Message => messages.push(record.seq),
-                RecordKind::Tombstone | RecordKind::Erased => tombstones.push((record.seq, record.timestamp)),
-            }
-            rest = rest.get(len..).unwrap_or_default();
-        }
-        (messages, tombstones)
     }
 
     /// Starts making everything assigned so far durable: writes it, and returns what has to be synced.
@@ -138,6 +102,11 @@ impl<B: Backing> BlockStore<B> {
         if self.ledger.is_syncing() || self.config.durability == Durability::Written {
             return Ok(None);
         }
+        debug_assert!(self.debts.tombstones.is_empty(), "the sync covers every removal");
+        debug_assert!(
+            B::IS_VOLATILE || self.catalog.tail().is_none_or(|tail| tail.bytes().len() <= self.backing.written_len()),
+            "the sync covers every record"
+        );
         let assigned = self.ledger.assigned();
         match self.backing.take_unsynced() {
             Some(request) => {
@@ -230,7 +199,9 @@ impl<B: Backing> BlockStore<B> {
         self.enforce_per_subject(&settled)?;
         self.enforce_totals()?;
         self.remove_doomed()?;
-        self.note_progress();
+        if !B::IS_VOLATILE && self.high_water.is_due(self.visible_last(), self.config.high_water_interval) {
+            self.note_high_water(false);
+        }
         Ok(())
     }
 
@@ -243,10 +214,10 @@ impl<B: Backing> BlockStore<B> {
         if settled.is_empty() {
             return Ok(());
         }
-        let hidden = self.hidden_by_subject();
+        let hidden = self.catalog.hidden_by_subject(&self.ledger);
         let mut subject = Vec::new();
         for message in settled {
-            let Some(found) = self.subject_in_flight(message.seq) else { continue };
+            let Some(found) = self.catalog.subject_in_flight(message.seq) else { continue };
             subject.clear();
             subject.extend_from_slice(found);
             let hidden = hidden.get(&subject).copied().unwrap_or(0);
@@ -273,10 +244,10 @@ impl<B: Backing> BlockStore<B> {
     ///
     /// They lie anywhere in the stream and would come back if the books were lost, hence the tombstones.
     pub(super) fn trim_subject(&mut self, subject: &[u8], max: u64) -> Result<()> {
-        while let Some(share) = self.subjects.get(subject).filter(|share| share.total > max) {
-            let before = self.msgs;
-            let Some((index, seq)) = self.first_of(subject, share)? else { return Ok(()) };
-            if self.msgs != before {
+        while let Some(share) = self.catalog.subjects().get(subject).filter(|share| share.total > max) {
+            let before = self.catalog.msgs();
+            let Some((index, seq)) = self.reader().first_of(subject, share)? else { return Ok(()) };
+            if self.catalog.msgs() != before {
                 // The search has found damage, which may have taken the message that had to go.
                 continue;
             }
@@ -297,13 +268,13 @@ impl<B: Backing> BlockStore<B> {
         }
         loop {
             let (hidden_msgs, hidden_bytes) = self.ledger.in_flight();
-            let has_too_many = limits.msgs_max.is_some_and(|max| self.msgs - hidden_msgs > max);
-            let has_too_much = limits.bytes_max.is_some_and(|max| self.bytes - hidden_bytes > max);
-            let first = self.first().seq;
+            let has_too_many = limits.msgs_max.is_some_and(|max| self.catalog.msgs() - hidden_msgs > max);
+            let has_too_much = limits.bytes_max.is_some_and(|max| self.catalog.bytes() - hidden_bytes > max);
+            let first = self.catalog.first().seq;
             if !(has_too_many || has_too_much) || first > self.visible_last() {
                 return Ok(());
             }
-            let Some(index) = self.live_block(first)? else { continue };
+            let Some(index) = self.reader().live_block(first)? else { continue };
             self.remove_by_limit(index, first)?;
             self.ledger.assign();
         }
@@ -327,6 +298,7 @@ impl<B: Backing> BlockStore<B> {
             if doomed.is_removed || doomed.position > durable {
                 continue;
             }
+            debug_assert!(self.catalog.index_of(doomed.number).is_none(), "the file is not in use");
             self.backing.remove_block(doomed.number)?;
             let position = self.ledger.assign();
             if let Some(doomed) = self.debts.doomed.get_mut(index) {

@@ -5,10 +5,10 @@ use std::sync::{Arc, Weak};
 use store_format::FormatError;
 use store_format::snapshot::StoreSnapshot;
 
-use super::load::missing_ranges;
+use super::catalog::missing_ranges;
 use super::{Backing, Block, BlockStore, Parsed};
 use crate::error::{Error, Result};
-use crate::held_snapshot::{HeldSnapshot, Hold};
+use crate::held_snapshot::Hold;
 
 /// The holds on a store's blocks, including some that have ended.
 #[derive(Debug, Default)]
@@ -19,7 +19,7 @@ impl Holds {
         self.0.iter().any(|hold| hold.strong_count() > 0)
     }
 
-    fn add(&mut self, last_block: u64) -> Arc<Hold> {
+    pub(super) fn add(&mut self, last_block: u64) -> Arc<Hold> {
         let hold = Arc::new(Hold { last_block, ..Hold::default() });
         self.0.retain(|hold| hold.strong_count() > 0);
         self.0.push(Arc::downgrade(&hold));
@@ -28,40 +28,18 @@ impl Holds {
 }
 
 impl<B: Backing> BlockStore<B> {
-    /// Returns a snapshot of the present state, with the bytes that the replica adds, and keeps its blocks readable. It syncs nothing.
-    ///
-    /// # Errors
-    /// The disk fails or is full, or the store is poisoned.
-    pub fn hold_snapshot(&mut self, replica: Vec<u8>) -> Result<HeldSnapshot> {
-        let snapshot = self.present_snapshot(replica)?;
-        let hold = self.snapshots.get_or_insert_default().holds.add(snapshot.index.last_block);
-        Ok(HeldSnapshot {
-            snapshot,
-            stream: self.config.name.clone(),
-            hold,
-            location: self.backing.location().cloned(),
-        })
-    }
-
-    /// Stops maintenance from removing and rewriting block files while the result exists.
-    pub fn hold_files(&mut self) -> Arc<Hold> {
-        self.snapshots.get_or_insert_default().holds.add(0)
-    }
-
-    /// The bytes of a block of a store in memory; `None` for files, which other threads read themselves.
-    pub fn copy_block(&self, number: u64) -> Option<Vec<u8>> {
-        let index = self.blocks.binary_search_by_key(&number, |block| block.number).ok().filter(|_| B::IS_VOLATILE)?;
-        Some(self.blocks.get(index)?.content.as_ref()?.bytes().to_vec())
-    }
-
     /// Gives the transfers of a store in memory the bytes of a block that is about to be changed or dropped.
     pub(super) fn save_for_holds(&self, index: usize) {
-        let Some((snapshots, block)) = self.snapshots.as_ref().zip(self.blocks.get(index)).filter(|_| B::IS_VOLATILE)
+        let Some((snapshots, block)) =
+            self.snapshots.as_ref().zip(self.catalog.blocks().get(index)).filter(|_| B::IS_VOLATILE)
         else {
             return;
         };
         for hold in snapshots.holds.0.iter().filter_map(Weak::upgrade).filter(|hold| block.number <= hold.last_block) {
-            hold.saved.lock().entry(block.number).or_insert_with(|| self.copy_block(block.number).unwrap_or_default());
+            hold.saved
+                .lock()
+                .entry(block.number)
+                .or_insert_with(|| block.content.as_ref().map(|content| content.bytes().to_vec()).unwrap_or_default());
         }
     }
 }

@@ -4,40 +4,42 @@
 //! bytes. Messages that are not durable yet are invisible to reads and do not push others out, so that nothing which
 //! was acknowledged gives way to something that was not.
 
-mod alone;
 mod append;
 mod backing;
 mod block;
+mod catalog;
 mod chains;
 mod checkpoint;
 mod compaction;
 mod content;
-mod count;
 mod damage;
 mod durable;
-mod filter_counts;
+mod high_water;
 mod hold;
-mod load;
 mod losses;
 mod places;
 mod purge;
 mod purge_room;
-mod query;
 mod reform;
 mod remove;
 mod repair;
+mod replica;
 mod side_state;
 mod snapshot;
 mod subject_hashes;
 mod tally;
 mod truncate;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use clock::Timestamp;
 
+use crate::filter::Filter;
+
 pub use backing::{Backing, NoBacking};
 pub(crate) use block::{Block, Edge};
+pub(crate) use catalog::Catalog;
+pub use catalog::MessageReader;
 pub(crate) use content::{Content, Damage, Parsed};
 pub use damage::ScrubStep;
 pub(crate) use hold::verify_block;
@@ -46,7 +48,6 @@ pub(crate) use side_state::{SideState, side_counts};
 pub(crate) use tally::Tally;
 
 use store_format::SequenceSet;
-use store_format::checksum::Hasher;
 use store_format::index::IndexBlock;
 use store_format::schedule::Schedules;
 use store_format::sources::Sources;
@@ -64,19 +65,12 @@ use crate::usage::{RemovedMessage, Usage, UsageChange};
 pub struct BlockStore<B> {
     config: StoreConfig,
     backing: B,
-    /// Ascending by number and by sequence; never empty, the last one is appended to.
-    blocks: VecDeque<Block>,
-    last: Edge,
-    msgs: u64,
-    bytes: u64,
-    subjects: SubjectIndex,
+    catalog: Catalog,
     side: SideState,
     lost: losses::Losses,
     ledger: Ledger,
     debts: Debts,
-    cache: Cache,
-    /// The hasher of the last block's records, with its number.
-    tail_hasher: (u64, Hasher),
+    high_water: high_water::HighWaterWriter,
     usage: Usage,
     maintenance: Maintenance,
     /// Present while the entries of a log are applied to the store.
@@ -98,12 +92,8 @@ struct Maintenance {
     has_failed_aside: bool,
     /// When a damaged block could not be written anew.
     mending_failed_at: Option<Timestamp>,
-    /// Below which sequence blocks are being purged; the high-water mark tells of it.
-    purging_below: u64,
-    /// The last sequence that the high-water mark tells of.
-    high_water: u64,
-    /// The number of the first block with messages, as the mark has it; 0 if it has none.
-    first_block: u64,
+    /// The block that was scrubbed last.
+    scrubbed: u64,
     /// Full blocks from this number on may not be encrypted or compressed as configured.
     reform_from: Option<u64>,
     /// Whether compression was switched, so that it counts for blocks that were full before.
@@ -127,38 +117,6 @@ struct Debts {
     ghosts: SequenceSet,
     /// The same of messages that were too old, which stay away until the limits change.
     expired: SequenceSet,
-}
-
-/// The books of what is in memory.
-#[derive(Debug, Default)]
-struct Cache {
-    /// Counts uses of contents, to drop the one that was not used for longest.
-    uses: u64,
-    /// Whether messages whose subjects nobody knows have gone.
-    needs_recount: bool,
-    /// How often messages were looked for or taken out, now and when that was looked at last.
-    lookups: u64,
-    seen_lookups: u64,
-    /// The message that was read last.
-    last_read: u64,
-    /// The message that was taken out last of a block which was not in memory.
-    last_taken: u64,
-    /// The message that was looked at last without its block.
-    alone: alone::Alone,
-    /// The block that was scrubbed last.
-    scrubbed: u64,
-    /// What filters stood for when that was counted.
-    counts: filter_counts::FilterCounts,
-    /// Space for the subject that is being worked on.
-    subject: Vec<u8>,
-}
-
-impl Cache {
-    /// Forgets what was found under sequences that are about to be given out again.
-    fn forget_sequences(&mut self) {
-        self.alone = alone::Alone::default();
-        self.counts.clear();
-    }
 }
 
 /// A block that is off the books.
@@ -202,24 +160,15 @@ impl<B: Backing> BlockStore<B> {
     /// A store from what was found; there must be at least one block, and the backing must be at the last one.
     pub(crate) fn from_books(config: StoreConfig, backing: B, books: Books) -> Self {
         let Books { blocks, last, subjects, expiries, lost, needs_recount, .. } = books;
-        let msgs = blocks.iter().map(Block::msgs).sum();
-        let bytes = blocks.iter().map(|block| block.bytes).sum();
-        let tail = blocks.back().map_or(0, |block| block.number);
-        let tail_hasher = (tail, Hasher::for_block(&config.name, tail));
         Self {
+            catalog: Catalog::new(&config.name, blocks, last, subjects, needs_recount),
             config,
             backing,
-            blocks,
-            last,
-            msgs,
-            bytes,
-            subjects,
             side: SideState::with_expiries(expiries),
             lost: lost.into(),
             ledger: Ledger::default(),
             debts: Debts::default(),
-            cache: Cache { needs_recount, ..Cache::default() },
-            tail_hasher,
+            high_water: high_water::HighWaterWriter::default(),
             usage: Usage::default(),
             maintenance: Maintenance::default(),
             snapshots: None,
@@ -231,28 +180,17 @@ impl<B: Backing> BlockStore<B> {
         &self.config
     }
 
+    pub(crate) fn catalog(&self) -> &Catalog {
+        &self.catalog
+    }
+
     pub(crate) fn backing(&self) -> &B {
         &self.backing
     }
 
-    #[cfg(test)]
-    pub(crate) fn blocks(&self) -> &VecDeque<Block> {
-        &self.blocks
-    }
-
-    /// Whether the books say that there is a message with this sequence.
-    pub(crate) fn is_live(&self, seq: u64) -> bool {
-        let block = self.block_index(seq).and_then(|index| self.blocks.get(index));
-        block.is_some_and(|block| block.is_live(seq))
-    }
-
-    fn load_last_block(&mut self) -> Result<()> {
-        self.ensure_loaded(self.blocks.len() - 1)
-    }
-
     /// Notes when a message expires, if it is there.
     pub(crate) fn note_expiry(&mut self, seq: u64, expires_at: Timestamp) {
-        if self.is_live(seq) {
+        if self.catalog.is_live(seq) {
             self.side.are_expiries_told = true;
             self.side.expiries.insert(seq, expires_at);
         }
@@ -260,12 +198,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Takes what the files about schedules and sources said.
     pub(crate) fn take_side_files(&mut self, schedules: Option<Schedules>, sources: Option<Sources>) {
-        let Self { side, blocks, last, .. } = self;
-        let is_live = |seq: u64| {
-            let at = blocks.partition_point(|block| block.last.seq < seq);
-            blocks.get(at).is_some_and(|block| block.is_live(seq))
-        };
-        side.take_files(schedules, sources, last.seq, is_live);
+        self.side.take_files(schedules, sources, self.catalog.last().seq, |seq| self.catalog.is_live(seq));
     }
 
     /// Notes tombstones that are to be written with the next change.
@@ -287,14 +220,11 @@ impl<B: Backing> BlockStore<B> {
             // The first sequence of the stream is unknown.
             self.lost.is_upper_bound |= known == 0;
         }
-        if mark.seq <= self.last.seq {
+        if mark.seq <= self.catalog.last().seq {
             return;
         }
-        let last = Edge { time: mark.time.max(self.last.time), ..mark };
-        if let Some(block) = self.blocks.back_mut() {
-            block.keep_last(last);
-        }
-        self.last = last;
+        let last = Edge { time: mark.time.max(self.catalog.last().time), ..mark };
+        self.catalog.skip_to(last);
         self.owe([(last.seq, last.time)]);
     }
 
@@ -314,7 +244,7 @@ impl<B: Backing> BlockStore<B> {
     /// that are too old by `now`.
     pub(crate) fn note_missing_blocks(&mut self, missing: MissingBlocks, now: Timestamp) {
         let MissingBlocks { mut seqs, first } = missing;
-        seqs.remove_below(self.first().seq);
+        seqs.remove_below(self.catalog.first().seq);
         for block in first {
             let may_be_old =
                 self.config.limits.age_max.is_some_and(|age| now == Timestamp::EPOCH || block.last_time + age <= now);
@@ -332,19 +262,9 @@ impl<B: Backing> BlockStore<B> {
         seqs.ranges().for_each(|(first, last)| self.lost.seqs.insert_range(first, last));
     }
 
-    /// The last sequence that was ever used, durable or not.
-    pub(crate) fn last_edge(&self) -> Edge {
-        self.last
-    }
-
-    /// The numbers of the blocks that end after `seq`, the last one first.
-    pub(crate) fn last_blocks_after(&self, seq: u64) -> impl Iterator<Item = u64> + '_ {
-        self.blocks.iter().rev().take_while(move |block| block.last.seq > seq).map(|block| block.number)
-    }
-
     /// Takes a message off the books of which a tombstone on disk tells that it is deleted.
     pub(crate) fn forget_deleted(&mut self, seq: u64) -> Result<()> {
-        if let Some(index) = self.live_block(seq)? {
+        if let Some(index) = self.reader().live_block(seq)? {
             self.take_out(index, seq)?;
         }
         // Reading may have shown that its record is gone, because it was erased.
@@ -354,7 +274,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Bytes of all messages, also of those that are not durable yet.
     pub fn held_bytes(&self) -> u64 {
-        self.bytes
+        self.catalog.bytes()
     }
 
     /// Messages and bytes that came and went since the last call.
@@ -381,78 +301,39 @@ impl<B: Backing> BlockStore<B> {
 
     /// The highest sequence that is durable.
     fn visible_last(&self) -> u64 {
-        self.ledger.first_in_flight().map_or(self.last.seq, |seq| seq - 1)
-    }
-
-    /// The first live message, or the place behind the last one.
-    fn first(&self) -> Edge {
-        let behind = Edge { seq: self.last.seq + 1, time: Timestamp::EPOCH };
-        self.blocks.iter().find(|block| !block.is_empty()).map_or(behind, |block| block.first)
+        self.catalog.visible_last(&self.ledger)
     }
 
     /// The state as far as it is durable.
     pub fn state(&self) -> StreamState {
-        let first = self.first();
+        let first = self.catalog.first();
         let visible_last = self.visible_last();
         let (in_flight_msgs, in_flight_bytes) = self.ledger.in_flight();
-        let msgs = self.msgs - in_flight_msgs;
-        let last_time = if visible_last == self.last.seq { self.last.time } else { self.visible_last_time() };
+        let msgs = self.catalog.msgs() - in_flight_msgs;
+        let last_time = if visible_last == self.catalog.last().seq {
+            self.catalog.last().time
+        } else {
+            self.catalog.visible_last_time(&self.ledger)
+        };
         let first = if first.seq > visible_last { Edge { seq: visible_last + 1, ..Edge::default() } } else { first };
         let has_history = visible_last > 0;
         StreamState {
             msgs,
-            bytes: self.bytes - in_flight_bytes,
+            bytes: self.catalog.bytes() - in_flight_bytes,
             first_seq: if has_history { first.seq } else { 0 },
             first_time: first.time,
             last_seq: visible_last,
             last_time,
-            subjects: self.visible_subjects(),
+            subjects: self.catalog.visible_subjects(&self.ledger),
             deleted: if msgs == 0 { 0 } else { (visible_last + 1 - first.seq).saturating_sub(msgs) },
         }
     }
 
-    /// When the last durable message was stored, as far as memory tells.
-    fn visible_last_time(&self) -> Timestamp {
-        self.loaded_time(self.visible_last()).unwrap_or(self.last.time)
-    }
-
-    /// The time of a message whose block is in memory.
-    fn loaded_time(&self, seq: u64) -> Option<Timestamp> {
-        self.blocks.iter().rev().find_map(|block| {
-            let content = block.content.as_ref()?;
-            Some(content.record(content.slot(seq)?)?.timestamp)
-        })
-    }
-
-    fn visible_subjects(&self) -> u64 {
-        let hidden = self.hidden_by_subject();
-        let is_only_hidden =
-            |(subject, count): (&Vec<u8>, &u64)| self.subjects.get(subject).is_some_and(|share| share.total <= *count);
-        let only_hidden = hidden.iter().filter(|entry| is_only_hidden(*entry)).count();
-        (self.subjects.len() - only_hidden) as u64
-    }
-
-    /// The subject of a message in flight; its block's content is in memory.
-    fn subject_in_flight(&self, seq: u64) -> Option<&[u8]> {
-        let content = self.blocks.get(self.block_index(seq)?)?.content.as_ref()?;
-        Some(content.record(content.slot(seq)?)?.subject)
-    }
-
-    /// How many messages are in flight on each subject.
-    fn hidden_by_subject(&self) -> BTreeMap<Vec<u8>, u64> {
-        let mut hidden = BTreeMap::new();
-        for message in self.ledger.iter_in_flight() {
-            if let Some(subject) = self.subject_in_flight(message.seq) {
-                *hidden.entry(subject.to_vec()).or_default() += 1;
-            }
-        }
-        hidden
-    }
-
     /// How much of the blocks is in use.
     pub fn utilization(&self) -> Utilization {
-        let block_bytes = self.blocks.iter().map(|block| block.raw_len.map_or(block.bytes, |len| len as u64)).sum();
-        Utilization { live_bytes: self.bytes, block_bytes }
+        let block_bytes =
+            self.catalog.blocks().iter().map(|block| block.raw_len.map_or(block.bytes, |len| len as u64)).sum();
+        Utilization { live_bytes: self.catalog.bytes(), block_bytes }
     }
 
     /// The position of the newest change.
@@ -476,22 +357,39 @@ impl<B: Backing> BlockStore<B> {
         self.debts.obstacle.clone()
     }
 
-    /// The block that accounts for a sequence.
-    fn block_index(&self, seq: u64) -> Option<usize> {
-        let index = self.blocks.partition_point(|block| block.last.seq < seq);
-        (index < self.blocks.len()).then_some(index)
+    /// Drops all contents and closes the file, for a stream that is idle. What is not durable stays.
+    pub fn drop_caches(&mut self) {
+        self.usage.shrink();
+        self.debts.doomed.shrink_to_fit();
+        self.debts.tombstones.shrink_to_fit();
+        if B::IS_VOLATILE {
+            return;
+        }
+        self.catalog.drop_contents(&self.ledger, self.backing.written_len());
+        self.backing.close_idle();
     }
 
-    /// The block that holds a live message, as far as is known without reading it.
-    fn live_index(&self, seq: u64) -> Option<usize> {
-        self.block_index(seq).filter(|index| self.blocks.get(*index).is_some_and(|block| block.is_live(seq)))
+    /// The sequence of the last message on a subject, durable or not: 0 if there is none, `None` if only a search can find it.
+    #[must_use]
+    pub fn newest_on(&self, subject: &[u8]) -> Option<u64> {
+        self.catalog.subjects().get(subject).map_or(Some(0), |share| Some(share.last_seq).filter(|seq| *seq != 0))
     }
 
-    /// The block that holds a live message, with its content in memory.
-    fn live_block(&mut self, seq: u64) -> Result<Option<usize>> {
-        let Some(index) = self.live_index(seq) else { return Ok(None) };
-        self.ensure_loaded(index)?;
-        // Reading may have shown that it is lost.
-        Ok(self.blocks.get(index).is_some_and(|block| block.is_live(seq)).then_some(index))
+    /// Live messages by subject, for the subjects that a filter stands for, in order.
+    pub fn subject_totals(&self, filter: &Filter) -> Vec<(Vec<u8>, u64)> {
+        let hidden = self.catalog.hidden_by_subject(&self.ledger);
+        let mut totals = Vec::new();
+        self.catalog.subjects().for_matching(std::slice::from_ref(filter), |subject, share| {
+            let hidden = if hidden.is_empty() { 0 } else { hidden.get(subject).copied().unwrap_or(0) };
+            if share.total > hidden {
+                totals.push((subject.to_vec(), share.total - hidden));
+            }
+        });
+        totals
+    }
+
+    /// See [`MessageReader::ensure_loaded`].
+    fn ensure_loaded(&mut self, index: usize) -> Result<()> {
+        self.reader().ensure_loaded(index)
     }
 }

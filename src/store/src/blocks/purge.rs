@@ -1,7 +1,5 @@
 //! Removing many messages at once: purge, expiry, and limits that were lowered.
 
-use std::collections::VecDeque;
-
 use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::Record;
@@ -23,10 +21,12 @@ impl<B: Backing> BlockStore<B> {
     /// of the messages may be gone then.
     pub fn purge(&mut self, what: &Purge) -> Result<Purged> {
         self.ledger.check_healthy()?;
-        let (before, last_seq) = (self.msgs, what.last_seq_after(self.last.seq)?);
+        let (before, last_seq) = (self.catalog.msgs(), what.last_seq_after(self.catalog.last().seq)?);
         match what {
-            Purge::All => self.purge_all(self.last)?,
-            Purge::Below(seq) if *seq > self.last.seq => self.purge_all(Edge { seq: last_seq, ..self.last })?,
+            Purge::All => self.purge_all(self.catalog.last())?,
+            Purge::Below(seq) if *seq > self.catalog.last().seq => {
+                self.purge_all(Edge { seq: last_seq, ..self.catalog.last() })?
+            }
             Purge::Below(seq) => self.purge_below(*seq)?,
             Purge::Matching { filter, .. } | Purge::Keeping { filter, .. } => {
                 let (to, count_max) = self.extent(what);
@@ -34,10 +34,11 @@ impl<B: Backing> BlockStore<B> {
             }
         }
         if matches!(what, Purge::All | Purge::Below(_)) {
-            self.note_removed_if_missing(0, self.extent(what).0.min(self.last.seq));
+            let to = self.extent(what).0.min(self.catalog.last().seq);
+            self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.remove_missing(0, to));
         }
         let position = self.change()?;
-        Ok(Purged { msgs: before - self.msgs, position })
+        Ok(Purged { msgs: before - self.catalog.msgs(), position })
     }
 
     /// Writes tombstones for all that limits and expiry have taken.
@@ -65,15 +66,15 @@ impl<B: Backing> BlockStore<B> {
         if !B::IS_VOLATILE && self.is_applying() {
             return self.doom_all(last);
         }
-        let number = self.blocks.back().map_or(0, |block| block.number) + 1;
+        let number = self.catalog.blocks().back().map_or(0, |block| block.number) + 1;
         let pin = Record::tombstone(last.seq, last.time);
         let mut bytes = Vec::new();
         if !B::IS_VOLATILE && last.seq > 0 {
             pin.encode(&Hasher::for_block(&self.config.name, number), &mut bytes);
         }
-        if self.maintenance.first_block > 0 {
+        if self.high_water.first_block().is_some() {
             // Else the first block would count as lost after a crash.
-            self.maintenance.purging_below = last.seq + 1;
+            self.high_water.set_purging_below(last.seq + 1);
             self.note_high_water(true);
         }
         let replaced = match self.backing.replace_all(number, &bytes) {
@@ -90,8 +91,8 @@ impl<B: Backing> BlockStore<B> {
         if let Some(content) = &mut block.content {
             content.push_bytes(&bytes);
         }
-        (0..self.blocks.len()).for_each(|index| self.save_for_holds(index));
-        self.blocks = VecDeque::from([block]);
+        (0..self.catalog.blocks().len()).for_each(|index| self.save_for_holds(index));
+        self.catalog.replace_blocks(block);
         self.forget_messages(last);
         self.debts = Debts { revoked: self.debts.revoked.take(), ..Debts::default() };
         if bytes.is_empty() && last.seq > 0 && !B::IS_VOLATILE {
@@ -102,12 +103,12 @@ impl<B: Backing> BlockStore<B> {
 
     /// As [`BlockStore::purge_all`], but the files stay until a snapshot no longer lists them.
     fn doom_all(&mut self, last: Edge) -> Result<()> {
-        self.last = last;
+        self.catalog.restart_after(last);
         if let Err(error) = self.rotate() {
             self.ledger.poison(error.to_string());
             return Err(error);
         }
-        while self.blocks.len() > 1 {
+        while self.catalog.blocks().len() > 1 {
             self.doom(0);
         }
         self.forget_messages(last);
@@ -117,13 +118,11 @@ impl<B: Backing> BlockStore<B> {
 
     /// Takes all messages off the books, whose blocks are gone.
     fn forget_messages(&mut self, last: Edge) {
-        self.usage.removed_many(self.msgs, self.bytes);
-        (self.last, self.msgs, self.bytes) = (last, 0, 0);
-        self.subjects.clear();
+        self.usage.removed_many(self.catalog.msgs(), self.catalog.bytes());
+        self.catalog.clear(last);
         self.side.clear();
         self.ledger.revoke_from(0);
         self.maintenance.rewriting = None;
-        self.cache.forget_sequences();
     }
 
     /// As [`Backing::replace_all`] if there is no space for another file: it removes the others first. If it still cannot create
@@ -131,10 +130,10 @@ impl<B: Backing> BlockStore<B> {
     ///
     /// A crash may leave some of the blocks. The next start removes them.
     fn replace_one_by_one(&mut self, number: u64, bytes: &mut Vec<u8>, last: Edge) -> Result<()> {
-        self.maintenance.purging_below = last.seq + 1;
+        self.high_water.set_purging_below(last.seq + 1);
         self.note_high_water(true);
         self.backing.remove_state()?;
-        let numbers: Vec<u64> = self.blocks.iter().map(|block| block.number).collect();
+        let numbers: Vec<u64> = self.catalog.blocks().iter().map(|block| block.number).collect();
         let Some((newest, others)) = numbers.split_last() else { return Ok(()) };
         for number in others {
             self.backing.remove_block(*number)?;
@@ -155,20 +154,21 @@ impl<B: Backing> BlockStore<B> {
             self.doom(index);
             return Ok(());
         }
-        let Some(block) = self.blocks.get(index) else { return Ok(()) };
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         self.backing.remove_block(block.number)?;
         debug_assert!(block.is_empty());
-        self.blocks.remove(index);
+        self.catalog.remove_block(index);
         Ok(())
     }
 
     /// Removes everything below a sequence that is not above the last.
     fn purge_below(&mut self, seq: u64) -> Result<()> {
-        let whole = self.blocks.partition_point(|block| block.last.seq < seq).min(self.blocks.len() - 1);
+        debug_assert!(seq <= self.catalog.last().seq);
+        let whole = self.catalog.blocks().partition_point(|block| block.last.seq < seq).min(self.catalog.last_index());
         self.bury_ghosts()?;
         // First the tombstones of what stays in a file, then the files that go whole.
         self.ensure_loaded(whole)?;
-        let live = self.blocks.get(whole).map(live_seqs).unwrap_or_default();
+        let live = self.catalog.blocks().get(whole).map(live_seqs).unwrap_or_default();
         for below in live.into_iter().filter(|live| *live < seq) {
             if let Some(time) = self.take_out(whole, below)? {
                 self.bury(below, time)?;
@@ -176,7 +176,7 @@ impl<B: Backing> BlockStore<B> {
         }
         for index in 0..whole {
             self.ensure_loaded(index)?;
-            let live = self.blocks.get(index).map(live_seqs).unwrap_or_default();
+            let live = self.catalog.blocks().get(index).map(live_seqs).unwrap_or_default();
             for seq in live {
                 self.take_out(index, seq)?;
             }
@@ -187,9 +187,9 @@ impl<B: Backing> BlockStore<B> {
         if whole == 0 {
             return self.drop_if_empty(seq);
         }
-        self.outdate_index(seq - 1, self.last.time)?;
+        self.outdate_index(seq - 1, self.catalog.last().time)?;
         // A power cut may bring back some of the files and not others. Whoever opens the store then finishes this.
-        self.maintenance.purging_below = seq;
+        self.high_water.set_purging_below(seq);
         self.note_high_water(true);
         for _ in 0..whole {
             self.discard_block(0)?;
@@ -200,54 +200,33 @@ impl<B: Backing> BlockStore<B> {
     /// Finishes a purge that a crash has cut.
     pub(crate) fn finish_purge(&mut self, below: u64) -> Result<()> {
         match below {
-            _ if below <= self.first().seq => Ok(()),
-            _ if below > self.last.seq => self.purge_all(self.last),
+            _ if below <= self.catalog.first().seq => Ok(()),
+            _ if below > self.catalog.last().seq => self.purge_all(self.catalog.last()),
             _ => self.purge_below(below),
         }
     }
 
     /// Removes up to `count_max` messages up to sequence `to` that a filter stands for, oldest first.
     fn purge_matching(&mut self, filter: &Filter, to: u64, count_max: u64) -> Result<()> {
-        if let Some(seq) = filter.literal().and_then(|subject| self.subjects.get(subject)?.only_seq()) {
+        if let Some(seq) = filter.literal().and_then(|subject| self.catalog.subjects().get(subject)?.only_seq()) {
             // Nothing has to be looked for.
-            let index = self.live_index(seq).filter(|_| seq <= to && count_max > 0);
+            let index = self.catalog.live_index(seq).filter(|_| seq <= to && count_max > 0);
             return index.map_or(Ok(()), |index| self.remove_with_tombstone(index, seq));
         }
         let filters = std::slice::from_ref(filter);
         let mut left = count_max;
-        for number in self.numbers_with(filters) {
-            let Some(index) = self.blocks.iter().position(|block| block.number == number) else { continue };
-            for seq in self.matches_in(index, filters, to)? {
+        for number in self.catalog.numbers_with(filters) {
+            let Some(index) = self.catalog.index_of(number) else { continue };
+            for seq in self.reader().matches_in(index, filters, to)? {
                 if left == 0 {
                     return Ok(());
                 }
                 left -= 1;
-                let Some(index) = self.live_index(seq) else { continue };
+                let Some(index) = self.catalog.live_index(seq) else { continue };
                 self.remove_with_tombstone(index, seq)?;
             }
         }
         Ok(())
-    }
-
-    /// The blocks that may hold messages which filters stand for, ascending.
-    pub(super) fn numbers_with(&self, filters: &[Filter]) -> Vec<u64> {
-        let Some((low, high)) = self.subjects.block_span(filters) else { return Vec::new() };
-        let filled = self.blocks.iter().filter(|block| !block.is_empty()).map(|block| block.number);
-        filled.filter(|number| (low..=high).contains(number)).collect()
-    }
-
-    /// The live messages of a block up to sequence `to` that filters stand for, ascending.
-    pub(super) fn matches_in(&mut self, index: usize, filters: &[Filter], to: u64) -> Result<Vec<u64>> {
-        if let [only] = filters
-            && let Some(subject) = only.literal()
-            && let Some(found) = self.list_alone(index, subject, (0, to))?
-        {
-            return Ok(found);
-        }
-        self.ensure_loaded_for(index, filters)?;
-        let Some(block) = self.blocks.get(index) else { return Ok(Vec::new()) };
-        let Some(content) = &block.content else { return Ok(Vec::new()) };
-        Ok(content.matches(filters, (block.first.seq, to), &block.deleted).collect())
     }
 
     /// Removes what has become too old by `now`: by the limit of the stream, or by a message's own time to live.
@@ -275,7 +254,7 @@ impl<B: Backing> BlockStore<B> {
     pub fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64> {
         self.ledger.check_healthy()?;
         let last_seq = last_seq.min(self.visible_last());
-        let before = self.msgs;
+        let before = self.catalog.msgs();
         let mut left = msgs_max;
         if let Some(age_max) = self.config.limits.age_max {
             match self.config.allows_ttl {
@@ -290,17 +269,17 @@ impl<B: Backing> BlockStore<B> {
             if seq > last_seq {
                 break;
             }
-            match self.live_index(seq) {
+            match self.catalog.live_index(seq) {
                 Some(index) => self.remove_with_tombstone(index, seq)?,
                 None => self.side.expiries.remove(seq),
             }
             left -= 1;
             debug_assert!(self.side.expiries.next() != Some((due_at, seq)));
         }
-        if self.msgs != before {
+        if self.catalog.msgs() != before {
             self.change()?;
         }
-        Ok(before - self.msgs)
+        Ok(before - self.catalog.msgs())
     }
 
     /// The messages that [`BlockStore::expire`] would remove, ascending.
@@ -310,10 +289,12 @@ impl<B: Backing> BlockStore<B> {
     pub fn expired(&mut self, now: Timestamp) -> Result<Vec<u64>> {
         let mut seqs = std::collections::BTreeSet::new();
         if let Some(age_max) = self.config.limits.age_max {
-            let young = self.seq_from_time(now - age_max + std::time::Duration::from_nanos(1))?;
-            let mut next = self.first().seq;
-            while let Some(seq) = self.next_match(&[], next)?.filter(|seq| *seq < young) {
-                if !self.config.allows_ttl || !self.is_kept_for_ever(seq)? {
+            let young = self.reader().seq_from_time(now - age_max + std::time::Duration::from_nanos(1))?;
+            let mut next = self.catalog.first().seq;
+            while let Some(seq) = self.reader().next_match(&[], next)?.filter(|seq| *seq < young) {
+                if !self.config.allows_ttl
+                    || !self.reader().load_seq(seq)?.is_some_and(|message| lives_for_ever(&message.headers))
+                {
                     seqs.insert(seq);
                 }
                 next = seq + 1;
@@ -326,16 +307,12 @@ impl<B: Backing> BlockStore<B> {
         Ok(seqs.into_iter().collect())
     }
 
-    fn is_kept_for_ever(&mut self, seq: u64) -> Result<bool> {
-        Ok(self.load_seq(seq)?.is_some_and(|message| lives_for_ever(&message.headers)))
-    }
-
     /// As [`BlockStore::expire_before`] where some messages may live for ever: those are stepped over, and not looked at again.
     fn expire_mortals(&mut self, now: Timestamp, limit: Timestamp, last_seq: u64, left: &mut u64) -> Result<()> {
         let mut message = StoredMessage::default();
-        let mut next = self.side.aging.seq.max(self.first().seq);
-        while let Some(seq) = self.next_match(&[], next)? {
-            if !self.load_seq_into(seq, &mut message)? {
+        let mut next = self.side.aging.seq.max(self.catalog.first().seq);
+        while let Some(seq) = self.reader().next_match(&[], next)? {
+            if !self.reader().load_seq_into(seq, &mut message)? {
                 next = seq + 1;
                 continue;
             }
@@ -348,7 +325,7 @@ impl<B: Backing> BlockStore<B> {
                 continue;
             }
             *left -= 1;
-            let Some(index) = self.live_block(seq)? else { continue };
+            let Some(index) = self.reader().live_block(seq)? else { continue };
             if self.take_out(index, seq)?.is_some() && !B::IS_VOLATILE {
                 self.debts.expired.insert(seq);
             }
@@ -356,19 +333,19 @@ impl<B: Backing> BlockStore<B> {
         }
         let seq = next.max(self.visible_last() + 1);
         // What is still in flight may be old, as messages of a mirror are; others are looked at when they come.
-        let time = if seq > self.last.seq { now } else { self.loaded_time(seq).unwrap_or(now) };
+        let time = if seq > self.catalog.last().seq { now } else { self.catalog.loaded_time(seq).unwrap_or(now) };
         self.side.aging = Edge { seq, time };
         Ok(())
     }
 
     fn expire_before(&mut self, limit: Timestamp, last_seq: u64, left: &mut u64) -> Result<()> {
         while *left > 0 {
-            let first = self.first();
+            let first = self.catalog.first();
             if first.seq > last_seq || first.time > limit {
                 return Ok(());
             }
             *left -= 1;
-            let Some(index) = self.live_block(first.seq)? else { continue };
+            let Some(index) = self.reader().live_block(first.seq)? else { continue };
             // No ghost: time does not go back, so it expires again, if it still may.
             if self.take_out(index, first.seq)?.is_some() && !B::IS_VOLATILE {
                 self.debts.expired.insert(first.seq);
@@ -380,9 +357,9 @@ impl<B: Backing> BlockStore<B> {
 
     /// When something expires next, and why.
     pub fn next_deadline(&self) -> Option<(Timestamp, &'static str)> {
-        let (first, aging) = (self.first(), self.side.aging);
+        let (first, aging) = (self.catalog.first(), self.side.aging);
         let next = if self.config.allows_ttl && aging.seq > first.seq { aging } else { first };
-        let has_messages = next.seq <= self.last.seq;
+        let has_messages = next.seq <= self.catalog.last().seq;
         let by_age = self.config.limits.age_max.filter(|_| has_messages).map(|age| (next.time + age, "maximum age"));
         let by_ttl = self.side.expiries.next().map(|(due_at, _)| (due_at, "time to live"));
         [by_age, by_ttl].into_iter().flatten().min()
@@ -426,12 +403,12 @@ impl<B: Backing> BlockStore<B> {
             return Ok(());
         }
         let mut over = Vec::new();
-        self.subjects.for_each(|subject, share| {
+        self.catalog.subjects().for_each(|subject, share| {
             if share.total > max {
                 over.push(subject.to_vec());
             }
         });
-        let hidden = self.hidden_by_subject();
+        let hidden = self.catalog.hidden_by_subject(&self.ledger);
         for subject in over {
             let hidden = hidden.get(&subject).copied().unwrap_or(0);
             self.trim_subject(&subject, max.saturating_add(hidden))?;

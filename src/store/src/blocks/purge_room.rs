@@ -23,7 +23,7 @@ impl<B: Backing> BlockStore<B> {
     /// As [`BlockStore::purge`], and the disk is full.
     pub fn purge_on_request(&mut self, what: &Purge) -> Result<Purged> {
         self.ledger.check_healthy()?;
-        let before = self.msgs;
+        let before = self.catalog.msgs();
         match what {
             Purge::Matching { filter, .. } | Purge::Keeping { filter, .. } if !B::IS_VOLATILE => {
                 self.find_room(filter, self.extent(what))?;
@@ -39,11 +39,11 @@ impl<B: Backing> BlockStore<B> {
             self.bury_expired()?;
         }
         let purged = self.purge(what)?;
-        Ok(Purged { msgs: before - self.msgs, ..purged })
+        Ok(Purged { msgs: before - self.catalog.msgs(), ..purged })
     }
 
     fn is_within_first_block(&self, seq: u64) -> bool {
-        seq <= self.last.seq && self.blocks.front().is_some_and(|block| seq <= block.last.seq)
+        seq <= self.catalog.last().seq && self.catalog.blocks().front().is_some_and(|block| seq <= block.last.seq)
     }
 
     /// Makes sure that there is room for the tombstones of a purge, which removes messages up to a sequence and up to a number.
@@ -61,9 +61,9 @@ impl<B: Backing> BlockStore<B> {
         if count == 0 {
             return Ok(());
         }
-        if count == self.msgs {
+        if count == self.catalog.msgs() {
             shares.iter().try_for_each(|share| self.take_share_out(share))?;
-            return self.purge_all(self.last);
+            return self.purge_all(self.catalog.last());
         }
         let (mut whole, mut freed, mut tombstones) = (Vec::new(), 0, 0);
         for share in shares {
@@ -85,7 +85,7 @@ impl<B: Backing> BlockStore<B> {
         // It names the first block, which may be one of these.
         self.note_high_water(true);
         for share in &whole {
-            let index = self.blocks.iter().position(|block| block.number == share.0);
+            let index = self.catalog.index_of(share.0);
             index.map_or(Ok(()), |index| self.discard_block(index))?;
         }
         self.debts.obstacle = None;
@@ -96,9 +96,9 @@ impl<B: Backing> BlockStore<B> {
     fn shares(&mut self, filter: &Filter, to: u64, count_max: u64) -> Result<Vec<Share>> {
         let filters = std::slice::from_ref(filter);
         let (mut shares, mut left) = (Vec::new(), usize::try_from(count_max).unwrap_or(usize::MAX));
-        for number in self.numbers_with(filters) {
-            let Some(index) = self.blocks.iter().position(|block| block.number == number) else { continue };
-            let mut seqs = self.matches_in(index, filters, to)?;
+        for number in self.catalog.numbers_with(filters) {
+            let Some(index) = self.catalog.index_of(number) else { continue };
+            let mut seqs = self.reader().matches_in(index, filters, to)?;
             seqs.truncate(left);
             left -= seqs.len();
             if !seqs.is_empty() {
@@ -110,19 +110,19 @@ impl<B: Backing> BlockStore<B> {
 
     /// Whether nothing in a block is live or needed without these messages.
     fn goes_whole(&mut self, (number, seqs): &Share) -> Result<bool> {
-        let Some(index) = self.blocks.iter().position(|block| block.number == *number) else { return Ok(false) };
+        let Some(index) = self.catalog.index_of(*number) else { return Ok(false) };
         // Its tombstones are only known then.
         self.ensure_loaded(index)?;
-        let Some(block) = self.blocks.get(index) else { return Ok(false) };
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(false) };
         // The last sequence must not be forgotten.
-        let is_last = index + 1 == self.blocks.len() || block.last.seq == self.last.seq;
+        let is_last = index + 1 == self.catalog.blocks().len() || block.last.seq == self.catalog.last().seq;
         let has_others = is_last || block.is_damaged || block.msgs() != seqs.len() as u64;
         Ok(!has_others && self.needed_tombstones(index).is_empty())
     }
 
     fn take_share_out(&mut self, (_, seqs): &Share) -> Result<()> {
         for seq in seqs {
-            if let Some(index) = self.live_index(*seq) {
+            if let Some(index) = self.catalog.live_index(*seq) {
                 self.take_out(index, *seq)?;
             }
         }

@@ -12,8 +12,8 @@ impl<B: Backing> BlockStore<B> {
     /// empty encrypted block when the key changes.)
     pub(crate) fn start_reforming(&mut self) -> Result<()> {
         self.maintenance.reform_from = Some(0);
-        let last = self.blocks.len() - 1;
-        let number = self.blocks.get(last).map_or(0, |block| block.number);
+        let last = self.catalog.last_index();
+        let number = self.catalog.blocks().get(last).map_or(0, |block| block.number);
         if !self.backing.needs_encryption(number)? {
             return Ok(());
         }
@@ -41,11 +41,12 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn reform_next(&mut self) -> Result<bool> {
         let Some(from) = self.maintenance.reform_from else { return Ok(false) };
         let full = self.changeable_blocks();
-        let numbers = self.blocks.iter().take(full).map(|block| block.number).filter(|number| *number >= from);
+        let numbers =
+            self.catalog.blocks().iter().take(full).map(|block| block.number).filter(|number| *number >= from);
         let numbers: Vec<u64> = numbers.take(LOOKS_MAX).collect();
         if numbers.is_empty() {
             // Others may wait for a snapshot.
-            if full + 1 == self.blocks.len() {
+            if full + 1 == self.catalog.blocks().len() {
                 (self.maintenance.reform_from, self.maintenance.reforms_compression) = (None, false);
             }
             return Ok(false);
@@ -73,9 +74,9 @@ impl<B: Backing> BlockStore<B> {
         if !self.maintenance.reforms_compression || self.backing.is_compressed(number)? == self.config.is_compressed {
             return Ok(false);
         }
-        let Some(index) = self.blocks.iter().position(|block| block.number == number) else { return Ok(false) };
+        let Some(index) = self.catalog.index_of(number) else { return Ok(false) };
         self.ensure_loaded(index)?;
-        let Some(block) = self.blocks.get(index).filter(|block| !block.is_damaged) else { return Ok(false) };
+        let Some(block) = self.catalog.blocks().get(index).filter(|block| !block.is_damaged) else { return Ok(false) };
         let Some(content) = &block.content else { return Ok(false) };
         if self.config.is_compressed {
             self.backing.seal_block(number, content.bytes())?;

@@ -21,15 +21,15 @@ impl<B: Backing> BlockStore<B> {
     /// first; if overwriting fails then, or is refused by [`Error::Damaged`], it is deleted but its bytes are there.
     pub fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>> {
         self.ledger.check_healthy()?;
-        let Some(index) = self.live_index(seq) else {
-            self.note_removed_if_missing(seq, seq);
+        let Some(index) = self.catalog.live_index(seq) else {
+            self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.remove_missing(seq, seq));
             return Ok(None);
         };
-        let (number, before) = (self.blocks.get(index).map_or(0, |block| block.number), self.msgs);
+        let (number, before) = (self.catalog.blocks().get(index).map_or(0, |block| block.number), self.catalog.msgs());
         self.remove_with_tombstone(index, seq)?;
         // Reading its block may have shown that it is damaged.
-        self.note_removed_if_missing(seq, seq);
-        if self.msgs == before {
+        self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.remove_missing(seq, seq));
+        if self.catalog.msgs() == before {
             return Ok(None);
         }
         let position = self.change()?;
@@ -55,9 +55,9 @@ impl<B: Backing> BlockStore<B> {
             Err(error) => return Err(error),
         };
         // A block that went with its last message takes the bytes along.
-        let Some(index) = self.blocks.iter().position(|block| block.number == number) else { return Ok(false) };
+        let Some(index) = self.catalog.index_of(number) else { return Ok(false) };
         self.ensure_loaded(index)?;
-        let Some(block) = self.blocks.get(index) else { return Ok(false) };
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(false) };
         if block.is_damaged {
             return Err(Error::Damaged { number });
         }
@@ -79,7 +79,7 @@ impl<B: Backing> BlockStore<B> {
             self.maintenance.rewriting = None;
         }
         let offset = slot.offset();
-        let is_full = index + 1 < self.blocks.len();
+        let is_full = index + 1 < self.catalog.blocks().len();
         if !self.backing.overwrite(number, offset as u64, &erased)? {
             let mut bytes = content.bytes().to_vec();
             if let Some(target) = bytes.get_mut(offset..offset + erased.len()) {
@@ -91,9 +91,7 @@ impl<B: Backing> BlockStore<B> {
             }
         }
         self.save_for_holds(index);
-        if let Some(content) = self.blocks.get_mut(index).and_then(|block| block.content.as_mut()) {
-            content.overwrite(slot, &erased);
-        }
+        self.catalog.overwrite(index, seq, &erased);
         Ok(!is_tombstone_synced)
     }
 
@@ -118,7 +116,8 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn bury_ghosts(&mut self) -> Result<()> {
         let ghosts = std::mem::take(&mut self.debts.ghosts);
         for seq in ghosts.iter() {
-            self.bury(seq, self.last.time)?;
+            debug_assert!(!self.catalog.is_live(seq), "the tombstone would delete a live message at the next start");
+            self.bury(seq, self.catalog.last().time)?;
         }
         Ok(())
     }
@@ -143,35 +142,11 @@ impl<B: Backing> BlockStore<B> {
 
     /// Takes a live message off the books; returns its time, or `None` if it turns out that there is none.
     pub(super) fn take_out(&mut self, index: usize, seq: u64) -> Result<Option<Timestamp>> {
-        self.cache.lookups += 1;
-        if let Some(time) = self.take_alone(index, seq)? {
-            return Ok(Some(time));
-        }
-        self.ensure_loaded(index)?;
-        Ok(self.take_loaded_out(index, seq))
-    }
-
-    fn take_loaded_out(&mut self, index: usize, seq: u64) -> Option<Timestamp> {
-        let block = self.blocks.get_mut(index).filter(|block| block.is_live(seq))?;
-        let content = block.content.as_ref()?;
-        let slot = content.slot(seq)?;
-        let record = content.record(slot)?;
-        let time = record.timestamp;
-        self.cache.subject.clear();
-        self.cache.subject.extend_from_slice(record.subject);
-        block.remove(seq, slot.len());
-        self.strike(seq, slot.len());
-        Some(time)
-    }
-
-    /// Takes a message off all books but that of its block; its subject is at hand.
-    pub(super) fn strike(&mut self, seq: u64, len: u64) {
-        self.subjects.subtract(&self.cache.subject, seq);
-        self.msgs -= 1;
-        self.bytes -= len;
-        self.usage.removed(seq, &self.cache.subject, len);
+        let Some((time, len)) = self.reader().take_out(index, seq)? else { return Ok(None) };
+        self.usage.removed(seq, self.catalog.removed_subject(), len);
         self.side.remove(seq);
         self.ledger.note_removed(seq);
+        Ok(Some(time))
     }
 
     /// Writes a tombstone, or owes it if the disk is full.
@@ -180,7 +155,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(());
         }
         match self.prepare_tail(RECORD_LEN_MIN) {
-            Ok(()) => self.push_placeholder(&Record::tombstone(seq, time)),
+            Ok(()) => self.catalog.push_placeholder(&self.config.name, &Record::tombstone(seq, time)),
             Err(error) if error.is_disk_full() => self.debts.tombstones.push((seq, time)),
             Err(error) => return Err(error),
         }
@@ -191,12 +166,12 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn write_owed(&mut self) -> Result<()> {
         while let Some((seq, time)) = self.debts.tombstones.last().copied() {
             self.prepare_tail(RECORD_LEN_MIN)?;
-            let is_last_and_gone = seq == self.last.seq && !self.is_on_disk(seq);
-            let record = match self.blocks.back() {
+            let is_last_and_gone = seq == self.catalog.last().seq && !self.is_on_disk(seq);
+            let record = match self.catalog.blocks().back() {
                 Some(block) if is_last_and_gone => last_placeholder(Edge { seq, time }, block.is_empty()),
                 Some(_) | None => Record::tombstone(seq, time),
             };
-            self.push_placeholder(&record);
+            self.catalog.push_placeholder(&self.config.name, &record);
             self.debts.tombstones.pop();
         }
         Ok(())
@@ -204,7 +179,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Takes a block off the books if nothing in it is live or needed and it is not the last.
     pub(super) fn drop_if_empty(&mut self, seq: u64) -> Result<()> {
-        match self.block_index(seq) {
+        match self.catalog.block_index(seq) {
             Some(index) => self.drop_block(index).map(|_| ()),
             None => Ok(()),
         }
@@ -212,8 +187,8 @@ impl<B: Backing> BlockStore<B> {
 
     /// As [`BlockStore::drop_if_empty`], by the block's place; returns whether the block went.
     pub(super) fn drop_block(&mut self, index: usize) -> Result<bool> {
-        let is_last = index + 1 == self.blocks.len();
-        let Some(block) = self.blocks.get(index) else { return Ok(false) };
+        let is_last = index + 1 == self.catalog.blocks().len();
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(false) };
         // The bytes of a damaged block are kept: they may be all that is left of something.
         if is_last || !block.is_empty() || block.is_damaged {
             return Ok(false);
@@ -222,9 +197,11 @@ impl<B: Backing> BlockStore<B> {
         if !self.needed_tombstones(index).is_empty() || self.missing().is_some() {
             return Ok(false);
         }
-        if self.blocks.get(index).is_some_and(|block| block.last.seq == self.last.seq) && !self.is_live(self.last.seq) {
+        if self.catalog.blocks().get(index).is_some_and(|block| block.last.seq == self.catalog.last().seq)
+            && !self.catalog.is_live(self.catalog.last().seq)
+        {
             // Its records may be all that tells of the last sequence.
-            self.bury(self.last.seq, self.last.time)?;
+            self.bury(self.catalog.last().seq, self.catalog.last().time)?;
         }
         self.doom(index);
         Ok(true)
@@ -233,8 +210,13 @@ impl<B: Backing> BlockStore<B> {
     /// Takes a block off the books; its file stays until that is durable.
     pub(super) fn doom(&mut self, index: usize) {
         self.save_for_holds(index);
-        if let Some(block) = self.blocks.remove(index) {
-            self.leave_first_block(block.number);
+        if let Some(block) = self.catalog.remove_block(index) {
+            debug_assert!(block.is_empty() || self.is_applying());
+            if self.high_water.first_block() == Some(block.number) {
+                // The next start would report the block as lost. The sync that allows its removal also covers the new mark.
+                self.note_high_water(false);
+                self.backing.sync_high_water();
+            }
             let lowest_seq = block.content.as_ref().and_then(|content| content.lowest_seq()).unwrap_or(u64::MAX);
             let position = self.ledger.assign();
             let (number, last_seq) = (block.number, block.last.seq);
@@ -249,10 +231,11 @@ impl<B: Backing> BlockStore<B> {
 
     /// The tombstones of a block, in memory, without which a message might come back or the last sequence be forgotten.
     pub(super) fn needed_tombstones(&self, index: usize) -> Vec<(u64, Timestamp)> {
-        let Some(block) = self.blocks.get(index) else { return Vec::new() };
+        let Some(block) = self.catalog.blocks().get(index) else { return Vec::new() };
         let (Some(tombstones), Some(content)) = (&block.tombstones, &block.content) else { return Vec::new() };
         // What lies in the block itself goes with it.
-        let is_needed = |seq: u64| content.slot(seq).is_none() && self.is_on_disk(seq) || seq == self.last.seq;
+        let is_needed =
+            |seq: u64| content.slot(seq).is_none() && self.is_on_disk(seq) || seq == self.catalog.last().seq;
         let needed = tombstones.iter().filter(|seq| is_needed(*seq));
         needed.map(|seq| (seq, block.last.time)).collect()
     }
@@ -262,7 +245,9 @@ impl<B: Backing> BlockStore<B> {
         if self.debts.doomed.iter().any(|doomed| doomed.lowest_seq <= seq && seq <= doomed.last_seq) {
             return true;
         }
-        let Some(block) = self.block_index(seq).and_then(|index| self.blocks.get(index)) else { return false };
+        let Some(block) = self.catalog.block_index(seq).and_then(|index| self.catalog.blocks().get(index)) else {
+            return false;
+        };
         match &block.content {
             Some(content) => block.is_damaged || content.slot(seq).is_some(),
             None => true,

@@ -21,7 +21,7 @@ use store_format::ttl::Expiries;
 use super::{Backing, BlockStore, Edge};
 use crate::error::Result;
 use crate::expiry::{ExpiryQueue, has_ttl, is_told_right, message_ttl, own_expiry};
-use crate::message::header_value;
+use crate::message::{StoredMessage, header_value};
 
 /// The header that makes a message a schedule.
 const SCHEDULE_HEADER: &str = "Nats-Schedule";
@@ -179,6 +179,26 @@ impl SideState {
         }
     }
 
+    /// Records a new message. `has_ttl`: it has a TTL header, and the stream allows that.
+    #[inline]
+    pub(super) fn add(&mut self, record: &Record<'_>, has_ttl: bool) {
+        if has_ttl && let Some(ttl) = message_ttl(record.headers) {
+            self.expiries.insert(record.seq, record.timestamp + ttl);
+        }
+        // A mirror's messages are as old as in their origin.
+        self.aging.time = self.aging.time.min(record.timestamp);
+    }
+
+    /// Records a message that another replica has supplied after damage.
+    pub(super) fn add_repaired(&mut self, message: &StoredMessage, allows_ttl: bool) {
+        if let Some(ttl) = message_ttl(&message.headers).filter(|_| allows_ttl) {
+            self.expiries.insert(message.seq, message.timestamp + ttl);
+        }
+        if message.seq < self.aging.seq {
+            self.aging = Edge { seq: message.seq, time: message.timestamp.min(self.aging.time) };
+        }
+    }
+
     /// Forgets what goes with a message.
     pub(super) fn remove(&mut self, seq: u64) {
         self.expiries.remove(seq);
@@ -258,7 +278,7 @@ impl<B: Backing> BlockStore<B> {
     /// says with [`BlockStore::set_schedules`] which schedules there are.
     pub fn schedules(&self) -> Schedules {
         let book = &self.side.schedules;
-        Schedules { stamp: book.coverage.stamp(self.last.seq), entries: book.entries() }
+        Schedules { stamp: book.coverage.stamp(self.catalog.last().seq), entries: book.entries() }
     }
 
     /// Says which schedules there are. From now on the stream tells of every change by [`BlockStore::set_schedule`] and
@@ -288,7 +308,7 @@ impl<B: Backing> BlockStore<B> {
     /// newer position counts), and then says with [`BlockStore::set_sources`] where each source is.
     pub fn sources(&self) -> Sources {
         let book = &self.side.sources;
-        Sources { stamp: book.coverage.stamp(self.last.seq), entries: book.entries() }
+        Sources { stamp: book.coverage.stamp(self.catalog.last().seq), entries: book.entries() }
     }
 
     /// Says where all sources are. From now on the stream tells of every message that it takes from one by
@@ -355,8 +375,8 @@ impl<B: Backing> BlockStore<B> {
         let due = self.side.expiries.iter().take_while(|(due_at, seq)| *due_at <= now && *seq <= last);
         let due: Vec<_> = due.take(usize::try_from(count_max).unwrap_or(usize::MAX)).collect();
         for (due_at, seq) in due {
-            let Some(index) = self.live_block(seq)? else { continue };
-            let content = self.blocks.get(index).and_then(|block| block.content.as_ref());
+            let Some(index) = self.reader().live_block(seq)? else { continue };
+            let content = self.catalog.blocks().get(index).and_then(|block| block.content.as_ref());
             let Some(record) = content.and_then(|content| content.record(content.slot(seq)?)) else { continue };
             if !is_told_right(due_at, own_expiry(record.headers, record.timestamp)) {
                 return self.switch_expiries(true);
@@ -367,12 +387,12 @@ impl<B: Backing> BlockStore<B> {
 
     /// Notes the expiries of messages from a sequence on; only blocks that hold some are read.
     pub(crate) fn restore_expiries(&mut self, from: u64) -> Result<()> {
-        for index in 0..self.blocks.len() {
-            if !self.blocks.get(index).is_some_and(|block| block.ttls > 0 && block.last.seq >= from) {
+        for index in 0..self.catalog.blocks().len() {
+            if !self.catalog.blocks().get(index).is_some_and(|block| block.ttls > 0 && block.last.seq >= from) {
                 continue;
             }
             self.ensure_loaded(index)?;
-            let Some(block) = self.blocks.get(index) else { continue };
+            let Some(block) = self.catalog.blocks().get(index) else { continue };
             let Some(content) = &block.content else { continue };
             for slot in content.slots().filter(|slot| slot.seq >= from && block.is_live(slot.seq)) {
                 if let Some(record) = content.record(slot)

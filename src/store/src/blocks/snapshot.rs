@@ -3,7 +3,7 @@
 //! The log makes changes durable, so they count at once, and the blocks are written lazily. A crash takes the store back to
 //! its last snapshot. **Invariant:** nothing is removed from a file that the last durable snapshot lists as live.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use store_format::index::Index;
 use store_format::snapshot::StoreSnapshot;
@@ -11,12 +11,11 @@ use store_format::snapshot::StoreSnapshot;
 use super::compaction::is_mostly_dead;
 use super::hold::Holds;
 use super::repair::Repair;
-use super::{Backing, Block, BlockStore, Doomed, SideState};
+use super::{Backing, Block, BlockStore, Catalog, Doomed, SideState};
 use crate::config::Durability;
 use crate::error::Result;
 use crate::ledger::Position;
-use crate::permit::Permits;
-use crate::snapshot_write::{SnapshotFailure, SnapshotOutcome, SnapshotWrite};
+use crate::permit::{Permit, Permits};
 
 /// What a store to which a log is applied knows of its snapshots.
 #[derive(Debug, Default)]
@@ -34,7 +33,7 @@ pub(super) struct Snapshots {
 
 /// What maintenance needs of a snapshot.
 #[derive(Debug)]
-struct Snapshotted {
+pub(super) struct Snapshotted {
     /// The last change that it includes.
     position: Position,
     /// The block in which it ends.
@@ -44,7 +43,8 @@ struct Snapshotted {
 }
 
 impl Snapshotted {
-    fn new(position: Position, index: &Index, is_due: impl Fn(usize, u64) -> bool) -> Self {
+    /// `is_due` selects the blocks to rewrite, by their index and number.
+    pub(super) fn new(position: Position, index: &Index, is_due: impl Fn(usize, u64) -> bool) -> Self {
         let full = index.blocks.iter().enumerate().filter(|(_, block)| block.number < index.last_block);
         let due = full.filter(|(place, block)| is_due(*place, block.number));
         let rewriting = due.map(|(_, block)| (block.number, Block::from_index(block))).collect();
@@ -53,6 +53,37 @@ impl Snapshotted {
 }
 
 impl Snapshots {
+    /// The permit for the next snapshot, and whether it is the first one; `None` while one is being written.
+    pub(super) fn next_write(&self) -> Option<(Permit, bool)> {
+        self.making.is_none().then(|| (self.permits.grant(), self.durable.is_none()))
+    }
+
+    pub(super) fn begin_write(&mut self, making: Snapshotted) {
+        debug_assert!(self.making.is_none(), "one snapshot is written at a time");
+        debug_assert!(self.durable.as_ref().is_none_or(|durable| durable.position <= making.position));
+        self.making = Some(making);
+    }
+
+    /// After a failure, the file may have either snapshot, so maintenance must still keep everything that the older one lists.
+    pub(super) fn end_write(&mut self, is_durable: bool) {
+        let making = self.making.take();
+        if is_durable {
+            self.durable = making;
+        }
+    }
+
+    /// How many blocks maintenance could remove or rewrite after another snapshot.
+    pub(super) fn blocks_awaiting(&self, catalog: &Catalog, doomed: &VecDeque<Doomed>) -> usize {
+        let is_after =
+            |position: &Position| self.durable.as_ref().is_none_or(|snapshotted| snapshotted.position < *position);
+        let is_listed =
+            |number| self.durable.as_ref().is_some_and(|snapshotted| snapshotted.rewriting.contains_key(number));
+        let dead = doomed.iter().filter(|doomed| is_after(&doomed.position)).count();
+        let erasing = self.erasing.iter().filter(|(number, position)| is_after(position) || !is_listed(*number));
+        let full = catalog.blocks().iter().take(catalog.last_index());
+        dead + erasing.count() + full.filter(|block| is_mostly_dead(block) && !is_listed(&block.number)).count()
+    }
+
     /// Lets a block wait for another snapshot before it is rewritten: the present ones do not list the messages that were put back.
     pub(super) fn postpone_rewriting(&mut self, number: u64) {
         self.durable
@@ -68,47 +99,20 @@ impl Snapshots {
 }
 
 impl<B: Backing> BlockStore<B> {
-    /// Lets a log be applied to the store from now on. Changes count as durable at once, limits take effect within the call and
-    /// refuse nothing, and blocks only grow between two snapshots. A write that fails poisons the store, also on a full disk.
-    /// No sync may be under way.
-    ///
-    /// # Errors
-    /// The disk fails, or the store is poisoned.
-    pub fn begin_applying(&mut self) -> Result<()> {
-        if self.is_applying() {
-            return Ok(());
-        }
-        if !B::IS_VOLATILE && self.backing.is_begun() {
-            self.sync_now()?;
-            // Both would describe blocks that change without them.
-            self.pause_high_water()?;
-            self.backing.remove_state()?;
-        }
-        self.config.durability = Durability::Written;
-        let has_damaged_blocks = self.blocks.iter().any(|block| block.is_damaged);
-        self.snapshots.insert(Box::default()).repair.has_damaged_blocks = has_damaged_blocks;
-        Ok(())
-    }
-
-    /// Reverses [`BlockStore::begin_applying`] for a store in memory. Files are reopened instead.
-    pub fn end_applying(&mut self) {
-        self.snapshots.take_if(|_| B::IS_VOLATILE);
-    }
-
     /// Whether a log is applied to the store.
     pub(super) fn is_applying(&self) -> bool {
         self.snapshots.is_some()
     }
 
-    /// As [`BlockStore::begin_applying`], for a store whose books and files are those of a snapshot.
+    /// As [`crate::ReplicaStore::begin_applying`], for a store whose books and files are those of a snapshot.
     pub(crate) fn resume_applying(&mut self, snapshot: StoreSnapshot) {
         let position = self.ledger.assigned();
         let erasing: BTreeMap<u64, Position> = snapshot.erasing.iter().map(|number| (*number, position)).collect();
         let durable = Some(Snapshotted::new(position, &snapshot.index, |_, number| erasing.contains_key(&number)));
         self.side = SideState::from_snapshot(&snapshot.side);
         self.config.durability = Durability::Written;
-        self.snapshots.insert(Box::new(Snapshots { erasing, durable, ..Snapshots::default() })).repair.missing =
-            snapshot.missing;
+        let repair = Repair::resume(snapshot.missing);
+        self.snapshots = Some(Box::new(Snapshots { erasing, durable, repair, ..Snapshots::default() }));
         if self.lost.seqs != snapshot.lost {
             self.lost.seqs = snapshot.lost;
         }
@@ -125,91 +129,32 @@ impl<B: Backing> BlockStore<B> {
         self.debts.doomed.extend(numbers.into_iter().map(doomed));
     }
 
-    /// Starts a snapshot of the present state, with the bytes that the replica adds. The caller runs it while the store continues, and
-    /// hands the outcome to [`BlockStore::handle_snapshot_written`]. `None` while another one is under way, in memory, and if no log is
-    /// applied.
-    ///
-    /// # Errors
-    /// The disk fails or is full, or the store is poisoned.
-    pub fn start_snapshot(&mut self, replica: Vec<u8>) -> Result<Option<SnapshotWrite>> {
-        let Some(snapshots) = self.snapshots.as_ref().filter(|snapshots| !B::IS_VOLATILE && snapshots.making.is_none())
-        else {
-            return Ok(None);
-        };
-        let is_first = snapshots.durable.is_none();
-        let (permit, snapshot) = (snapshots.permits.grant(), self.present_snapshot(replica)?);
-        let is_due = |place, number| {
-            snapshot.erasing.binary_search(&number).is_ok() || self.blocks.get(place).is_some_and(is_mostly_dead)
-        };
-        let making = Snapshotted::new(self.ledger.assigned(), &snapshot.index, is_due);
-        let request = self.backing.request_snapshot(snapshot, is_first)?;
-        self.ledger.set_syncing(true);
-        self.snapshots.get_or_insert_default().making = Some(making);
-        Ok(request.map(|request| SnapshotWrite { permit, ..request }))
-    }
-
     /// The snapshot of the present state. Everything in it is written, but not synced.
     pub(super) fn present_snapshot(&mut self, replica: Vec<u8>) -> Result<StoreSnapshot> {
-        let is_listed = |number: &u64| self.blocks.binary_search_by_key(number, |block| block.number).is_ok();
+        let is_listed = |number: &u64| self.catalog.index_of(*number).is_some();
         let erasing: Vec<u64> =
             self.snapshots.iter().flat_map(|snapshots| snapshots.erasing.keys().copied()).filter(is_listed).collect();
         self.flush()?;
-        self.load_last_block()?;
-        if self.blocks.back().is_some_and(|block| erasing.last() == Some(&block.number))
-            || self.needs_mending_from(self.blocks.len() - 1)
+        self.ensure_loaded(self.catalog.last_index())?;
+        if self.catalog.blocks().back().is_some_and(|block| erasing.last() == Some(&block.number))
+            || self.needs_mending_from(self.catalog.last_index())
         {
             // The block in which a snapshot ends is never rewritten.
             self.rotate()?;
         }
-        let tail = self.blocks.back().and_then(|block| block.content.as_ref()).filter(|_| B::IS_VOLATILE);
+        let tail = self.catalog.tail().filter(|_| B::IS_VOLATILE);
         let tail_len = tail.map_or(self.backing.written_len(), |content| content.bytes().len()) as u64;
         let (missing, lost) = (self.missing().cloned().unwrap_or_default(), self.lost.seqs.clone());
-        let (index, side) = (self.to_index(), self.side.to_snapshot(self.last.seq));
+        let (index, side) = (self.catalog.to_index(&self.state()), self.side.to_snapshot(self.catalog.last().seq));
         Ok(StoreSnapshot { index, tail_len, side, erasing, missing, lost, replica })
-    }
-
-    /// Takes the outcome of a snapshot; returns the length of its file. [`BlockStore::maintain`] may have work afterwards.
-    ///
-    /// # Errors
-    /// The blocks could not be synced, which poisons the store. Or the file could not be written: then the snapshot before still
-    /// counts, and another one can be started.
-    pub fn handle_snapshot_written(&mut self, outcome: SnapshotOutcome) -> Result<u64> {
-        self.ledger.set_syncing(false);
-        let snapshots = self.snapshots.get_or_insert_default();
-        let making = snapshots.making.take();
-        match outcome.0 {
-            Ok(len) => {
-                snapshots.durable = making;
-                self.backing.rest();
-                Ok(len)
-            }
-            Err(SnapshotFailure::File(error)) => Err(error),
-            Err(SnapshotFailure::Blocks(error)) => {
-                self.ledger.poison(error.to_string());
-                Err(error.into())
-            }
-        }
-    }
-
-    /// How many blocks maintenance could remove or rewrite after another snapshot.
-    pub fn blocks_awaiting_snapshot(&self) -> usize {
-        let Some(snapshots) = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE) else { return 0 };
-        let is_after =
-            |position: &Position| snapshots.durable.as_ref().is_none_or(|snapshotted| snapshotted.position < *position);
-        let is_listed =
-            |number| snapshots.durable.as_ref().is_some_and(|snapshotted| snapshotted.rewriting.contains_key(number));
-        let dead = self.debts.doomed.iter().filter(|doomed| is_after(&doomed.position)).count();
-        let erasing = snapshots.erasing.iter().filter(|(number, position)| is_after(position) || !is_listed(*number));
-        let full = self.blocks.iter().take(self.blocks.len() - 1);
-        dead + erasing.count() + full.filter(|block| is_mostly_dead(block) && !is_listed(&block.number)).count()
     }
 
     /// How many of the first blocks maintenance may change.
     pub(super) fn changeable_blocks(&self) -> usize {
-        let full = self.blocks.len() - 1;
+        let full = self.catalog.last_index();
         let Some(snapshots) = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE) else { return full };
         let last_block = snapshots.durable.as_ref().map_or(0, |snapshotted| snapshotted.last_block);
-        self.blocks.partition_point(|block| block.number < last_block).min(full)
+        self.catalog.blocks().partition_point(|block| block.number < last_block).min(full)
     }
 
     /// As [`BlockStore::maintain`], but it touches only blocks before the one in which the last durable snapshot ends, and none
@@ -248,6 +193,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(false);
         };
         let number = dead.number;
+        debug_assert!(self.catalog.index_of(number).is_none(), "the file is not in use");
         self.erase_copies(number)?;
         self.backing.remove_block(number)?;
         self.debts.doomed.pop_front();
@@ -263,10 +209,11 @@ impl<B: Backing> BlockStore<B> {
             return Ok(false);
         };
         // One that has left the books since goes with its file.
-        let Ok(index) = self.blocks.binary_search_by_key(&number, |block| block.number) else { return Ok(true) };
+        let Some(index) = self.catalog.index_of(number) else { return Ok(true) };
         self.ensure_loaded(index)?;
+        debug_assert!(index < self.catalog.last_index(), "the block in which a snapshot ends only grows");
         // No byte is deleted because a checksum is wrong.
-        if self.blocks.get(index).is_some_and(|block| !block.is_damaged) {
+        if self.catalog.blocks().get(index).is_some_and(|block| !block.is_damaged) {
             self.erase_copies(number)?;
             self.rewrite_block(number, Some(&listed))?;
             self.snapshots.get_or_insert_default().erasing.retain(|of, erased| *of != number || *erased > position);

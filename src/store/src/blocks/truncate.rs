@@ -18,12 +18,12 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails or is full, or the store is poisoned. [`Error::OutOfOrder`] while a log is applied to it.
     pub fn truncate(&mut self, seq: u64) -> Result<Position> {
         self.ledger.check_healthy()?;
-        if seq >= self.last.seq {
+        if seq >= self.catalog.last().seq {
             return Ok(self.ledger.assigned());
         }
         if self.is_applying() {
             // Between two snapshots, blocks only grow.
-            return Err(Error::OutOfOrder { got: seq + 1, last: self.last.seq });
+            return Err(Error::OutOfOrder { got: seq + 1, last: self.catalog.last().seq });
         }
         self.bury_ghosts()?;
         // Numbers of blocks are given out again, too.
@@ -33,32 +33,32 @@ impl<B: Backing> BlockStore<B> {
             self.backing.remove_state()?;
         }
         self.forget_side_files()?;
-        self.pause_high_water()?;
-        if seq < self.first().seq {
-            self.purge_all(Edge { seq, time: self.last.time })?;
-            self.start_high_water(0);
+        self.high_water.pause(&mut self.backing)?;
+        if seq < self.catalog.first().seq {
+            self.purge_all(Edge { seq, time: self.catalog.last().time })?;
+            self.high_water.restart();
             return self.change();
         }
-        let Some(border) = self.block_index(seq) else { return Ok(self.ledger.assigned()) };
+        let Some(border) = self.catalog.block_index(seq) else { return Ok(self.ledger.assigned()) };
         let mut carried = Vec::new();
-        for index in border..self.blocks.len() {
+        for index in border..self.catalog.blocks().len() {
             self.ensure_loaded(index)?;
             carried.extend(self.needed_tombstones(index).into_iter().filter(|(dead, _)| *dead < seq));
-            let live = self.blocks.get(index).map(super::purge::live_seqs).unwrap_or_default();
+            let live = self.catalog.blocks().get(index).map(super::purge::live_seqs).unwrap_or_default();
             for above in live.into_iter().filter(|live| *live > seq) {
                 self.take_out(index, above)?;
             }
         }
         self.ensure_loaded(border)?;
         self.cut_block(border, seq, &carried)?;
-        while self.blocks.len() > border + 1 {
-            if let Some(above) = self.blocks.pop_back() {
+        while self.catalog.blocks().len() > border + 1 {
+            if let Some(above) = self.catalog.remove_block(self.catalog.last_index()) {
                 self.backing.remove_block(above.number)?;
             }
         }
         self.debts.unsealed.clear();
         self.ledger.revoke_from(seq + 1);
-        self.start_high_water(0);
+        self.high_water.restart();
         if !B::IS_VOLATILE {
             self.sync_now()?;
         }
@@ -67,8 +67,8 @@ impl<B: Backing> BlockStore<B> {
 
     /// Makes a block end with a sequence and turns to it.
     fn cut_block(&mut self, index: usize, seq: u64, carried: &[(u64, clock::Timestamp)]) -> Result<()> {
-        let before = self.edge_before(index);
-        let Some(block) = self.blocks.get(index) else { return Ok(()) };
+        let before = self.catalog.edge_before(index);
+        let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         let Some(content) = &block.content else { return Ok(()) };
         let hasher = Hasher::for_block(&self.config.name, block.number);
         let mut kept = if B::IS_VOLATILE { Content::in_memory(0) } else { Content::default() };
@@ -91,14 +91,9 @@ impl<B: Backing> BlockStore<B> {
         let number = block.number;
         self.backing.replace_block(number, kept.bytes())?;
         self.backing.turn_to(number, kept.bytes().len())?;
-        let Some(block) = self.blocks.get_mut(index) else { return Ok(()) };
-        block.go_back_to(last);
-        (block.raw_len, block.tombstones) = (Some(kept.bytes().len()), Some(tombstones));
-        (block.content, block.is_damaged) = (Some(kept), false);
-        self.last = last;
+        self.catalog.adopt_truncated(index, kept, tombstones, last);
         // Sequences behind it are given out again.
         self.side.aging = Edge::default();
-        self.cache.forget_sequences();
         Ok(())
     }
 
@@ -108,11 +103,11 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails or is full, or the store is poisoned.
     pub fn reset(&mut self) -> Result<Position> {
         self.ledger.check_healthy()?;
-        self.pause_high_water()?;
+        self.high_water.pause(&mut self.backing)?;
         self.forget_side_files()?;
         self.purge_all(Edge::default())?;
         self.side.aging = Edge::default();
-        self.start_high_water(0);
+        self.high_water.restart();
         self.change()
     }
 
@@ -122,48 +117,33 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails or is full, or the store is poisoned. Part of the messages may be gone.
     pub fn sync_deleted(&mut self, deleted: &SequenceSet) -> Result<Purged> {
         self.ledger.check_healthy()?;
-        let before = self.msgs;
+        let before = self.catalog.msgs();
         for (first, last) in deleted.ranges() {
             let mut next = first;
-            while let Some(seq) = self.next_live_seq(next).filter(|seq| *seq <= last) {
-                if let Some(index) = self.live_block(seq)? {
+            while let Some(seq) = self.catalog.next_live_seq(next).filter(|seq| *seq <= last) {
+                if let Some(index) = self.reader().live_block(seq)? {
                     self.remove_with_tombstone(index, seq)?;
                 }
                 next = seq + 1;
             }
         }
         let position = self.change()?;
-        Ok(Purged { msgs: before - self.msgs, position })
-    }
-
-    /// The first live sequence from one on, by the books.
-    fn next_live_seq(&self, from: u64) -> Option<u64> {
-        let start = self.block_index(from)?;
-        self.blocks.iter().skip(start).find_map(|block| {
-            let mut seq = from.max(block.first.seq);
-            for (first, last) in block.deleted.ranges() {
-                if first > seq {
-                    break;
-                }
-                seq = seq.max(last + 1);
-            }
-            (seq <= block.last.seq).then_some(seq)
-        })
+        Ok(Purged { msgs: before - self.catalog.msgs(), position })
     }
 
     /// The sequences between the first and the last that hold no message, those in flight aside.
     pub fn deleted(&self) -> SequenceSet {
         let mut deleted = SequenceSet::new();
-        let mut next = self.first().seq;
-        for block in self.blocks.iter().filter(|block| !block.is_empty()) {
+        let mut next = self.catalog.first().seq;
+        for block in self.catalog.blocks().iter().filter(|block| !block.is_empty()) {
             if block.first.seq > next {
                 deleted.insert_range(next, block.first.seq - 1);
             }
             block.deleted.ranges().for_each(|(first, last)| deleted.insert_range(first, last));
             next = block.last.seq + 1;
         }
-        if self.msgs > 0 && next <= self.last.seq {
-            deleted.insert_range(next, self.last.seq);
+        if self.catalog.msgs() > 0 && next <= self.catalog.last().seq {
+            deleted.insert_range(next, self.catalog.last().seq);
         }
         deleted
     }

@@ -177,6 +177,18 @@ impl FileBacking {
         Ok(())
     }
 
+    /// Rotates the keys if a previous one is configured.
+    pub(super) fn leave_previous_key(&self) -> Result<()> {
+        if self.location.keys.as_ref().is_none_or(|keys| keys.previous.is_none()) {
+            return Ok(());
+        }
+        match self.rotate_keys() {
+            // The previous key opens the rest at the next start, too.
+            Err(error) if error.is_disk_full() => Ok(()),
+            rotated => rotated.map(|_| ()),
+        }
+    }
+
     /// Writes the key files that only the previous key opens anew, so that the current one does. Blocks stay as they are,
     /// and so do their own keys. Returns how many files were written.
     pub(super) fn rotate_keys(&self) -> Result<u64> {

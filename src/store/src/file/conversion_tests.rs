@@ -2,6 +2,7 @@ use disk::{CrashOutcome, Disk, SimDisk};
 use store_format::cipher::{Cipher, ServerKey};
 
 use super::*;
+use crate::stream_store::StreamStore;
 use crate::{Error, NewMessage};
 
 const DIR: &str = "/data/jetstream/A/streams/TURNED";

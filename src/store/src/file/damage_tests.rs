@@ -14,6 +14,7 @@ use store_inspect::verify::{Depth, VerifiedStream, verify_stream};
 
 use super::*;
 use crate::directory::StoreDirectory;
+use crate::stream_store::StreamStore;
 use crate::{Limits, NewMessage, Purge};
 
 const DIR: &str = "/data/jetstream/A/streams/S";

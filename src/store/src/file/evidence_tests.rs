@@ -7,6 +7,7 @@ use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
 use store_inspect::verify::{Depth, verify_stream};
 
 use super::*;
+use crate::stream_store::StreamStore;
 use crate::{Limits, NewMessage, Purge, Removal};
 
 const DIR: &str = "/data/jetstream/A/streams/MARKED";
@@ -117,7 +118,7 @@ fn a_torn_tail_that_was_never_acknowledged_is_no_loss() {
                 let mut store = open(&disk);
                 assert_eq!((store.lost().seqs.len(), store.lost().bytes), (0, 0), "start {next}: {:?}", store.lost());
                 assert!(live(&mut store).starts_with(&(1..=17).collect::<Vec<u64>>()));
-                let seq = store.last_edge().seq + 1;
+                let seq = store.catalog().last().seq + 1;
                 append(&mut store, seq..=seq + 5);
                 let blocks = disk.files().into_iter().filter(|(path, _)| {
                     path.starts_with("/data/jetstream") && path.extension().is_some_and(|kind| kind == "blk")

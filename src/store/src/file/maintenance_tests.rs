@@ -10,6 +10,7 @@ use store_format::compression::is_compressed;
 use store_format::index::Index;
 
 use super::*;
+use crate::stream_store::StreamStore;
 use crate::{Durability, Lost, NewMessage, Removal};
 
 #[test]

@@ -81,35 +81,14 @@ impl FileStore {
     /// The disk fails, or the keys do not fit: then no file was touched.
     pub fn open(location: StoreLocation, config: StoreConfig, now: Timestamp) -> Result<Self> {
         let (mut store, missing) = open::open(location, config)?;
-        store.leave_previous_key()?;
+        store.backing().leave_previous_key()?;
         // Before limits count by subject.
-        store.settle_subjects();
+        store.reader().settle_subjects();
         store.enforce_limits()?;
         store.expire(now)?;
         store.note_missing_blocks(missing, now);
         store.take_usage_change();
         Ok(store)
-    }
-
-    /// Rotates the keys if a previous one is configured.
-    fn leave_previous_key(&mut self) -> Result<()> {
-        if self.backing().location.keys.as_ref().is_none_or(|keys| keys.previous.is_none()) {
-            return Ok(());
-        }
-        match self.rotate_keys() {
-            // The previous key opens the rest at the next start, too.
-            Err(error) if error.is_disk_full() => Ok(()),
-            rotated => rotated.map(|_| ()),
-        }
-    }
-
-    /// Makes the current key open everything of the stream and its blocks that only the previous one opens. Only key
-    /// files are written, each in one step, so a crash leaves each with the old or the new key. Returns how many.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
-    pub(crate) fn rotate_keys(&mut self) -> Result<u64> {
-        self.backing().rotate_keys()
     }
 }
 

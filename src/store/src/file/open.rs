@@ -48,7 +48,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
     if fit != Fit::Whole && store.config().durability == Durability::Synced {
         sync_tail(&store, high_water.as_ref().map_or(0, |mark| mark.seq))?;
     }
-    heed_high_water(&mut store, known, high_water)?;
+    store.resume_high_water(known, high_water)?;
     if !is_told {
         heed_witnesses(&mut store);
     }
@@ -77,7 +77,7 @@ fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
     /// More blocks than one sync ever waits for.
     const BLOCKS_MAX: usize = 16;
     let (backing, mut has_synced) = (store.backing(), false);
-    for number in store.last_blocks_after(durable_seq).take(BLOCKS_MAX) {
+    for number in store.catalog().last_blocks_after(durable_seq).take(BLOCKS_MAX) {
         match backing.disk().open(&backing.block_path(number), OpenMode::Read) {
             Err(error) if error.is_not_found() => continue,
             file => file?.sync_data()?,
@@ -87,24 +87,9 @@ fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
     if has_synced { Ok(backing.disk().sync_dir(&backing.msgs_dir())?) } else { Ok(()) }
 }
 
-/// Reports what is missing at the end if the store had come further than it is.
-fn heed_high_water(store: &mut FileStore, known: u64, high_water: Option<HighWater>) -> Result<()> {
-    let last = store.last_edge();
-    match high_water.filter(|mark| mark.counts_for(last.seq, last.time)) {
-        Some(mark) => {
-            store.note_missing_tail(known, Edge { seq: mark.seq, time: mark.time }, mark.purging_below);
-            store.start_high_water(mark.seq);
-            store.finish_purge(mark.purging_below)?;
-            store.start_first_block(mark.first.map_or(0, |(number, _)| number));
-        }
-        None => store.drop_high_water(),
-    }
-    Ok(())
-}
-
 /// Reports what is missing at the end if the files beside the blocks tell of more than the blocks and the high-water mark do.
 fn heed_witnesses(store: &mut FileStore) {
-    let (location, last) = (&store.backing().location, store.last_edge());
+    let (location, last) = (&store.backing().location, store.catalog().last());
     let open = |context: &str, file: &[u8]| location.keys.as_ref()?.open(context, file);
     let found = witnesses(&location.disk, &location.dir, store.backing().stream(), &open);
     if let Some((seq, time)) = proven_last(&found, last.seq) {
@@ -190,7 +175,7 @@ fn from_index(mut backing: FileBacking, config: StoreConfig, index: Index) -> Re
 
 /// Takes expiries from `thw.db`, and from the messages that it does not cover.
 fn restore_expiries(store: &mut FileStore) -> Result<()> {
-    let last_seq = store.last_edge().seq;
+    let last_seq = store.catalog().last().seq;
     let written = store.backing().read_expiries()?.filter(|written| written.stamp <= last_seq + 1);
     let covered = written.as_ref().map_or(0, |written| written.stamp);
     for (expires_at, seq) in written.into_iter().flat_map(|written| written.entries) {

@@ -9,6 +9,7 @@ use super::*;
 use crate::consumer::FileConsumerStore;
 use crate::consumer_store::{AckPolicy, ConsumerStoreConfig, Delivery};
 use crate::directory::StoreDirectory;
+use crate::stream_store::StreamStore;
 use crate::{ConsumerStore, Durability, NewMessage};
 
 const STORES: u64 = 60;

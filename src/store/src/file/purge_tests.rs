@@ -3,6 +3,7 @@
 use disk::{CrashOutcome, SimDisk};
 
 use super::*;
+use crate::stream_store::StreamStore;
 use crate::{Filter, NewMessage, Purge, Purged};
 
 const DIR: &str = "/data/jetstream/A/streams/S";

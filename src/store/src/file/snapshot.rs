@@ -12,6 +12,7 @@ use super::{FileStore, StagedFiles, StoreLocation};
 use crate::blocks::{Backing, BlockStore};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
+use crate::replica_store::ReplicaStore;
 use crate::snapshot_write::SNAPSHOT;
 
 /// The directory of a stream's snapshot.
@@ -42,7 +43,7 @@ impl FileStore {
         snapshot.map(Some).map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })
     }
 
-    /// Opens a store exactly as its snapshot describes it, to apply a log to it (see [`BlockStore::begin_applying`]). Whatever the
+    /// Opens a store exactly as its snapshot describes it, to apply a log to it (see [`ReplicaStore::begin_applying`]). Whatever the
     /// blocks hold after that state is cut off. Nothing expires, and no limit is enforced. Only the last block is read.
     ///
     /// # Errors
@@ -76,7 +77,7 @@ impl FileStore {
         store.resume_applying(snapshot);
         store.doom_files(dead);
         damaged.into_iter().try_for_each(|number| store.scrub_number(number).map(drop))?;
-        store.leave_previous_key()?;
+        store.backing().leave_previous_key()?;
         if has_keys {
             store.start_reforming()?;
         }

@@ -80,7 +80,8 @@ fn check(store: &mut FileStore, truth: &Value, what: &str) {
         .map(|(subject, total)| (subject.clone(), number(total)))
         .collect();
     assert_eq!(subjects, expected_subjects, "{what}");
-    let deleted: Vec<u64> = (state.first_seq.max(1)..=state.last_seq).filter(|seq| !store.is_live(*seq)).collect();
+    let deleted: Vec<u64> =
+        (state.first_seq.max(1)..=state.last_seq).filter(|seq| !store.catalog().is_live(*seq)).collect();
     let expected_deleted: Vec<u64> = expected["deleted"].as_array().into_iter().flatten().map(number).collect();
     assert_eq!(deleted.len() as u64, state.deleted, "{what}");
     if state.msgs > 0 {
@@ -321,7 +322,7 @@ fn messages_are_found_by_time_beside_blocks_of_erased_ones() {
     let config = StoreConfig { block_len: 100, ..StoreConfig::new("S") };
     let mut store = FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH).expect("opens");
     let append = |store: &mut FileStore| {
-        let next = store.last_edge().seq + 1;
+        let next = store.catalog().last().seq + 1;
         store.append(NewMessage { subject: b"a", headers: b"", payload: b"" }, at(next)).expect("there is space");
         store.sync_now().expect("the disk works");
     };
@@ -340,7 +341,7 @@ fn messages_are_found_by_time_beside_blocks_of_erased_ones() {
     drop(store);
     let mut store = FileStore::open(location, config, Timestamp::EPOCH).expect("opens after a kill");
     for seq in 1..=31 {
-        let next = (seq..=31).find(|seq| store.is_live(*seq));
+        let next = (seq..=31).find(|seq| store.catalog().is_live(*seq));
         assert_eq!(Some(store.seq_from_time(at(seq)).expect("the disk works")), next, "from {seq}");
     }
 }
@@ -353,7 +354,7 @@ fn the_last_message_outlives_blocks_of_tombstones_behind_it() {
     let mut store = FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH).expect("opens");
     let message = NewMessage { subject: b"a", headers: b"", payload: &[0; 20] };
     (1..=60).for_each(|_| _ = store.append(message, Timestamp::EPOCH).expect("there is space"));
-    let is_full = |store: &FileStore| store.blocks().back().is_some_and(|block| block.raw_len > Some(250));
+    let is_full = |store: &FileStore| store.catalog().blocks().back().is_some_and(|block| block.raw_len > Some(250));
     while !is_full(&store) {
         store.append(message, Timestamp::EPOCH).expect("there is space");
     }
@@ -627,9 +628,9 @@ fn a_rotated_key_opens_everything_alone() {
     let keys = location.keys.clone().expect("it is encrypted");
     let both = StoreKeys { current: ServerKey::new("new"), previous: Some(keys.current.clone()), ..keys.clone() };
     let here = StoreLocation { keys: Some(both), ..location.clone() };
-    let mut store = FileStore::open(here, config.clone(), Timestamp::EPOCH).expect("opens");
+    let store = FileStore::open(here, config.clone(), Timestamp::EPOCH).expect("opens");
     let blocks: Vec<_> = disk.files().into_iter().filter(|(path, _)| path.ends_with("2.blk")).collect();
-    assert_eq!(store.rotate_keys().expect("the disk works"), 0, "opening has done that");
+    assert_eq!(store.backing().rotate_keys().expect("the disk works"), 0, "opening has done that");
     drop(store);
     assert!(blocks.iter().all(|(path, bytes)| disk.contents(path).as_ref() == Some(bytes)));
     let new = StoreKeys { current: ServerKey::new("new"), ..keys };

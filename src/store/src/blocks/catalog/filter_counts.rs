@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::Block;
+use crate::blocks::Block;
 use crate::filter::Filter;
 
 /// At most so many sets of filters are remembered.
@@ -83,6 +83,7 @@ impl BlockCounts {
     }
 
     pub(super) fn note(&mut self, block: &Block, count: BlockCount) {
+        debug_assert!(count.matches <= count.msgs);
         self.by_block.insert(block.number, count);
     }
 }

@@ -6,7 +6,8 @@ use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MAX, Record, RecordFault, RecordKind};
 
-use super::{Backing, BlockStore, Edge};
+use super::MessageReader;
+use crate::blocks::{Backing, Edge};
 use crate::error::Result;
 
 /// A message this close behind the last one goes on with it: then a whole block is worth reading.
@@ -44,7 +45,7 @@ pub(super) struct Alone {
     subject: Vec<u8>,
 }
 
-impl<B: Backing> BlockStore<B> {
+impl<B: Backing> MessageReader<'_, B> {
     /// Reads one record from where it is known to be; `None` if that is not known or does not prove true.
     pub(super) fn read_alone<T>(
         &mut self,
@@ -52,7 +53,7 @@ impl<B: Backing> BlockStore<B> {
         seq: u64,
         take: &mut impl FnMut(&Record<'_>, usize) -> T,
     ) -> Result<Option<T>> {
-        let Some(block) = self.blocks.get(index) else { return Ok(None) };
+        let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
         let Some(before) = block.places.as_ref().and_then(|places| places.offset_before(seq)) else { return Ok(None) };
         let (number, mut offset, mut wanted) = (block.number, u64::from(before), PART_LEN);
         let hasher = Hasher::for_block(&self.config.name, number);
@@ -123,15 +124,16 @@ impl<B: Backing> BlockStore<B> {
             return Ok(Some(candidates.seqs.len() as u64));
         }
         // What looks like a proven one is proven too.
-        let Some(block) = self.blocks.get(index) else { return Ok(None) };
+        let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
         let all = block.places.iter().flat_map(|places| places.candidates(subject, range.0, range.1));
         Ok(Some(all.filter(|seq| block.is_live(*seq)).count() as u64))
     }
 
     /// The live messages of a block that may be on a subject, from one end on, if that can be told without the block.
     fn candidates(&self, index: usize, subject: &[u8], (from, to): (u64, u64), end: End) -> Option<Candidates> {
-        let block = self.blocks.get(index).filter(|block| block.content.is_none())?;
-        let places = block.places.as_ref().filter(|places| places.has_subjects() && !self.cache.needs_recount)?;
+        let block = self.catalog.blocks.get(index).filter(|block| block.content.is_none())?;
+        let places =
+            block.places.as_ref().filter(|places| places.has_subjects() && !self.catalog.cache.needs_recount)?;
         let all = places.candidates(subject, from, to);
         let is_live = |seq: &u64| block.is_live(*seq);
         let mut seqs: Vec<u64> = match end {
@@ -162,19 +164,19 @@ impl<B: Backing> BlockStore<B> {
 
     /// Whether a message is on a subject; `None` if it could not be read.
     fn is_alone_on(&mut self, index: usize, seq: u64, subject: &[u8]) -> Result<Option<bool>> {
-        Ok(self.look_alone(index, seq)?.then(|| self.cache.alone.subject == subject))
+        Ok(self.look_alone(index, seq)?.then(|| self.catalog.cache.alone.subject == subject))
     }
 
     /// Takes a message off the books without its block; `None` if the block has to be in memory for that, or is.
-    pub(super) fn take_alone(&mut self, index: usize, seq: u64) -> Result<Option<Timestamp>> {
-        let Some(block) = self.blocks.get(index) else { return Ok(None) };
-        let is_next = seq.wrapping_sub(self.cache.last_taken) <= NEAR;
-        self.cache.last_taken = seq;
+    pub(super) fn take_alone(&mut self, index: usize, seq: u64) -> Result<Option<(Timestamp, u64)>> {
+        let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
+        let is_next = seq.wrapping_sub(self.catalog.cache.last_taken) <= NEAR;
+        self.catalog.cache.last_taken = seq;
         if block.content.is_some()
             || block.places.is_none()
             || is_next
             || !block.is_live(seq)
-            || self.cache.needs_recount
+            || self.catalog.cache.needs_recount
         {
             return Ok(None);
         }
@@ -187,33 +189,41 @@ impl<B: Backing> BlockStore<B> {
             let Some(time) = self.read_alone(index, seq, &mut |record, _| record.timestamp)? else { return Ok(None) };
             next = Some(Edge { seq, time });
         }
-        let (time, len) = (self.cache.alone.time, self.cache.alone.len);
-        self.cache.subject.clone_from(&self.cache.alone.subject);
-        let Some(block) = self.blocks.get_mut(index) else { return Ok(None) };
+        let (time, len) = (self.catalog.cache.alone.time, self.catalog.cache.alone.len);
+        self.catalog.cache.subject.clone_from(&self.catalog.cache.alone.subject);
+        let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok(None) };
         block.take_off(seq, len, |_| next);
-        self.strike(seq, len);
-        Ok(Some(time))
+        self.catalog.strike(seq, len);
+        Ok(Some((time, len)))
+    }
+
+    /// The length of the oldest record on a subject; 0 if there is none.
+    pub(crate) fn first_len_on(&mut self, subject: &[u8]) -> Result<u64> {
+        match self.catalog.subjects.get(subject).map_or(Ok(None), |share| self.first_of(subject, share))? {
+            Some((index, seq)) => self.len_of(index, seq),
+            None => Ok(0),
+        }
     }
 
     /// The length of a live message's record.
-    pub(super) fn len_of(&mut self, index: usize, seq: u64) -> Result<u64> {
-        if self.blocks.get(index).is_some_and(|block| block.content.is_none()) && self.look_alone(index, seq)? {
-            return Ok(self.cache.alone.len);
+    fn len_of(&mut self, index: usize, seq: u64) -> Result<u64> {
+        if self.catalog.blocks.get(index).is_some_and(|block| block.content.is_none()) && self.look_alone(index, seq)? {
+            return Ok(self.catalog.cache.alone.len);
         }
         self.ensure_loaded(index)?;
-        let content = self.blocks.get(index).and_then(|block| block.content.as_ref());
+        let content = self.catalog.blocks.get(index).and_then(|block| block.content.as_ref());
         Ok(content.and_then(|content| content.slot(seq)).map_or(0, |slot| slot.len()))
     }
 
     /// The live message that follows one in its block.
     fn next_known(&self, index: usize, seq: u64) -> Option<u64> {
-        let block = self.blocks.get(index)?;
+        let block = self.catalog.blocks.get(index)?;
         block.places.as_ref()?.seqs_from(seq + 1).find(|next| block.is_live(*next))
     }
 
     /// Reads a message into the place for one; whether that worked.
     fn look_alone(&mut self, index: usize, seq: u64) -> Result<bool> {
-        if self.cache.alone.seq == seq {
+        if self.catalog.cache.alone.seq == seq {
             return Ok(true);
         }
         let mut take = |record: &Record<'_>, len: usize| {
@@ -221,7 +231,7 @@ impl<B: Backing> BlockStore<B> {
             Alone { seq, time: record.timestamp, len: len as u64, subject }
         };
         let Some(alone) = self.read_alone(index, seq, &mut take)? else { return Ok(false) };
-        self.cache.alone = alone;
+        self.catalog.cache.alone = alone;
         Ok(true)
     }
 }

@@ -4,14 +4,15 @@ use clock::Timestamp;
 use store_format::record::Record;
 
 use super::alone::{End, NEAR};
-use super::{Backing, Block, BlockStore};
+use super::{Catalog, MessageReader};
+use crate::blocks::{Backing, Block};
 use crate::error::{Error, Result};
 use crate::filter::Filter;
 use crate::message::StoredMessage;
 use crate::per_subject::SubjectShare;
 use crate::state::SubjectState;
 
-impl<B: Backing> BlockStore<B> {
+impl<B: Backing> MessageReader<'_, B> {
     /// Loads the message with this sequence; `None` if there is none.
     ///
     /// # Errors
@@ -20,7 +21,7 @@ impl<B: Backing> BlockStore<B> {
         self.read_record(seq, StoredMessage::from_record)
     }
 
-    /// As [`BlockStore::load_seq`], into a message whose memory is used again; whether there is one.
+    /// As [`MessageReader::load_seq`], into a message whose memory is used again; whether there is one.
     ///
     /// # Errors
     /// The disk fails.
@@ -28,7 +29,7 @@ impl<B: Backing> BlockStore<B> {
         Ok(self.read_record(seq, |record| message.fill(record))?.is_some())
     }
 
-    /// As [`BlockStore::load_next`], into a message whose memory is used again; whether there is one.
+    /// As [`MessageReader::load_next`], into a message whose memory is used again; whether there is one.
     ///
     /// # Errors
     /// The disk fails.
@@ -41,14 +42,14 @@ impl<B: Backing> BlockStore<B> {
 
     /// Hands the record of a durable message to `take`.
     fn read_record<T>(&mut self, seq: u64, mut take: impl FnMut(&Record<'_>) -> T) -> Result<Option<T>> {
-        self.cache.lookups += 1;
-        if seq > self.visible_last() {
+        self.catalog.cache.lookups += 1;
+        if seq > self.catalog.visible_last(self.ledger) {
             return Ok(None);
         }
-        let Some(index) = self.block_index(seq) else { return Ok(None) };
-        let Some(block) = self.blocks.get(index).filter(|block| block.is_live(seq)) else { return Ok(None) };
-        let is_next = seq.wrapping_sub(self.cache.last_read) <= NEAR;
-        self.cache.last_read = seq;
+        let Some(index) = self.catalog.block_index(seq) else { return Ok(None) };
+        let Some(block) = self.catalog.blocks.get(index).filter(|block| block.is_live(seq)) else { return Ok(None) };
+        let is_next = seq.wrapping_sub(self.catalog.cache.last_read) <= NEAR;
+        self.catalog.cache.last_read = seq;
         if block.content.is_none() && !is_next {
             // One of many places: not worth a whole block.
             if let Some(taken) = self.read_alone(index, seq, &mut |record, _| take(record))? {
@@ -56,7 +57,7 @@ impl<B: Backing> BlockStore<B> {
             }
         }
         let Some(index) = self.live_block(seq)? else { return Ok(None) };
-        let content = self.blocks.get(index).and_then(|block| block.content.as_ref());
+        let content = self.catalog.blocks.get(index).and_then(|block| block.content.as_ref());
         Ok(content.and_then(|content| Some(take(&content.record(content.slot(seq)?)?))))
     }
 
@@ -90,7 +91,7 @@ impl<B: Backing> BlockStore<B> {
         self.last_match(filter)?.map_or(Ok(None), |seq| self.load_seq(seq))
     }
 
-    /// As [`BlockStore::load_last`], into a message whose memory is used again; whether there is one.
+    /// As [`MessageReader::load_last`], into a message whose memory is used again; whether there is one.
     ///
     /// # Errors
     /// The disk fails.
@@ -107,16 +108,16 @@ impl<B: Backing> BlockStore<B> {
 
     /// The last durable message on a subject.
     pub(super) fn last_on(&mut self, subject: &[u8]) -> Result<Option<u64>> {
-        let Some(share) = self.subjects.get(subject) else { return Ok(None) };
-        if share.last_seq != 0 && share.last_seq <= self.visible_last() {
+        let Some(share) = self.catalog.subjects.get(subject) else { return Ok(None) };
+        if share.last_seq != 0 && share.last_seq <= self.catalog.visible_last(self.ledger) {
             return Ok(Some(share.last_seq));
         }
         let Some(seq) = self.previous_match(&[Filter::literally(subject)], u64::MAX)? else { return Ok(None) };
         if self.ledger.first_in_flight().is_none()
-            && let Some(index) = self.block_index(seq)
-            && let Some(block) = self.blocks.get(index)
+            && let Some(index) = self.catalog.block_index(seq)
+            && let Some(block) = self.catalog.blocks.get(index)
         {
-            self.subjects.set_last(subject, seq, block.number);
+            self.catalog.subjects.set_last(subject, seq, block.number);
             if !block.are_lasts_known {
                 self.learn_lasts(index);
             }
@@ -124,16 +125,10 @@ impl<B: Backing> BlockStore<B> {
         Ok(Some(seq))
     }
 
-    /// The sequence of the last message on a subject, durable or not: 0 if there is none, `None` if only a search can find it.
-    #[must_use]
-    pub fn newest_on(&self, subject: &[u8]) -> Option<u64> {
-        self.subjects.get(subject).map_or(Some(0), |share| Some(share.last_seq).filter(|seq| *seq != 0))
-    }
-
     /// Notes the last message of each subject that ends in a block, now that the block is in memory: after a start from
     /// the written state every block would be read for nearly every subject otherwise.
     fn learn_lasts(&mut self, index: usize) {
-        let Self { blocks, subjects, .. } = self;
+        let Catalog { blocks, subjects, .. } = &mut *self.catalog;
         let Some(block) = blocks.get_mut(index) else { return };
         let Some(content) = &block.content else { return };
         for (subject, _, last_seq, _) in content.edges(&[], u64::MAX) {
@@ -164,24 +159,25 @@ impl<B: Backing> BlockStore<B> {
 
     fn subjects_matching(&self, filters: &[Filter]) -> Vec<Vec<u8>> {
         let mut subjects = Vec::new();
-        self.subjects.for_matching(filters, |subject, _| subjects.push(subject.to_vec()));
+        self.catalog.subjects.for_matching(filters, |subject, _| subjects.push(subject.to_vec()));
         subjects
     }
 
-    pub(super) fn next_match(&mut self, filters: &[Filter], from: u64) -> Result<Option<u64>> {
-        let to = self.visible_last();
-        let Some(start) = self.block_index(from.max(1)).filter(|_| from <= to) else { return Ok(None) };
+    pub(crate) fn next_match(&mut self, filters: &[Filter], from: u64) -> Result<Option<u64>> {
+        let to = self.catalog.visible_last(self.ledger);
+        let Some(start) = self.catalog.block_index(from.max(1)).filter(|_| from <= to) else { return Ok(None) };
         let mut index = start;
-        while let Some(block) = self.blocks.get(index).filter(|block| block.first.seq <= to) {
+        while let Some(block) = self.catalog.blocks.get(index).filter(|block| block.first.seq <= to) {
             // The block at hand is worth a look before all matching subjects are.
             if index > start || block.content.is_none() {
-                let Some(number) = self.subjects.next_block(filters, block.number) else { return Ok(None) };
+                let Some(number) = self.catalog.subjects.next_block(filters, block.number) else { return Ok(None) };
                 if number > block.number {
-                    index = self.blocks.partition_point(|block| block.number < number);
+                    index = self.catalog.blocks.partition_point(|block| block.number < number);
                     continue;
                 }
             }
             if let Some(seq) = self.first_match_in(index, filters, from, to)? {
+                debug_assert!((from..=to).contains(&seq), "reads see only durable messages");
                 return Ok(Some(seq));
             }
             index += 1;
@@ -190,8 +186,8 @@ impl<B: Backing> BlockStore<B> {
     }
 
     fn first_match_in(&mut self, index: usize, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>> {
-        self.cache.lookups += 1;
-        if self.blocks.get(index).is_none_or(Block::is_empty) {
+        self.catalog.cache.lookups += 1;
+        if self.catalog.blocks.get(index).is_none_or(Block::is_empty) {
             return Ok(None);
         }
         if let [only] = filters
@@ -201,24 +197,25 @@ impl<B: Backing> BlockStore<B> {
             return Ok(found);
         }
         self.ensure_loaded_for(index, filters)?;
-        let Some(block) = self.blocks.get(index) else { return Ok(None) };
+        let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
         let from = from.max(block.first.seq);
         Ok(block.content.as_ref().and_then(|content| content.first_match(filters, from, to, &block.deleted)))
     }
 
     pub(super) fn previous_match(&mut self, filters: &[Filter], from: u64) -> Result<Option<u64>> {
-        let to = from.min(self.visible_last());
-        let mut index = self.block_index(to);
-        while let Some(block) = index.and_then(|index| self.blocks.get(index)) {
-            let Some(number) = self.subjects.previous_block(filters, block.number) else { return Ok(None) };
+        let to = from.min(self.catalog.visible_last(self.ledger));
+        let mut index = self.catalog.block_index(to);
+        while let Some(block) = index.and_then(|index| self.catalog.blocks.get(index)) {
+            let Some(number) = self.catalog.subjects.previous_block(filters, block.number) else { return Ok(None) };
             if number < block.number {
-                index = self.blocks.partition_point(|block| block.number <= number).checked_sub(1);
+                index = self.catalog.blocks.partition_point(|block| block.number <= number).checked_sub(1);
                 continue;
             }
             let Some(at) = index else { break };
             if !block.is_empty() && block.first.seq <= to {
                 let found = self.last_match_in(at, filters, to)?;
                 if found.is_some() {
+                    debug_assert!(found <= Some(to), "reads see only durable messages");
                     return Ok(found);
                 }
             }
@@ -228,7 +225,7 @@ impl<B: Backing> BlockStore<B> {
     }
 
     fn last_match_in(&mut self, index: usize, filters: &[Filter], to: u64) -> Result<Option<u64>> {
-        self.cache.lookups += 1;
+        self.catalog.cache.lookups += 1;
         if let [only] = filters
             && let Some(subject) = only.literal()
             && let Some(found) = self.find_alone(index, subject, (0, to), End::Last)?
@@ -236,25 +233,20 @@ impl<B: Backing> BlockStore<B> {
             return Ok(found);
         }
         self.ensure_loaded_for(index, filters)?;
-        let Some(block) = self.blocks.get(index) else { return Ok(None) };
+        let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
         let content = block.content.as_ref();
         Ok(content.and_then(|found| found.last_match(filters, block.first.seq, to, &block.deleted)))
     }
 
-    /// The first message on a subject, durable or not: its block and its sequence.
-    pub(super) fn first_on(&mut self, subject: &[u8]) -> Result<Option<(usize, u64)>> {
-        self.subjects.get(subject).map_or(Ok(None), |share| self.first_of(subject, share))
-    }
-
-    /// The same of a subject whose share is at hand.
-    pub(super) fn first_of(&mut self, subject: &[u8], share: SubjectShare) -> Result<Option<(usize, u64)>> {
+    /// The first message on a subject, durable or not: the index of its block and its sequence.
+    pub(crate) fn first_of(&mut self, subject: &[u8], share: SubjectShare) -> Result<Option<(usize, u64)>> {
         let filter = [Filter::literally(subject)];
-        let start = self.blocks.partition_point(|block| block.number < share.first_block());
-        for index in start..self.blocks.len() {
+        let start = self.catalog.blocks.partition_point(|block| block.number < share.first_block());
+        for index in start..self.catalog.blocks.len() {
             if let Some(seq) = self.first_match_in(index, &filter, 0, u64::MAX)? {
-                let number = self.blocks.get(index).map_or(0, |block| block.number);
+                let number = self.catalog.blocks.get(index).map_or(0, |block| block.number);
                 if number > share.first_block() {
-                    self.subjects.raise_first_block(subject, number);
+                    self.catalog.subjects.raise_first_block(subject, number);
                 }
                 return Ok(Some((index, seq)));
             }
@@ -269,16 +261,16 @@ impl<B: Backing> BlockStore<B> {
     /// # Errors
     /// The disk fails.
     pub fn seq_from_time(&mut self, time: Timestamp) -> Result<u64> {
-        let to = self.visible_last();
+        let to = self.catalog.visible_last(self.ledger);
         // An erased record has no time, and a block may end with one.
         let may_have =
             |block: &Block| !block.is_empty() && (block.last.time >= time || block.last.time == Timestamp::EPOCH);
-        for index in 0..self.blocks.len() {
-            if !self.blocks.get(index).is_some_and(may_have) {
+        for index in 0..self.catalog.blocks.len() {
+            if !self.catalog.blocks.get(index).is_some_and(may_have) {
                 continue;
             }
             self.ensure_loaded(index)?;
-            let Some(block) = self.blocks.get(index) else { break };
+            let Some(block) = self.catalog.blocks.get(index) else { break };
             let Some(content) = &block.content else { continue };
             if let Some(slot) = content.first_since(time, |seq| block.is_live(seq)) {
                 return Ok(slot.seq.min(to + 1));
@@ -287,34 +279,21 @@ impl<B: Backing> BlockStore<B> {
         Ok(to + 1)
     }
 
-    /// Live messages by subject, for the subjects that a filter stands for, in order.
-    pub fn subject_totals(&self, filter: &Filter) -> Vec<(Vec<u8>, u64)> {
-        let hidden = self.hidden_by_subject();
-        let mut totals = Vec::new();
-        self.subjects.for_matching(std::slice::from_ref(filter), |subject, share| {
-            let hidden = if hidden.is_empty() { 0 } else { hidden.get(subject).copied().unwrap_or(0) };
-            if share.total > hidden {
-                totals.push((subject.to_vec(), share.total - hidden));
-            }
-        });
-        totals
-    }
-
     /// First and last sequence and count of every subject that the filters stand for, in order of subject.
     ///
     /// # Errors
     /// The disk fails.
     pub fn subject_states(&mut self, filters: &[Filter]) -> Result<Vec<SubjectState>> {
-        let Some((low, high)) = self.subjects.block_span(filters) else { return Ok(Vec::new()) };
-        let to = self.visible_last();
+        let Some((low, high)) = self.catalog.subjects.block_span(filters) else { return Ok(Vec::new()) };
+        let to = self.catalog.visible_last(self.ledger);
         let mut states = std::collections::BTreeMap::<Vec<u8>, SubjectState>::new();
-        for index in 0..self.blocks.len() {
-            let Some(block) = self.blocks.get(index) else { break };
+        for index in 0..self.catalog.blocks.len() {
+            let Some(block) = self.catalog.blocks.get(index) else { break };
             if block.number < low || block.number > high || block.is_empty() {
                 continue;
             }
             self.ensure_indexed(index)?;
-            let content = self.blocks.get(index).and_then(|block| block.content.as_ref());
+            let content = self.catalog.blocks.get(index).and_then(|block| block.content.as_ref());
             for (subject, first_seq, last_seq, count) in content.into_iter().flat_map(|found| found.edges(filters, to))
             {
                 let fresh = || SubjectState { subject: subject.to_vec(), msgs: 0, first_seq, last_seq };
@@ -324,5 +303,19 @@ impl<B: Backing> BlockStore<B> {
             }
         }
         Ok(states.into_values().collect())
+    }
+
+    /// The live messages of a block up to sequence `to` that filters stand for, ascending.
+    pub(crate) fn matches_in(&mut self, index: usize, filters: &[Filter], to: u64) -> Result<Vec<u64>> {
+        if let [only] = filters
+            && let Some(subject) = only.literal()
+            && let Some(found) = self.list_alone(index, subject, (0, to))?
+        {
+            return Ok(found);
+        }
+        self.ensure_loaded_for(index, filters)?;
+        let Some(block) = self.catalog.blocks.get(index) else { return Ok(Vec::new()) };
+        let Some(content) = &block.content else { return Ok(Vec::new()) };
+        Ok(content.matches(filters, (block.first.seq, to), &block.deleted).collect())
     }
 }

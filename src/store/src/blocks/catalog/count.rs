@@ -5,8 +5,9 @@
 
 use std::ops::{ControlFlow, Range};
 
+use super::MessageReader;
 use super::filter_counts::{BlockCount, BlockCounts};
-use super::{Backing, BlockStore};
+use crate::blocks::Backing;
 use crate::error::Result;
 use crate::filter::{Filter, any_matches};
 use crate::per_subject::SubjectShare;
@@ -39,38 +40,38 @@ impl Border {
     }
 }
 
-impl<B: Backing> BlockStore<B> {
+impl<B: Backing> MessageReader<'_, B> {
     /// How many messages from `from` on the filters stand for.
     ///
     /// # Errors
     /// The disk fails.
     pub fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64> {
-        let to = self.visible_last();
+        let to = self.catalog.visible_last(self.ledger);
         if from > to {
             return Ok(0);
         }
         if filters.is_empty() || filters.iter().any(Filter::is_all) {
             return Ok(self.count_live(from, to));
         }
-        let Some(index) = self.block_index(from) else { return Ok(0) };
-        let number = self.blocks.get(index).map_or(0, |block| block.number);
+        let Some(index) = self.catalog.block_index(from) else { return Ok(0) };
+        let number = self.catalog.blocks.get(index).map_or(0, |block| block.number);
         let border = Border { index, number, from };
         if let [only] = filters
             && only.literal().is_some()
         {
             return self.count_by_subjects(filters, border).map(Option::unwrap_or_default);
         }
-        let mut counts = self.cache.counts.take(filters);
+        let mut counts = self.catalog.cache.counts.take(filters);
         let count = self.count_with(&mut counts, filters, border, to);
-        self.cache.counts.put(counts);
+        self.catalog.cache.counts.put(counts);
         count
     }
 
     /// Durable matches behind a border for filters that may stand for many subjects.
     fn count_with(&mut self, counts: &mut BlockCounts, filters: &[Filter], border: Border, to: u64) -> Result<u64> {
         let Border { index, from, .. } = border;
-        let (len, first) = (self.blocks.len(), self.first().seq);
-        if self.count_unknown(counts, index + 1..len, to) > 1 && self.subjects.is_covered_by(filters) {
+        let (len, first) = (self.catalog.blocks.len(), self.catalog.first().seq);
+        if self.count_unknown(counts, index + 1..len, to) > 1 && self.catalog.subjects.is_covered_by(filters) {
             self.note_certain(counts, (0, 0), to, true);
         }
         // A block that is full since the last time is not worth a look at the subjects.
@@ -78,12 +79,12 @@ impl<B: Backing> BlockStore<B> {
             return self.count_above(counts, filters, border, to);
         }
         if from <= first {
-            return Ok(self.subjects.total(filters).saturating_sub(self.hidden_matches(filters)));
+            return Ok(self.catalog.subjects.total(filters).saturating_sub(self.hidden_matches(filters)));
         }
         if let Some(count) = self.count_by_subjects(filters, border)? {
             return Ok(count);
         }
-        let span = self.subjects.block_span(filters).unwrap_or((1, 0));
+        let span = self.catalog.subjects.block_span(filters).unwrap_or((1, 0));
         self.note_certain(counts, span, to, false);
         if self.count_unknown(counts, 0..index, to) >= self.count_unknown(counts, index + 1..len, to) {
             return self.count_above(counts, filters, border, to);
@@ -92,17 +93,21 @@ impl<B: Backing> BlockStore<B> {
         for index in 0..index {
             before += self.count_block(counts, index, filters, to)?.matches;
         }
-        Ok((self.subjects.total(filters) - self.hidden_matches(filters)).saturating_sub(before))
+        Ok((self.catalog.subjects.total(filters) - self.hidden_matches(filters)).saturating_sub(before))
     }
 
     /// How many blocks have to be looked at to tell their matches; the messages that came last don't count.
     fn count_unknown(&self, counts: &BlockCounts, indices: Range<usize>, to: u64) -> usize {
-        self.blocks.range(indices).filter(|block| !block.is_empty() && counts.known(block, to).is_none()).count()
+        self.catalog
+            .blocks
+            .range(indices)
+            .filter(|block| !block.is_empty() && counts.known(block, to).is_none())
+            .count()
     }
 
     fn count_above(&mut self, counts: &mut BlockCounts, filters: &[Filter], border: Border, to: u64) -> Result<u64> {
         let mut count = self.count_part(counts, border.index, filters, (border.from, to), to)?;
-        for index in border.index + 1..self.blocks.len() {
+        for index in border.index + 1..self.catalog.blocks.len() {
             count += self.count_block(counts, index, filters, to)?.matches;
         }
         Ok(count)
@@ -111,8 +116,8 @@ impl<B: Backing> BlockStore<B> {
     /// Durable matches behind a border by what the books say of each subject; `None` if that leaves too many in doubt.
     fn count_by_subjects(&mut self, filters: &[Filter], border: Border) -> Result<Option<u64>> {
         let (mut sure, mut unsure) = (0, Vec::new());
-        let is_before_all = border.from <= self.first().seq;
-        let outcome = self.subjects.try_matching(filters, |subject, share| {
+        let is_before_all = border.from <= self.catalog.first().seq;
+        let outcome = self.catalog.subjects.try_matching(filters, |subject, share| {
             match border.count_behind(&share).or(is_before_all.then_some(share.total)) {
                 Some(count) => sure += count,
                 None => unsure.push((subject.to_vec(), share)),
@@ -131,8 +136,8 @@ impl<B: Backing> BlockStore<B> {
 
     /// Live messages in `from..=to`, which costs by blocks and deletions.
     fn count_live(&self, from: u64, to: u64) -> u64 {
-        let start = self.block_index(from).unwrap_or(self.blocks.len());
-        let blocks = self.blocks.iter().skip(start).take_while(|block| block.first.seq <= to);
+        let start = self.catalog.block_index(from).unwrap_or(self.catalog.blocks.len());
+        let blocks = self.catalog.blocks.iter().skip(start).take_while(|block| block.first.seq <= to);
         blocks.map(|block| block.msgs_between(from, to)).sum()
     }
 
@@ -140,11 +145,11 @@ impl<B: Backing> BlockStore<B> {
     fn count_on(&mut self, subject: &[u8], share: SubjectShare, border: Border) -> Result<u64> {
         let Border { index, number, from } = border;
         if number.saturating_sub(share.first_block()) < share.last_block().saturating_sub(number) {
-            let start = self.blocks.partition_point(|block| block.number < share.first_block());
+            let start = self.catalog.blocks.partition_point(|block| block.number < share.first_block());
             let before = self.count_on_in(subject, start..index + 1, (0, from - 1))?;
             Ok(share.total.saturating_sub(before))
         } else {
-            let end = self.blocks.partition_point(|block| block.number <= share.last_block());
+            let end = self.catalog.blocks.partition_point(|block| block.number <= share.last_block());
             self.count_on_in(subject, index..end, (from, u64::MAX))
         }
     }
@@ -153,7 +158,7 @@ impl<B: Backing> BlockStore<B> {
         let filter = [Filter::literally(subject)];
         let mut count = 0;
         for index in indices {
-            if self.blocks.get(index).is_none_or(|block| block.is_empty()) {
+            if self.catalog.blocks.get(index).is_none_or(|block| block.is_empty()) {
                 continue;
             }
             count += match self.count_alone(index, subject, range)? {
@@ -169,14 +174,14 @@ impl<B: Backing> BlockStore<B> {
 
     /// Matches in `from..=to` of a block whose content is in memory.
     fn scan(&self, index: usize, filters: &[Filter], (from, to): (u64, u64)) -> u64 {
-        let Some(block) = self.blocks.get(index) else { return 0 };
+        let Some(block) = self.catalog.blocks.get(index) else { return 0 };
         let Some(content) = &block.content else { return 0 };
         content.matches(filters, (from.max(block.first.seq), to), &block.deleted).count() as u64
     }
 
     /// Notes the blocks of which the subjects tell: those beyond where matches may be, or all if every subject matches.
     fn note_certain(&self, counts: &mut BlockCounts, (low, high): (u64, u64), to: u64, is_everything: bool) {
-        for block in self.blocks.iter().filter(|block| !block.is_empty() && block.first.seq <= to) {
+        for block in self.catalog.blocks.iter().filter(|block| !block.is_empty() && block.first.seq <= to) {
             if is_everything || block.number < low || block.number > high {
                 let (first, last) = (block.first.seq, block.last.seq.min(to));
                 let msgs = block.msgs_between(first, last);
@@ -194,7 +199,8 @@ impl<B: Backing> BlockStore<B> {
         filters: &[Filter],
         to: u64,
     ) -> Result<BlockCount> {
-        let Some(block) = self.blocks.get(index).filter(|block| !block.is_empty() && block.first.seq <= to) else {
+        let Some(block) = self.catalog.blocks.get(index).filter(|block| !block.is_empty() && block.first.seq <= to)
+        else {
             return Ok(BlockCount::default());
         };
         let last = block.last.seq.min(to);
@@ -203,7 +209,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(known);
         }
         self.ensure_loaded(index)?;
-        let Some(block) = self.blocks.get(index) else { return Ok(BlockCount::default()) };
+        let Some(block) = self.catalog.blocks.get(index) else { return Ok(BlockCount::default()) };
         // What reading has shown to be lost is not counted again by half.
         let known = counts.known(block, to).unwrap_or_else(|| BlockCount::none(block));
         let matches = known.matches + self.scan(index, filters, (known.last + 1, last));
@@ -221,8 +227,8 @@ impl<B: Backing> BlockStore<B> {
         (from, until): (u64, u64),
         to: u64,
     ) -> Result<u64> {
-        let known = self.blocks.get(index).and_then(|block| counts.known(block, to));
-        if let (Some(known), Some(block)) = (known, self.blocks.get(index))
+        let known = self.catalog.blocks.get(index).and_then(|block| counts.known(block, to));
+        if let (Some(known), Some(block)) = (known, self.catalog.blocks.get(index))
             && known.last == block.last.seq.min(to)
         {
             if known.matches == 0 {
@@ -238,10 +244,9 @@ impl<B: Backing> BlockStore<B> {
 
     /// Matching messages that are not durable yet.
     fn hidden_matches(&self, filters: &[Filter]) -> u64 {
-        let hidden = self
-            .ledger
-            .iter_in_flight()
-            .filter(|message| self.subject_in_flight(message.seq).is_some_and(|subject| any_matches(filters, subject)));
+        let hidden = self.ledger.iter_in_flight().filter(|message| {
+            self.catalog.subject_in_flight(message.seq).is_some_and(|subject| any_matches(filters, subject))
+        });
         hidden.count() as u64
     }
 
@@ -251,8 +256,8 @@ impl<B: Backing> BlockStore<B> {
     /// The disk fails.
     pub fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64> {
         let (mut count, mut unsure) = (0, Vec::new());
-        let visible_last = self.visible_last();
-        self.subjects.for_matching(filters, |subject, share| {
+        let visible_last = self.catalog.visible_last(self.ledger);
+        self.catalog.subjects.for_matching(filters, |subject, share| {
             if share.last_seq == 0 || share.last_seq > visible_last {
                 unsure.push(subject.to_vec());
             } else if share.last_seq >= from {

@@ -1,0 +1,325 @@
+//! The changes of a [`Catalog`]. Each leaves blocks, totals and subjects in agreement.
+
+use std::collections::VecDeque;
+
+use clock::Timestamp;
+use store_format::SequenceSet;
+use store_format::checksum::Hasher;
+use store_format::record::{Record, RecordKind};
+
+use super::Catalog;
+use crate::blocks::places::Places;
+use crate::blocks::{Block, Content, Edge, Parsed, side_counts};
+use crate::config::StoreConfig;
+use crate::ledger::Ledger;
+use crate::message::StoredMessage;
+use crate::per_subject::SubjectShare;
+
+/// Fewer subjects are spread over so many messages that whole blocks are read for them.
+const MANY_SUBJECTS: u64 = 100;
+
+impl Catalog {
+    /// Reserves memory for `len` more bytes in the last block.
+    pub(crate) fn reserve(&mut self, len: usize, block_len: usize) {
+        if let Some(content) = self.blocks.back_mut().and_then(|block| block.content.as_mut()) {
+            content.make_room(len, block_len);
+        }
+    }
+
+    /// Adds an empty last block. The one before it must be written, because its content may be dropped.
+    pub(crate) fn add_block(&mut self, number: u64, config: &StoreConfig, ledger: &Ledger, is_volatile: bool) {
+        debug_assert!(self.blocks.back().is_some_and(|block| block.number < number), "block numbers ascend");
+        let content = if is_volatile { Content::in_memory(config.block_len) } else { Content::default() };
+        let mut len = 0;
+        if let Some(before) = self.blocks.back_mut().and_then(|block| block.content.as_mut()) {
+            if is_volatile {
+                before.shrink();
+            }
+            len = before.bytes().len().min(config.block_len);
+        }
+        self.blocks.push_back(Block::with_content(number, self.last, content));
+        if is_volatile {
+            return;
+        }
+        // A stream that was not read while the block filled up needs no cache.
+        let is_read = self.cache.lookups != std::mem::replace(&mut self.cache.seen_lookups, self.cache.lookups);
+        let buffer = self.evict(self.last_index(), if is_read { config.cache_len_max } else { 0 }, config, ledger);
+        if let Some(content) = self.blocks.back_mut().and_then(|block| block.content.as_mut()) {
+            // The next one gets as long as this one, so it need not grow step by step.
+            content.take_buffer(buffer.unwrap_or_default(), len);
+        }
+    }
+
+    /// Adds a message to the last block and to the totals. Returns whether it has a TTL header.
+    pub(crate) fn push_message(&mut self, stream: &str, record: &Record<'_>) -> bool {
+        debug_assert_eq!(record.seq, self.last.seq + 1, "sequences have no gaps but those of skip records");
+        self.turn_hasher(stream);
+        let Some(block) = self.blocks.back_mut() else { return false };
+        debug_assert!(block.content.is_some() && !block.is_damaged, "the last block was prepared");
+        let edge = Edge { seq: record.seq, time: record.timestamp };
+        if block.is_empty() {
+            block.first = edge;
+            block.deleted = store_format::SequenceSet::new();
+        } else if block.last.seq + 1 < record.seq {
+            block.deleted.insert_range(block.last.seq + 1, record.seq - 1);
+        }
+        let len = record.encoded_len();
+        block.last = edge;
+        block.bytes += len as u64;
+        block.raw_len = block.raw_len.map(|raw_len| raw_len + len);
+        if let Some(content) = &mut block.content {
+            content.push(record, &self.tail_hasher.1);
+        }
+        let (ttls, schedules) = side_counts(record);
+        (block.ttls, block.schedules) = (block.ttls + ttls, block.schedules + schedules);
+        self.subjects.add(record.subject, block.number, record.seq);
+        self.last = edge;
+        self.msgs += 1;
+        self.bytes += len as u64;
+        ttls > 0
+    }
+
+    /// Adds a record without a message to the last block, which has room for it.
+    pub(crate) fn push_placeholder(&mut self, stream: &str, record: &Record<'_>) {
+        debug_assert!(record.kind != RecordKind::Message);
+        self.turn_hasher(stream);
+        let Some(block) = self.blocks.back_mut() else { return };
+        debug_assert!(block.content.is_some() && !block.is_damaged, "the last block was prepared");
+        if let Some(content) = &mut block.content {
+            content.push(record, &self.tail_hasher.1);
+        }
+        block.raw_len = block.raw_len.map(|len| len + record.encoded_len());
+        if record.kind == RecordKind::Tombstone
+            && let Some(tombstones) = &mut block.tombstones
+        {
+            tombstones.insert(record.seq);
+        }
+    }
+
+    /// Makes the hasher that of the last block.
+    fn turn_hasher(&mut self, stream: &str) {
+        let number = self.blocks.back().map_or(0, |block| block.number);
+        if self.tail_hasher.0 != number {
+            self.tail_hasher = (number, Hasher::for_block(stream, number));
+        }
+    }
+
+    /// Uses up the sequences up to `last`, without messages.
+    pub(crate) fn skip_to(&mut self, last: Edge) {
+        debug_assert!(last.seq > self.last.seq);
+        if let Some(block) = self.blocks.back_mut() {
+            block.keep_last(last);
+        }
+        self.last = last;
+    }
+
+    /// Removes a live message of a block that is in memory. Returns its time and the length of its record.
+    pub(super) fn take_loaded_out(&mut self, index: usize, seq: u64) -> Option<(Timestamp, u64)> {
+        let block = self.blocks.get_mut(index).filter(|block| block.is_live(seq))?;
+        let content = block.content.as_ref()?;
+        let slot = content.slot(seq)?;
+        let record = content.record(slot)?;
+        let time = record.timestamp;
+        self.cache.subject.clear();
+        self.cache.subject.extend_from_slice(record.subject);
+        block.remove(seq, slot.len());
+        self.strike(seq, slot.len());
+        Some((time, slot.len()))
+    }
+
+    /// Subtracts a message that has left its block from the totals, and from the subject in the cache.
+    pub(super) fn strike(&mut self, seq: u64, len: u64) {
+        self.subjects.subtract(&self.cache.subject, seq);
+        self.msgs -= 1;
+        self.bytes -= len;
+    }
+
+    /// Replaces the record of a removed message in memory.
+    pub(crate) fn overwrite(&mut self, index: usize, seq: u64, erased: &[u8]) {
+        let Some(block) = self.blocks.get_mut(index) else { return };
+        debug_assert!(!block.is_live(seq), "a message is removed before it is erased");
+        if let Some(content) = &mut block.content
+            && let Some(slot) = content.slot(seq)
+        {
+            content.overwrite(slot, erased);
+        }
+    }
+
+    /// Removes a block without changing the totals: it is empty, or [`Catalog::clear`] follows.
+    pub(crate) fn remove_block(&mut self, index: usize) -> Option<Block> {
+        debug_assert!(self.blocks.len() > 1, "a store always has a block");
+        self.blocks.remove(index)
+    }
+
+    /// Replaces all blocks by one without messages. [`Catalog::clear`] must follow.
+    pub(crate) fn replace_blocks(&mut self, block: Block) {
+        debug_assert!(block.is_empty());
+        self.blocks = VecDeque::from([block]);
+    }
+
+    /// Sets the sequence after which the next block starts. The blocks before that one must then be removed.
+    pub(crate) fn restart_after(&mut self, last: Edge) {
+        self.last = last;
+    }
+
+    /// Forgets all messages, after their blocks were removed.
+    pub(crate) fn clear(&mut self, last: Edge) {
+        debug_assert!(self.blocks.iter().all(Block::is_empty));
+        (self.last, self.msgs, self.bytes) = (last, 0, 0);
+        self.subjects.clear();
+        self.cache.forget_sequences();
+    }
+
+    /// Cuts the last block to the bytes that were written. `is_cut`: its file ends there too, so records may follow.
+    pub(crate) fn cut_tail(&mut self, written: usize, is_cut: bool) {
+        let Some(block) = self.blocks.back_mut() else { return };
+        if let Some(content) = &mut block.content {
+            content.cut(written);
+        }
+        block.raw_len = Some(written);
+        block.is_damaged |= !is_cut;
+    }
+
+    /// Makes a sequence of the last block, or the one before it, the last one again. Nothing above it is in any file.
+    pub(crate) fn go_back_to(&mut self, index: usize, seq: u64) {
+        debug_assert!(seq <= self.last.seq);
+        let before = self.edge_before(index);
+        let Some(block) = self.blocks.get_mut(index) else { return };
+        let content = block.content.as_ref();
+        let record = content.and_then(|content| content.record(content.slots().next_back()?));
+        let last = Edge { seq, time: record.map_or(before.time, |record| record.timestamp) };
+        block.go_back_to(last);
+        self.last = last;
+        self.cache.forget_sequences();
+    }
+
+    /// Makes the store end with `last`, in a block that now consists of `kept`. No message after it may be live.
+    pub(crate) fn adopt_truncated(&mut self, index: usize, kept: Content, tombstones: SequenceSet, last: Edge) {
+        debug_assert!(last.seq < self.last.seq);
+        let Some(block) = self.blocks.get_mut(index) else { return };
+        block.go_back_to(last);
+        (block.raw_len, block.tombstones) = (Some(kept.bytes().len()), Some(tombstones));
+        (block.content, block.is_damaged) = (Some(kept), false);
+        self.last = last;
+        self.cache.forget_sequences();
+    }
+
+    /// Takes over into the books that a block consists of these bytes now. What has been removed since they were made stays so.
+    pub(crate) fn adopt_compacted(&mut self, stream: &str, index: usize, bytes: Vec<u8>, is_volatile: bool) {
+        let before = self.edge_before(index);
+        let is_last_block = index + 1 == self.blocks.len();
+        let Some(block) = self.blocks.get_mut(index) else { return };
+        let parsed = Parsed::from_bytes(bytes, &Hasher::for_block(stream, block.number));
+        let mut rebuilt = Block::from_parsed(block.number, parsed, before, |seq| block.is_live(seq));
+        if is_volatile {
+            // Transfers and erasures rely on blocks in memory having no checksums.
+            rebuilt.content = rebuilt.content.map(|content| Content::unsummed(content.bytes()));
+        }
+        if is_last_block || block.last.seq == self.last.seq {
+            rebuilt.keep_last(block.last);
+        }
+        debug_assert_eq!((block.msgs(), block.bytes), (rebuilt.msgs(), rebuilt.bytes));
+        rebuilt.used_at = block.used_at;
+        *block = rebuilt;
+    }
+
+    /// Records that a damaged block was rewritten without the damage.
+    pub(crate) fn set_mended(&mut self, number: u64) {
+        if let Some(block) = self.index_of(number).and_then(|index| self.blocks.get_mut(index)) {
+            block.is_damaged = false;
+        }
+    }
+
+    /// Replaces a block by one that has these messages again, which another replica has supplied in ascending order.
+    pub(crate) fn adopt_repaired(&mut self, index: usize, parsed: Parsed, messages: &[&StoredMessage]) {
+        let before = self.edge_before(index);
+        let Some(block) = self.blocks.get_mut(index) else { return };
+        let number = block.number;
+        let is_live = |seq| block.is_live(seq) || messages.binary_search_by_key(&seq, |message| message.seq).is_ok();
+        let mut rebuilt = Block::from_parsed(number, parsed, before, is_live);
+        rebuilt.keep_last(block.last);
+        self.msgs = (self.msgs + rebuilt.msgs()).saturating_sub(block.msgs());
+        self.bytes = (self.bytes + rebuilt.bytes).saturating_sub(block.bytes);
+        *block = rebuilt;
+        for message in messages {
+            let share = self.subjects.get(&message.subject).unwrap_or(SubjectShare::new(0, number, number));
+            let (first_block, last_block) = (share.first_block().min(number), share.last_block().max(number));
+            self.subjects.set(&message.subject, SubjectShare::new(share.total + 1, first_block, last_block));
+        }
+        self.blocks.iter_mut().for_each(|block| block.are_lasts_known = false);
+        self.cache.forget_sequences();
+    }
+
+    /// Drops the contents that were not used for longest until the rest has `len_max` bytes at the most.
+    ///
+    /// The last block's content stays, `keep` too, and those of messages in flight. Returns memory that was given up by it.
+    pub(super) fn evict(
+        &mut self,
+        keep: usize,
+        len_max: usize,
+        config: &StoreConfig,
+        ledger: &Ledger,
+    ) -> Option<Vec<u8>> {
+        let last = self.blocks.len() - 1;
+        let in_flight = ledger.first_in_flight().unwrap_or(u64::MAX);
+        let mut cached: Vec<(u64, usize, usize)> = Vec::new();
+        for (index, block) in self.blocks.iter().enumerate() {
+            if let Some(content) = &block.content
+                && index != last
+                && block.last.seq < in_flight
+            {
+                cached.push((block.used_at, index, content.memory_len()));
+            }
+        }
+        let mut total: usize = cached.iter().map(|(_, _, len)| len).sum();
+        if total <= len_max {
+            return None;
+        }
+        let (mut buffer, has_subjects) = (None, self.is_searched_by_subject());
+        cached.sort_unstable();
+        for (_, index, len) in cached {
+            if total <= len_max {
+                break;
+            }
+            if let Some(block) = self.blocks.get_mut(index).filter(|_| index != keep) {
+                buffer = block.unload(has_subjects);
+                total -= len;
+            }
+        }
+        self.evict_places(config.cache_len_max / 2);
+        buffer
+    }
+
+    /// Drops the places of messages too where they take more than `len_max` bytes.
+    fn evict_places(&mut self, len_max: usize) {
+        let mut total = 0;
+        for block in self.blocks.iter_mut().rev() {
+            total += block.places.as_deref().map_or(0, Places::memory_len);
+            if total > len_max {
+                block.places = None;
+            }
+        }
+    }
+
+    /// Whether somebody is likely to look for one of many subjects that have several messages, as a purge or a limit does. Without
+    /// knowing what they look like every block would be read for it.
+    pub(super) fn is_searched_by_subject(&self) -> bool {
+        let subjects = self.subjects.len() as u64;
+        subjects >= MANY_SUBJECTS && subjects < self.msgs
+    }
+
+    /// Drops all contents that can be read again. The last block has `written_len` bytes in its file.
+    pub(crate) fn drop_contents(&mut self, ledger: &Ledger, written_len: usize) {
+        let in_flight = ledger.first_in_flight().unwrap_or(u64::MAX);
+        let last = self.last_index();
+        let is_written = self.blocks.back().and_then(|block| block.raw_len) == Some(written_len);
+        let idle = self.blocks.iter_mut().enumerate().filter(|(_, block)| block.last.seq < in_flight);
+        for (index, block) in idle {
+            if index != last || is_written {
+                block.content = None;
+            }
+            block.places = None;
+        }
+        self.cache.counts.clear();
+    }
+}

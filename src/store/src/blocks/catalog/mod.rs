@@ -1,0 +1,277 @@
+//! [`Catalog`]: which messages a store has, in which blocks, and on which subjects.
+//!
+//! The blocks, the totals and the index of subjects describe the same messages three times. If one changed without the others,
+//! limits would remove the wrong messages and `index.db` would record a state that the blocks contradict. So only this module
+//! changes them: `change` for writes, and [`MessageReader`] when a read finds damage. It writes nothing to the disk.
+
+mod alone;
+mod change;
+mod count;
+mod filter_counts;
+mod query;
+mod reader;
+
+use std::collections::{BTreeMap, VecDeque};
+
+use clock::Timestamp;
+use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store_format::index::{Index, IndexSubject};
+use store_format::record::{Record, RecordKind};
+
+pub use reader::MessageReader;
+pub(super) use reader::missing_ranges;
+
+use super::{Block, Content, Edge};
+use crate::filter::Filter;
+use crate::ledger::Ledger;
+use crate::per_subject::SubjectIndex;
+use crate::state::StreamState;
+
+/// The messages of a store, durable or not.
+#[derive(Debug)]
+pub(crate) struct Catalog {
+    /// Ascending by number and by sequence. It is never empty, and records are appended to the last one.
+    blocks: VecDeque<Block>,
+    last: Edge,
+    msgs: u64,
+    bytes: u64,
+    subjects: SubjectIndex,
+    /// The hasher of the last block's records, with its number.
+    tail_hasher: (u64, Hasher),
+    cache: Cache,
+}
+
+/// Records which blocks are in use, and keeps the results of recent reads.
+#[derive(Debug, Default)]
+struct Cache {
+    /// Counts uses of contents, to drop the one that was not used for longest.
+    uses: u64,
+    /// Whether the subjects must be counted again, because damage has taken messages whose subjects are unknown.
+    needs_recount: bool,
+    /// The number of searches and removals: now, and when the last block was added.
+    lookups: u64,
+    seen_lookups: u64,
+    /// The message that was read last.
+    last_read: u64,
+    /// The message that was taken out last of a block which was not in memory.
+    last_taken: u64,
+    /// The message that was looked at last without its block.
+    alone: alone::Alone,
+    /// The matches of recent filters, per block.
+    counts: filter_counts::FilterCounts,
+    /// The subject of the message that was taken out last.
+    subject: Vec<u8>,
+}
+
+impl Cache {
+    /// Forgets what was found under sequences that are about to be given out again.
+    fn forget_sequences(&mut self) {
+        self.alone = alone::Alone::default();
+        self.counts.clear();
+    }
+}
+
+impl Catalog {
+    /// The catalog of at least one block. `needs_recount`: `subjects` may count messages that no longer exist.
+    pub(super) fn new(
+        stream: &str,
+        blocks: VecDeque<Block>,
+        last: Edge,
+        subjects: SubjectIndex,
+        needs_recount: bool,
+    ) -> Self {
+        let msgs = blocks.iter().map(Block::msgs).sum();
+        let bytes = blocks.iter().map(|block| block.bytes).sum();
+        let tail = blocks.back().map_or(0, |block| block.number);
+        let tail_hasher = (tail, Hasher::for_block(stream, tail));
+        Self { blocks, last, msgs, bytes, subjects, tail_hasher, cache: Cache { needs_recount, ..Cache::default() } }
+    }
+
+    pub(crate) fn blocks(&self) -> &VecDeque<Block> {
+        &self.blocks
+    }
+
+    /// The highest sequence that was ever used.
+    pub(crate) fn last(&self) -> Edge {
+        self.last
+    }
+
+    pub(crate) fn msgs(&self) -> u64 {
+        self.msgs
+    }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    pub(crate) fn subjects(&self) -> &SubjectIndex {
+        &self.subjects
+    }
+
+    /// The subject of the message that [`MessageReader::take_out`] has returned last.
+    pub(crate) fn removed_subject(&self) -> &[u8] {
+        &self.cache.subject
+    }
+
+    /// The index of the last block, which is also the number of full ones.
+    pub(crate) fn last_index(&self) -> usize {
+        self.blocks.len() - 1
+    }
+
+    /// The index of the block with this number.
+    pub(crate) fn index_of(&self, number: u64) -> Option<usize> {
+        self.blocks.binary_search_by_key(&number, |block| block.number).ok()
+    }
+
+    /// The content of the last block, if it is in memory.
+    pub(crate) fn tail(&self) -> Option<&Content> {
+        self.blocks.back()?.content.as_ref()
+    }
+
+    /// The highest durable sequence.
+    pub(crate) fn visible_last(&self, ledger: &Ledger) -> u64 {
+        ledger.first_in_flight().map_or(self.last.seq, |seq| seq - 1)
+    }
+
+    /// The time of the last durable message; that of the last message if its block is not in memory.
+    pub(crate) fn visible_last_time(&self, ledger: &Ledger) -> Timestamp {
+        self.loaded_time(self.visible_last(ledger)).unwrap_or(self.last.time)
+    }
+
+    /// The first live message, or the place behind the last one.
+    pub(crate) fn first(&self) -> Edge {
+        let behind = Edge { seq: self.last.seq + 1, time: Timestamp::EPOCH };
+        self.blocks.iter().find(|block| !block.is_empty()).map_or(behind, |block| block.first)
+    }
+
+    /// The block that accounts for a sequence.
+    pub(crate) fn block_index(&self, seq: u64) -> Option<usize> {
+        let index = self.blocks.partition_point(|block| block.last.seq < seq);
+        (index < self.blocks.len()).then_some(index)
+    }
+
+    /// The block that holds a live message, as far as is known without reading it.
+    pub(crate) fn live_index(&self, seq: u64) -> Option<usize> {
+        self.block_index(seq).filter(|index| self.blocks.get(*index).is_some_and(|block| block.is_live(seq)))
+    }
+
+    /// Whether the books say that there is a message with this sequence.
+    pub(crate) fn is_live(&self, seq: u64) -> bool {
+        let block = self.block_index(seq).and_then(|index| self.blocks.get(index));
+        block.is_some_and(|block| block.is_live(seq))
+    }
+
+    pub(crate) fn edge_before(&self, index: usize) -> Edge {
+        index.checked_sub(1).and_then(|before| self.blocks.get(before)).map(|block| block.last).unwrap_or_default()
+    }
+
+    /// The numbers of the blocks that end after `seq`, the last one first.
+    pub(crate) fn last_blocks_after(&self, seq: u64) -> impl Iterator<Item = u64> + '_ {
+        self.blocks.iter().rev().take_while(move |block| block.last.seq > seq).map(|block| block.number)
+    }
+
+    /// The first live sequence from one on, by the books.
+    pub(crate) fn next_live_seq(&self, from: u64) -> Option<u64> {
+        let start = self.block_index(from)?;
+        self.blocks.iter().skip(start).find_map(|block| {
+            let mut seq = from.max(block.first.seq);
+            for (first, last) in block.deleted.ranges() {
+                if first > seq {
+                    break;
+                }
+                seq = seq.max(last + 1);
+            }
+            (seq <= block.last.seq).then_some(seq)
+        })
+    }
+
+    /// The blocks that may hold messages which filters stand for, ascending.
+    pub(crate) fn numbers_with(&self, filters: &[Filter]) -> Vec<u64> {
+        let Some((low, high)) = self.subjects.block_span(filters) else { return Vec::new() };
+        let filled = self.blocks.iter().filter(|block| !block.is_empty()).map(|block| block.number);
+        filled.filter(|number| (low..=high).contains(number)).collect()
+    }
+
+    /// The time of a message whose block is in memory.
+    pub(crate) fn loaded_time(&self, seq: u64) -> Option<Timestamp> {
+        self.blocks.iter().rev().find_map(|block| {
+            let content = block.content.as_ref()?;
+            Some(content.record(content.slot(seq)?)?.timestamp)
+        })
+    }
+
+    /// The subject of a message in flight; its block's content is in memory.
+    pub(crate) fn subject_in_flight(&self, seq: u64) -> Option<&[u8]> {
+        let content = self.blocks.get(self.block_index(seq)?)?.content.as_ref()?;
+        Some(content.record(content.slot(seq)?)?.subject)
+    }
+
+    /// Messages and tombstones behind byte `written` of the last block. A skipped sequence becomes a tombstone.
+    pub(crate) fn unwritten(&self, written: usize) -> (Vec<u64>, Vec<(u64, Timestamp)>) {
+        let (mut messages, mut tombstones) = (Vec::new(), Vec::new());
+        let Some(content) = self.blocks.back().and_then(|block| block.content.as_ref()) else {
+            return (messages, tombstones);
+        };
+        let mut rest = content.bytes().get(written..).unwrap_or_default();
+        while let Ok((record, len)) = Record::frame(rest) {
+            match record.kind {
+                RecordKind::Message => messages.push(record.seq),
+                RecordKind::Tombstone | RecordKind::Erased => tombstones.push((record.seq, record.timestamp)),
+            }
+            rest = rest.get(len..).unwrap_or_default();
+        }
+        (messages, tombstones)
+    }
+
+    /// How many messages are in flight on each subject.
+    pub(crate) fn hidden_by_subject(&self, ledger: &Ledger) -> BTreeMap<Vec<u8>, u64> {
+        let mut hidden = BTreeMap::new();
+        for message in ledger.iter_in_flight() {
+            if let Some(subject) = self.subject_in_flight(message.seq) {
+                *hidden.entry(subject.to_vec()).or_default() += 1;
+            }
+        }
+        hidden
+    }
+
+    /// The number of subjects that have a durable message.
+    pub(crate) fn visible_subjects(&self, ledger: &Ledger) -> u64 {
+        let hidden = self.hidden_by_subject(ledger);
+        let is_only_hidden =
+            |(subject, count): (&Vec<u8>, &u64)| self.subjects.get(subject).is_some_and(|share| share.total <= *count);
+        let only_hidden = hidden.iter().filter(|entry| is_only_hidden(*entry)).count();
+        (self.subjects.len() - only_hidden) as u64
+    }
+
+    /// The catalog as `index.db` and snapshots record it.
+    pub(crate) fn to_index(&self, state: &StreamState) -> Index {
+        let mut subjects = Vec::with_capacity(self.subjects.len());
+        self.subjects.for_each(|subject, share| {
+            subjects.push(IndexSubject {
+                subject: subject.to_vec(),
+                total: share.total,
+                first_block: share.first_block(),
+                last_block: share.last_block(),
+            });
+        });
+        Index {
+            msgs: state.msgs,
+            bytes: state.bytes,
+            first_seq: state.first_seq,
+            first_time: state.first_time,
+            last_seq: self.last.seq,
+            last_time: self.last.time,
+            subjects,
+            blocks: self.blocks.iter().map(|block| block.to_index()).collect(),
+            last_block: self.blocks.back().map_or(0, |block| block.number),
+            last_checksum: self.last_checksum(),
+        }
+    }
+
+    /// The last bytes of the last block, which tell whether it was appended to since.
+    fn last_checksum(&self) -> Checksum {
+        let content = self.blocks.back().and_then(|block| block.content.as_ref());
+        let bytes = content.map_or(&[][..], |content| content.bytes());
+        bytes.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default()
+    }
+}

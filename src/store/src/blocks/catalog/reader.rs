@@ -1,0 +1,278 @@
+//! [`MessageReader`]: reads blocks into memory, and corrects the catalog if they turn out to be damaged.
+
+use clock::Timestamp;
+use store_format::block_file::BlockFile;
+use store_format::checksum::Hasher;
+
+use super::Catalog;
+use crate::blocks::losses::Losses;
+use crate::blocks::repair::Repair;
+use crate::blocks::{Backing, Block, BlockStore, Parsed, SideState};
+use crate::config::StoreConfig;
+use crate::error::{Error, Result};
+use crate::filter::Filter;
+use crate::ledger::Ledger;
+use crate::per_subject::SubjectIndex;
+
+/// Finds, counts and reads the messages of a store.
+///
+/// It borrows only the parts that a read needs. So a read may fill the cache and record damage, but cannot change what is
+/// durable, write a tombstone or start maintenance.
+#[derive(Debug)]
+pub struct MessageReader<'a, B> {
+    pub(super) catalog: &'a mut Catalog,
+    pub(super) backing: &'a mut B,
+    pub(super) config: &'a StoreConfig,
+    pub(super) ledger: &'a Ledger,
+    side: &'a mut SideState,
+    lost: &'a mut Losses,
+    /// Present in a replica, where damaged messages are missing instead of lost.
+    repair: Option<&'a mut Repair>,
+}
+
+impl<B: Backing> BlockStore<B> {
+    /// Lends the parts of the store that reads need.
+    #[inline]
+    pub(crate) fn reader(&mut self) -> MessageReader<'_, B> {
+        let Self { catalog, backing, config, ledger, side, lost, snapshots, .. } = self;
+        let repair = snapshots.as_mut().map(|snapshots| &mut snapshots.repair);
+        MessageReader { catalog, backing, config, ledger, side, lost, repair }
+    }
+}
+
+impl<B: Backing> MessageReader<'_, B> {
+    /// Brings a block's content into memory. Messages whose records turn out to be damaged are taken off the books.
+    ///
+    /// Other contents may be dropped for it.
+    pub(crate) fn ensure_loaded(&mut self, index: usize) -> Result<()> {
+        self.load(index)?;
+        if self.catalog.cache.needs_recount {
+            self.recount_subjects()?;
+            self.load(index)?;
+        }
+        debug_assert!(self.catalog.blocks.get(index).is_none_or(|block| block.content.is_some()));
+        Ok(())
+    }
+
+    /// As [`MessageReader::ensure_loaded`], and messages can be found by subject.
+    pub(super) fn ensure_indexed(&mut self, index: usize) -> Result<()> {
+        self.ensure_loaded(index)?;
+        let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok(()) };
+        if let Some(mut content) = block.content.take() {
+            content.index_subjects(|seq| block.is_live(seq));
+            block.content = Some(content);
+        }
+        Ok(())
+    }
+
+    /// As [`MessageReader::ensure_indexed`] if the filters are such that this saves work.
+    pub(super) fn ensure_loaded_for(&mut self, index: usize, filters: &[Filter]) -> Result<()> {
+        match filters {
+            [only] if only.literal().is_some() => self.ensure_indexed(index),
+            _ => self.ensure_loaded(index),
+        }
+    }
+
+    fn load(&mut self, index: usize) -> Result<()> {
+        self.catalog.cache.uses += 1;
+        let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok(()) };
+        block.used_at = self.catalog.cache.uses;
+        if block.content.is_some() {
+            return Ok(());
+        }
+        let number = block.number;
+        let parsed = self.parse_block(number)?;
+        self.reconcile(index, parsed);
+        if !B::IS_VOLATILE {
+            self.catalog.evict(index, self.config.cache_len_max, self.config, self.ledger);
+        }
+        Ok(())
+    }
+
+    /// Reads and verifies a block; one that is gone has nothing in it.
+    fn parse_block(&mut self, number: u64) -> Result<Parsed> {
+        let file = match self.backing.read_block(number) {
+            Ok(file) => file,
+            Err(Error::Disk(error)) if error.is_not_found() => BlockFile::default(),
+            Err(error) => return Err(error),
+        };
+        let parsed = Parsed::from_bytes(file.plain, &Hasher::for_block(&self.config.name, number));
+        Ok(Parsed { has_damaged_form: file.is_damaged, ..parsed })
+    }
+
+    /// Compares what the books say of a block with what is in it.
+    fn reconcile(&mut self, index: usize, parsed: Parsed) {
+        let before = self.catalog.edge_before(index);
+        let Some(block) = self.catalog.blocks.get_mut(index) else { return };
+        debug_assert!(block.content.is_none(), "a content in memory may have bytes that are not written");
+        block.places = None;
+        let missing = missing_ranges(block, &parsed);
+        let is_torn_only = missing.is_empty() && parsed.damage.iter().all(|damage| damage.before_seq.is_none());
+        if let Some(repair) = &mut self.repair
+            && (!missing.is_empty() || !parsed.damage.is_empty() || parsed.has_damaged_form)
+        {
+            repair.set_has_damaged_blocks(true);
+        }
+        // A replica has lost nothing as long as another one may have the messages.
+        for damage in parsed.damage.iter().filter(|_| !is_torn_only && self.repair.is_none()) {
+            self.lost.note_place(block.number, damage.offset, damage.len);
+        }
+        if missing.is_empty() {
+            block.raw_len = Some(parsed.content.bytes().len());
+            block.is_damaged |= !parsed.damage.is_empty() || parsed.has_damaged_form;
+            block.tombstones = Some(parsed.tombstones.iter().map(|(seq, _)| *seq).collect());
+            (block.ttls, block.schedules) = (parsed.whole.ttls, parsed.whole.schedules);
+            block.content = Some(parsed.content);
+            return;
+        }
+        let mut rebuilt = Block::from_parsed(block.number, parsed, before, |seq| block.is_live(seq));
+        rebuilt.keep_last(block.last);
+        rebuilt.is_damaged = true;
+        rebuilt.used_at = block.used_at;
+        self.catalog.msgs = self.catalog.msgs.saturating_sub(block.msgs().saturating_sub(rebuilt.msgs()));
+        self.catalog.bytes = self.catalog.bytes.saturating_sub(block.bytes.saturating_sub(rebuilt.bytes));
+        *block = rebuilt;
+        for (first, last) in missing {
+            match &mut self.repair {
+                Some(repair) => repair.add_missing(first, last),
+                None => self.lost.seqs.insert_range(first, last),
+            }
+        }
+        self.catalog.cache.needs_recount = true;
+    }
+
+    /// Counts subjects anew if the books of an opened store are not sure of them: after a kill, an erased message is still counted
+    /// on a subject that nobody can tell.
+    pub(crate) fn settle_subjects(&mut self) {
+        if self.catalog.cache.needs_recount {
+            // What can't be read now is told when somebody wants to read it, and then this is done as well.
+            let _ = self.recount_subjects();
+        }
+    }
+
+    /// Counts subjects anew after messages whose subjects nobody knows have gone.
+    fn recount_subjects(&mut self) -> Result<()> {
+        let mut subjects = SubjectIndex::default();
+        for index in 0..self.catalog.blocks.len() {
+            self.load(index)?;
+            let Some(block) = self.catalog.blocks.get(index) else { continue };
+            let Some(content) = &block.content else { continue };
+            for slot in content.slots().filter(|slot| block.is_live(slot.seq)) {
+                if let Some(record) = content.record(slot) {
+                    subjects.add(record.subject, block.number, slot.seq);
+                }
+            }
+        }
+        self.catalog.subjects = subjects;
+        self.catalog.cache.needs_recount = false;
+        let gone: Vec<u64> =
+            self.side.expiries.iter().map(|(_, seq)| seq).filter(|seq| self.lost.seqs.contains(*seq)).collect();
+        gone.into_iter().for_each(|seq| self.side.remove(seq));
+        Ok(())
+    }
+
+    /// The block that holds a live message, with its content in memory.
+    pub(crate) fn live_block(&mut self, seq: u64) -> Result<Option<usize>> {
+        let Some(index) = self.catalog.live_index(seq) else { return Ok(None) };
+        self.ensure_loaded(index)?;
+        // Reading may have shown that it is lost.
+        Ok(self.catalog.blocks.get(index).is_some_and(|block| block.is_live(seq)).then_some(index))
+    }
+
+    /// Removes a live message from the catalog. Returns its time and the length of its record; `None` if damage has taken it.
+    pub(crate) fn take_out(&mut self, index: usize, seq: u64) -> Result<Option<(Timestamp, u64)>> {
+        self.catalog.cache.lookups += 1;
+        if let Some(taken) = self.take_alone(index, seq)? {
+            return Ok(Some(taken));
+        }
+        self.ensure_loaded(index)?;
+        Ok(self.catalog.take_loaded_out(index, seq))
+    }
+
+    /// Reads a block from its file, without changing which contents are in memory. Returns its length, and the damaged bytes
+    /// if the content in memory is better than the file.
+    pub(crate) fn verify(&mut self, index: usize) -> Result<(u64, Option<Parsed>)> {
+        let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok((0, None)) };
+        let number = block.number;
+        let before = block.content.take();
+        let outcome = self.parse_block(number);
+        let len = outcome.as_ref().map_or(0, |parsed| parsed.content.bytes().len() as u64);
+        outcome.iter().for_each(|parsed| self.note_misplaced(index, parsed));
+        let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok((0, None)) };
+        match (outcome, before) {
+            (Err(error), before) => {
+                block.content = before;
+                Err(error)
+            }
+            (Ok(parsed), Some(content)) => {
+                let found = parsed.content.bytes();
+                let is_short = found.len() < content.bytes().len();
+                let is_new_damage = (is_short || !parsed.damage.is_empty()) && !block.is_damaged;
+                let differs = parsed.has_damaged_form || (is_new_damage && found != content.bytes());
+                block.content = Some(content);
+                Ok((len, differs.then_some(parsed)))
+            }
+            (Ok(parsed), None) => {
+                self.reconcile(index, parsed);
+                if self.catalog.cache.needs_recount {
+                    self.recount_subjects()?;
+                }
+                let has_subjects = self.catalog.is_searched_by_subject();
+                if let Some(block) = self.catalog.blocks.get_mut(index) {
+                    block.unload(has_subjects);
+                }
+                Ok((len, None))
+            }
+        }
+    }
+
+    /// Notes live messages on subjects that the stream doesn't have, by its books. They stay as they are.
+    fn note_misplaced(&mut self, index: usize, parsed: &Parsed) {
+        let Some(block) = self.catalog.blocks.get(index).filter(|_| !self.catalog.cache.needs_recount) else { return };
+        // Some streams don't track subjects.
+        if self.catalog.subjects.len() == 0 {
+            return;
+        }
+        for slot in parsed.content.slots().filter(|slot| block.is_live(slot.seq)) {
+            let record = parsed.content.record(slot);
+            if record.is_some_and(|record| self.catalog.subjects.get(record.subject).is_none()) {
+                self.lost.misplaced.insert(slot.seq);
+            }
+        }
+    }
+}
+
+/// The live sequences of a block for which there is no record.
+pub(crate) fn missing_ranges(block: &Block, parsed: &Parsed) -> Vec<(u64, u64)> {
+    let mut slots = parsed.content.slots().map(|slot| slot.seq).peekable();
+    let mut missing = Vec::new();
+    for (first, last) in live_ranges(block) {
+        let mut expected = first;
+        while let Some(seq) = slots.next_if(|seq| *seq <= last) {
+            if seq > expected {
+                missing.push((expected, seq - 1));
+            }
+            expected = expected.max(seq + 1);
+        }
+        if expected <= last {
+            missing.push((expected, last));
+        }
+    }
+    missing
+}
+
+/// The runs of live sequences that the books say a block has.
+fn live_ranges(block: &Block) -> Vec<(u64, u64)> {
+    let mut live = Vec::new();
+    let mut next = block.first.seq;
+    for (first, last) in block.deleted.ranges() {
+        if first > next {
+            live.push((next, first - 1));
+        }
+        next = next.max(last + 1);
+    }
+    if next <= block.last.seq {
+        live.push((next, block.last.seq));
+    }
+    live
+}

@@ -1,0 +1,115 @@
+//! [`HighWaterWriter`]: decides when the high-water mark is written, and what it contains.
+//!
+//! The blocks alone cannot show that their end is missing. If the last file was cut or deleted, the store would start with an
+//! earlier sequence, report no loss, and assign the lost sequences again; consumers that had passed them would skip the new
+//! messages. The mark is in another directory and records the last durable sequence and the first block. It may lag behind the
+//! blocks, but must never claim more than they have: that would be reported as a loss.
+
+use store_format::high_water::{ANCHORS_MAX, HighWater};
+
+use super::{Backing, BlockStore, Catalog, Edge};
+use crate::config::Durability;
+use crate::error::Result;
+use crate::ledger::Ledger;
+
+/// The contents of the latest high-water mark that decide when the next one is needed.
+#[derive(Debug, Default)]
+pub(super) struct HighWaterWriter {
+    /// The last sequence in the mark.
+    seq: u64,
+    /// The number of the first block with messages in the mark; 0 if it names none.
+    first_block: u64,
+    /// The sequence below which blocks are being purged.
+    purging_below: u64,
+}
+
+impl HighWaterWriter {
+    /// Whether the durable sequence has advanced by `interval`. A younger stream only has to double, so that its first message
+    /// is recorded at once.
+    pub(super) fn is_due(&self, durable_seq: u64, interval: u64) -> bool {
+        durable_seq >= self.seq.saturating_add(self.seq.clamp(1, interval.max(1)))
+    }
+
+    pub(super) fn is_behind(&self, durable_seq: u64) -> bool {
+        durable_seq > self.seq
+    }
+
+    /// The block whose absence the next start would report as a loss.
+    pub(super) fn first_block(&self) -> Option<u64> {
+        (self.first_block > 0).then_some(self.first_block)
+    }
+
+    /// Makes the next marks announce a purge, which a start then finishes. 0 ends that.
+    pub(super) fn set_purging_below(&mut self, seq: u64) {
+        self.purging_below = seq;
+    }
+
+    /// Removes the mark durably, before the last sequence goes back. No other one is due until [`HighWaterWriter::restart`].
+    pub(super) fn pause(&mut self, backing: &mut impl Backing) -> Result<()> {
+        *self = Self { seq: u64::MAX, ..Self::default() };
+        backing.forget_high_water()
+    }
+
+    /// Makes a mark due with the next durable message.
+    pub(super) fn restart(&mut self) {
+        self.seq = 0;
+    }
+
+    /// Writes a mark. A failure is not an error: the earlier mark still holds, and only detects less.
+    fn write(
+        &mut self,
+        backing: &mut impl Backing,
+        catalog: &Catalog,
+        ledger: &Ledger,
+        is_lazy: bool,
+        is_synced: bool,
+    ) {
+        let (blocks, seq) = (catalog.blocks(), self.seq);
+        debug_assert!(seq <= catalog.last().seq);
+        // The next start recognises the store by these files.
+        let mut anchors: Vec<u64> = blocks.iter().rev().take(ANCHORS_MAX - 1).map(|block| block.number).collect();
+        let first = blocks.front().map(|block| block.number).filter(|number| !anchors.contains(number));
+        anchors.extend(first);
+        // Without syncs, a power cut may leave a mark that names a block which was removed later.
+        let first = blocks.iter().find(|block| !block.is_empty()).map(|block| (block.number, block.first.seq));
+        let first = first.filter(|(_, first_seq)| !is_lazy && *first_seq <= seq);
+        self.first_block = first.map_or(0, |(number, _)| number);
+        let (time, purging_below) = (catalog.visible_last_time(ledger), self.purging_below);
+        let mark = HighWater { seq, time, first, purging_below, ..HighWater::default() };
+        let _ = backing.note_high_water(mark, &anchors, is_synced);
+    }
+}
+
+impl<B: Backing> BlockStore<B> {
+    /// Writes the high-water mark for the last durable sequence.
+    pub(super) fn note_high_water(&mut self, is_synced: bool) {
+        self.high_water.seq = self.visible_last();
+        // A replica is cut back to its last snapshot at the next start, which a mark would report as a loss.
+        if B::IS_VOLATILE || self.high_water.seq == 0 || self.is_applying() {
+            return;
+        }
+        let is_lazy = self.config.durability == Durability::Written;
+        self.high_water.write(&mut self.backing, &self.catalog, &self.ledger, is_lazy, is_synced);
+    }
+
+    /// Compares an opened store with its mark: reports a missing end, and finishes a purge that a crash has interrupted. `known` is
+    /// the last sequence in the blocks and the written state. A mark of another store is removed.
+    pub(crate) fn resume_high_water(&mut self, known: u64, mark: Option<HighWater>) -> Result<()> {
+        let last = self.catalog.last();
+        let Some(mark) = mark.filter(|mark| mark.counts_for(last.seq, last.time)) else {
+            let _ = self.backing.forget_high_water();
+            return Ok(());
+        };
+        self.note_missing_tail(known, Edge { seq: mark.seq, time: mark.time }, mark.purging_below);
+        self.high_water.seq = mark.seq;
+        self.finish_purge(mark.purging_below)?;
+        if let Some((number, _)) = mark.first.filter(|(number, _)| *number > 0) {
+            self.high_water.first_block = number;
+            if self.catalog.index_of(number).is_none() {
+                // A missing first block is reported only once.
+                self.note_high_water(false);
+            }
+        }
+        Ok(())
+    }
+}
