@@ -30,7 +30,7 @@ pub fn own_expiry(headers: &[u8], timestamp: Timestamp) -> Option<Timestamp> {
     message_ttl(headers).map(|ttl| timestamp + ttl)
 }
 
-/// Whether a time that `thw.db` tells is that of the message itself. Other servers count whole seconds.
+/// Whether a time from `thw.db` is that of the message itself. Other servers count whole seconds.
 pub fn is_told_right(told: Timestamp, own: Option<Timestamp>) -> bool {
     own.is_some_and(|own| own.since(told).max(told.since(own)) < Duration::from_secs(1))
 }
@@ -58,6 +58,7 @@ impl ExpiryQueue {
             self.by_time.remove(&(before, seq));
         }
         self.by_time.insert((expires_at, seq));
+        debug_assert_eq!(self.by_time.len(), self.by_seq.len());
     }
 
     pub(crate) fn remove(&mut self, seq: u64) {

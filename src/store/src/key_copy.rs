@@ -1,8 +1,8 @@
 //! The second copy of a `meta.key`, which other servers ignore. Without that key, encrypted data cannot be read.
 //!
-//! It holds the bytes of the file, which are sealed: a key that opens them has found them whole. What the key can't tell is
-//! whether a `meta.key` that it doesn't open is damaged, or was sealed with another key since. Whoever comes with an old key
-//! must not put an old file in the place of that one, so [`is_damaged`] looks at the bytes.
+//! It has the sealed bytes of the file, so a key that opens them also proves them intact. A `meta.key` that the same
+//! key does not open may be damaged, or may have been sealed with a newer key. Restoring the copy in the second case
+//! would undo a key rotation and lock out the new key. So [`is_damaged`] compares the bytes.
 
 use std::path::{Path, PathBuf};
 
@@ -14,7 +14,7 @@ use crate::own_name::own_name;
 
 /// The copy of a stream's key, in the directory of ours for that stream.
 pub(crate) const STREAM_KEY: &str = "stream.key";
-/// What of a key file may be the nonce, which stays when a key is sealed anew.
+/// What of a key file may be the nonce, which stays when a key is sealed again.
 const NONCE_LEN_MAX: usize = 24;
 /// Two seals of one key have this many equal bytes in 40 by chance once in 10^11 times; damage leaves more, or nothing.
 const EQUAL_BYTES_MIN: usize = 8;
@@ -37,7 +37,8 @@ fn copy_path(dir: &Path, of_stream: &str, ending: &str) -> Option<PathBuf> {
     Some(own_place(consumers.parent()?)?.join("consumers").join(name))
 }
 
-/// Whether a `meta.key` is damaged that a key doesn't open although it opens the copy: it was not sealed anew.
+/// Whether a `meta.key` that a key does not open, although it opens the copy, is damaged instead of sealed with another
+/// key.
 pub fn is_damaged(file: &[u8], copy: &[u8]) -> bool {
     let has_right_len = Cipher::ALL.iter().any(|cipher| cipher.key_file_len() == file.len());
     let equal = file.iter().zip(copy).skip(NONCE_LEN_MAX).filter(|(now, before)| now == before).count();

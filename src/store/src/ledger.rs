@@ -1,4 +1,8 @@
 //! [`Ledger`]: which changes are assigned, which are durable, and what is in between.
+//!
+//! A message is *in flight* from [`Ledger::assign_message`] until it becomes *durable* ([`Ledger::advance`]) or is *revoked*
+//! ([`Ledger::revoke_from`]). The store is *idle* or *syncing*, and in both states can become *poisoned*, which is final: after a
+//! failed sync, the kernel may have dropped the dirty pages, so a later sync could succeed although the bytes are not on disk.
 
 use std::collections::VecDeque;
 
@@ -91,6 +95,10 @@ impl Ledger {
 
     /// Counts a change that stores a message.
     pub(crate) fn assign_message(&mut self, seq: u64, len: u64) -> Position {
+        debug_assert!(
+            self.in_flight.back().is_none_or(|last| last.seq < seq),
+            "messages in flight are searched by sequence"
+        );
         let position = self.assign();
         self.in_flight_msgs += 1;
         self.in_flight_bytes += len;
@@ -132,6 +140,8 @@ impl Ledger {
         let settled: Vec<InFlight> = self.in_flight.drain(..count).filter(|message| !message.is_removed).collect();
         self.in_flight_msgs -= settled.len() as u64;
         self.in_flight_bytes -= settled.iter().map(|message| message.len).sum::<u64>();
+        debug_assert!(self.in_flight_msgs <= self.in_flight.len() as u64);
+        debug_assert!(self.in_flight_msgs > 0 || self.in_flight_bytes == 0);
         settled
     }
 
@@ -141,6 +151,10 @@ impl Ledger {
         let revoked: Vec<InFlight> = self.in_flight.drain(kept..).filter(|message| !message.is_removed).collect();
         self.in_flight_msgs -= revoked.len() as u64;
         self.in_flight_bytes -= revoked.iter().map(|message| message.len).sum::<u64>();
+        debug_assert!(
+            revoked.iter().all(|message| message.position > self.durable),
+            "a durable message is never revoked"
+        );
         revoked
     }
 }

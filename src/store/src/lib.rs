@@ -5,12 +5,12 @@
 //! byte, and what is written here they can read. Nothing acknowledged is lost by a crash, what was deleted stays
 //! deleted, and no sequence is given out twice.
 //!
-//! **What a stream tells its store**, so that it is written with the state in nats-server's files and the next start
-//! need not read every message: its schedules ([`StreamStore::schedules`], [`StreamStore::set_schedules`],
-//! [`StreamStore::set_schedule`], [`StreamStore::remove_schedule`]; `sched.db`) and how far each source was taken
-//! ([`StreamStore::sources`], [`StreamStore::set_sources`], [`StreamStore::set_source`]; `sources.db`). A start goes:
-//! take the entries, look at the messages from the stamp on, say what is so now, and from then on tell every change.
-//! Times to live need nothing: the store reads them in the headers.
+//! **Side state.** A stream reports its schedules ([`StreamStore::schedules`], [`StreamStore::set_schedules`],
+//! [`StreamStore::set_schedule`], [`StreamStore::remove_schedule`]; `sched.db`) and the positions of its sources
+//! ([`StreamStore::sources`], [`StreamStore::set_sources`], [`StreamStore::set_source`]; `sources.db`). The store
+//! writes them with its state, so the next start need not read every message. After a start, the stream takes the
+//! entries, reads the messages from the stamp on, sets the result, and from then on reports every change. The store
+//! reads times to live from the headers itself.
 //!
 //! **Maintenance** that a server calls from time to time: [`StreamStore::maintain`] (blocks, state), and
 //! [`StreamStore::scrub`] as [`ScrubPace`] allows.

@@ -123,7 +123,8 @@ impl<B: Backing> BlockStore<B> {
         if !is_full {
             self.catalog.reserve(len, block_len);
         }
-        // Nothing is written behind bytes that are no record: a reader might stop there.
+        // Nothing is appended after damage. nats-server cuts a block at its first invalid record, and would drop the
+        // new messages with it.
         if is_full || is_damaged { self.rotate() } else { Ok(()) }
     }
 

@@ -19,7 +19,7 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     const IS_VOLATILE: bool;
 
     /// Makes an empty block and turns to it: later bytes go there. The one before is full and written. Files that wait for a sync
-    /// are closed when there are several if the store `is_lazy`, so that nobody waits for the device here.
+    /// are closed when there are several if the store `is_lazy`, so that this call does not wait for the device.
     ///
     /// # Errors
     /// The disk fails or is full; then nothing has changed.
@@ -33,7 +33,7 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     /// How many bytes of the current block have been written.
     fn written_len(&self) -> usize;
 
-    /// Writes bytes at the end of the current block. `is_lazy`: nobody waits for the sync.
+    /// Writes bytes at the end of the current block. `is_lazy`: no publisher waits for the sync.
     ///
     /// # Errors
     /// The disk fails or is full; then nothing counts as written.
@@ -99,7 +99,7 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     fn rest(&mut self);
 
     /// Closes what is open if too many files are, of all stores together. What is not synced is synced first, or later where the store
-    /// `is_lazy` and nobody counts on it.
+    /// `is_lazy` and promises no sync.
     ///
     /// # Errors
     /// A sync fails.
@@ -112,7 +112,7 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     /// either all of the old or only the new.
     ///
     /// # Errors
-    /// The disk fails or is full. The old blocks may be there or not; the store must be opened anew.
+    /// The disk fails or is full. The old blocks may be there or not; the store must be reopened.
     fn replace_all(&mut self, number: u64, bytes: &[u8]) -> Result<()>;
 
     /// Writes the state of the store and what belongs to it; durable on return.

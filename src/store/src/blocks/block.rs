@@ -37,7 +37,7 @@ pub(crate) struct Block {
     pub(crate) content: Option<Content>,
     /// Where its messages are, while the content is not in memory.
     pub(crate) places: Option<Box<Places>>,
-    /// Whether the last message of each subject that ends here is known; the written state doesn't tell.
+    /// Whether the last message of each subject that ends here is known. The written state does not record it.
     pub(crate) are_lasts_known: bool,
     /// When the content was last used, in uses.
     pub(crate) used_at: u64,
@@ -89,7 +89,7 @@ impl Block {
         }
     }
 
-    /// A block from its records; `is_live` tells which of them count, `before` is the last sequence of the block before.
+    /// A block from its records; `is_live` returns which of them count, `before` is the last sequence of the block before.
     pub(crate) fn from_parsed(number: u64, parsed: Parsed, before: Edge, is_live: impl Fn(u64) -> bool) -> Self {
         let mut block = Self::without_messages(number, &parsed, before);
         let content = parsed.content;
@@ -205,7 +205,7 @@ impl Block {
         Some(content.into_bytes())
     }
 
-    /// Takes a live message off the books. The content must be in memory.
+    /// Removes a live message from the catalog. The content must be in memory.
     pub(crate) fn remove(&mut self, seq: u64, len: u64) {
         let content = self.content.take();
         let next = |deleted: &SequenceSet| {
@@ -221,8 +221,9 @@ impl Block {
         }
     }
 
-    /// Takes a live message off the books; `next` says which live one follows it in the block.
+    /// Removes a live message from the catalog; `next` says which live one follows it in the block.
     pub(super) fn take_off(&mut self, seq: u64, len: u64, next: impl FnOnce(&SequenceSet) -> Option<Edge>) {
+        debug_assert!(self.is_live(seq), "a message is subtracted once");
         self.bytes = self.bytes.saturating_sub(len);
         if seq != self.first.seq {
             self.deleted.insert(seq);

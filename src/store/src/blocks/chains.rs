@@ -24,7 +24,7 @@ const NONE: u32 = u32::MAX;
 
 /// Links between messages of the same subject, and the ends of each chain by subject.
 ///
-/// The subjects themselves stay in the records: whoever asks says how to find that of a message.
+/// The subjects stay in the records: the caller passes a function that finds the subject of a message.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Chains {
     links: Vec<Link>,

@@ -27,7 +27,7 @@ impl<B: Backing> BlockStore<B> {
         // The files of blocks that went are removed now that nothing needs them, before the state forgets them.
         self.sync_now()?;
         if self.ledger.is_syncing() {
-            // Nobody can vouch for what that sync covers, so nothing is said of it.
+            // The sync under way may still fail. A state written now could list messages that never reach the disk.
             return Ok(());
         }
         self.write_state()
@@ -64,8 +64,8 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    /// The state as it is to be written; `None` if it would be too large, and the one that is there
-    /// does not fit any more and says so; or if there is nothing to be told.
+    /// The state to write. `None` if the store has nothing to record, or if the state would be too large: the next
+    /// start then notices that the existing one is outdated.
     fn present_state(&mut self) -> Result<Option<(Index, SideFiles)>> {
         self.ensure_loaded(self.catalog.last_index())?;
         let deletions: u64 = self.catalog.blocks().iter().map(|block| sequence_set::encoded_len(&block.deleted)).sum();
@@ -81,6 +81,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Lets a sync write the state, too. Everything must be written, and `sync` make it durable.
     pub(super) fn stage_state(&mut self, sync: Option<SyncRequest>, now: Timestamp) -> Result<Option<SyncRequest>> {
+        debug_assert!(!self.ledger.is_syncing() && !self.is_applying());
         let Some((index, side)) = self.present_state()? else { return Ok(sync) };
         self.maintenance.staged = Some((self.ledger.assigned(), now));
         self.backing.stage_state(&index, &side, sync)
@@ -114,7 +115,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Writes the state if that is due; whether it did.
     pub(super) fn checkpoint_if_due(&mut self, now: Timestamp) -> Result<bool> {
-        // A clock that was set back starts the interval anew.
+        // A clock that was set back restarts the interval.
         if self.maintenance.checkpointed_at.is_none_or(|since| since > now) {
             self.maintenance.checkpointed_at = Some(now);
             return Ok(false);

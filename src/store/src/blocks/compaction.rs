@@ -8,9 +8,9 @@ use super::{Backing, Block, BlockStore, Edge};
 use crate::error::Result;
 
 impl<B: Backing> BlockStore<B> {
-    /// Does one piece of maintenance: writes a damaged block anew, or the state if that is due at `now`, compresses a full block, encrypts or compresses
-    /// one as configured since, or rewrites one of which less than half is live. Returns whether there may be more to
-    /// do.
+    /// Does one piece of maintenance: rewrites a damaged block, writes the state if that is due at `now`, compresses or
+    /// encrypts a full block as configured, or rewrites one of which less than half is live. Returns whether there may
+    /// be more to do.
     ///
     /// # Errors
     /// The disk fails or is full; the block stays as it was.
@@ -46,7 +46,7 @@ impl<B: Backing> BlockStore<B> {
         Ok(true)
     }
 
-    /// Takes one empty block off the books that is not needed; whether there was one.
+    /// Removes one empty block that is not needed; whether there was one.
     pub(super) fn drop_next_empty(&mut self) -> Result<bool> {
         let last = self.catalog.last_index();
         let empty: Vec<usize> =
@@ -59,7 +59,7 @@ impl<B: Backing> BlockStore<B> {
         Ok(false)
     }
 
-    /// Whether the next maintenance syncs what was written: for the state, or before a block is written anew.
+    /// Whether the next maintenance syncs what was written: for the state, or before a block is rewritten.
     pub(super) fn is_maintenance_slow(&self, now: Timestamp) -> bool {
         let is_unsealed = self.config.is_compressed && !self.debts.unsealed.is_empty();
         is_unsealed
@@ -137,7 +137,8 @@ impl<B: Backing> BlockStore<B> {
         let last = block.last;
         // The last message may be live in the block before, if this one has nothing but tombstones.
         if last.seq == self.catalog.last().seq && !self.catalog.is_live(last.seq) && !kept.is_live(last.seq) {
-            // Its records may be all that tells of the last sequence.
+            // This block may have the only record of the last sequence. Without it, a start would assign that sequence
+            // again.
             last_placeholder(last, kept.is_empty()).encode(&hasher, &mut bytes);
         }
         Ok(Some(bytes))
@@ -161,8 +162,8 @@ impl<B: Backing> BlockStore<B> {
         Ok(None)
     }
 
-    /// Prepares a block that is mostly dead to be written anew by a sync, which also covers the tombstone that makes the written state
-    /// unfit: that would take what goes for live. `None` if there is no such block.
+    /// Prepares a mostly dead block to be rewritten by a sync; `None` if there is none. The same sync covers a
+    /// tombstone that outdates the written state, which may still list the dropped records as live.
     pub(super) fn prepare_rewriting(&mut self) -> Result<Option<Rewriting>> {
         let index = loop {
             let full = self.catalog.last_index();
@@ -184,8 +185,8 @@ impl<B: Backing> BlockStore<B> {
         Ok(self.compacted(index, None)?.map(|bytes| Rewriting { number, bytes, is_same: false }))
     }
 
-    /// Puts a block in its place that a sync was to write anew, if it has and the block is as it was but for removals. If that
-    /// fails, the next maintenance does it itself.
+    /// Moves a block that a sync has rewritten into place, unless it has changed by more than removals. If that fails,
+    /// the next maintenance rewrites the block itself.
     pub(super) fn put_rewritten(&mut self, is_written: bool) {
         let Some(Rewriting { number, bytes, is_same }) = self.maintenance.rewriting.take().map(|it| *it) else {
             return;
@@ -207,7 +208,7 @@ impl<B: Backing> BlockStore<B> {
     }
 }
 
-/// A block that a sync writes anew.
+/// A block that a sync rewrites.
 #[derive(Debug)]
 pub(super) struct Rewriting {
     pub(super) number: u64,
@@ -217,8 +218,9 @@ pub(super) struct Rewriting {
     pub(super) is_same: bool,
 }
 
-/// What tells of a stream's last sequence when its message is gone. Other servers take a block to end with its last record that is no
-/// tombstone, and count what they know to be deleted behind that twice; in a block without messages they look for a tombstone.
+/// The record that keeps a stream's last sequence used after its message was removed. nats-server takes a block to end
+/// with its last record that is not a tombstone, and counts deletions after that twice. In a block without messages, it
+/// looks for a tombstone.
 pub(super) const fn last_placeholder(last: Edge, is_block_empty: bool) -> Record<'static> {
     if is_block_empty { Record::tombstone(last.seq, last.time) } else { Record::skip(last.seq, last.time) }
 }

@@ -59,7 +59,7 @@ pub(crate) struct Parsed {
     pub(crate) whole: Whole,
 }
 
-/// The books of a block in which no message is deleted.
+/// The totals of a block in which no message is deleted.
 #[derive(Debug, Default)]
 pub(crate) struct Whole {
     /// The first and the last message.
@@ -93,7 +93,7 @@ impl Whole {
 /// The records of one block: all messages whose records are there, live or not.
 ///
 /// A message costs four bytes beside its record. Searching by subject needs [`Content::index_subjects`] first, and then
-/// costs eight bytes a message more; a content that nobody searches so goes without.
+/// costs eight bytes a message more; a content that is not searched by subject has no such index.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Content {
     bytes: Vec<u8>,
@@ -204,6 +204,7 @@ impl Content {
 
     /// Goes on in the memory of another content, with room for `len` bytes. There must be nothing in this one.
     pub(crate) fn take_buffer(&mut self, buffer: Vec<u8>, len: usize) {
+        debug_assert!(self.bytes.is_empty() && self.offsets.is_empty());
         self.bytes = buffer;
         self.bytes.clear();
         self.bytes.reserve_exact(len);
@@ -328,6 +329,7 @@ impl Content {
 
     /// Overwrites the record of a message, which is there no more then.
     pub(crate) fn overwrite(&mut self, slot: Slot, bytes: &[u8]) {
+        debug_assert!(bytes.len() <= slot.len as usize, "the next record stays intact");
         if let Some(target) = self.bytes.get_mut(slot.offset()..slot.offset() + bytes.len()) {
             target.copy_from_slice(bytes);
         }
@@ -337,6 +339,7 @@ impl Content {
 
     /// Cuts off everything from byte `len` on.
     pub(crate) fn cut(&mut self, len: usize) {
+        debug_assert!(!self.is_unsummed, "only a write to a file can fail");
         self.bytes.truncate(len);
         let kept = self.offsets.partition_point(|offset| (*offset as usize) < len);
         self.offsets.truncate(kept);
@@ -478,7 +481,7 @@ impl Content {
         Timestamp::from_nanos(i64::from_le_bytes(*field.unwrap_or(&[0; 8])))
     }
 
-    /// Where the messages are, with what their subjects hash to if `has_subjects` or if somebody has searched by subject.
+    /// Where the messages are, with what their subjects hash to if `has_subjects` or after a search by subject.
     pub(crate) fn places(&self, has_subjects: bool) -> Option<Places> {
         let subject_at = |place| self.subject_of_index(place);
         let has_subjects = has_subjects || self.chains.is_some();

@@ -8,7 +8,7 @@ use clock::Timestamp;
 use super::{Backing, BlockStore, Parsed};
 use crate::error::Result;
 
-/// How long a damaged block waits that could not be written anew for lack of space or of a place for the copy.
+/// How long to wait before another attempt to rewrite a damaged block, if there was no space or no place for the copy.
 const MENDING_PAUSE: Duration = Duration::from_secs(600);
 
 /// How far a scrub has come.
@@ -16,7 +16,7 @@ const MENDING_PAUSE: Duration = Duration::from_secs(600);
 pub struct ScrubStep {
     /// Bytes of blocks that were verified.
     pub bytes: u64,
-    /// Damaged blocks that were whole in memory and were written anew from there.
+    /// Damaged blocks that were whole in memory and were rewritten from there.
     pub mended: u64,
     /// Whether the last block was verified; the next step begins with the first one again.
     pub is_round_done: bool,
@@ -45,8 +45,9 @@ impl<B: Backing> BlockStore<B> {
         Ok(rewritten)
     }
 
-    /// Writes a damaged block anew without the damage once its file is copied; whether there is a place for the copy.
+    /// Rewrites a damaged block without the damage once its file is copied; whether there is a place for the copy.
     fn mend(&mut self, number: u64) -> Result<bool> {
+        debug_assert!(B::IS_VOLATILE || !self.is_applying(), "a replica fetches damaged messages instead");
         // What damage has taken makes room under the limits for what they took.
         self.bury_ghosts()?;
         self.sync_now()?;
@@ -54,7 +55,7 @@ impl<B: Backing> BlockStore<B> {
         if !self.backing.quarantine(number, &note)? {
             return Ok(false);
         }
-        // The state that is there would take what the rewriting drops for live.
+        // The written state lists the damaged messages as live. After a crash, it would contradict the rewritten block.
         self.backing.remove_state()?;
         self.rewrite_block(number, None)?;
         self.catalog.set_mended(number);
@@ -62,16 +63,16 @@ impl<B: Backing> BlockStore<B> {
         Ok(true)
     }
 
-    /// Does for one block, while the store goes on, what [`BlockStore::prepare_for_go`] does for all: whoever opens the store after a
-    /// kill loses nothing more by the damage. Whether there was one.
+    /// Does for one block of a running store what [`BlockStore::prepare_for_go`] does for all, so that nats-server
+    /// loses nothing more if it opens the store after a kill. Returns whether there was one.
     pub(super) fn mend_next(&mut self, now: Timestamp) -> Result<bool> {
         let is_waiting = self.maintenance.mending_failed_at.is_some_and(|at| at <= now && now < at + MENDING_PAUSE);
         let damaged = self.catalog.blocks().iter().find(|block| block.is_damaged).map(|block| block.number);
         let Some(number) = damaged.filter(|_| !is_waiting) else { return Ok(false) };
         match self.mend(number) {
             Ok(true) => {
-                // Only the state tells what limits took before the last start, so it is written at once, or as soon as no sync is
-                // under way.
+                // Only the state records what limits removed before the last start. So it is written at once, or as
+                // soon as no sync is under way.
                 if !self.checkpoint()? {
                     self.maintenance.checkpointed_at = Some(Timestamp::EPOCH);
                 }
@@ -140,7 +141,7 @@ impl<B: Backing> BlockStore<B> {
         damaged.map_or(Ok(()), |damaged| self.put_back(index, &damaged, step))
     }
 
-    /// Writes a block anew from memory, after its damaged file was copied to where such are kept.
+    /// Rewrites a block from memory, after its damaged file was copied to where such are kept.
     fn put_back(&mut self, index: usize, damaged: &Parsed, step: &mut ScrubStep) -> Result<()> {
         self.ledger.check_healthy()?;
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };

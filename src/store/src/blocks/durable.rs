@@ -23,14 +23,17 @@ impl<B: Backing> BlockStore<B> {
         written
     }
 
-    /// Whether messages are taken in: not before those who wait for earlier ones have been told that they are given up, since
-    /// sequences are given out again.
+    /// Checks that the store accepts messages.
+    ///
+    /// After a full disk has revoked messages, their sequences are assigned again. Until [`BlockStore::flush`] has
+    /// reported that, their publishers still wait, and would be acknowledged when a different message with the same
+    /// sequence becomes durable.
     pub(super) fn check_takes_in(&self) -> Result<()> {
         self.ledger.check_healthy()?;
         self.debts.revoked.as_ref().map_or(Ok(()), |(_, source)| Err(Error::Disk(source.again())))
     }
 
-    /// As [`BlockStore::flush`], for changes that need it on the way: messages that are given up are told of by the next one, too.
+    /// As [`BlockStore::flush`], for use within a change. If it revokes messages, the next flush reports that too.
     fn write_out(&mut self) -> Result<()> {
         self.ledger.check_healthy()?;
         let before = self.backing.written_len();
@@ -46,7 +49,7 @@ impl<B: Backing> BlockStore<B> {
         match written {
             Ok(()) if is_lazy => self.settle(self.ledger.assigned()),
             Ok(()) => Ok(()),
-            // What was applied cannot be taken back.
+            // A replica cannot revoke entries that the log has committed, so a full disk poisons its store.
             Err(Error::Disk(error)) if error.is_disk_full() && !self.is_applying() => Err(self.revoke_unwritten(error)),
             Err(error) => {
                 self.ledger.poison(error.to_string());
@@ -80,7 +83,8 @@ impl<B: Backing> BlockStore<B> {
                     self.catalog.go_back_to(index, revoked_from - 1);
                     self.side.aging = Edge::default();
                 } else {
-                    // The sequences are used up: what was written of them must not meet a namesake.
+                    // The sequences stay used. Parts of their records may be in the file, and a start could take them
+                    // for later messages with the same sequences.
                     self.debts.tombstones.push((last.seq, last.time));
                 }
                 self.debts.revoked = Some((revoked_from, error.again()));
@@ -193,7 +197,10 @@ impl<B: Backing> BlockStore<B> {
         Ok(self.ledger.durable())
     }
 
-    /// Moves the durable position on and does what had to wait for it: limits, and the removal of empty blocks.
+    /// Advances the durable position, then enforces the limits and removes empty blocks.
+    ///
+    /// Limits count only durable messages. If a message in flight pushed out an acknowledged one, a crash could lose
+    /// both.
     pub(super) fn settle(&mut self, to: Position) -> Result<()> {
         let settled = self.ledger.advance(to);
         self.enforce_per_subject(&settled)?;
@@ -242,7 +249,8 @@ impl<B: Backing> BlockStore<B> {
 
     /// Removes the oldest messages of a subject down to `max`.
     ///
-    /// They lie anywhere in the stream and would come back if the books were lost, hence the tombstones.
+    /// Unlike those that the stream's totals push out, they can be anywhere in the stream. So each gets a tombstone, or
+    /// a start from the blocks could bring it back.
     pub(super) fn trim_subject(&mut self, subject: &[u8], max: u64) -> Result<()> {
         while let Some(share) = self.catalog.subjects().get(subject).filter(|share| share.total > max) {
             let before = self.catalog.msgs();

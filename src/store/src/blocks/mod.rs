@@ -1,8 +1,11 @@
 //! [`BlockStore`]: messages in numbered blocks, whatever the blocks are kept in.
 //!
-//! Owns the books: which messages are live, where they are, what limits take, what is durable. A [`Backing`] keeps the
-//! bytes. Messages that are not durable yet are invisible to reads and do not push others out, so that nothing which
-//! was acknowledged gives way to something that was not.
+//! The [`Catalog`] knows which messages exist and where, the ledger knows which changes are durable, and a [`Backing`]
+//! keeps the bytes. The store coordinates them: it writes records, enforces limits and runs maintenance.
+//!
+//! A message is *in flight* from its append until a sync covers it, and then *durable*. Messages in flight are
+//! invisible to reads and push no others out: a crash may still lose them, and must not take an acknowledged message or
+//! a delivered sequence along.
 
 mod append;
 mod backing;
@@ -86,11 +89,11 @@ struct Maintenance {
     checkpointed_at: Option<Timestamp>,
     /// The same of a state that a sync is writing.
     staged: Option<(Position, Timestamp)>,
-    /// A block that a sync is writing anew.
+    /// A block that a sync is rewriting.
     rewriting: Option<Box<compaction::Rewriting>>,
     /// Whether a sync could do nothing of that kind, or has failed, so that the next maintenance does what is due itself.
     has_failed_aside: bool,
-    /// When a damaged block could not be written anew.
+    /// When a damaged block could not be rewritten.
     mending_failed_at: Option<Timestamp>,
     /// The block that was scrubbed last.
     scrubbed: u64,
@@ -103,13 +106,13 @@ struct Maintenance {
 /// What the disk is behind with.
 #[derive(Debug, Default)]
 struct Debts {
-    /// Blocks that are off the books and whose files go once that is durable.
+    /// Blocks that are not in the catalog and whose files go once that is durable.
     doomed: VecDeque<Doomed>,
     /// Tombstones that could not be written because space ran out.
     tombstones: Vec<(u64, Timestamp)>,
     /// Full blocks that may have to be compressed.
     unsealed: VecDeque<u64>,
-    /// Where messages were given up for lack of space, until [`BlockStore::flush`] has told it.
+    /// The first sequence that was revoked for lack of space, until [`BlockStore::flush`] has reported it.
     revoked: Option<(u64, disk::Error)>,
     /// Why nothing could be written the last time, if that may pass: the disk is full, or a file can't be made.
     obstacle: Option<String>,
@@ -119,7 +122,7 @@ struct Debts {
     expired: SequenceSet,
 }
 
-/// A block that is off the books.
+/// A block that is not in the catalog.
 #[derive(Clone, Copy, Debug)]
 struct Doomed {
     number: u64,
@@ -139,9 +142,9 @@ pub(crate) struct Books {
     pub(crate) expiries: ExpiryQueue,
     pub(crate) lost: Lost,
     pub(crate) missing: MissingBlocks,
-    /// Whether subjects have to be counted anew with the next block that is read.
+    /// Whether subjects have to be counted again with the next block that is read.
     pub(crate) needs_recount: bool,
-    /// The last sequence of which a record or the written state tells.
+    /// The last sequence in the blocks or the written state.
     pub(crate) known: u64,
     /// Whether the last block's file has zeros behind the last record.
     pub(crate) has_zero_tail: bool,
@@ -191,7 +194,7 @@ impl<B: Backing> BlockStore<B> {
     /// Notes when a message expires, if it is there.
     pub(crate) fn note_expiry(&mut self, seq: u64, expires_at: Timestamp) {
         if self.catalog.is_live(seq) {
-            self.side.are_expiries_told = true;
+            self.side.are_expiries_unverified = true;
             self.side.expiries.insert(seq, expires_at);
         }
     }
@@ -206,8 +209,8 @@ impl<B: Backing> BlockStore<B> {
         self.debts.tombstones.extend(tombstones);
     }
 
-    /// Takes what follows `known`, the last sequence of which anything is there, up to `mark` for lost: it was durable. None
-    /// of it is given out again.
+    /// Reports the sequences after `known`, the last one in the files, up to `mark` as lost. They were durable, so
+    /// consumers may have passed them, and would skip new messages with the same sequences. So they stay used.
     ///
     /// What is below `purged_below` was being purged.
     pub(crate) fn note_missing_tail(&mut self, known: u64, mark: Edge, purged_below: u64) {
@@ -228,7 +231,7 @@ impl<B: Backing> BlockStore<B> {
         self.owe([(last.seq, last.time)]);
     }
 
-    /// As [`BlockStore::note_missing_tail`], where nothing tells which of the messages had been deleted.
+    /// As [`BlockStore::note_missing_tail`], if it is unknown which of the messages had been deleted.
     pub(crate) fn note_proven_tail(&mut self, known: u64, mark: Edge) {
         self.note_missing_tail(known, mark, 0);
         self.lost.is_upper_bound = true;
@@ -262,7 +265,7 @@ impl<B: Backing> BlockStore<B> {
         seqs.ranges().for_each(|(first, last)| self.lost.seqs.insert_range(first, last));
     }
 
-    /// Takes a message off the books of which a tombstone on disk tells that it is deleted.
+    /// Removes a message from the catalog that a tombstone on disk has deleted.
     pub(crate) fn forget_deleted(&mut self, seq: u64) -> Result<()> {
         if let Some(index) = self.reader().live_block(seq)? {
             self.take_out(index, seq)?;

@@ -5,7 +5,7 @@ use super::subject_hashes::SubjectHashes;
 /// So many bytes lie between two records whose offsets are kept, or a single record.
 const ANCHOR_DISTANCE: u32 = 2048;
 
-/// Sequences, where they are roughly and, if somebody searches by subject or is likely to, hashes of subjects.
+/// Sequences, where they are roughly and, if searches by subject are likely, hashes of subjects.
 #[derive(Debug)]
 pub(crate) struct Places {
     first: u64,

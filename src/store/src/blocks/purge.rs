@@ -116,7 +116,7 @@ impl<B: Backing> BlockStore<B> {
         if last.seq > 0 { self.bury(last.seq, last.time) } else { Ok(()) }
     }
 
-    /// Takes all messages off the books, whose blocks are gone.
+    /// Forgets all messages, after their blocks were removed.
     fn forget_messages(&mut self, last: Edge) {
         self.usage.removed_many(self.catalog.msgs(), self.catalog.bytes());
         self.catalog.clear(last);
@@ -148,7 +148,7 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    /// Takes an empty block off the books and off the disk.
+    /// Removes an empty block and its file. A replica keeps the file until a snapshot no longer lists it.
     pub(super) fn discard_block(&mut self, index: usize) -> Result<()> {
         if self.is_applying() {
             self.doom(index);
@@ -188,7 +188,8 @@ impl<B: Backing> BlockStore<B> {
             return self.drop_if_empty(seq);
         }
         self.outdate_index(seq - 1, self.catalog.last().time)?;
-        // A power cut may bring back some of the files and not others. Whoever opens the store then finishes this.
+        // A power cut may bring back some of the removed files, whose messages have no tombstones. So the high-water
+        // mark announces the purge first, and the next start finishes it.
         self.high_water.set_purging_below(seq);
         self.note_high_water(true);
         for _ in 0..whole {
@@ -379,7 +380,8 @@ impl<B: Backing> BlockStore<B> {
             self.start_resealing();
         }
         if config.limits != self.config.limits {
-            // Limits that are wider would let back in what these ones took.
+            // Messages that the old limits removed have no tombstones. Under wider limits, a crash would bring them
+            // back.
             self.bury_expired()?;
         }
         let was_ttl_allowed = self.config.allows_ttl;

@@ -57,7 +57,7 @@ impl<B: Backing> BlockStore<B> {
                 self.maintenance.reform_from = Some(number + 1);
             }
             if outcome? {
-                // The state that is there tells of a block that looks different now.
+                // The written state describes the block's previous form.
                 self.outdate_checkpoint();
                 return Ok(true);
             }

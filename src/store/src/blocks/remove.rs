@@ -39,15 +39,16 @@ impl<B: Backing> BlockStore<B> {
             snapshots.owe_erasure(number, position);
             return Ok(Some(position));
         }
-        let is_told_by_noise = how == Removal::Erase && self.erase(number, seq)?;
-        Ok(Some(if is_told_by_noise { self.ledger.durable() } else { position }))
+        let is_durable_by_noise = how == Removal::Erase && self.erase(number, seq)?;
+        Ok(Some(if is_durable_by_noise { self.ledger.durable() } else { position }))
     }
 
-    /// Overwrites the record of a message that is off the books with noise, durably. Returns whether nothing but the noise
-    /// tells that it is gone.
+    /// Overwrites the record of a removed message with noise, durably. Returns whether the noise is the only record of
+    /// the removal.
     ///
-    /// The tombstone goes first: it makes the written state unfit, which would miss the record, and tells a record that a
-    /// crash has left half overwritten from a loss. A full disk has no room for it; then the state goes.
+    /// The tombstone is synced first. Without it, a crash during the overwrite would leave an invalid record of a
+    /// message that still counts as live, and the next start would report a loss. It also outdates the written state,
+    /// which lists the message. If a full disk has no room for the tombstone, the state is removed instead.
     fn erase(&mut self, number: u64, seq: u64) -> Result<bool> {
         let is_tombstone_synced = match if B::IS_VOLATILE { Ok(Position::default()) } else { self.sync_now() } {
             Ok(_) => true,
@@ -95,7 +96,8 @@ impl<B: Backing> BlockStore<B> {
         Ok(!is_tombstone_synced)
     }
 
-    /// Takes a message off the books and leaves a tombstone, so that it stays deleted whatever the books say later.
+    /// Removes a message and writes a tombstone. Its record stays in the block, so a start that rebuilds the catalog
+    /// from the blocks would otherwise bring it back.
     pub(super) fn remove_with_tombstone(&mut self, index: usize, seq: u64) -> Result<()> {
         self.bury_ghosts()?;
         let Some(time) = self.take_out(index, seq)? else { return Ok(()) };
@@ -103,7 +105,8 @@ impl<B: Backing> BlockStore<B> {
         self.drop_if_empty(seq)
     }
 
-    /// Takes a message off the books and leaves nothing, because a limit would take it again.
+    /// Removes the oldest message for a limit, without a tombstone: after a crash, the same limit removes it again. It
+    /// stays a ghost until its block is removed or [`BlockStore::bury_ghosts`] runs.
     pub(super) fn remove_by_limit(&mut self, index: usize, seq: u64) -> Result<()> {
         if self.take_out(index, seq)?.is_some() && !B::IS_VOLATILE {
             self.debts.ghosts.insert(seq);
@@ -111,8 +114,12 @@ impl<B: Backing> BlockStore<B> {
         self.drop_if_empty(seq)
     }
 
-    /// Writes tombstones for what limits took, because a removal is about to make room under the limits: were the
-    /// books lost now, these messages would come back into that room.
+    /// Writes tombstones for the messages that limits have removed. Call it before anything else makes room under the
+    /// limits.
+    ///
+    /// Suppose a stream keeps 10 messages, has dropped message 1 for message 11, and a client deletes message 5. After
+    /// a crash, the blocks would hold exactly 10 messages without tombstones, so the limit would remove nothing and
+    /// message 1 would be back.
     pub(super) fn bury_ghosts(&mut self) -> Result<()> {
         let ghosts = std::mem::take(&mut self.debts.ghosts);
         for seq in ghosts.iter() {
@@ -122,8 +129,12 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    /// Makes the written state unfit, durably, because blocks before the last are about to change: it is only taken
-    /// for good if the last block is as it was. `dead` is a sequence that is deleted already.
+    /// Outdates the written state durably, before a block other than the last one changes. `dead` is a deleted
+    /// sequence.
+    ///
+    /// A start trusts the state if the last block still ends as the state says. If only an earlier block changed, it
+    /// would trust a state that lists records which no longer exist, and report them as lost. A redundant tombstone
+    /// changes the last block.
     pub(super) fn outdate_index(&mut self, dead: u64, time: Timestamp) -> Result<()> {
         if B::IS_VOLATILE {
             return Ok(());
@@ -140,7 +151,7 @@ impl<B: Backing> BlockStore<B> {
         }
     }
 
-    /// Takes a live message off the books; returns its time, or `None` if it turns out that there is none.
+    /// Removes a live message from the catalog; returns its time, or `None` if it turns out that there is none.
     pub(super) fn take_out(&mut self, index: usize, seq: u64) -> Result<Option<Timestamp>> {
         let Some((time, len)) = self.reader().take_out(index, seq)? else { return Ok(None) };
         self.usage.removed(seq, self.catalog.removed_subject(), len);
@@ -177,7 +188,7 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    /// Takes a block off the books if nothing in it is live or needed and it is not the last.
+    /// Removes a block from the catalog if nothing in it is live or needed and it is not the last.
     pub(super) fn drop_if_empty(&mut self, seq: u64) -> Result<()> {
         match self.catalog.block_index(seq) {
             Some(index) => self.drop_block(index).map(|_| ()),
@@ -200,14 +211,18 @@ impl<B: Backing> BlockStore<B> {
         if self.catalog.blocks().get(index).is_some_and(|block| block.last.seq == self.catalog.last().seq)
             && !self.catalog.is_live(self.catalog.last().seq)
         {
-            // Its records may be all that tells of the last sequence.
+            // This block may have the only record of the last sequence. Without it, a start would assign that sequence
+            // again.
             self.bury(self.catalog.last().seq, self.catalog.last().time)?;
         }
         self.doom(index);
         Ok(true)
     }
 
-    /// Takes a block off the books; its file stays until that is durable.
+    /// Removes a block from the catalog. Its file stays until that change is durable.
+    ///
+    /// The messages that pushed this block out, and the tombstones that replace its own, may not be synced yet. If the
+    /// file went first, a power cut could lose both the old messages and the new ones.
     pub(super) fn doom(&mut self, index: usize) {
         self.save_for_holds(index);
         if let Some(block) = self.catalog.remove_block(index) {
@@ -229,7 +244,11 @@ impl<B: Backing> BlockStore<B> {
         }
     }
 
-    /// The tombstones of a block, in memory, without which a message might come back or the last sequence be forgotten.
+    /// The tombstones of a block in memory that must outlive it.
+    ///
+    /// A tombstone may be in a later block than its message. If it went with its block while the message's record is
+    /// still in a file, the next start from the blocks would bring the message back. A tombstone of the last sequence
+    /// keeps that sequence used.
     pub(super) fn needed_tombstones(&self, index: usize) -> Vec<(u64, Timestamp)> {
         let Some(block) = self.catalog.blocks().get(index) else { return Vec::new() };
         let (Some(tombstones), Some(content)) = (&block.tombstones, &block.content) else { return Vec::new() };

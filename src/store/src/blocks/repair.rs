@@ -1,6 +1,6 @@
 //! [`Repair`]: messages that damage has taken from a replica, until other replicas supply them or lack them too.
 //!
-//! Such a message is off the books, so entries can still be applied. Reads fail meanwhile, because they would skip it.
+//! Such a message is not in the catalog, so entries can still be applied. Reads fail meanwhile, because they would skip it.
 
 use store_format::SequenceSet;
 use store_format::checksum::Hasher;

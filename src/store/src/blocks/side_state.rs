@@ -1,12 +1,12 @@
 //! [`SideState`]: what a stream knows of its messages beyond the messages themselves, and writes with its state.
 //!
 //! Expiries follow from headers that the store reads itself. Schedules and positions of sources follow from headers
-//! that only the stream above understands: it tells the store, the store keeps them beside the messages, drops
-//! schedules with their messages, writes `sched.db` and `sources.db` with the state, and gives them back when it is
-//! opened, with the sequence up to which they hold. What is above that the stream reads for itself.
+//! that only the stream understands, so the stream reports them. The store drops schedules with their messages, writes
+//! `sched.db` and `sources.db` with the state, and returns them after a start with the sequence up to which they hold.
+//! The stream reads later messages itself.
 //!
-//! A stream that says nothing changes nothing: what another server wrote stays as it is, and its stamp tells every
-//! reader from where on it has to look at the messages.
+//! If the stream reports nothing, the files of another server stay as they are. Writing empty ones with a current stamp
+//! would make the next start skip the messages, and so lose their schedules and positions.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ const SCHEDULE_HEADER: &str = "Nats-Schedule";
 pub(crate) struct SideState {
     pub(crate) expiries: ExpiryQueue,
     /// Whether some of them are what `thw.db` said, which has no checksum.
-    pub(super) are_expiries_told: bool,
+    pub(super) are_expiries_unverified: bool,
     /// No message before this sequence goes by its age, and none behind it is older than the time.
     pub(super) aging: Edge,
     schedules: ScheduleBook,
@@ -69,7 +69,7 @@ struct SourceBook {
 enum Coverage {
     /// Those below a sequence, as a file said.
     Below(u64),
-    /// All: the stream tells of every change.
+    /// All: the stream reports every change.
     Current,
 }
 
@@ -97,6 +97,7 @@ impl ScheduleBook {
         self.remove_subject(subject);
         self.by_subject.insert(subject.to_vec(), (due_at, seq));
         self.by_seq.insert(seq, subject.to_vec());
+        debug_assert!(self.by_seq.len() <= self.by_subject.len());
     }
 
     fn remove_subject(&mut self, subject: &[u8]) {
@@ -155,7 +156,7 @@ impl SideState {
         Self { expiries, ..Self::default() }
     }
 
-    /// Takes what the files said; `is_live` tells whether a message is there, `last_seq` is the last sequence.
+    /// Takes what the files said; `is_live` returns whether a message is there, `last_seq` is the last sequence.
     pub(crate) fn take_files(
         &mut self,
         schedules: Option<Schedules>,
@@ -214,7 +215,7 @@ impl SideState {
     /// What is to be written with the state of a store that ends with `last_seq`.
     pub(super) fn files(&self, last_seq: u64, allows_ttl: bool, allows_schedules: bool) -> SideFiles {
         let stamp = last_seq + 1;
-        let Self { aging: _, are_expiries_told: _, expiries, schedules, sources } = self;
+        let Self { aging: _, are_expiries_unverified: _, expiries, schedules, sources } = self;
         let has_schedules = allows_schedules && schedules.coverage.is_current();
         let mut positions = sources.entries();
         positions.retain(|source| source.seq > 0);
@@ -227,7 +228,7 @@ impl SideState {
 
     /// All of it, for the snapshot of a store that ends with `last_seq`.
     pub(super) fn to_snapshot(&self, last_seq: u64) -> SnapshotSide {
-        let Self { aging, are_expiries_told: _, expiries, schedules, sources } = self;
+        let Self { aging, are_expiries_unverified: _, expiries, schedules, sources } = self;
         let (of_schedules, of_sources) = (schedules.coverage, sources.coverage);
         SnapshotSide {
             aging: (aging.seq, aging.time),
@@ -272,7 +273,7 @@ pub(crate) fn side_counts(record: &Record<'_>) -> (u64, u64) {
 }
 
 impl<B: Backing> BlockStore<B> {
-    /// The schedules that the store knows of: those that the stream has told, or those of `sched.db`.
+    /// The schedules that the store knows of: those that the stream has reported, or those of `sched.db`.
     ///
     /// Messages from [`Schedules::stamp`] on are not accounted for: after opening, the stream looks at these, and then
     /// says with [`BlockStore::set_schedules`] which schedules there are.
@@ -281,7 +282,7 @@ impl<B: Backing> BlockStore<B> {
         Schedules { stamp: book.coverage.stamp(self.catalog.last().seq), entries: book.entries() }
     }
 
-    /// Says which schedules there are. From now on the stream tells of every change by [`BlockStore::set_schedule`] and
+    /// Says which schedules there are. From now on the stream reports every change by [`BlockStore::set_schedule`] and
     /// [`BlockStore::remove_schedule`], and they are written with the state.
     pub fn set_schedules(&mut self, schedules: Vec<ScheduleEntry>) {
         self.side.schedules.clear();
@@ -301,7 +302,7 @@ impl<B: Backing> BlockStore<B> {
         self.side.schedules.remove_subject(subject);
     }
 
-    /// How far each source was read: as the stream has told, or as `sources.db` says. Names are those of
+    /// How far each source was read: as the stream has reported, or as `sources.db` says. Names are those of
     /// [`SourceEntry`].
     ///
     /// Messages from [`Sources::stamp`] on are not accounted for: after opening, the stream looks at their headers (a
@@ -311,7 +312,7 @@ impl<B: Backing> BlockStore<B> {
         Sources { stamp: book.coverage.stamp(self.catalog.last().seq), entries: book.entries() }
     }
 
-    /// Says where all sources are. From now on the stream tells of every message that it takes from one by
+    /// Says where all sources are. From now on the stream reports every message that it takes from one by
     /// [`BlockStore::set_source`], and the positions are written with the state.
     pub fn set_sources(&mut self, sources: Vec<SourceEntry>) {
         self.side.sources.by_name.clear();
@@ -358,17 +359,18 @@ impl<B: Backing> BlockStore<B> {
     /// Makes expiries fit whether messages may have a time to live, after that was changed.
     pub(super) fn switch_expiries(&mut self, allows_ttl: bool) -> Result<()> {
         self.side.expiries.clear();
-        self.side.are_expiries_told = false;
+        self.side.are_expiries_unverified = false;
         if allows_ttl {
             self.restore_expiries(0)?;
         }
         Ok(())
     }
 
-    /// Asks the messages themselves whether they are due, up to `count_max` of those that `thw.db` may have told of. If one is
-    /// not, the file was damaged: then all expiries are taken from the messages.
+    /// Checks up to `count_max` due expiries from `thw.db` against the headers of their messages. The file has no
+    /// checksum, so a flipped bit would otherwise delete a message early. After one mismatch, all expiries are read
+    /// from the messages.
     pub(super) fn check_due(&mut self, now: Timestamp, count_max: u64) -> Result<()> {
-        if !self.side.are_expiries_told {
+        if !self.side.are_expiries_unverified {
             return Ok(());
         }
         let last = self.visible_last();

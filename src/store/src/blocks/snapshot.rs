@@ -1,7 +1,15 @@
 //! [`Snapshots`]: a store to which the entries of a log are applied.
 //!
-//! The log makes changes durable, so they count at once, and the blocks are written lazily. A crash takes the store back to
-//! its last snapshot. **Invariant:** nothing is removed from a file that the last durable snapshot lists as live.
+//! The log makes changes durable, so they count at once, and the blocks are written lazily. A crash takes the store
+//! back to its last snapshot, and the log is applied again from there.
+//!
+//! **Invariant:** nothing is removed from a file that the last durable snapshot lists as live. Suppose an entry after
+//! the snapshot deletes a message, and maintenance dropped its record at once. After a crash, the snapshot would list a
+//! message that the blocks lack, and the replica would count as damaged. So a block is removed or rewritten only as far
+//! as a durable snapshot allows.
+//!
+//! A snapshot is first *making* (from `begin_write`), then *durable* (after `end_write`), until the next one replaces
+//! it. If its write fails, it is dropped and the previous one stays durable.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -104,7 +112,7 @@ impl<B: Backing> BlockStore<B> {
         self.snapshots.is_some()
     }
 
-    /// As [`crate::ReplicaStore::begin_applying`], for a store whose books and files are those of a snapshot.
+    /// As [`crate::ReplicaStore::begin_applying`], for a store whose catalog and files are those of a snapshot.
     pub(crate) fn resume_applying(&mut self, snapshot: StoreSnapshot) {
         let position = self.ledger.assigned();
         let erasing: BTreeMap<u64, Position> = snapshot.erasing.iter().map(|number| (*number, position)).collect();
@@ -208,11 +216,12 @@ impl<B: Backing> BlockStore<B> {
         let (position, Some((number, listed))) = (snapshotted.position, snapshotted.rewriting.pop_first()) else {
             return Ok(false);
         };
-        // One that has left the books since goes with its file.
+        // One that has left the catalog since goes with its file.
         let Some(index) = self.catalog.index_of(number) else { return Ok(true) };
         self.ensure_loaded(index)?;
         debug_assert!(index < self.catalog.last_index(), "the block in which a snapshot ends only grows");
-        // No byte is deleted because a checksum is wrong.
+        // Rewriting would drop the damaged bytes, which may be all that is left of a message. The repair copies them
+        // first.
         if self.catalog.blocks().get(index).is_some_and(|block| !block.is_damaged) {
             self.erase_copies(number)?;
             self.rewrite_block(number, Some(&listed))?;

@@ -10,7 +10,7 @@ const BUCKET_LEN: usize = 8;
 /// The messages of one block by what their subjects hash to: a table that is made once, and searched without the block.
 ///
 /// An entry has the message's place in the block in its low bits, and above that as much of the hash as there is room for.
-/// The bucket that it lies in tells the rest.
+/// The bucket that it is in determines the rest.
 #[derive(Debug)]
 pub(super) struct SubjectHashes {
     hasher: DefaultHashBuilder,

@@ -67,6 +67,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Makes a block end with a sequence and turns to it.
     fn cut_block(&mut self, index: usize, seq: u64, carried: &[(u64, clock::Timestamp)]) -> Result<()> {
+        debug_assert!(!self.is_applying(), "between two snapshots, blocks only grow");
         let before = self.catalog.edge_before(index);
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         let Some(content) = &block.content else { return Ok(()) };

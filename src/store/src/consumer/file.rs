@@ -333,6 +333,7 @@ impl FileConsumerStore {
     }
 
     fn continue_log(&mut self, tail: Tail) -> Result<()> {
+        debug_assert!(!self.log.has_dropped, "a log with a gap would replay to a wrong state");
         let (frame, after) = self.codec.frame(tail, &self.log.buffer).map_err(|source| self.log_error(source))?;
         let idle = self.log.idle.take().and_then(IdleFile::wake);
         let file = match self.log.file.take().or(idle) {
@@ -348,6 +349,7 @@ impl FileConsumerStore {
 
     /// Starts a log with the state as it is, which covers what is buffered.
     fn begin_log(&mut self) -> Result<()> {
+        debug_assert!(self.log.tail.is_none(), "a log that is in use is continued");
         let path = self.location.log_path();
         let (bytes, tail) = self.new_log()?;
         // A file of its own, so that a crash leaves the old log or the new one and never a mixture.
@@ -360,7 +362,7 @@ impl FileConsumerStore {
         self.keep_written(file)
     }
 
-    /// Keeps the log's file for the next sync and the next write, or for the latter alone if nobody waits for the device.
+    /// Keeps the log's file for the next write, and for the next sync if the store is synced.
     fn keep_written(&mut self, file: Arc<dyn File>) -> Result<()> {
         if self.config.durability == Durability::Synced {
             if !self.open_files.is_crowded() {
@@ -475,6 +477,7 @@ impl FileConsumerStore {
 
     /// Gives a state that was written aside its place, without a sync: the log fits the one before, too.
     fn put_state_file(&mut self, written: Writing) -> Result<()> {
+        debug_assert!(written.position <= self.ledger.assigned());
         let path = self.location.dir.join(STATE);
         let modified = self.disk().metadata(&staging_path(&path))?.modified;
         self.disk().rename(&staging_path(&path), &path)?;
@@ -586,21 +589,22 @@ fn decode_state_file(bytes: &[u8], key: Option<&AssetKey>) -> std::result::Resul
     }
 }
 
-/// Whether a log goes on from `o.dat` as it is: nobody has written that since.
+/// Whether a log continues from the present `o.dat`. If another server has written that since, replaying the log would
+/// undo its deliveries and acknowledgements.
 fn continues(log: &Replayed, stamp: Option<FileStamp>, meta: Option<Checksum>) -> bool {
     match (log.head.state_file, stamp) {
         (_, Some(now)) => log.goes_on_beside(now),
-        // Without a state there is only the metadata to tell this consumer from a later one of the same name.
+        // Without a state, only the metadata distinguishes this consumer from a later one of the same name.
         (None, None) => meta.is_some() && log.head.meta == meta,
         (Some(_), None) => false,
     }
 }
 
-/// Whether a log that does not go on from `o.dat` is the better one: the file is damaged or gone, not written anew.
+/// Whether a log that does not go on from `o.dat` is the better one: the file is damaged or gone, not rewritten.
 fn is_second_copy(log: &Replayed, stamp: Option<FileStamp>, meta: Option<Checksum>, is_readable: bool) -> bool {
     let is_same_consumer = meta.is_some() && log.head.meta == meta;
     match stamp {
-        // Other bytes under the old time: nobody wrote them.
+        // The bytes changed but the modification time did not, so this is damage.
         Some(now) if log.is_untouched(now) => true,
         Some(_) => is_same_consumer && !is_readable,
         None => is_same_consumer,
@@ -665,6 +669,7 @@ impl ConsumerStore for FileConsumerStore {
         if self.ledger.is_syncing() || self.config.durability == Durability::Written {
             return Ok(None);
         }
+        debug_assert!(self.log.buffer.is_empty() && !self.log.has_dropped, "the sync covers every change");
         let assigned = self.ledger.assigned();
         let files = std::mem::take(&mut self.log.unsynced);
         let is_dir_unsynced = std::mem::take(&mut self.log.is_dir_unsynced);

@@ -37,8 +37,8 @@ pub(super) const FILE_LEN_MAX: u64 = 1 << 30;
 
 /// At most this many files that wait for a sync stay open in a store that is synced seldom.
 const LAZY_FILES_MAX: usize = 8;
-/// Of others those that hold this much, and no more than this many. Beyond it whoever writes waits for the device: nothing else
-/// keeps a publisher from running ahead of it.
+/// In other stores, the files that hold this many bytes, and at most this many files. Beyond that, the writer waits for
+/// the device: nothing else keeps a publisher from running ahead of it.
 const UNSYNCED_LEN_MAX: usize = 64 << 20;
 const UNSYNCED_FILES_MAX: usize = 256;
 /// At most this many closed files wait.
@@ -86,8 +86,8 @@ pub struct FileBacking {
     pub(super) evidence: Evidence,
     /// Where the next frame of `message-ids` belongs.
     pub(super) message_ids_end: u64,
-    /// A block that the written state calls empty. It tells so by zeros where the last checksum would be, which zeros at the end of
-    /// the file would seem to confirm.
+    /// A block that the written state records as empty, by zeros in place of the last checksum. It must not be filled
+    /// with zeros in advance: a start would then trust that state and miss the messages in the block.
     pub(super) empty_in_state: Option<u64>,
     /// A state that is written aside, until something happens that it must not outlive.
     pub(super) staged: Option<Box<StateFiles>>,
@@ -189,8 +189,9 @@ impl FileBacking {
         }
     }
 
-    /// Writes the key files that only the previous key opens anew, so that the current one does. Blocks stay as they are,
-    /// and so do their own keys. Returns how many files were written.
+    /// Seals the key files that only the previous key opens with the current key. Each is replaced in one step, so a
+    /// crash leaves it readable with one of the two. Blocks and their own keys stay as they are. Returns how many files
+    /// were written.
     pub(super) fn rotate_keys(&self) -> Result<u64> {
         let Some(keys) = &self.location.keys else { return Ok(0) };
         let blocks = self.list_blocks()?.into_iter().map(|number| (self.key_path(number), self.key_context(number)));
@@ -206,7 +207,7 @@ impl FileBacking {
                     self.disk().replace(&path, &rewrapped)?;
                     written += 1;
                 }
-                // What neither key opens stays as it is: reading the block tells.
+                // A file that neither key opens stays as it is. Reading its block reports the error.
                 Ok(None) | Err(Error::Key { .. }) => {}
                 Err(error) => return Err(error),
             }
@@ -441,6 +442,7 @@ impl Backing for FileBacking {
     const IS_VOLATILE: bool = false;
 
     fn create_block(&mut self, number: u64, is_lazy: bool) -> Result<()> {
+        debug_assert!(number >= self.current.number, "a start orders the blocks by number");
         self.cut_filling()?;
         let key = self.create_key(&self.msgs_dir(), number)?;
         let file = self.disk().open(&self.block_path(number), OpenMode::CreateNew)?;

@@ -17,9 +17,9 @@ const SHORT_WRITES_MIN: u32 = 3;
 
 /// The block that is appended to.
 ///
-/// A sync of a file that has grown writes the file system's journal, too; one whose bytes went over others doesn't. So where every
-/// few messages wait for a sync, the file is filled with zeros ahead of them, and cut to what was written before anybody else
-/// relies on its length.
+/// A sync of a file that has grown also writes the file system's journal; one that only overwrites does not. So if
+/// every few messages wait for a sync, the file is filled with zeros ahead of them. It is cut to the written bytes
+/// before other code relies on its length.
 #[derive(Debug, Default)]
 pub(super) struct CurrentBlock {
     pub(super) number: u64,
@@ -68,8 +68,9 @@ impl CurrentBlock {
         Ok(())
     }
 
-    /// Writes bytes behind the others. `may_fill`: whether somebody waits for the sync, and zeros do no harm.
+    /// Appends bytes. `may_fill`: a publisher waits for the sync, and zeros after the bytes do no harm.
     pub(super) fn append(&mut self, file: &dyn File, bytes: &[u8], may_fill: bool) -> disk::Result<()> {
+        debug_assert!(!self.is_to_be_made && self.written_len <= self.filled_len);
         let (start, end) = (self.written_len, self.written_len + bytes.len());
         let is_short = may_fill && self.key.is_none() && bytes.len() <= SHORT_LEN;
         self.short_writes = if is_short { self.short_writes.saturating_add(1) } else { 0 };
@@ -92,6 +93,7 @@ impl CurrentBlock {
 
     /// Writes bytes, and zeros behind them if there is room.
     fn append_and_fill(&mut self, file: &dyn File, bytes: &[u8]) -> disk::Result<()> {
+        debug_assert!(self.key.is_none(), "zeros in an encrypted file would decrypt to damage");
         let start = self.written_len;
         let filled_len = (start + bytes.len() + start.min(FILLED_MAX)).next_multiple_of(PAGE_LEN);
         let mut filled = Vec::with_capacity(filled_len - start);

@@ -23,7 +23,7 @@ use crate::witness::{proven_last, witnesses};
 /// How many blocks are fetched ahead of the one that is verified.
 const READ_AHEAD_BLOCKS: usize = 4;
 
-/// Opens a store; also tells which messages are gone with their blocks, for [`BlockStore::note_missing_blocks`].
+/// Opens a store; also returns which messages are gone with their blocks, for [`BlockStore::note_missing_blocks`].
 pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(FileStore, MissingBlocks)> {
     let stream_key = stream_key(&location, &config.name)?;
     let has_keys = location.keys.is_some();
@@ -40,7 +40,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
     let index = backing.read_index();
     index.iter().for_each(|index| backing.heed_state(index));
     let fit = index.as_ref().map_or(Ok(Fit::Not), |index| fit_of(&backing, index, &numbers))?;
-    let Found { mut store, known, missing, is_told } = match index {
+    let Found { mut store, known, missing, is_complete } = match index {
         Some(index) if fit == Fit::Whole => from_index(backing, config, index),
         index => from_blocks(backing, config, &numbers, (index.as_ref(), high_water.as_ref()), fit),
     }?;
@@ -49,7 +49,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
         sync_tail(&store, high_water.as_ref().map_or(0, |mark| mark.seq))?;
     }
     store.resume_high_water(known, high_water)?;
-    if !is_told {
+    if !is_complete {
         heed_witnesses(&mut store);
     }
     let (schedules, sources) = store.backing().read_side_files()?;
@@ -87,7 +87,8 @@ fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
     if has_synced { Ok(backing.disk().sync_dir(&backing.msgs_dir())?) } else { Ok(()) }
 }
 
-/// Reports what is missing at the end if the files beside the blocks tell of more than the blocks and the high-water mark do.
+/// Reports a missing end if consumer states, expiries or schedules prove a later sequence than blocks and high-water
+/// mark.
 fn heed_witnesses(store: &mut FileStore) {
     let (location, last) = (&store.backing().location, store.catalog().last());
     let open = |context: &str, file: &[u8]| location.keys.as_ref()?.open(context, file);
@@ -142,17 +143,17 @@ fn fit_of(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<Fit> 
     })
 }
 
-/// A store as its files tell of it.
+/// A store as it was read from its files.
 struct Found {
     store: FileStore,
     /// The last sequence of which something is there.
     known: u64,
     missing: MissingBlocks,
-    /// Whether the written state fits and tells everything.
-    is_told: bool,
+    /// Whether the written state matches the blocks and is complete.
+    is_complete: bool,
 }
 
-/// The books as an index has them.
+/// The initial state from an index.
 pub(crate) fn books_of(index: &Index) -> Books {
     let mut subjects = SubjectIndex::default();
     for subject in &index.subjects {
@@ -170,7 +171,7 @@ fn from_index(mut backing: FileBacking, config: StoreConfig, index: Index) -> Re
     if store.config().allows_ttl {
         restore_expiries(&mut store)?;
     }
-    Ok(Found { store, known: index.last_seq, missing: MissingBlocks::default(), is_told: true })
+    Ok(Found { store, known: index.last_seq, missing: MissingBlocks::default(), is_complete: true })
 }
 
 /// Takes expiries from `thw.db`, and from the messages that it does not cover.
@@ -249,7 +250,7 @@ fn from_blocks(
     if is_trusted && store.config().allows_ttl {
         restore_expiries(&mut store)?;
     }
-    Ok(Found { store, known, missing, is_told: false })
+    Ok(Found { store, known, missing, is_complete: false })
 }
 
 /// Surveys blocks, by several threads if the disk allows, and hands them over from the last to the first.

@@ -7,6 +7,10 @@ use std::sync::Arc;
 use super::Creation;
 
 /// How far a creation is.
+///
+/// A commit takes it from `Staged` to `Committed` or `Failed`, or to `Synced` if the journal cannot be written. Writing its files
+/// again takes it from `Failed` to `Committed`. Their sync takes it from `Committed` to `Synced`, or back to `Failed`: repeating
+/// only the sync could succeed although the kernel has dropped the bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Stage {
     /// Its metadata has staging names, and its record is not synced.
@@ -47,6 +51,7 @@ impl Pending {
     }
 
     pub(super) fn set_stage(&mut self, number: u64, stage: Stage) {
+        debug_assert!(stage != Stage::Staged, "a creation never returns to its first stage");
         if let Some((_, current)) = self.creations.get_mut(&number) {
             *current = stage;
         }

@@ -79,7 +79,7 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// The first or the last live message of a block in `from..=to` on a subject, if there is one; `None` if the block has
-    /// to be in memory to tell.
+    /// to be in memory for that.
     pub(super) fn find_alone(
         &mut self,
         index: usize,
@@ -99,7 +99,7 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok((!candidates.has_more).then_some(None))
     }
 
-    /// The live messages of a block in `from..=to` on a subject, ascending; `None` if the block has to be in memory to tell,
+    /// The live messages of a block in `from..=to` on a subject, ascending; `None` if the block has to be in memory for that,
     /// or if they are so many that it is worth it.
     pub(super) fn list_alone(&mut self, index: usize, subject: &[u8], range: (u64, u64)) -> Result<Option<Vec<u64>>> {
         let Some(mut candidates) = self.candidates(index, subject, range, End::First) else { return Ok(None) };
@@ -110,7 +110,7 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(is_known.then_some(candidates.seqs))
     }
 
-    /// How many live messages a block has in `from..=to` on a subject; `None` if the block has to be in memory to tell.
+    /// How many live messages a block has in `from..=to` on a subject; `None` if the block has to be in memory for that.
     pub(super) fn count_alone(&mut self, index: usize, subject: &[u8], range: (u64, u64)) -> Result<Option<u64>> {
         let Some(mut candidates) = self.candidates(index, subject, range, End::First) else { return Ok(None) };
         if candidates.has_more && !candidates.is_exact {
@@ -129,7 +129,8 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(Some(all.filter(|seq| block.is_live(*seq)).count() as u64))
     }
 
-    /// The live messages of a block that may be on a subject, from one end on, if that can be told without the block.
+    /// The live messages of a block that may be on a subject, from one end; `None` if the block must be loaded for
+    /// that.
     fn candidates(&self, index: usize, subject: &[u8], (from, to): (u64, u64), end: End) -> Option<Candidates> {
         let block = self.catalog.blocks.get(index).filter(|block| block.content.is_none())?;
         let places =
@@ -145,7 +146,7 @@ impl<B: Backing> MessageReader<'_, B> {
         Some(Candidates { seqs, has_more, is_exact: places.is_exact() })
     }
 
-    /// Drops the candidates that are not on the subject; whether that could be told of all.
+    /// Drops the candidates that are not on the subject. Returns whether all of them could be checked.
     fn keep_proven(&mut self, index: usize, subject: &[u8], candidates: &mut Candidates) -> Result<bool> {
         let mut proven = Vec::with_capacity(candidates.seqs.len());
         for seq in &candidates.seqs {
@@ -167,7 +168,7 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(self.look_alone(index, seq)?.then(|| self.catalog.cache.alone.subject == subject))
     }
 
-    /// Takes a message off the books without its block; `None` if the block has to be in memory for that, or is.
+    /// Removes a message from the catalog without its block; `None` if the block has to be in memory for that, or is.
     pub(super) fn take_alone(&mut self, index: usize, seq: u64) -> Result<Option<(Timestamp, u64)>> {
         let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
         let is_next = seq.wrapping_sub(self.catalog.cache.last_taken) <= NEAR;

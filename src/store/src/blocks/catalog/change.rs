@@ -204,7 +204,8 @@ impl Catalog {
         self.cache.forget_sequences();
     }
 
-    /// Takes over into the books that a block consists of these bytes now. What has been removed since they were made stays so.
+    /// Records that a block was rewritten with these bytes. Messages that were removed since the bytes were made stay
+    /// removed.
     pub(crate) fn adopt_compacted(&mut self, stream: &str, index: usize, bytes: Vec<u8>, is_volatile: bool) {
         let before = self.edge_before(index);
         let is_last_block = index + 1 == self.blocks.len();
@@ -252,7 +253,9 @@ impl Catalog {
 
     /// Drops the contents that were not used for longest until the rest has `len_max` bytes at the most.
     ///
-    /// The last block's content stays, `keep` too, and those of messages in flight. Returns memory that was given up by it.
+    /// Three kinds of content stay: that of `keep`, which the caller is about to use; that of the last block, which may
+    /// have bytes that are not written yet; and those with messages in flight, whose subjects the limits need after the
+    /// sync. Returns a buffer that was freed.
     pub(super) fn evict(
         &mut self,
         keep: usize,
@@ -301,8 +304,8 @@ impl Catalog {
         }
     }
 
-    /// Whether somebody is likely to look for one of many subjects that have several messages, as a purge or a limit does. Without
-    /// knowing what they look like every block would be read for it.
+    /// Whether searches for single subjects are likely, as by a purge or a limit per subject. Without the hashes of the
+    /// subjects, each search would read every block.
     pub(super) fn is_searched_by_subject(&self) -> bool {
         let subjects = self.subjects.len() as u64;
         subjects >= MANY_SUBJECTS && subjects < self.msgs

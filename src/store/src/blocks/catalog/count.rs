@@ -1,7 +1,7 @@
 //! Counting the messages that filters stand for.
 //!
-//! Most subjects are counted by what the books say of them. What is left is counted by blocks: a single subject by what the
-//! blocks' messages hash to, many subjects once for each block and set of filters.
+//! Most subjects are counted from their totals in the catalog. The rest is counted per block: a single subject by the
+//! hashes of the block's subjects, many subjects once for each block and set of filters.
 
 use std::ops::{ControlFlow, Range};
 
@@ -26,7 +26,7 @@ struct Border {
 }
 
 impl Border {
-    /// How many of a subject's messages are behind the border, in flight or not, if that can be told without blocks.
+    /// How many of a subject's messages are after the border, in flight or not; `None` if blocks must be read for it.
     fn count_behind(&self, share: &SubjectShare) -> Option<u64> {
         let is_last_known = share.last_seq != 0;
         if share.first_block() > self.number {
@@ -96,7 +96,8 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok((self.catalog.subjects.total(filters) - self.hidden_matches(filters)).saturating_sub(before))
     }
 
-    /// How many blocks have to be looked at to tell their matches; the messages that came last don't count.
+    /// How many blocks must be read to count their matches, not counting messages that were appended since the last
+    /// count.
     fn count_unknown(&self, counts: &BlockCounts, indices: Range<usize>, to: u64) -> usize {
         self.catalog
             .blocks
@@ -113,7 +114,8 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(count)
     }
 
-    /// Durable matches behind a border by what the books say of each subject; `None` if that leaves too many in doubt.
+    /// Counts durable matches after a border from the totals per subject; `None` if too many subjects need their blocks
+    /// read.
     fn count_by_subjects(&mut self, filters: &[Filter], border: Border) -> Result<Option<u64>> {
         let (mut sure, mut unsure) = (0, Vec::new());
         let is_before_all = border.from <= self.catalog.first().seq;
@@ -179,7 +181,7 @@ impl<B: Backing> MessageReader<'_, B> {
         content.matches(filters, (from.max(block.first.seq), to), &block.deleted).count() as u64
     }
 
-    /// Notes the blocks of which the subjects tell: those beyond where matches may be, or all if every subject matches.
+    /// Records the counts that need no read: none outside the span of the subjects, or all if every subject matches.
     fn note_certain(&self, counts: &mut BlockCounts, (low, high): (u64, u64), to: u64, is_everything: bool) {
         for block in self.catalog.blocks.iter().filter(|block| !block.is_empty() && block.first.seq <= to) {
             if is_everything || block.number < low || block.number > high {

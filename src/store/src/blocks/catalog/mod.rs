@@ -155,7 +155,7 @@ impl Catalog {
         self.block_index(seq).filter(|index| self.blocks.get(*index).is_some_and(|block| block.is_live(seq)))
     }
 
-    /// Whether the books say that there is a message with this sequence.
+    /// Whether the catalog has a message with this sequence.
     pub(crate) fn is_live(&self, seq: u64) -> bool {
         let block = self.block_index(seq).and_then(|index| self.blocks.get(index));
         block.is_some_and(|block| block.is_live(seq))
@@ -170,7 +170,7 @@ impl Catalog {
         self.blocks.iter().rev().take_while(move |block| block.last.seq > seq).map(|block| block.number)
     }
 
-    /// The first live sequence from one on, by the books.
+    /// The first live sequence from one on, without reading a block.
     pub(crate) fn next_live_seq(&self, from: u64) -> Option<u64> {
         let start = self.block_index(from)?;
         self.blocks.iter().skip(start).find_map(|block| {
@@ -268,7 +268,7 @@ impl Catalog {
         }
     }
 
-    /// The last bytes of the last block, which tell whether it was appended to since.
+    /// The last bytes of the last block. They differ if records were appended since.
     fn last_checksum(&self) -> Checksum {
         let content = self.blocks.back().and_then(|block| block.content.as_ref());
         let bytes = content.map_or(&[][..], |content| content.bytes());

@@ -41,7 +41,7 @@ impl<B: Backing> BlockStore<B> {
 }
 
 impl<B: Backing> MessageReader<'_, B> {
-    /// Brings a block's content into memory. Messages whose records turn out to be damaged are taken off the books.
+    /// Brings a block's content into memory. Messages whose records turn out to be damaged leave the catalog.
     ///
     /// Other contents may be dropped for it.
     pub(crate) fn ensure_loaded(&mut self, index: usize) -> Result<()> {
@@ -100,7 +100,12 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(Parsed { has_damaged_form: file.is_damaged, ..parsed })
     }
 
-    /// Compares what the books say of a block with what is in it.
+    /// Compares the catalog with the records that were read from a block.
+    ///
+    /// A live message without a valid record leaves the catalog, or reads would return nothing for a message that the
+    /// state counts. It is reported as lost, or as missing in a replica. The block is flagged as damaged, which stops
+    /// maintenance from rewriting or removing it before a copy is in the quarantine: its bytes may be all that is left
+    /// of the message.
     fn reconcile(&mut self, index: usize, parsed: Parsed) {
         let before = self.catalog.edge_before(index);
         let Some(block) = self.catalog.blocks.get_mut(index) else { return };
@@ -141,16 +146,17 @@ impl<B: Backing> MessageReader<'_, B> {
         self.catalog.cache.needs_recount = true;
     }
 
-    /// Counts subjects anew if the books of an opened store are not sure of them: after a kill, an erased message is still counted
-    /// on a subject that nobody can tell.
+    /// Counts the subjects of an opened store again if necessary. After a kill, the written state may still count an
+    /// erased message, whose subject can no longer be read.
     pub(crate) fn settle_subjects(&mut self) {
         if self.catalog.cache.needs_recount {
-            // What can't be read now is told when somebody wants to read it, and then this is done as well.
+            // If a block cannot be read now, the next read reports that and repeats the count.
             let _ = self.recount_subjects();
         }
     }
 
-    /// Counts subjects anew after messages whose subjects nobody knows have gone.
+    /// Counts all subjects again from the blocks. Damage has taken messages whose subjects are unknown, and totals that
+    /// are too high would make a limit per subject remove messages that it should keep.
     fn recount_subjects(&mut self) -> Result<()> {
         let mut subjects = SubjectIndex::default();
         for index in 0..self.catalog.blocks.len() {
@@ -226,7 +232,7 @@ impl<B: Backing> MessageReader<'_, B> {
         }
     }
 
-    /// Notes live messages on subjects that the stream doesn't have, by its books. They stay as they are.
+    /// Notes live messages on subjects that the stream doesn't have, according to the catalog. They stay as they are.
     fn note_misplaced(&mut self, index: usize, parsed: &Parsed) {
         let Some(block) = self.catalog.blocks.get(index).filter(|_| !self.catalog.cache.needs_recount) else { return };
         // Some streams don't track subjects.
@@ -261,7 +267,7 @@ pub(crate) fn missing_ranges(block: &Block, parsed: &Parsed) -> Vec<(u64, u64)> 
     missing
 }
 
-/// The runs of live sequences that the books say a block has.
+/// The runs of live sequences that the catalog lists for a block.
 fn live_ranges(block: &Block) -> Vec<(u64, u64)> {
     let mut live = Vec::new();
     let mut next = block.first.seq;
