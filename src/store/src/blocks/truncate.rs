@@ -40,7 +40,7 @@ impl<B: Backing> BlockStore<B> {
             return self.change();
         }
         let Some(border) = self.catalog.block_index(seq) else { return Ok(self.ledger.assigned()) };
-        let mut carried = Vec::new();
+        let (mut carried, last_seq) = (Vec::new(), self.catalog.last().seq);
         for index in border..self.catalog.blocks().len() {
             self.ensure_loaded(index)?;
             carried.extend(self.needed_tombstones(index).into_iter().filter(|(dead, _)| *dead < seq));
@@ -57,6 +57,8 @@ impl<B: Backing> BlockStore<B> {
             }
         }
         self.debts.unsealed.clear();
+        // These sequences are assigned again. A later tombstone for an expired message would delete the new one.
+        self.debts.expired.remove_range(seq + 1, last_seq);
         self.ledger.revoke_from(seq + 1);
         self.high_water.restart();
         if !B::IS_VOLATILE {

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use clock::Timestamp;
 use disk::{CrashOutcome, Disk, SimDisk};
@@ -16,7 +17,7 @@ use store_inspect::layout::{Scope, StoreRoot};
 use store_inspect::verify::{Depth, verify_stream};
 
 use super::{FileStore, StoreLocation};
-use crate::config::StoreConfig;
+use crate::config::{Limits, StoreConfig};
 use crate::message::NewMessage;
 use crate::state::{Purge, Removal};
 
@@ -230,4 +231,24 @@ fn no_message_goes_before_its_own_time_whatever_the_file_says() {
         assert_eq!((store.state().first_seq, store.state().msgs), (2, 2));
         assert_eq!(store.next_deadline().map(|(at, _)| at), Some(at(3600 * SECOND + 1)));
     }
+}
+
+#[test]
+fn expiry_before_a_truncation_deletes_no_later_message_with_the_same_sequence() {
+    let disk = SimDisk::new(1);
+    let mut store = open(&disk);
+    let unlimited = store.config().clone();
+    let limits = Limits { age_max: Some(Duration::from_secs(1)), ..Limits::default() };
+    store.update_config(StoreConfig { limits, ..unlimited.clone() }).expect("the disk works");
+    append(&mut store, "kept", "NATS/1.0\r\nNats-TTL: never\r\n\r\n");
+    append(&mut store, "old", "");
+    store.sync_now().expect("the disk works");
+    assert_eq!(store.expire(at(5_000_000_000)).expect("the disk works"), 1);
+    store.truncate(1).expect("the disk works");
+    assert_eq!(append(&mut store, "new", ""), 2);
+    // Wider limits write tombstones for the messages that had expired.
+    store.update_config(unlimited).expect("the disk works");
+    store.sync_now().expect("the disk works");
+    drop(store);
+    assert_eq!(open(&disk).state().msgs, 2);
 }
