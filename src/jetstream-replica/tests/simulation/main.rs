@@ -1,4 +1,4 @@
-//! Whole servers, made of the real cores, in one thread and from one seed: see "Simulation" in docs/testing.md.
+//! Whole servers, made of the real cores, in one thread and from one seed: see "Simulation" in docs/internals/testing.md.
 //!
 //! `CLUSTER_SEEDS=10000` runs more seeds, from `CLUSTER_FIRST_SEED` on. `CLUSTER_SEED=7` runs only that one, with its log.
 //! `CLUSTER_TRIALS=10000` runs more of the seeds that have a [`Trial`].
