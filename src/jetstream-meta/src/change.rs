@@ -37,7 +37,7 @@ pub(crate) enum Change {
     Forget(StreamId),
 }
 
-/// What the metadata says of the cluster as a whole.
+/// The metadata of the cluster as a whole.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Head {
     pub(crate) cluster: ClusterId,

@@ -1,4 +1,4 @@
-//! The fields of which entries, notes and snapshots consist.
+//! The fields of which entries, control messages and snapshots consist.
 //!
 //! Numbers are varints. Texts and lists follow their length, an optional value follows a flag, a struct is its fields
 //! in order, and an enum is a kind followed by fields. Shapes of the JetStream API are JSON.

@@ -1,9 +1,9 @@
 //! The meta group: which servers and streams a cluster has, and where the streams are placed.
 //!
-//! Every server of a cluster has one [`Meta`], a replica of the meta log. The log's entries change a [`ClusterMetadata`], which
-//! the server follows: it creates, changes and deletes streams as their [`StreamRecord`]s say. Only the meta leader
-//! decides. It applies each decision at once to a copy of the metadata, so that the next request is checked against all
-//! requests in progress.
+//! Every server of a cluster has one [`Meta`], a replica of the meta log. The log's entries change a
+//! [`ClusterMetadata`], which the server follows: it creates, changes and deletes streams as their [`StreamRecord`]s
+//! say. Only the meta leader decides. It applies each decision at once to a copy of the metadata, so that the next
+//! request is checked against all requests in progress.
 //!
 //! | Directory or file | Duty |
 //! |---|---|
@@ -13,7 +13,7 @@
 //! | [`admission`] | which streams an account may have; a single server calls it too |
 //! | `stored_stream.rs` | what a server does with the files that it finds: follow, delete, offer, or keep as an orphan |
 //! | [`take_over`] | which replicas of a cluster of nats-servers continue |
-//! | `change.rs`, `note.rs`, `mark.rs` | the bytes of entries, of messages between servers, and of the snapshot |
+//! | `change.rs`, `message.rs`, `snapshot.rs` | the bytes of entries, of messages between servers, and of the snapshot |
 //!
 //! **Invariants:** the crate has no clock, thread or socket, and reaches its one file through `disk`. A server is never
 //! given metadata older than one that it was given before. The metadata deletes a stream only by naming it.

@@ -1,7 +1,8 @@
-//! What the [`Meta`](crate::Meta)s of two servers say to each other besides Raft. Any note may be lost.
+//! The messages between the [`Meta`](crate::Meta)s of two servers, besides those of Raft. Any message may be lost.
 //!
-//! Servers of different versions meet during an upgrade. A receiver ignores unknown kinds, and bytes after the fields that it knows.
-//! So a later level may add kinds, and a later version optional fields at the end of a control message, but must not change the existing ones.
+//! Servers of different versions meet during an upgrade. A receiver ignores unknown kinds, and bytes after the fields
+//! that it knows. So a later level may add kinds, and a later version optional fields at the end of a control message,
+//! but must not change the existing ones.
 
 use std::sync::Arc;
 
@@ -22,15 +23,16 @@ pub(crate) enum MetaMessage {
         hello: Arc<Hello>,
         is_request: bool,
     },
-    /// The sender is about to begin the cluster, and asks all others once more.
+    /// The sender is about to bootstrap the cluster, and asks all others once more.
     MayBootstrap {
         round: u64,
     },
-    /// The sender has no cluster, and lets no other server begin one for a while.
+    /// The sender has no cluster, and lets no other server bootstrap one for a while.
     Agreed {
         round: u64,
     },
-    /// The receiver has the most up-to-date metadata of this cluster, and an operator wants it to be bootstrapped again.
+    /// The receiver has the most up-to-date metadata of this cluster, and an operator wants it to bootstrap a new meta
+    /// group.
     Rescue(ClusterId),
     /// The meta leader does not admit the receiver.
     Refused(String),
@@ -94,7 +96,7 @@ impl MetaMessage {
     }
 }
 
-/// What a server says about itself.
+/// A server's description of itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Hello {
     pub(crate) info: ServerInfo,

@@ -1,4 +1,4 @@
-//! What a server does for its [`Meta`](crate::Meta), and what monitoring shows of it.
+//! The effects and the status of a [`Meta`](crate::Meta).
 
 use std::fmt;
 use std::sync::Arc;
@@ -20,11 +20,12 @@ pub enum MetaOutput {
     Query(ServerId, StreamId, Message),
     /// This server now belongs to that cluster, or joins it.
     Cluster(Option<ClusterId>),
-    /// Follow this metadata. It is never older than one that this server was given before, even in an earlier run.
+    /// Follow this metadata. It is never older than one that this server was given before, even in an earlier
+    /// incarnation.
     ClusterMetadata {
         /// The metadata.
         metadata: Arc<ClusterMetadata>,
-        /// The streams whose records are new, changed or gone; the first time, all.
+        /// The streams whose records are new, changed or deleted; the first time, all.
         changed: Vec<StreamId>,
     },
     /// The meta leader has changed. This server is named only while it accepts requests.
@@ -60,7 +61,7 @@ pub enum MemberState {
     /// It is not a member yet, or no longer trusts its log.
     #[default]
     Joining,
-    /// It is a member, but its metadata may be older than in its last run.
+    /// It is a member, but its metadata may be older than in its last incarnation.
     CatchingUp,
     /// It knows no leader.
     Leaderless,

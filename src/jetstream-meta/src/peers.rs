@@ -8,7 +8,7 @@ use raft_group::{BootstrapServer, ServerId};
 use crate::message::Hello;
 use crate::settings::MetaContext;
 
-/// The last hello of each server's current run.
+/// The last hello of each server's current incarnation.
 #[derive(Debug, Default)]
 pub(crate) struct Peers(BTreeMap<ServerId, Peer>);
 
@@ -20,7 +20,7 @@ struct Peer {
 }
 
 impl Peers {
-    /// Returns whether the hello is news.
+    /// Returns whether the hello is new or has changed.
     pub(crate) fn insert(&mut self, server: ServerId, hello: Arc<Hello>) -> bool {
         let old = self.0.remove(&server);
         let is_news = old.as_ref().is_none_or(|old| old.hello != hello);
@@ -41,7 +41,7 @@ impl Peers {
         self.0.iter().map(|(server, peer)| (*server, &*peer.hello))
     }
 
-    /// Returns the current run of a live server.
+    /// Returns the current incarnation of a live server.
     pub(crate) fn bootstrap_server(&self, server: ServerId, context: MetaContext<'_>) -> Option<BootstrapServer> {
         self.hello(server)
             .filter(|_| context.is_live(server))

@@ -1,4 +1,4 @@
-//! What the metadata says of one stream or server.
+//! The records of streams and servers in the cluster metadata.
 
 use std::fmt;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ pub struct StreamRecord {
     pub assignment: Arc<Assignment>,
     /// Whether it runs on one server without a group.
     pub is_standalone: bool,
-    /// How far it is.
+    /// Its phase.
     pub phase: Phase,
     /// Where it was before the move or the scaling that is under way.
     pub origin: Option<Arc<Origin>>,
@@ -57,12 +57,16 @@ pub struct Unsupported {
     pub(crate) json: Bytes,
 }
 
-/// How far a stream is.
+/// The phase of a stream.
+///
+/// A restore starts in `Restoring`, and leaves it when the backup is in place. A new group is `Bootstrapping` until its
+/// leader has reported a membership, and then `Running`. Quorum recovery sets `Closing` before it asks a server to
+/// close the group, and the phase lasts until the group is replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
     /// Its bootstrap server receives a backup. The name is reserved, and nothing runs.
     Restoring,
-    /// Its group has never been placed, so it has acknowledged nothing.
+    /// Its group has never reported a membership, so it has acknowledged nothing.
     Bootstrapping {
         /// False if the bootstrap server has content from a backup or from nats-server.
         is_empty: bool,
@@ -121,7 +125,8 @@ impl StreamRecord {
         self.assignment.releases(server)
     }
 
-    /// Whether the record is enough to delete a running replica on `server`. After a rescue, its files are judged instead.
+    /// Whether the record is enough to delete a running replica on `server`. After a rescue, its files are checked
+    /// first.
     #[must_use]
     pub fn releases_unseen(&self, server: ServerId) -> bool {
         self.releases(server) && self.assignment.forgotten.is_none()

@@ -1,4 +1,4 @@
-//! What clients and streams ask of the meta group, and what they get.
+//! The requests and reports to the meta group, and their results.
 
 use std::sync::Arc;
 
@@ -88,9 +88,9 @@ pub enum Request {
     RescueMeta,
     /// `META.UPGRADE`: raises the level of the cluster to this one.
     Upgrade(Level),
-    /// Begins a cluster without waiting for all routes. Any server accepts it.
+    /// Bootstraps a cluster without waiting for all routes. Any server accepts it.
     Bootstrap,
-    /// Enters a stream that is on this server's disk. Any server accepts it, and waits for a meta leader.
+    /// Adopts a stream that is on this server's disk. Any server accepts it, and waits for a meta leader.
     Adopt(Box<Offer>),
 }
 
@@ -122,7 +122,7 @@ pub struct Offer {
     pub created: Timestamp,
     /// The names of all servers that had a replica under nats-server; empty if only this server has the stream.
     pub servers: Vec<String>,
-    /// Its last sequence here. The group begins where it is highest.
+    /// Its last sequence here. The group is bootstrapped where it is highest.
     pub last_sequence: u64,
     /// Whether the servers have compared their inventories, and this store is the best. The others then offer nothing.
     pub is_chosen: bool,
@@ -141,7 +141,7 @@ pub struct Done {
     pub plan: Plan,
 }
 
-/// What the meta leader must learn from the server that runs a stream.
+/// A report to the meta leader from the server that runs a stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StreamReport {
     /// The members of the stream's group.

@@ -1,4 +1,4 @@
-//! What a server tells its [`Meta`](crate::Meta) about itself and about the others.
+//! The settings of a [`Meta`](crate::Meta), and its view of the other servers.
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ pub struct MetaSettings {
 /// Sizes and times of the meta group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tuning {
-    /// A voter whose server is gone for this long loses its place.
+    /// A voter whose server is offline for this long loses its place.
     pub lost_after: Duration,
     /// A snapshot is due after this many bytes of entries, or after four times its own size if that is more.
     pub snapshot_bytes: u64,
@@ -53,7 +53,7 @@ impl Default for Tuning {
 pub struct Routes {
     /// Configured routes and gateways that have not led to a server yet. A first start waits for them.
     pub missing: Vec<String>,
-    /// The other JetStream servers that notes reach, also those of another cluster.
+    /// The other JetStream servers that control messages reach, also those of another cluster.
     pub linked: Vec<ServerId>,
 }
 
@@ -80,12 +80,12 @@ pub struct ServerUsage {
     pub file_bytes: u64,
 }
 
-/// What a [`Meta`](crate::Meta) may know of the world during one call.
+/// The time and the state of the servers, for one call of a [`Meta`](crate::Meta).
 #[derive(Clone, Copy)]
 pub struct MetaContext<'a> {
     /// The time. Its monotonic part must not go back.
     pub now: Now,
-    /// Which servers are gone.
+    /// Which servers are offline.
     pub servers: &'a Liveness,
     /// Leaders and usage.
     pub observations: &'a dyn Observations,

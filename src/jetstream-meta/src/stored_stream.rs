@@ -2,6 +2,9 @@
 //!
 //! Files belong to a record if account, name and creation time are equal. They are deleted only on evidence in the
 //! metadata, never because the metadata lacks something.
+//!
+//! Metadata can lack a stream because it was rescued from an outdated server, or belongs to a new cluster. Deleting
+//! unknown streams would then destroy their only copies, so they are kept as orphans.
 
 use clock::Timestamp;
 use jetstream_api::{StreamConfig, read_stored_stream};
@@ -79,9 +82,9 @@ impl StoredStream {
 
     /// Decides what `server` does with the files.
     ///
-    /// `has_taken_part` says that the server has, or had in this run, a log of the stream under its present ID. Without
-    /// one, a placement that does not list the server proves nothing: the server may have lost its ID with its log.
-    /// The log must also satisfy [`Assignment::supersedes_log`](raft_group::Assignment::supersedes_log).
+    /// `has_taken_part` says that the server has, or had in this incarnation, a log of the stream under its present ID.
+    /// Without one, a placement that does not list the server proves nothing: the server may have lost its ID with its
+    /// log. The log must also satisfy [`Assignment::supersedes_log`](raft_group::Assignment::supersedes_log).
     #[must_use]
     pub fn decide(&self, metadata: &ClusterMetadata, server: ServerId, has_taken_part: bool) -> FileAction {
         let record = metadata.find(&self.account, &self.name);
@@ -98,7 +101,7 @@ impl StoredStream {
             Err(problem) => return FileAction::Orphan(problem.clone()),
         };
         let orphan = |reason: &str| FileAction::Orphan(reason.to_owned());
-        // A replica would rewrite its metadata, and an offer would enter the stream, without the unknown settings.
+        // A replica would rewrite its metadata, and an offer would register the stream, without the unknown settings.
         let if_supported = |verdict| self.unsupported.clone().map_or(verdict, FileAction::Offline);
         match record {
             Some(record) if record.created == created && record.releases(server) && has_taken_part => {
@@ -120,7 +123,7 @@ impl StoredStream {
         }
     }
 
-    /// Returns the request that enters the stream into the metadata; `None` if its metadata cannot be read.
+    /// Returns the request to adopt the stream; `None` if its `meta.inf` cannot be read.
     #[must_use]
     pub fn offer(&self, last_sequence: u64) -> Option<Offer> {
         let (config, created) = self.meta.clone().ok()?;

@@ -35,7 +35,7 @@ pub struct ReplicaFiles {
     pub local: StoreConfig,
 }
 
-/// What a server has of a stream when it starts.
+/// The files of a stream, as a server finds them when it starts.
 #[derive(Debug)]
 pub enum FoundFiles {
     /// No message and no consumer.
@@ -49,7 +49,8 @@ pub enum FoundFiles {
 }
 
 impl ReplicaFiles {
-    /// Looks at the files. It finishes an installation that a crash has cut, and restores metadata from its second copy.
+    /// Looks at the files. It finishes an installation that a crash has interrupted, and restores metadata from its
+    /// second copy.
     #[must_use]
     pub fn find(&self) -> FoundFiles {
         let Some(location) = self.location() else { return FoundFiles::Nothing };
@@ -206,7 +207,7 @@ impl ReplicaFiles {
                 // A replica that was installed has never synced its metadata, and no log vouches for it from now on.
                 let directory = self.directory.with_durability(Durability::Synced);
                 directory.update_stream(&self.account, self.name(), &stream_meta(&config, self.created))?;
-                // Only the snapshot records them.
+                // Only the snapshot records the lost messages, and it is removed below.
                 let lost = applied.store().lost().seqs.clone();
                 applied.stop(group)?;
                 self.directory.remove_snapshot(&self.account, self.name())?;

@@ -91,7 +91,7 @@ impl InFlight {
         self.messages.push_back((position, share));
     }
 
-    /// Notes a removal; with the message, if the room that it frees is to be counted.
+    /// Records a removal; with the message, if the room that it frees is to be counted.
     pub(crate) fn add_removal(&mut self, position: Position, seq: u64, message: Option<NewMessage<'_>>) {
         let share = message.map(|message| self.share(message));
         share.into_iter().for_each(|share| self.freed.add(share));
@@ -99,7 +99,7 @@ impl InFlight {
         self.removed_seqs.insert(seq);
     }
 
-    /// Notes a purge of a stream that ends with `last_seq`.
+    /// Records a purge of a stream that ends with `last_seq`.
     pub(crate) fn add_purge(&mut self, position: Position, what: &Purge, last_seq: u64, is_requested: bool) {
         let (filter, below) = match what {
             Purge::All => (Filter::all(), None),
@@ -148,7 +148,8 @@ impl InFlight {
             self.added.subtract(share);
         }
         if self.freed.msgs > 0 {
-            // Also where something else was faster than the removal: the room must not count twice.
+            // Also release the share if a limit or purge has removed the message first. Otherwise its room would count
+            // twice.
             let deleted = self.removals.iter_mut().filter(|removal| !exists(removal.seq));
             deleted.filter_map(|removal| removal.share.take()).for_each(|share| self.freed.subtract(share));
         }

@@ -32,7 +32,8 @@ pub struct LastState {
 }
 
 impl LastState {
-    /// Reads a replica whose blocks end with `stored_seq`. Without a mark it begins at the `first_seq` of its configuration.
+    /// Reads a replica whose blocks end with `stored_seq`. Without a snapshot it begins at the `first_seq` of its
+    /// configuration.
     ///
     /// # Errors
     /// The snapshot or an entry is damaged or from a newer version.
@@ -116,7 +117,7 @@ impl LastState {
         }
     }
 
-    /// Notes a record that may raise the last sequence.
+    /// Records a record that may raise the last sequence.
     fn advance(&mut self, record: &Record<'_>, hasher: &Hasher) {
         if record.seq > self.last_seq.max(self.stored_seq) {
             record.encode(hasher, &mut self.records);

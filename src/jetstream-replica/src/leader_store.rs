@@ -69,7 +69,7 @@ impl LeaderStore {
         Self::starting_at(applied, Position::default())
     }
 
-    /// The same, with positions that continue after `start`.
+    /// As [`LeaderStore::new`], with positions that continue after `start`.
     pub(crate) fn starting_at(applied: Applied, start: Position) -> Self {
         let recorder = Recorder::new(applied.time());
         recorder.start_at(start);

@@ -12,7 +12,7 @@ use crate::change::{number, put_time, time};
 
 /// A ring of IDs, oldest first, including those of messages that were removed. An ID takes its bytes and 24 more.
 ///
-/// Only a leader looks IDs up; it builds its own metadata from these.
+/// Only a leader looks IDs up; it builds its own lookup table from these.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MessageIds {
     /// Sequence, time and length of each ID.

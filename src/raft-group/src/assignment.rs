@@ -1,4 +1,4 @@
-//! What the meta log says about a stream.
+//! The assignment of a stream in the cluster metadata: its Raft group, and the servers that should have replicas.
 
 use std::ops::Range;
 
@@ -7,12 +7,15 @@ use crate::ids::{GroupId, Incarnation, ServerId, StreamId};
 use crate::log::LogState;
 use crate::membership::Membership;
 
-/// The server that begins a group.
+/// The server that bootstraps a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BootstrapServer {
     /// The server.
     pub server: ServerId,
-    /// The run in which it may begin. A later run cannot know whether the group has already begun.
+    /// The only incarnation that may bootstrap the group.
+    ///
+    /// After a restart, the server may have lost the log that shows that it has bootstrapped the group already. Doing
+    /// it twice would create two histories under one group ID, so the meta leader must name a new group instead.
     pub incarnation: Incarnation,
 }
 
@@ -33,7 +36,7 @@ pub struct Assignment {
     pub stream: StreamId,
     /// Its current group.
     pub group: GroupId,
-    /// Who begins that group.
+    /// The server that bootstraps that group.
     pub bootstrap_server: BootstrapServer,
     /// Increases whenever `voters`, `learners` or `evicted` change.
     pub version: u64,
@@ -41,11 +44,14 @@ pub struct Assignment {
     pub voters: Vec<ServerId>,
     /// The servers that should receive the log without a vote.
     pub learners: Vec<ServerId>,
-    /// Servers whose voters leave without waiting for a successor: they were removed by name or are gone for long.
+    /// Servers whose voters leave without waiting for a successor: they were removed by name or are offline for long.
     pub evicted: Vec<ServerId>,
     /// All servers that were assigned since the replicas were last complete, and were not released. The [`QuorumRecovery`](crate::QuorumRecovery) asks them.
     pub servers_with_data: Vec<ServerId>,
-    /// The last report, possibly of an earlier group. A group serves only once it is placed.
+    /// The last reported membership, possibly of an earlier group.
+    ///
+    /// A group serves only once one of its memberships is recorded here. Quorum recovery decides from this record which
+    /// servers it must wait for, so it could miss entries that were acknowledged earlier.
     pub reported: Option<CommittedMembership>,
     /// The groups whose history a rescue of the meta group may have lost; `None` without a rescue.
     pub forgotten: Option<Range<GroupId>>,
@@ -70,7 +76,7 @@ impl Assignment {
         }
     }
 
-    /// Notes that this assignment may be outdated, and that groups are numbered from `next` on.
+    /// Records that this assignment may be outdated, and that groups are numbered from `next` on.
     ///
     /// `version` is above any that was lost, so no earlier report is evidence for a deletion.
     pub fn rescue(&mut self, version: u64, next: GroupId) {
@@ -140,8 +146,9 @@ impl Assignment {
 
     /// Replaces the group, as the [`QuorumRecovery`](crate::QuorumRecovery) decided. Returns whether it did.
     ///
-    /// A decision counts only for the assignment that the quorum recovery has `judged`: a group that was placed meanwhile may
-    /// have acknowledged entries on servers that the quorum recovery did not wait for.
+    /// The decision counts only if the assignment still equals `decided_on`. A group that has reported a membership
+    /// meanwhile may have acknowledged entries on servers that the recovery did not wait for, and the new group would
+    /// lack them.
     pub fn rebootstrap(&mut self, decided_on: &Self, group: GroupId, bootstrap_server: BootstrapServer) -> bool {
         let is_valid = self == decided_on && group > self.group;
         if is_valid {
@@ -150,7 +157,7 @@ impl Assignment {
         is_valid
     }
 
-    /// Whether the placed voters are exactly the desired ones, and no other server is a member.
+    /// Whether the reported voters are exactly the desired ones, and no other server is a member.
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.reported_membership().is_some_and(|reported| {
@@ -174,7 +181,11 @@ impl Assignment {
         self.reported.as_ref().filter(|reported| reported.group == self.group).map(|reported| &reported.membership)
     }
 
-    /// Whether this is the evidence on which `server` deletes its replica, if the group [supersedes](Self::supersedes) that.
+    /// Whether `server` may delete its replica, provided that the group [supersedes](Self::supersedes) it.
+    ///
+    /// It is not enough that the assignment no longer wants the server: until the membership change is committed, the
+    /// group may need its vote, or its copy of an entry. The leader must have reported a membership without the server,
+    /// for this version of the assignment.
     #[must_use]
     pub fn releases(&self, server: ServerId) -> bool {
         !self.wants(server)

@@ -7,7 +7,7 @@ use crate::ids::{LogIndex, PeerId};
 /// The result of an operation on files.
 pub type Result<T> = std::result::Result<T, Error>;
 
-/// A failure of the log or of the file that records doubt.
+/// A failure of the log or of the file that records untrusted logs.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A file operation failed.

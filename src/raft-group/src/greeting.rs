@@ -1,4 +1,4 @@
-//! What a server says about itself: once in a [`Hello`], and with each server heartbeat in its [`ServerStats`].
+//! A server's description of itself: once in a [`Hello`], and with each server heartbeat in its [`ServerStats`].
 //!
 //! Both are varints in the order of their fields. A later version may add fields at the end, which this one skips.
 
@@ -15,16 +15,16 @@ use crate::liveness::LeaderEligibility;
 
 const TAGS_MAX: usize = 4096;
 
-/// Who a server is.
+/// The identity of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Hello {
     /// The server.
     pub server: ServerId,
-    /// Its run.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// The highest level that it supports.
     pub level: Level,
-    /// Its JetStream cluster; `None` until it has begun or joined one.
+    /// Its JetStream cluster; `None` until it has bootstrapped or joined one.
     pub cluster_id: Option<u64>,
     /// Its `server_tags`.
     pub tags: Vec<String>,
@@ -64,7 +64,7 @@ pub struct ServerStats {
     pub free_bytes: u64,
     /// How long its last sync took, or the current one if that is longer. Whole microseconds.
     pub sync_latency: Duration,
-    /// What follows from its disk, its clock and draining.
+    /// Whether it should lead groups, given its disk, its clock and draining.
     pub eligibility: LeaderEligibility,
     /// It is about to stop.
     pub is_draining: bool,

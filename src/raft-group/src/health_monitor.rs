@@ -21,7 +21,7 @@ const CLOCK_OFFSET_MAX: Duration = Duration::from_secs(10);
 /// The difference must last this long, because server heartbeats that have waited in a queue show an old time.
 const CLOCK_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What keeps a server from leading groups.
+/// A problem that keeps a server from leading groups.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HealthProblem {
     /// A write or sync has failed.
@@ -79,7 +79,8 @@ impl DiskSpace {
     }
 }
 
-/// Judges measurements. Each trouble ends later than it would begin, so that none comes and goes all the time.
+/// Detects health problems from measurements. Each problem has a hysteresis, so that leaderships do not move back and
+/// forth.
 #[derive(Clone, Debug, Default)]
 pub struct HealthMonitor {
     /// The reserve, while less than that is free.
@@ -110,7 +111,7 @@ impl HealthMonitor {
         self.clock_off_since = is_off.then(|| self.clock_off_since.unwrap_or(now));
     }
 
-    /// Returns the worst trouble.
+    /// Returns the worst problem.
     #[must_use]
     pub fn health_problem(&self) -> Option<HealthProblem> {
         if let Some(reserve) = self.lacking_reserve {
@@ -122,7 +123,7 @@ impl HealthMonitor {
         }
     }
 
-    /// Returns what groups must know of it.
+    /// Returns whether this server should lead groups.
     #[must_use]
     pub fn eligibility(&self) -> LeaderEligibility {
         LeaderEligibility {

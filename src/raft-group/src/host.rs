@@ -1,7 +1,7 @@
-//! What a server and the owners of its local peers say to each other.
+//! The interface between a server and the owners of its local peers.
 //!
-//! The replica of a stream and that of the meta group both take [`HostInput`]s and return [`HostEffect`]s, so one piece of
-//! code connects all of them with links and log.
+//! The replica of a stream and that of the meta group both take [`HostInput`]s and return [`HostEffect`]s, so one piece
+//! of code connects all of them with links and log.
 
 use std::sync::Arc;
 
@@ -17,13 +17,13 @@ use crate::message::{Leaders, Leadership, Message, Report};
 /// One of the two connections between two servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Lane {
-    /// Pulses, entries, votes and other small messages.
+    /// Server heartbeats, entries, votes and other small messages.
     Log,
     /// Snapshots and blocks.
     Bulk,
 }
 
-/// What a server passes to the owner of a local peer.
+/// An input from the server to the owner of a local peer.
 #[derive(Debug)]
 pub enum HostInput {
     /// A message from the local peer on another server, or a query of the quorum recovery.
@@ -32,7 +32,7 @@ pub enum HostInput {
     Control(ServerId, Bytes),
     /// The groups that another server leads.
     Leaders(ServerId, Arc<Leaders>),
-    /// News about another server.
+    /// An event about another server.
     Server(ServerChange),
     /// The writes of this peer up to this number are complete.
     Written(PeerId, u64),
@@ -45,12 +45,12 @@ pub enum HostInput {
     /// The disk was restored from an image; see
     /// [`handle_earlier_logs_untrusted`](crate::LocalPeer::handle_earlier_logs_untrusted).
     EarlierLogsUntrusted,
-    /// This server drains, or its disk or clock is bad. A leader hands over to a server that is not
-    /// [reluctant](crate::Liveness::avoids_leadership), if there is one.
+    /// This server drains, or its disk or clock is bad. A leader hands over to a server that does not [avoid
+    /// leadership](crate::Liveness::avoids_leadership), if there is one.
     StepDown,
 }
 
-/// What a server does for the owner of a local peer, in this order.
+/// An effect that the server performs for the owner of a local peer. Effects must keep their order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HostEffect {
     /// Send a message to the local peer on another server.
@@ -63,8 +63,11 @@ pub enum HostEffect {
     Log(LogChange),
     /// Read entries on a worker.
     Read(LogRead),
-    /// Tell all other servers of a leadership.
+    /// Notify all other servers of a leadership.
     Announce(Leadership),
     /// Record this durably, **before the next effect**.
+    ///
+    /// The next effect may be a report that relies on the record. If a restart could undo the closing of a group, the
+    /// old and the new group could both acknowledge entries.
     Record(TrustRecord),
 }

@@ -23,7 +23,7 @@ id! {
     ServerId
 }
 id! {
-    /// One run of a server's process. Later runs have higher numbers.
+    /// One lifetime of a server's process. Later incarnations have higher numbers.
     Incarnation
 }
 id! {
@@ -49,7 +49,7 @@ impl StreamId {
 }
 
 impl PeerId {
-    /// Returns the ID of the member that begins `group`.
+    /// Returns the ID of the member that bootstraps `group`.
     #[must_use]
     pub const fn bootstrap_server(group: GroupId) -> Self {
         Self(group.0)

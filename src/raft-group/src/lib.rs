@@ -4,21 +4,23 @@
 //!
 //! | Type | One for each | Duty |
 //! |---|---|---|
-//! | [`LocalPeer`] | stream on a server | begins, joins and closes the stream's groups; owns the current [`RaftGroup`] |
+//! | [`LocalPeer`] | stream on a server | bootstraps, joins and closes the stream's groups; owns the current [`RaftGroup`] |
 //! | [`RaftGroup`] | peer | proposals, reads, elections, membership, catch-up, compaction |
 //! | [`RaftLog`] | server | the logs of all peers, with one sync for all: [`EngineLog`], [`MemoryLog`] |
 //! | [`LogTrust`] | server | its ID, which logs are untrusted, which groups it has closed |
-//! | [`Liveness`] | server | server heartbeats, and which servers are gone |
+//! | [`Liveness`] | server | server heartbeats, and which servers are offline |
 //! | [`QuorumRecovery`] | stream, on the meta leader | replaces a group that has lost its quorum |
 //!
-//! The caller passes inputs to `handle_*`, then performs every [`Output`] of [`LocalPeer::poll_output`] in order,
-//! and calls again at [`LocalPeer::next_deadline`]. It owns the replicated state and its snapshots, the connections, the
+//! The caller passes inputs to `handle_*`, then performs every [`Output`] of [`LocalPeer::poll_output`] in order, and
+//! calls again at [`LocalPeer::next_deadline`]. It owns the replicated state and its snapshots, the connections, the
 //! threads that write the log, and the meta log, from which each [`Assignment`] comes. `src/tests/server.rs` is such a
 //! caller.
 //!
 //! **Invariants:** no vote or acknowledgement leaves before its write is complete. A replica that may have lost one
 //! never takes part under its old peer ID. The parser of `protobuf` reads only our own log. Only [`EngineLog`] and
 //! [`LogTrust`] reach files.
+//!
+//! `docs/internals/replication.md` describes the design.
 
 mod assignment;
 mod bugs;

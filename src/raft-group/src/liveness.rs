@@ -1,4 +1,4 @@
-//! Which servers are gone. Pulses between servers replace the heartbeats of idle groups.
+//! Which servers are offline. Server heartbeats between servers replace the heartbeats of idle groups.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use crate::message::ServerHeartbeat;
 /// How often a server sends a server heartbeat to each other server.
 pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
 
-/// A server from which nothing has arrived for this long is gone.
+/// A server from which nothing has arrived for this long is offline.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 
-/// What a group may know of the world during one call.
+/// The time and the liveness of the servers, for one call.
 #[derive(Clone, Copy, Debug)]
 pub struct RaftContext<'a> {
     /// The time. It must not go back.
@@ -29,14 +29,14 @@ impl RaftContext<'_> {
     }
 }
 
-/// News about a server, for all local peers.
+/// An event about a server, for all local peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServerChange {
     /// It is silent, or refuses connections.
     Offline(ServerId),
-    /// It has another boot number.
+    /// It has a new incarnation number.
     Restarted(ServerId),
-    /// It is no longer gone, or has a new connection. Messages may have been lost.
+    /// It is no longer offline, or has a new connection. Messages may have been lost.
     Connected(ServerId),
     /// Appends to it were dropped, because too many bytes wait for it.
     Congested(ServerId),
@@ -56,11 +56,11 @@ pub struct Liveness {
 #[derive(Clone, Copy, Debug, Default)]
 struct Other {
     server: ServerId,
-    /// Boot and synced position in its last server heartbeat.
+    /// Incarnation and synced position in its last server heartbeat.
     current: (Incarnation, u64),
-    /// The same of its run before.
+    /// The same pair for its previous incarnation.
     earlier: Option<(Incarnation, u64)>,
-    /// `None` while it is gone.
+    /// `None` while it is offline.
     heard: Option<Moment>,
     eligibility: LeaderEligibility,
 }
@@ -87,7 +87,7 @@ impl Liveness {
         self.server
     }
 
-    /// Returns the number of this run.
+    /// Returns the number of this incarnation.
     #[must_use]
     pub fn incarnation(&self) -> Incarnation {
         self.incarnation
@@ -107,7 +107,7 @@ impl Liveness {
         self.eligibility.avoids_leadership = avoids_leadership;
     }
 
-    /// Notes the fitness of this server, or of another one that has sent a server heartbeat.
+    /// Records the leader eligibility of this server, or of another one that has sent a server heartbeat.
     pub fn set_eligibility(&mut self, server: ServerId, eligibility: LeaderEligibility) {
         if server == self.server {
             self.eligibility = eligibility;
@@ -144,7 +144,8 @@ impl Liveness {
         self.others.len() >= expected || now >= self.started + SILENCE_MAX
     }
 
-    /// Returns the server heartbeat for `to`, whose run is `incarnation` according to the handshake of the connection.
+    /// Returns the server heartbeat for `to`, which has this `incarnation` according to the handshake of the
+    /// connection.
     #[must_use]
     pub fn heartbeat(
         &self,
@@ -159,7 +160,7 @@ impl Liveness {
         ServerHeartbeat { incarnation: self.incarnation, synced_position, remembered, stats }
     }
 
-    /// Notes a server heartbeat. The caller then treats it as any other item, with [`Self::handle_traffic`].
+    /// Records a server heartbeat. The caller then treats it as any other item, with [`Self::handle_traffic`].
     pub fn handle_heartbeat(&mut self, from: ServerId, heartbeat: &ServerHeartbeat) -> Option<ServerChange> {
         let current = (heartbeat.incarnation, heartbeat.synced_position);
         let other = match self.others.binary_search_by_key(&from, |other| other.server) {
@@ -177,20 +178,21 @@ impl Liveness {
         })
     }
 
-    /// Whether a connection is with the latest known run of its server. The caller drops the items of any other.
+    /// Whether a connection is with the latest known incarnation of its server. The caller drops the items of any
+    /// other.
     #[must_use]
     pub fn is_current(&self, from: ServerId, incarnation: Incarnation) -> bool {
         self.other(from).is_some_and(|other| other.current.0 == incarnation)
     }
 
-    /// Notes that bytes have arrived, before their items are handled.
+    /// Records that bytes have arrived, before their items are handled.
     pub fn handle_traffic(&mut self, from: ServerId, now: Moment) -> Option<ServerChange> {
         let was_live = self.is_live(from, now);
         self.other_mut(from)?.heard = Some(now);
         (!was_live).then_some(ServerChange::Connected(from))
     }
 
-    /// Notes that the connection to a server has closed and that it refuses a new one.
+    /// Records that the connection to a server has closed and that it refuses a new one.
     pub fn handle_refused(&mut self, server: ServerId) -> Option<ServerChange> {
         self.other_mut(server)?.heard.take().map(|_| ServerChange::Offline(server))
     }
@@ -202,7 +204,7 @@ impl Liveness {
         Some(ServerChange::Offline(other.server))
     }
 
-    /// Returns when the next server is gone, unless something arrives from it.
+    /// Returns when the next server is offline, unless something arrives from it.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Moment> {
         self.others.iter().filter_map(|other| other.heard).min().map(|at| at + SILENCE_MAX)

@@ -1,7 +1,27 @@
-//! The part of one server in the groups of one stream: resuming, beginning, joining, closing, doubt.
+//! This server's Raft peer for one stream.
 //!
-//! A replica that stops taking part keeps its log and store until a new peer has installed a snapshot, which includes
-//! everything that the old one had acknowledged.
+//! A stream can outlive its Raft group: after a loss of quorum, the meta leader closes the group and bootstraps a new
+//! one. [`LocalPeer`] resumes a peer after a restart, bootstraps or joins the current group, and replaces a peer whose
+//! log may have lost writes.
+//!
+//! # States
+//!
+//! The state follows from the fields `group`, `bootstrapping` and `retired`.
+//!
+//! - **Waiting** (no `group`): the current group is closed, or the assignment does not want this server. A new
+//!   assignment leads to *bootstrapping* if it names this incarnation, to *joining* if it wants this server, and to
+//!   *released* if it has a committed membership without it.
+//! - **Bootstrapping**: the retired log is applied, and the first snapshot of the new group is being written. When that
+//!   is durable, the peer is *active* as the only voter. With an empty store, it is *active* at once.
+//! - **Joining** (a `group` without content): a new peer with a random ID asks the leader to add it. It is *active*
+//!   once it has entries or has installed a snapshot.
+//! - **Active**: the peer takes part in Raft. A start with a trusted log of the current group begins here. The peer is
+//!   *retired* when its log becomes untrusted, its group is closed or replaced, or its server is released. The
+//!   assignment then selects the next state, as for *waiting*.
+//! - **Released**: logs and store are deleted, unless the store may have messages that the group has never seen.
+//!
+//! A retired peer never votes or acknowledges again, but its log and store stay until the new peer has installed a
+//! snapshot. They may hold the last copy of an acknowledged entry, from which quorum recovery can bootstrap a group.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -32,7 +52,7 @@ pub enum Store {
     WithoutSnapshot,
 }
 
-/// What a server has of a stream when it starts.
+/// The store and the logs of a stream, as a server finds them when it starts.
 #[derive(Clone, Debug)]
 pub struct Recovered {
     /// The store.
@@ -48,17 +68,17 @@ pub struct Recovered {
 pub struct LocalPeer {
     settings: Arc<Settings>,
     assignment: Arc<Assignment>,
-    /// This server and its run.
+    /// This server and its incarnation.
     own: BootstrapServer,
     rng: Rng,
     group: Option<RaftGroup>,
-    /// What the store holds, unless that belongs to `group`.
+    /// The log and store of an earlier peer, until `group` has replaced them.
     retired: Option<Box<Retired>>,
     /// Logs that are removed when `group` has content.
     old_logs: Vec<PeerId>,
-    /// The snapshot from which this server is about to begin the current group.
+    /// The snapshot from which this server is about to bootstrap the current group.
     bootstrapping: Option<Box<RaftSnapshot>>,
-    /// The last group that this run has begun or resumed.
+    /// The last group that this incarnation has bootstrapped or resumed.
     bootstrapped: GroupId,
     closed: GroupId,
     outputs: VecDeque<Output>,
@@ -76,7 +96,8 @@ struct Retired {
 }
 
 impl LocalPeer {
-    /// Resumes the stream's log if it is trusted and belongs to the current group. Otherwise begins, joins or waits.
+    /// Resumes the stream's log if it is trusted and belongs to the current group. Otherwise bootstraps, joins or
+    /// waits.
     ///
     /// The caller waits for [`Liveness::has_heard`](crate::Liveness::has_heard) before it creates local peers.
     #[must_use]
@@ -124,7 +145,8 @@ impl LocalPeer {
 
     /// Takes a message from another server, or a query from the quorum recovery on this one.
     pub fn handle_message(&mut self, context: RaftContext<'_>, from: ServerId, message: Message) {
-        // A leader has accepted the new peer and will replace the store. Until now, a quorum recovery could still choose it.
+        // A leader has accepted the new peer and will replace the store, which may have messages that a rescue of the
+        // meta group has lost. Set it aside only now: until a leader exists, quorum recovery could still choose it.
         if let (Message::Raft(message), Some(group)) = (&message, &self.group)
             && message.to == group.identity().peer
             && !group.has_content()
@@ -156,12 +178,12 @@ impl LocalPeer {
         self.group.iter_mut().for_each(|group| group.handle_leaders(from, leaders));
     }
 
-    /// Takes news about another server.
+    /// Takes an event about another server.
     pub fn handle_server(&mut self, change: ServerChange) {
         self.group.iter_mut().for_each(|group| group.handle_server(change));
     }
 
-    /// Notes that the writes of `peer` up to [`LogWrite::number`](crate::LogWrite::number) are complete.
+    /// Records that the writes of `peer` up to [`LogWrite::number`](crate::LogWrite::number) are complete.
     pub fn handle_written(&mut self, peer: PeerId, number: u64) {
         self.peer(peer).into_iter().for_each(|group| group.handle_written(number));
     }
@@ -171,7 +193,7 @@ impl LocalPeer {
         self.peer(read.peer).into_iter().for_each(|group| group.handle_read(read, entries.as_ref().ok().cloned()));
     }
 
-    /// Notes that a snapshot is durable, and compacts the log up to it.
+    /// Records that a snapshot is durable, and compacts the log up to it.
     pub fn handle_snapshot_durable(&mut self, snapshot: &RaftSnapshot, retention: Retention) {
         if let Some(snapshot) = self.bootstrapping.take_if(|bootstrapping| **bootstrapping == *snapshot) {
             self.start_peer(PeerId::bootstrap_server(snapshot.group), (snapshot.point, snapshot.membership));
@@ -180,12 +202,16 @@ impl LocalPeer {
         }
     }
 
-    /// Takes doubt that [`LogTrust::handle_heartbeat`] has found after the start.
+    /// Stops using logs that [`LogTrust::handle_heartbeat`] has found to be untrusted after the start.
+    ///
+    /// That happens when another server's heartbeat shows that our disk is older than a state that we once reported,
+    /// for example after a restore from an image.
     pub fn handle_log_trust(&mut self, log_trust: &LogTrust) {
         self.distrust_logs(|log| log_trust.distrusts(log));
     }
 
-    /// The same for a caller that only knows that [`LogTrust::handle_heartbeat`] has returned true.
+    /// Stops using all logs of earlier incarnations, for a caller that only knows that [`LogTrust::handle_heartbeat`]
+    /// has returned true.
     pub fn handle_earlier_logs_untrusted(&mut self) {
         let incarnation = self.own.incarnation;
         self.distrust_logs(|log| log.incarnation < incarnation);
@@ -201,7 +227,10 @@ impl LocalPeer {
         self.follow_assignment();
     }
 
-    /// Puts the current peer untrusted. The replica joins again under a new peer ID and fetches a snapshot.
+    /// Records the current peer as untrusted. The replica joins again under a new peer ID and fetches a snapshot.
+    ///
+    /// The old ID cannot be kept: the leader would count entries that the peer no longer has, and the peer could vote a
+    /// second time in a term.
     pub fn handle_data_loss(&mut self, cause: DataLossCause) {
         let Some(group) = &self.group else { return };
         let (peer, has_content) = (group.identity().peer, group.has_content());
@@ -215,7 +244,7 @@ impl LocalPeer {
 
     /// Applies the whole log of a replica that waits to join a group, for a stream that continues without one.
     ///
-    /// Returns false, and does nothing, if the replica takes part in its group or is about to begin it.
+    /// Returns false, and does nothing, if the replica takes part in its group or is about to bootstrap it.
     pub fn stop_joining(&mut self) -> bool {
         let is_joining = self.bootstrapping.is_none() && self.group.as_ref().is_none_or(|group| !group.has_content());
         if is_joining {
@@ -284,7 +313,9 @@ impl LocalPeer {
     }
 
     fn recover(&mut self, log_trust: &LogTrust, Recovered { store, logs }: Recovered) {
-        // A peer without entries has promised nothing. Two others exist only until the older one's removal is synced.
+        // Choose the log to resume. Empty logs are ignored, because their peer has acknowledged nothing. There can be
+        // two logs with entries if we crashed before the removal of the older one was synced. Prefer the newest group,
+        // then a trusted log, then the most up-to-date one.
         let rank = |log: &StoredLog| (log.state.identity.group, !log_trust.distrusts(&log.state.identity), log.end());
         let log = logs.into_iter().filter(|log| log.state.last > 0).max_by_key(rank);
         let without_log = |group, end, memberships| {
@@ -375,7 +406,8 @@ impl LocalPeer {
             return self.start_peer(PeerId::bootstrap_server(group), (LogPoint::default(), membership));
         }
         self.apply_retired();
-        // The log begins after index 1, so that all other members fetch a snapshot.
+        // The store has content that no entry of the new log describes. A member that replayed the log from its first
+        // entry would miss it, so the log starts after index 1, which forces all other members to fetch a snapshot.
         let snapshot = RaftSnapshot { group, point: LogPoint { term: 1, index: 1 }, membership };
         self.outputs.push_back(Output::TakeSnapshot(snapshot.clone()));
         self.bootstrapping = Some(Box::new(snapshot));
@@ -386,7 +418,10 @@ impl LocalPeer {
         self.retired.as_ref().is_some_and(|retired| !self.assignment.supersedes(retired.summary.group))
     }
 
-    /// Applies the rest of the retired log. Any of these entries may have been acknowledged.
+    /// Applies the rest of the retired log, including entries that are not known to be committed.
+    ///
+    /// A follower learns of a commit after the publisher does. Any of these entries may have been acknowledged, so
+    /// dropping them could lose messages.
     fn apply_retired(&mut self) {
         self.apply_retired_up_to(LogIndex::MAX);
     }
@@ -460,7 +495,7 @@ impl LocalPeer {
     }
 }
 
-/// Describes a log that is not untrusted.
+/// Describes a trusted log for quorum recovery.
 fn summarize<'a>(
     identity: LogIdentity,
     end: LogPoint,

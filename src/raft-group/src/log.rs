@@ -46,7 +46,7 @@ pub trait RaftLog: Send + Sync {
         StoredLog { state, entries }
     }
 
-    /// Returns a number that grows with each sync and survives restarts. Pulses carry it.
+    /// Returns a number that grows with each sync and survives restarts. Server heartbeats carry it.
     fn synced_position(&self) -> u64;
 
     /// Returns what showed, when the log was opened, that it has lost synced data.
@@ -55,7 +55,7 @@ pub trait RaftLog: Send + Sync {
     fn loss(&self) -> Option<DataLossCause>;
 }
 
-/// What an entry holds.
+/// The content of an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
     /// Bytes of the caller. Leaders also append empty ones, which are not applied.
@@ -105,7 +105,8 @@ impl Entry {
     }
 }
 
-/// Where in the log of a group a checkpoint of the caller's state is. The caller stores it with that state.
+/// The position of a snapshot in the log of a group, with the members at that position. The caller stores it with the
+/// state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RaftSnapshot {
     /// The group.
@@ -139,7 +140,7 @@ impl RaftSnapshot {
     }
 }
 
-/// Whose log it is.
+/// The owner of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogIdentity {
     /// The stream.
@@ -148,20 +149,23 @@ pub struct LogIdentity {
     pub group: GroupId,
     /// The member.
     pub peer: PeerId,
-    /// The run of the server that created the log.
+    /// The incarnation of the server that created the log.
     pub incarnation: Incarnation,
 }
 
 /// Everything about a log but its entries. Each write stores all of it. A later level may only add fields at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogState {
-    /// Whose log it is.
+    /// The owner of the log.
     pub identity: LogIdentity,
     /// The current term.
     pub term: Term,
     /// The vote in that term.
     pub vote: Option<PeerId>,
-    /// The commit index. With an outdated one, a restarted replica could campaign among outdated members.
+    /// The commit index.
+    ///
+    /// It is stored with every write because memberships take effect when they are applied. With an outdated one, a
+    /// restarted replica could win an election among outdated members, and a term would have two leaders.
     pub commit: LogIndex,
     /// The entry before the first one.
     pub start: LogPoint,

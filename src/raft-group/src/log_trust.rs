@@ -1,7 +1,12 @@
-//! Evidence that a replica may have lost a vote or an entry, and the file that records doubt and closed groups.
+//! [`LogTrust`]: the durable record of which logs may have lost writes, and of which groups this server has closed.
 //!
-//! The file `doubt` is replaced as a whole. It holds varints and ends with their crc32c: format 1, server, boot, the
-//! first trusted boot, the same for the meta group, the first boot with this ID, the machine's boot if entries are not synced, the doubted peers, and (stream, closed group).
+//! Raft assumes that a peer never forgets a vote or an entry that it has acknowledged. A peer that does can elect a
+//! second leader in a term, or one that lacks committed entries. So a log that may have lost either is *untrusted*, and
+//! its peer ID is never used again.
+//!
+//! The file `doubt` is replaced as a whole. It holds varints and ends with their crc32c: format 1, server, incarnation,
+//! the first trusted incarnation, the same for the meta group, the first incarnation with this ID, the machine's boot
+//! ID if entries are not synced, the untrusted peers, and (stream, closed group).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -39,7 +44,7 @@ pub enum DataLossCause {
     PeerRemembersMore,
     /// Entries were not synced, and the machine restarted without a clean stop.
     MachineRestarted,
-    /// The file that records doubt is missing or damaged, so the server has a new ID.
+    /// The file `doubt` is missing or damaged, so the server has a new ID.
     NewServer,
     /// A committed membership does not follow from the one before it.
     ImpossibleMembership,
@@ -64,7 +69,7 @@ impl fmt::Display for DataLossCause {
     }
 }
 
-/// Something that a server must never forget.
+/// A durable record that limits where this server may take part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TrustRecord {
     /// This peer never takes part again.
@@ -78,15 +83,16 @@ pub enum TrustRecord {
 /// The circumstances in which a server starts.
 #[derive(Clone, Copy, Debug)]
 pub struct Start {
-    /// The wall clock. It keeps boot numbers increasing when a disk is restored from an image.
+    /// The wall clock. It keeps incarnation numbers increasing when a disk is restored from an image.
     pub time: Timestamp,
-    /// Whether all groups of this run have [`Settings::syncs_entries`](crate::Settings::syncs_entries).
+    /// Whether all groups of this incarnation have [`Settings::syncs_entries`](crate::Settings::syncs_entries).
     pub syncs_entries: bool,
     /// A hash of the operating system's boot ID.
     pub machine_boot: u64,
 }
 
-/// What a server knows about its own reliability. Every change is synced before its method returns.
+/// The identity of a server, its untrusted logs and its closed groups. Every change is synced before its method
+/// returns.
 ///
 /// A clone is for reading only.
 #[derive(Clone, Debug)]
@@ -102,9 +108,9 @@ pub struct LogTrust {
 struct Record {
     server: ServerId,
     incarnation: Incarnation,
-    /// The run in which the server got its ID.
+    /// The incarnation in which the server got its ID.
     first_incarnation: Incarnation,
-    /// Logs that an earlier run created are untrusted.
+    /// Logs that an earlier incarnation created are untrusted.
     trusted_since: Incarnation,
     /// The same for the meta group, whose log is synced even if the others are not.
     meta_trusted_since: Incarnation,
@@ -123,12 +129,13 @@ impl LogTrust {
         Record::load(disk, &directory.join(FILE)).map(drop)
     }
 
-    /// Reads the record in `directory`, weighs the evidence of this start, and syncs the result.
+    /// Reads the record in `directory`, checks whether the logs may have lost writes, and syncs the result.
     ///
     /// The caller does this after it has opened `log` and before any group starts.
     ///
     /// # Errors
-    /// The file cannot be read or written, or is [newer](Error::Newer). A damaged file is no error: the server gets a new ID.
+    /// The file cannot be read or written, or is [newer](Error::Newer). A damaged file is no error: the server gets a
+    /// new ID.
     pub fn start(
         disk: Arc<dyn Disk>,
         directory: &Path,
@@ -150,7 +157,8 @@ impl LogTrust {
             log.states().iter().map(|state| (state.identity.peer, state.identity.incarnation)).collect();
         let last_incarnation = logs.values().fold(record.incarnation, |last, incarnation| last.max(*incarnation));
         let time = start.time.nanos().unsigned_abs();
-        // Counting on would repeat the number of a run that an old image has forgotten, and other servers would notice no restart.
+        // Other servers detect a restart by a new incarnation number. `last + 1` is not safe: a disk restored from an
+        // image would reuse a number. Use the wall clock, or a random step if the clock has gone back.
         record.incarnation = Incarnation(if time > last_incarnation.0 {
             time
         } else {
@@ -179,13 +187,13 @@ impl LogTrust {
         self.record.server
     }
 
-    /// Returns the number of this run.
+    /// Returns the number of this incarnation.
     #[must_use]
     pub fn incarnation(&self) -> Incarnation {
         self.record.incarnation
     }
 
-    /// Returns why this run has put all earlier logs untrusted, if it has.
+    /// Returns why this incarnation distrusts all earlier logs, if it does.
     #[must_use]
     pub fn cause(&self) -> Option<DataLossCause> {
         self.cause
@@ -199,7 +207,10 @@ impl LogTrust {
         !Bug::DistrustIgnored.is_on() && (log.incarnation < since || record.doubted.contains(&log.peer))
     }
 
-    /// Whether a log was created under the present ID. What the meta log says of that ID says nothing of any other log.
+    /// Whether a log was created under the present server ID.
+    ///
+    /// A server that has lost its ID is in no membership. That must not count as evidence for deleting the replicas
+    /// that it had under the old ID.
     #[must_use]
     pub fn has_created(&self, log: &LogIdentity) -> bool {
         log.incarnation >= self.record.first_incarnation
@@ -216,16 +227,16 @@ impl LogTrust {
         self.record.closed.keys().copied()
     }
 
-    /// Compares what another server remembers of an earlier run with the log that this run found.
+    /// Compares what another server remembers of an earlier incarnation with the log that this incarnation found.
     ///
-    /// Returns true if that puts all earlier logs untrusted. The caller then calls
+    /// Returns true if that makes all earlier logs untrusted. The caller then calls
     /// [`handle_log_trust`](crate::LocalPeer::handle_log_trust) of all local peers, before any other input.
     ///
     /// # Errors
     /// The file cannot be written; all groups must stop.
     pub fn handle_heartbeat(&mut self, heartbeat: &ServerHeartbeat) -> Result<bool> {
         let Some((incarnation, position)) = heartbeat.remembered else { return Ok(false) };
-        // Boot numbers only go back if the disk is an image and the clock was set back.
+        // Incarnation numbers only go back if the disk is an image and the clock was set back.
         let is_forgotten =
             incarnation > self.record.incarnation && self.cause != Some(DataLossCause::PeerRemembersMore);
         let is_cause = is_forgotten
@@ -240,7 +251,7 @@ impl LogTrust {
         Ok(is_cause)
     }
 
-    /// Records facts, with one sync for all.
+    /// Stores records, with one sync for all.
     ///
     /// # Errors
     /// The file cannot be written; all groups must stop.
@@ -261,7 +272,7 @@ impl LogTrust {
         self.store()
     }
 
-    /// Syncs the log and records a clean stop, after which a restart of the machine causes no doubt.
+    /// Syncs the log and records a clean stop, after which a restart of the machine leaves the logs trusted.
     ///
     /// # Errors
     /// The log or the file cannot be synced.

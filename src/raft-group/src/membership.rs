@@ -44,7 +44,7 @@ pub struct Member {
 /// All members of a group. An entry that changes them holds the complete new membership.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Membership {
-    /// The entry that holds it; 0 for the membership with which a group begins.
+    /// The entry that holds it; 0 for the membership with which a group is bootstrapped.
     pub index: LogIndex,
     /// The [`Assignment::version`](crate::Assignment::version) that the leader followed.
     pub version: u64,

@@ -1,4 +1,4 @@
-//! What servers send to each other. `wire.rs` has the bytes.
+//! The messages between servers. `wire.rs` has the bytes.
 
 use bytes::Bytes;
 use level::Level;
@@ -44,17 +44,17 @@ impl Item {
 /// The heartbeat of a server, on behalf of all its groups.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerHeartbeat {
-    /// The sender's run.
+    /// The sender's incarnation.
     pub incarnation: Incarnation,
     /// The synced position of the sender's log.
     pub synced_position: u64,
-    /// The last synced position that the sender has heard from an earlier run of the receiver.
+    /// The last synced position that the sender has heard from an earlier incarnation of the receiver.
     pub remembered: Option<(Incarnation, u64)>,
-    /// Figures of the caller, such as clock, free space and usage.
+    /// The caller's server stats, such as clock, free space and usage.
     pub stats: Bytes,
 }
 
-/// That a server has begun or ceased to lead a group.
+/// The start or the end of a server's leadership of a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leadership {
     /// The stream.
@@ -228,20 +228,20 @@ impl Body {
     }
 }
 
-/// What a server has of a stream.
+/// A server's response to a query of the quorum recovery.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
     /// As in the query.
     pub round: u64,
-    /// The server's run.
+    /// The server's incarnation.
     pub incarnation: Incarnation,
     /// Whether it has closed the group.
     pub is_closed: bool,
-    /// Whether it leads the group, or is about to begin it.
+    /// Whether it leads the group, or is about to bootstrap it.
     pub leads: bool,
     /// The peer as which it takes part in the group.
     pub peer: Option<PeerId>,
-    /// What it could begin a group with.
+    /// The log from which it could bootstrap a group.
     pub log: Option<LogSummary>,
 }
 

@@ -1,4 +1,4 @@
-//! What the caller does for a local peer.
+//! The effects of a local peer.
 
 use bytes::Bytes;
 
@@ -26,7 +26,7 @@ pub enum Output {
     ReadReady(ReadId),
     /// This replica begins or ceases to serve clients. When it ceases, its proposals and reads get no outcome.
     Serving(bool),
-    /// Tell all other servers, with [`Leaders`](crate::Leaders).
+    /// Notify all other servers, with [`Leaders`](crate::Leaders).
     Announce(Leadership),
     /// Propose this to the meta log. It is repeated until the assignment shows it.
     CommittedMembership(CommittedMembership),
@@ -38,10 +38,14 @@ pub enum Output {
         /// If the latest snapshot is before this index, a new one is made first.
         index_min: LogIndex,
     },
-    /// Replace the store by the fetched snapshot, **durably, before the next output**. Abandon any snapshot in the making.
+    /// Replace the store by the fetched snapshot, **durably, before the next output**. Abandon any snapshot in the
+    /// making.
+    ///
+    /// The next output resets the log to the snapshot. A crash in the other order would leave an old store, and a log
+    /// without the entries that lead from it to the snapshot.
     InstallSnapshot(RaftSnapshot),
     /// Make this snapshot of the store as it is now, then call
-    /// [`handle_snapshot_durable`](crate::LocalPeer::handle_snapshot_durable). A new group begins from it.
+    /// [`handle_snapshot_durable`](crate::LocalPeer::handle_snapshot_durable). A new group is bootstrapped from it.
     TakeSnapshot(RaftSnapshot),
     /// Pass this to [`LogTrust::record`](crate::LogTrust::record), **before the next output**.
     Record(TrustRecord),

@@ -1,7 +1,21 @@
 //! Replaces a group whose trusted voters are no longer a quorum.
 //!
-//! The quorum recovery queries the stream's servers, has them close the group, and names the one with the most up-to-date
-//! log. Only reports made after the closing count for that choice, since an open group can still acknowledge entries.
+//! The recovery queries the stream's servers, has them close the group, and names the one with the most up-to-date log
+//! as the bootstrap server of a new group.
+//!
+//! # States
+//!
+//! - `Pausing`: waits a second, so that the group can elect a leader by itself. Then `Querying`.
+//! - `Querying`: asks all servers with data for reports. If the group has a leader or can elect one, it returns to
+//!   `Pausing`. It also does so, and lists the missing servers, if the reports are not enough. Otherwise `Closing`.
+//! - `Closing`: asks the servers to close the group durably and to report again. With enough reports it names the
+//!   bootstrap server. Then `Pausing`.
+//!
+//! Reports are enough if they come from all servers with data, or from a quorum of voters with trusted logs. With
+//! fewer, the only copy of an acknowledged entry could be on a missing server.
+//!
+//! Only reports made after the closing count for the choice. An open group can still acknowledge entries, so a log that
+//! was the longest at the first query may no longer be.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -15,13 +29,13 @@ use crate::ids::{GroupId, ServerId};
 use crate::membership::Member;
 use crate::message::{LogSummary, Message, Report};
 
-/// The time before each query, in which a group can begin or elect a leader.
+/// The time before each query, in which a group can be bootstrapped or elect a leader.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// How long the quorum recovery waits for all reports before it judges those that it has.
+/// How long the quorum recovery waits for all reports before it decides with those that it has.
 const TIMEOUT: Duration = Duration::from_millis(500);
 
-/// What the caller does for an [`QuorumRecovery`].
+/// An effect of a [`QuorumRecovery`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RecoveryOutput {
     /// Send a query to the local peer on a server, which may be this one. A server without one creates it.
@@ -37,8 +51,8 @@ pub enum RecoveryOutput {
     Missing(Vec<ServerId>),
 }
 
-/// Judges one assignment, again and again. The meta leader runs one while a stream has no leader or lacks replicas,
-/// and replaces it when the assignment changes.
+/// Checks repeatedly whether the group of one assignment must be replaced. The meta leader runs one while a stream has
+/// no leader or lacks replicas, and replaces it when the assignment changes.
 #[derive(Debug)]
 pub struct QuorumRecovery {
     assignment: Arc<Assignment>,
@@ -64,7 +78,7 @@ impl QuorumRecovery {
         Self { assignment, phase: Phase::Pausing, round, deadline, reports: BTreeMap::new(), outputs: VecDeque::new() }
     }
 
-    /// Returns the assignment that this quorum recovery judges.
+    /// Returns the assignment that this quorum recovery checks.
     #[must_use]
     pub fn assignment(&self) -> &Arc<Assignment> {
         &self.assignment
@@ -150,7 +164,7 @@ impl QuorumRecovery {
 
     /// Whether one of the reports must hold every acknowledged entry.
     ///
-    /// The members may have changed since they were placed. Each change was in the log of a quorum of the members
+    /// The members may have changed since they were reported. Each change was in the log of a quorum of the members
     /// before it, so a quorum of all memberships in the best log has missed none.
     fn has_trusted_quorum(&self) -> bool {
         let Some(reported) = &self.assignment.reported else { return false };
@@ -169,8 +183,8 @@ impl QuorumRecovery {
     }
 
     fn name_bootstrap_server(&mut self) {
-        // A store without a snapshot names no group. On a placed voter it is newer than the replicas of all earlier groups: the stream
-        // may have run alone there since they ended.
+        // A store without a snapshot names no group. On a reported voter it is newer than the replicas of all earlier
+        // groups: the stream may have run alone there since they ended.
         let group_of = |server: ServerId, log: &LogSummary| {
             let votes = |member: &Member| member.server == server && member.role.is_new_voter();
             let reported =

@@ -84,7 +84,7 @@ pub struct LogClaims(Arc<AtomicU64>);
 pub(crate) struct LogClaim(LogClaims);
 
 impl LogClaims {
-    /// Whether there is such a member. Purging the log would make its transfer be bootstrapped again.
+    /// Whether there is such a member. Purging the log would restart its transfer.
     #[must_use]
     pub fn exist(&self) -> bool {
         self.0.load(Ordering::Relaxed) > 0

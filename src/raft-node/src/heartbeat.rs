@@ -1,4 +1,7 @@
-//! The server heartbeat thread: it judges this server's disk and clock, sends server heartbeats and what links have gathered, and never waits for a disk.
+//! The `raft-heartbeat` thread: checks this server's disk and clock, sends server heartbeats, and writes the items that
+//! links have gathered.
+//!
+//! It never waits for a disk. Otherwise a slow sync would make the other servers take this one for offline.
 
 use std::time::Duration;
 
@@ -11,10 +14,10 @@ use server_core::Batch;
 
 use crate::node::Node;
 
-/// How often the leaders on a reluctant server try to hand over.
+/// How often the leaders on a server that avoids leadership try to hand over.
 const STEP_DOWN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The condition of this server, and what wakes the server heartbeat thread.
+/// The health of this server, and what wakes the server heartbeat thread.
 #[derive(Default)]
 pub(crate) struct Health {
     state: Mutex<State>,
@@ -27,7 +30,7 @@ struct State {
     free_bytes: u64,
     is_draining: bool,
     is_over_limit: bool,
-    /// The trouble that was last logged.
+    /// The problem that was last logged.
     logged: Option<HealthProblem>,
     step_down_due: Moment,
     is_heartbeat_due: bool,

@@ -49,7 +49,7 @@ impl Node {
         self.leaders.read().of(self.id).map(|claim| claim.stream).collect()
     }
 
-    /// Tells all servers that this one has begun or ceased to lead a group.
+    /// Notifies all servers that this one has begun or ceased to lead a group.
     pub(crate) fn announce(&self, leadership: Leadership, batch: &mut Batch) {
         // Under the lock, so that no change is missing from the complete list of a new link, or precedes it.
         let mut leaders = self.leaders.write();
@@ -65,7 +65,7 @@ impl Node {
         }
     }
 
-    /// Ends the leadership of an owner that is gone.
+    /// Ends the leadership of an owner that has ended.
     pub(crate) fn resign(&self, stream: StreamId) {
         let mut leaders = self.leaders.write();
         let Some(claim) = leaders.0.remove(&(stream, self.id)) else { return };

@@ -1,4 +1,4 @@
-//! [`Node`]: what the Raft groups of one server share: the log, the links to other servers, and news about them.
+//! [`Node`]: what the Raft groups of one server share: the log, the links to other servers, and events about them.
 //!
 //! | File | Contents |
 //! |---|---|
@@ -7,9 +7,9 @@
 //! | `log_writer.rs` | the queue of the log, and the two threads that sync it |
 //! | `link.rs`, `receiver.rs` | one connection: the frames that leave, and those that arrive |
 //! | `servers.rs`, `leaders.rs` | the other servers, and who leads which group |
-//! | `pulse.rs`, `workers.rs` | the server heartbeat thread; the threads for news to all groups and for the maintenance of the log |
+//! | `heartbeat.rs`, `workers.rs` | the server heartbeat thread; the threads for events to all groups and for the maintenance of the log |
 //!
-//! Locks are taken in this order: `servers`, then `leaders` or the batch for news, then a link's frame or an owner's
+//! Locks are taken in this order: `servers`, then `leaders` or the batch for events, then a link's frame or an owner's
 //! inbox. No other lock is held while another one is taken, and a [`NodeListener`] is called without any.
 
 mod heartbeat;

@@ -54,7 +54,7 @@ pub trait NodeListener: Send + Sync {
     /// Local peers may be created from now on. It is called once.
     fn handle_ready(&self, batch: &mut Batch);
 
-    /// A server has come or gone, or what is known of it has changed.
+    /// A server has connected or gone offline, or its state has changed.
     fn handle_servers_changed(&self, batch: &mut Batch);
 
     /// Takes a report for the quorum recovery of a stream.
@@ -94,7 +94,7 @@ pub struct Node {
     pub(crate) failure: OnceLock<String>,
     pub(crate) owners: Owners,
     pub(crate) servers: Mutex<Servers>,
-    /// A copy of that in `servers`, which groups read without a lock.
+    /// A copy of the liveness in `servers`, which groups read without a lock.
     pub(crate) liveness: ArcSwap<Liveness>,
     pub(crate) links: Links,
     /// The level of the cluster, which the links share.
@@ -271,7 +271,7 @@ impl Node {
         self.id
     }
 
-    /// The number of this run.
+    /// The number of this incarnation.
     pub fn incarnation(&self) -> Incarnation {
         self.liveness().incarnation()
     }
@@ -343,7 +343,7 @@ impl Node {
         states.iter().for_each(|state| self.logs.disk.submit(LogChange::Remove(state.identity.peer), None, batch));
     }
 
-    /// Removes the closed groups of dropped streams from the doubt file. Waits for the disk if there are any.
+    /// Removes the closed groups of dropped streams from the file `doubt`. Waits for the disk if there are any.
     pub fn forget_closed_groups(&self, is_dropped: impl Fn(&StreamId) -> bool) {
         let mut log_trust = self.log_trust();
         let trust_records: Vec<_> =
@@ -381,7 +381,10 @@ impl Node {
         self.failure.get().is_some()
     }
 
-    /// Stops all groups for good, because a write may be lost. The process continues.
+    /// Stops all groups until the next start. The process continues.
+    ///
+    /// After a failed write or sync, the kernel may have dropped the data, and a later sync can succeed without it. Any
+    /// further vote or acknowledgement could rest on a write that is lost.
     pub(crate) fn fail(&self, cause: &raft_group::Error) {
         if self.failure.set(cause.to_string()).is_err() {
             return;
@@ -420,7 +423,7 @@ fn disk_space(path: &Path) -> DiskSpace {
     })
 }
 
-/// A number for this run of the operating system. Where it has none, every start counts as one of the machine.
+/// Returns a hash of the operating system's boot ID. Without one, every start counts as a restart of the machine.
 fn machine_boot() -> u64 {
     let text = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
     let id = u128::from_str_radix(&text.trim().replace('-', ""), 16);

@@ -12,7 +12,8 @@ use server_core::{Batch, FrameReceiver, Neighbours, ReplicationHost, Replication
 use crate::link::Link;
 use crate::node::Node;
 
-/// Pulses show that a server is live. Other traffic counts if none has come for this long, because one may wait behind it.
+/// Server heartbeats show that a server is live. Other traffic counts if none has come for this long, because one may
+/// wait behind it.
 const TRAFFIC_PERIOD: Duration = Duration::from_millis(300);
 
 #[derive(Debug)]
@@ -21,7 +22,7 @@ struct Receiver {
     link: Arc<Link>,
     /// Known after its first item.
     server: Option<ServerId>,
-    /// When the server was last noted as live.
+    /// When the server was last recorded as live.
     noted: Moment,
 }
 

@@ -1,4 +1,4 @@
-//! The other servers: who they are, their links, their server heartbeats, and when they are gone.
+//! The other servers: who they are, their links, their server heartbeats, and when they are offline.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -48,7 +48,7 @@ pub struct ServerState {
     pub avoids_leadership: bool,
     /// Whether its disk is too full for new messages.
     pub lacks_space: bool,
-    /// Its log has failed; it counts as gone.
+    /// Its log has failed; it counts as offline.
     pub has_failed: bool,
     /// The free space on its disk.
     pub free_bytes: u64,
@@ -84,7 +84,7 @@ impl ServerState {
 
 pub(crate) struct Servers {
     hello: Hello,
-    /// The figures of this server's last server heartbeat.
+    /// The stats of this server's last server heartbeat.
     stats: ServerStats,
     usage: Bytes,
     has_new_usage: bool,
@@ -132,7 +132,7 @@ impl Servers {
 }
 
 impl Node {
-    /// The other servers that this run has had a link with, ordered by ID.
+    /// The other servers that this incarnation has had a link with, ordered by ID.
     pub fn servers(&self) -> Vec<Arc<ServerState>> {
         self.servers.lock().others.values().map(|other| Arc::clone(&other.state)).collect()
     }
@@ -151,7 +151,7 @@ impl Node {
         Some(Arc::new(state))
     }
 
-    /// The time since a server was last heard; `None` if it was not in this run.
+    /// The time since a server was last heard; `None` if it was not in this incarnation.
     pub fn silence(&self, id: ServerId) -> Option<Duration> {
         if id == self.id {
             return Some(Duration::ZERO);
@@ -291,7 +291,8 @@ impl Node {
         now: Now,
     ) -> Result<(), String> {
         let stats = ServerStats::decode(&heartbeat.stats).map_err(|error| error.to_string())?;
-        // Only the first server heartbeat of a run can show that the disk is an old image. The others must not wait for the file.
+        // Only the first server heartbeat of an incarnation can show that the disk is an old image. The others must not
+        // wait for the file.
         if !self.liveness().is_current(from, heartbeat.incarnation) {
             let weighed = self.log_trust.lock().handle_heartbeat(heartbeat);
             match weighed {

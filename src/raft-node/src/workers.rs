@@ -1,4 +1,5 @@
-//! Two threads for what would delay a network thread or the server heartbeats: news for many groups, and the maintenance of the log.
+//! Two threads for what would delay a network thread or the server heartbeats: events for many groups, and the
+//! maintenance of the log.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Weak};
@@ -29,7 +30,7 @@ pub(crate) struct Workers {
 }
 
 struct ServerEvent {
-    /// The owners that have received news. The inputs are in their inboxes already, in order with all others.
+    /// The owners that have received events. The inputs are in their inboxes already, in order with all others.
     batch: Batch,
     is_ready: bool,
     have_servers_changed: bool,
@@ -90,7 +91,7 @@ impl Workers {
 }
 
 impl Node {
-    /// Passes an input to all owners. The news thread runs them.
+    /// Passes an input to all owners. The `raft-events` thread runs them.
     pub(crate) fn notify_all(&self, input: impl Fn() -> HostInput) {
         self.notify_aside(&self.owners.all(), input);
     }
@@ -110,7 +111,7 @@ impl Node {
         }
     }
 
-    /// One step of the news thread. Returns false after the stop.
+    /// One step of the `raft-events` thread. Returns false after the stop.
     pub(crate) fn run_events(&self, batch: &mut Batch) -> bool {
         let mut events = self.workers.events.lock();
         self.workers.has_events.wait_while(&mut events, |events| {
@@ -171,7 +172,7 @@ impl Node {
     fn maintain_log(&self, space: DiskSpace, now: Moment, is_last: bool, batch: &mut Batch) -> raft_group::Result<()> {
         let (writer, writes) = (&self.logs.disk, self.logs.disk.status().writes);
         let (settings, is_large) = (&self.logs.settings, writer.log().needs_purge());
-        // A purge would make those transfers be bootstrapped again, and an erasure would rewrite all that is kept for them.
+        // A purge would restart those transfers, and an erasure would rewrite all that is kept for them.
         let is_kept = is_large
             && settings.claims.exist()
             && space.may_keep_log(writer.log().used_bytes(), settings.catch_up_bytes_max);

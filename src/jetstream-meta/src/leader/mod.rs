@@ -36,7 +36,7 @@ const OFFERS_WAIT_MAX: Duration = Duration::from_secs(30);
 /// The interval in which quorum recoveries are called.
 const RECOVERY_TICK: Duration = Duration::from_millis(100);
 
-/// What [`Meta`](crate::Meta) does for its leader.
+/// An effect that [`Meta`](crate::Meta) performs for its leader.
 #[derive(Debug)]
 pub(crate) enum Effect {
     Respond(RequestId, Result<Done, ApiError>),
@@ -100,7 +100,8 @@ impl MetaLeader {
         let (decided, metadata, changes) =
             self.draft.try_out(context, account_of(request), |it, all| plan(it, all, request));
         let decided = decided.and_then(|decided| self.draft.adopt(metadata, &changes).map(|()| decided));
-        // An error also waits, because it may rest on a change that is not committed.
+        // An error also waits for the commit. It may rest on an earlier decision in the draft, such as a stream of the
+        // same name, which a change of leader could still undo.
         let (revision, now) = (self.draft.metadata.revision(), context.turn.now.mono);
         let done = match decided {
             Ok(done) => done,
@@ -206,7 +207,7 @@ impl MetaLeader {
         self.recoveries.handle_report((&mut self.draft, &mut self.replies), context, report);
     }
 
-    /// Notes that a server has come, gone or changed.
+    /// Records that a server has connected, gone offline or changed.
     pub(crate) fn handle_server_events(&mut self, now: Moment) {
         self.has_server_events = true;
         self.watch.handle_news(now);

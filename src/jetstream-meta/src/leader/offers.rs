@@ -26,7 +26,7 @@ struct Gathering {
 }
 
 impl Offers {
-    /// Notes an offer, and returns the server with the best store once that is known.
+    /// Records an offer, and returns the server with the best store once that is known.
     pub(super) fn add(&mut self, from: ServerId, offer: &Offer, now: Moment) -> Option<ServerId> {
         if offer.is_chosen {
             return Some(from);

@@ -12,8 +12,8 @@ use super::replies::Replies;
 use crate::planner::{Context, label};
 use crate::record::{Phase, StreamRecord};
 
-/// How much longer the bootstrap server of a new group has to begin it. A server that starts many streams at once is slow, and a
-/// group that is closed before it has begun makes it slower.
+/// How much longer the bootstrap server of a new group has to start it. A server that starts many streams at once is
+/// slow, and a group that is closed before it has started makes it slower.
 const BOOTSTRAP_SERVER_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Default)]

@@ -1,7 +1,7 @@
 //! [`Watch`]: what the meta leader does without a request.
 //!
-//! It looks at all servers and streams again and again, so no event can be missed and a new leader needs nothing from
-//! the one before. The pause between two looks grows with the number of streams.
+//! It scans all servers and streams periodically, so no event can be missed and a new leader needs nothing from the one
+//! before. The pause between two scans grows with the number of streams.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -21,10 +21,10 @@ const PAUSE_MIN: Duration = Duration::from_millis(500);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 const PAUSE_PER_STREAM: Duration = Duration::from_micros(400);
 
-/// The time from news about a server to the next look, in which most groups elect a leader.
+/// The time from a server event to the next scan, in which most groups elect a leader.
 const AFTER_NEWS: Duration = Duration::from_millis(250);
 
-/// A restore whose server is gone for this long is abandoned.
+/// A restore whose server is offline for this long is abandoned.
 const RESTORE_SILENCE_MAX: Duration = Duration::from_secs(10);
 
 const FORGET_PAUSE: Duration = Duration::from_secs(10);
@@ -36,7 +36,7 @@ const DROPPED_MAX: usize = 200_000;
 pub(super) struct Watch {
     pub(super) due: Moment,
     forget_due: Moment,
-    /// Servers that are gone, since this leader noticed.
+    /// Servers that are offline, since this leader noticed.
     offline: BTreeMap<ServerId, Moment>,
     /// Why live servers are not admitted.
     pub(super) refused: BTreeMap<ServerId, String>,

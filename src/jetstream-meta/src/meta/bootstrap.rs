@@ -1,4 +1,4 @@
-//! The metadata with which a meta group begins: at the first start, and after a rescue.
+//! The metadata with which a meta group is bootstrapped: at the first start, and after a rescue.
 
 use std::sync::Arc;
 
@@ -25,8 +25,11 @@ pub(super) fn new_group(old: &ClusterMetadata, rng: &mut Rng) -> GroupId {
 
 /// Returns `old`, which is empty at the first start, as the metadata of a new cluster of the live servers.
 ///
-/// A first start takes the highest level that all connected servers support. A rescue keeps the level: a higher one would lock
-/// out the missing servers and end the way back, and a lower one would admit servers that cannot read the streams.
+/// A first start takes the highest level that all connected servers support. A rescue keeps the level: a higher one
+/// would lock out the missing servers and end the way back, and a lower one would admit servers that cannot read the
+/// streams.
+///
+/// A rescue deletes nothing on the evidence of the old metadata, which may be outdated or include uncommitted entries.
 pub(super) fn first_metadata(
     old: &ClusterMetadata,
     head: Head,

@@ -1,7 +1,20 @@
-//! [`Discovery`]: to which cluster this server belongs, and whether it begins one.
+//! [`Discovery`]: finds the cluster of this server, or bootstraps one.
 //!
-//! A server joins the cluster of any peer. If no peer has one, the server with the lowest name begins it, when all
-//! routes are connected and every peer has agreed. A peer agrees to one server at a time.
+//! A server joins the cluster of any peer. If no peer has one, the server with the lowest name bootstraps it, when all
+//! routes are connected and every peer has agreed. A majority would not be enough: servers with empty disks cannot know
+//! whether a missing one has a cluster, and would create a second one beside it. A peer agrees to one server at a time,
+//! so two servers cannot bootstrap at once.
+//!
+//! # States
+//!
+//! - **Searching** (no `head`): exchanges hellos. It becomes *joining* when a peer has metadata, and *proposing* when
+//!   this server may bootstrap.
+//! - **Proposing** (a `round`): sends `MayBootstrap`. When all peers have agreed within a second, it bootstraps the
+//!   meta group and is a *member*. Otherwise it starts another round, or is *searching* again.
+//! - **Joining** (a `head` without metadata): waits for the leader's snapshot, which makes it a *member*. If no peer
+//!   offers that cluster any more and this server knows no streams, it may choose another.
+//! - **Member** (`has_metadata`): it is *joining* again only if a peer's cluster is a rescue of this one, or if this
+//!   server is alone, has no streams, and meets another cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,7 +32,8 @@ use crate::settings::{MetaContext, Routes};
 /// The time in which all peers must agree. Their agreement binds them for twice as long.
 const ROUND: Duration = Duration::from_secs(1);
 
-/// How long an operator's request to begin is in force, and how long a rescue counts as the response to another request.
+/// How long an operator's request to bootstrap is in force, and how long a rescue counts as the response to another
+/// request.
 const REQUEST_SPAN: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
@@ -27,7 +41,7 @@ pub(super) struct Discovery {
     pub(super) peers: Peers,
     /// The cluster that this server belongs to or joins.
     pub(super) head: Option<Head>,
-    /// Whether the metadata is one of that cluster.
+    /// Whether this server has the metadata of that cluster.
     pub(super) has_metadata: bool,
     routes: Option<Routes>,
     /// The names of connected servers of another JetStream domain.
@@ -55,7 +69,7 @@ impl Discovery {
         self.routes = Some(routes);
     }
 
-    /// Notes that notes to or from `server` may have been lost.
+    /// Records that control messages to or from `server` may have been lost.
     pub(super) fn handle_connected(&mut self, server: ServerId) {
         self.greeted.remove(&server);
     }
@@ -65,7 +79,7 @@ impl Discovery {
         self.peers.retain(|other| other != server);
     }
 
-    /// Returns whether the hello is news.
+    /// Returns whether the hello is new or has changed.
     pub(super) fn handle_hello(&mut self, from: ServerId, hello: Arc<Hello>, is_request: bool, domain: &str) -> bool {
         if is_request {
             self.greeted.remove(&from);
@@ -134,7 +148,7 @@ impl Discovery {
             .filter_map(|(server, hello)| Some((server, hello.cluster.as_ref().filter(|it| it.has_metadata)?)))
     }
 
-    /// Returns whether this server begins the cluster now. Until then, it adds its questions to `notes`.
+    /// Returns whether this server bootstraps the cluster now. Until then, it adds its questions to `controls`.
     pub(super) fn may_bootstrap(
         &mut self,
         context: MetaContext<'_>,
@@ -158,7 +172,7 @@ impl Discovery {
         others.is_empty()
     }
 
-    /// Returns whether this server agrees that `bootstrap_server` begins the cluster.
+    /// Returns whether this server agrees that `bootstrap_server` bootstraps the cluster.
     pub(super) fn agree(&mut self, bootstrap_server: ServerId, context: MetaContext<'_>) -> bool {
         let agrees = self.accepts_bootstrap_server(bootstrap_server, context);
         if agrees {

@@ -35,7 +35,8 @@ use crate::request::{Done, Offer, StreamReport};
 use crate::settings::{MetaContext, MetaSettings, Routes};
 use crate::snapshot::{MetaFiles, SnapshotWritten};
 
-/// The intervals in which notes without a response are repeated: until this server has a leader, and afterwards.
+/// The intervals in which control messages without a response are repeated: until this server has a leader, and
+/// afterwards.
 const TICK_UNSETTLED: Duration = Duration::from_millis(100);
 const TICK: Duration = Duration::from_secs(1);
 
@@ -61,7 +62,7 @@ pub struct Meta {
     tick_due: Moment,
     seal_due: Option<Moment>,
     rng: Rng,
-    /// Notes from this server to itself.
+    /// Control messages from this server to itself.
     own_controls: VecDeque<MetaMessage>,
     outputs: VecDeque<MetaOutput>,
 }
@@ -130,7 +131,7 @@ impl Meta {
         self.discovery.head.as_ref().map(|head| head.cluster)
     }
 
-    /// Returns the applied metadata, for looking only: it may be older than in the last run.
+    /// Returns the applied metadata, for monitoring only: it may be older than in the last incarnation.
     #[must_use]
     pub fn metadata(&self) -> &ClusterMetadata {
         &self.replica.metadata
@@ -170,7 +171,7 @@ impl Meta {
     pub fn handle_host(&mut self, turn: MetaContext<'_>, input: HostInput) {
         let Some(local_peer) = &mut self.replica.local_peer else { return };
         match input {
-            // No quorum recovery judges the meta group.
+            // The meta group has no quorum recovery; only an operator can replace it.
             HostInput::Message(_, Message::Query { .. }) => {}
             HostInput::Message(from, message) => local_peer.handle_message(turn.raft(), from, message),
             HostInput::Control(from, bytes) => match MetaMessage::decode(&bytes) {
@@ -577,7 +578,7 @@ impl Meta {
         self.replica.follow(&self.discovery);
     }
 
-    /// Tells connected servers that they were removed, since the log no longer reaches them.
+    /// Notifies connected servers that they were removed, since the log no longer reaches them.
     fn dismiss_removed(&mut self) {
         let metadata = &self.replica.metadata;
         let removed: Vec<_> =
@@ -614,7 +615,7 @@ impl Meta {
         effects.collect::<Vec<_>>().into_iter().for_each(|effect| self.perform_effect(effect));
     }
 
-    /// Takes no further part in this run. The log and the snapshot stay.
+    /// Takes no further part in this incarnation. The log and the snapshot stay.
     fn leave(&mut self, obstacle: MemberState) {
         if self.replica.local_peer.is_some() {
             tracing::error!("{obstacle}");

@@ -73,7 +73,7 @@ impl Outbox {
         std::mem::take(&mut self.offers).into_keys()
     }
 
-    /// Returns the notes that are due for `leader`.
+    /// Returns the control messages that are due for `leader`.
     pub(super) fn take_due(&mut self, leader: Option<ServerId>, now: Moment) -> Vec<MetaMessage> {
         if std::mem::replace(&mut self.leader, leader) != leader {
             (self.reports_due, self.offers_due) = (now, now);

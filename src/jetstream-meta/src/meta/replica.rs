@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::metadata::ClusterMetadata;
 use crate::snapshot::{MetaFiles, SnapshotJob, SnapshotWritten};
 
-/// Stands for the bootstrap server of a group that this run does not begin.
+/// Stands for the bootstrap server of a group that this incarnation does not bootstrap.
 const NO_BOOTSTRAP_SERVER: BootstrapServer = BootstrapServer { server: ServerId(0), incarnation: Incarnation(0) };
 
 pub(super) struct MetaReplica {
@@ -27,9 +27,9 @@ pub(super) struct MetaReplica {
     pub(super) reported: Option<CommittedMembership>,
     pub(super) own: BootstrapServer,
     assignment: Arc<Assignment>,
-    /// The group that this run has begun.
+    /// The group that this incarnation has bootstrapped.
     bootstrapped: Option<GroupId>,
-    /// The last change in the log at the start. The run before may have acted on it, and on no later one.
+    /// The last change in the log at the start. The previous incarnation may have acted on it, and on no later one.
     floor: LogPoint,
     /// The streams that have changed since the metadata was last given to the server; `None` before the first time.
     changed: Option<BTreeSet<StreamId>>,
@@ -70,8 +70,8 @@ impl MetaReplica {
         let floor = changes.map(|entry| entry.point).max().unwrap_or_default();
         let assignment =
             Arc::new(Assignment::new(StreamId::META, metadata.head.group, NO_BOOTSTRAP_SERVER, vec![own.server]));
-        // Without a mark the store counts as unmarked, not as empty. So every group begins with a snapshot and every
-        // member installs one, which makes the cluster ID durable before the first vote.
+        // Without a snapshot, the store counts as `WithoutSnapshot`, not as `Empty`. So every group is bootstrapped
+        // with a snapshot and every member installs one, which makes the cluster ID durable before the first vote.
         let store = durable.clone().map_or(Store::WithoutSnapshot, Store::WithSnapshot);
         let settings = Arc::new(Settings { syncs_entries: true, ..settings.clone() });
         let local_peer = LocalPeer::new(settings, log_trust, assignment.clone(), Recovered { store, logs }, rng);
@@ -104,6 +104,10 @@ impl MetaReplica {
     }
 
     /// Whether the metadata is at least as new as any that this server has followed. No output may be waiting.
+    ///
+    /// After a restart, the applied metadata is that of the snapshot until the rest of the log is known to be
+    /// committed. A server that followed it could undo what it has already done, for example delete a replica that a
+    /// later entry has assigned to it.
     pub(super) fn check_current(&mut self) -> bool {
         let Some(group) = self.group().filter(|_| self.is_member()) else { return false };
         if self.floor != LogPoint::default()
@@ -138,7 +142,7 @@ impl MetaReplica {
             |server| self.metadata.streams().any(|record| record.assignment.servers_with_data.contains(&server));
         let learners = servers().filter(|it| !it.is_voter && (!it.is_leaving || holds(it.id)));
         let mut learners: Vec<_> = learners.map(|it| it.id).collect();
-        // A metadata that does not list this server yet must not keep it from joining, or make it delete anything.
+        // Metadata that does not list this server yet must not keep it from joining, or make it delete anything.
         if !voters.contains(&self.own.server) && !learners.contains(&self.own.server) {
             learners.push(self.own.server);
         }

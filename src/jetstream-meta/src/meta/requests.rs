@@ -50,7 +50,7 @@ impl Meta {
         leader.preview(Context { settings: &self.settings, peers: &self.discovery.peers, turn }, &request)
     }
 
-    /// Begins a new meta group from this server's metadata, if that is still one of `cluster` and has no leader.
+    /// Bootstraps a new meta group from this server's metadata, if that is still one of `cluster` and has no leader.
     pub(super) fn rescue(&mut self, turn: MetaContext<'_>, cluster: ClusterId) {
         let old = self.discovery.head.as_ref().filter(|head| head.cluster == cluster && self.discovery.has_metadata);
         let Some(old) = old.filter(|_| self.end.is_some()) else { return };
@@ -60,7 +60,7 @@ impl Meta {
         self.bootstrap(former);
     }
 
-    /// Begins a meta group. Its metadata is made when the local peer asks for the first snapshot.
+    /// Bootstraps a meta group. Its metadata is made when the local peer asks for the first snapshot.
     pub(super) fn bootstrap(&mut self, former: Vec<ClusterId>) {
         let group = bootstrap::new_group(&self.replica.metadata, &mut self.rng);
         let head = Head { cluster: ClusterId(self.rng.next_u64()), group, former, level: Level::FIRST };
@@ -107,7 +107,7 @@ impl Meta {
     }
 
     fn request_bootstrap(&mut self, turn: MetaContext<'_>, is_dry: bool) -> Result<Done, ApiError> {
-        // The request reaches all servers, and the first ones may have begun already.
+        // The request reaches all servers, and the first ones may have bootstrapped the cluster already.
         let is_requested = self.discovery.peers.iter().any(|(_, hello)| hello.is_forced);
         if self.discovery.metadata_versions().next().is_some() && !is_requested {
             return Err(ErrorCode::ClusterRescue.because("a connected server has a cluster already"));

@@ -22,7 +22,7 @@ use crate::record::{Dropped, StreamRecord, replicas_of};
 use crate::request::Done;
 use crate::settings::{MetaContext, MetaSettings};
 
-/// What the leader knows besides the metadata.
+/// The leader's inputs besides the metadata.
 #[derive(Clone, Copy)]
 pub(crate) struct Context<'a> {
     pub(crate) settings: &'a MetaSettings,
@@ -57,7 +57,7 @@ impl<'a> Planner<'a> {
         self.changes.push(change);
     }
 
-    /// Enters a record, without its configuration if that is unchanged.
+    /// Stores a record, without its configuration if that is unchanged.
     pub(crate) fn put(&mut self, record: StreamRecord) -> Arc<StreamRecord> {
         let shared = Arc::new(record.clone());
         match self.metadata.stream(record.id) {
@@ -103,7 +103,7 @@ impl<'a> Planner<'a> {
         !self.is_live(server) && self.context.peers.hello(server).is_none()
     }
 
-    /// Returns the current run of a live server.
+    /// Returns the current incarnation of a live server.
     fn incarnation_of(&self, server: ServerId) -> Option<BootstrapServer> {
         self.context.peers.bootstrap_server(server, self.context.turn)
     }
@@ -115,7 +115,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Returns a number that no stream or group has. The caller enters it before it asks again.
+    /// Returns a number that no stream or group has. The caller stores it before it asks again.
     fn next_group(&self) -> GroupId {
         GroupId(self.metadata.last_number().saturating_add(1))
     }

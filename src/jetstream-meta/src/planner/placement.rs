@@ -161,7 +161,7 @@ impl Planner<'_> {
         Some(chosen)
     }
 
-    /// Chooses the live server that begins a new group, and so leads it first.
+    /// Chooses the live server that bootstraps a new group, and so leads it first.
     pub(super) fn choose_bootstrap_server(&mut self, servers: &[ServerId]) -> Option<BootstrapServer> {
         let rank =
             |it: &BootstrapServer| (!self.is_willing(it.server), self.leads.get(&it.server).copied().unwrap_or(0));

@@ -17,7 +17,7 @@ use crate::request::Done;
 pub(crate) const VOTERS_MAX: usize = 5;
 
 impl Planner<'_> {
-    /// Enters a server, or what has changed about it. It takes the place of a server with its name that is gone.
+    /// Adds a server, or what has changed about it. It takes the place of a server with its name that is offline.
     ///
     /// # Errors
     /// Why it cannot join.
@@ -117,7 +117,7 @@ impl Planner<'_> {
         Ok(self.done(moved))
     }
 
-    /// `SERVER.REMOVE`. A live server hands over its replicas first; those of a server that is gone count as lost.
+    /// `SERVER.REMOVE`. A live server hands over its replicas first; those of a server that is offline count as lost.
     pub(crate) fn remove_server(&mut self, request: &ServerRemoveRequest) -> Result<Done, ApiError> {
         let server = self.find_server(request)?.clone();
         let (id, name) = (server.id, server.info.name.clone());

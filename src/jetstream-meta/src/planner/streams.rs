@@ -110,7 +110,7 @@ impl Planner<'_> {
         self.done(records)
     }
 
-    /// Decides whether a stream that `server` brings along can be entered. Returns true if it has been already.
+    /// Decides whether a stream that `server` brings along can be adopted. Returns true if it has been already.
     pub(crate) fn check_offer(
         &self,
         server: ServerId,
@@ -133,7 +133,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Enters a stream whose best store is on `bootstrap_server`. Missing replicas are added later, as for any stream.
+    /// Adopts a stream whose best store is on `bootstrap_server`. Missing replicas are added later, as for any stream.
     pub(crate) fn adopt(&mut self, bootstrap_server: BootstrapServer, offer: &Offer) {
         let mut voters = vec![bootstrap_server.server];
         for server in offer.servers.iter().filter_map(|name| self.metadata.server_named(name)) {
@@ -156,7 +156,7 @@ impl Planner<'_> {
         self.put(started(record.clone(), false));
     }
 
-    /// Enters the members of a group. A stream that is down to its one desired replica continues without the group.
+    /// Records the members of a group. A stream that is down to its one desired replica continues without the group.
     pub(crate) fn record_membership(&mut self, record: &StreamRecord, reported: CommittedMembership) {
         let mut record = record.clone();
         if record.is_standalone
@@ -187,7 +187,8 @@ impl Planner<'_> {
         self.put(next);
     }
 
-    /// Gives a group that was never placed another bootstrap server if its own has restarted, or is gone and had no content.
+    /// Gives a group that has never reported a membership another bootstrap server if its own has restarted, or is
+    /// offline and had no content.
     ///
     /// Nothing was acknowledged, so no quorum recovery is needed. Returns whether it did.
     pub(crate) fn replace_bootstrap_server(&mut self, record: &StreamRecord, is_empty: bool) -> bool {

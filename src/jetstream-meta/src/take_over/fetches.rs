@@ -22,7 +22,8 @@ const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 /// Choices no longer wait for a connected server that is silent for this long. Earlier versions never respond.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 
-/// What two servers send each other. Any note may be lost. Earlier versions ignore these, because they are not JSON.
+/// The messages with which servers exchange inventories. Any message may be lost. Earlier versions ignore these,
+/// because they are not JSON.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InventoryMessage {
     /// Requests the part of the receiver's inventory that begins at this offset.
@@ -50,7 +51,7 @@ impl InventoryMessage {
         encode(self)
     }
 
-    /// Reverses [`Self::encode`]; `None` for any other note.
+    /// Reverses [`Self::encode`]; `None` for any other message.
     #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         Self::read(&mut Cursor::new(bytes)).ok()

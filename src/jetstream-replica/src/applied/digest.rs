@@ -22,7 +22,7 @@ pub struct Digest {
     pub state: Option<u64>,
 }
 
-/// What a replica keeps for its digests.
+/// The running hash and the last digest of a replica.
 #[derive(Debug, Default)]
 pub(super) struct Digests {
     pub(super) hash: u64,

@@ -312,7 +312,7 @@ impl Applied {
             Change::Consumer(slot, change) => {
                 let consumer = self.consumers.get_mut(slot).ok_or(LocalFault::NoConsumer { slot: *slot })?;
                 match consumer.apply(change) {
-                    // The leader's store has refused the same.
+                    // The leader's store has rejected the same change, so the replicas stay equal.
                     Ok(()) | Err(store::Error::ConsumerRefused(_)) => {}
                     Err(error) => return Err(error.into()),
                 }
@@ -321,7 +321,7 @@ impl Applied {
         Ok(())
     }
 
-    /// Notes a removal that goes by the subject or the time of messages, which are unknown for missing ones.
+    /// Records a removal that goes by the subject or the time of messages, which are unknown for missing ones.
     fn record_purged(&mut self) {
         self.purged_index = if self.store.missing().is_some() { self.last.index } else { 0 };
     }
@@ -332,17 +332,18 @@ impl Applied {
         }
     }
 
-    /// Notes that the limits do not count all messages in the entries up to this one.
+    /// Records that the limits do not count all messages in the entries up to this one.
     pub(crate) fn record_inexact_up_to(&mut self, index: u64) {
         self.inexact_index = self.inexact_index.max(Some(index));
     }
 
-    /// Notes that the store has no message that the entries up to this one have removed.
+    /// Records that the store has no message that the entries up to this one have removed.
     pub(crate) fn record_exact_up_to(&mut self, index: u64) {
         self.inexact_index.take_if(|inexact| *inexact <= index);
     }
 
-    /// Whether the store has exactly the messages that follow from the entries. It has not while it is being repaired.
+    /// Whether the store has exactly the messages that follow from the entries. That is not the case while it is being
+    /// repaired.
     #[must_use]
     pub fn is_exact(&self) -> bool {
         self.inexact_index.is_none() && self.store.missing().is_none()

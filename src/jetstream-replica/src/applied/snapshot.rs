@@ -35,10 +35,10 @@ use crate::change::{check_level, consumer_config, name, number, put_consumer_con
 use crate::error::LocalFault;
 use crate::message_ids::MessageIds;
 
-/// A snapshot is due after so many bytes of entries, or after [`LEN_FACTOR`] times its own length if that is more.
+/// A snapshot is due after this many bytes of entries, or after [`LEN_FACTOR`] times its own length if that is more.
 const ENTRY_BYTES_MAX: u64 = 64 << 20;
 const LEN_FACTOR: u64 = 4;
-/// It is also due when so many blocks wait for it, or when any does and the last one is [`WAIT_MAX`] old.
+/// It is also due when this many blocks wait for it, or when any does and the last one is [`WAIT_MAX`] old.
 const WAITING_BLOCKS_MAX: usize = 64;
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
@@ -70,11 +70,11 @@ impl Group {
     }
 }
 
-/// What has happened since the last snapshot.
+/// The progress since the last snapshot, which decides when the next one is due.
 #[derive(Debug, Default)]
 pub(super) struct SnapshotPace {
     entry_bytes: u64,
-    /// The same without an end at each snapshot.
+    /// The bytes of all entries since the replica was opened.
     applied_bytes: u64,
     /// How many messages were erased, and how many of them before the last snapshot that was started.
     pub(super) erasures: u64,
@@ -93,7 +93,7 @@ pub(super) struct SnapshotPace {
 struct SnapshottedDamage {
     /// In the snapshot that is being written.
     making: SequenceSet,
-    /// In the last one that this run has made durable.
+    /// In the last one that this incarnation has made durable.
     durable: SequenceSet,
 }
 
@@ -223,7 +223,7 @@ impl Applied {
         self.snapshots.applied_bytes
     }
 
-    /// How many erased messages the log no longer has to lose.
+    /// Returns how many messages were erased before the last snapshot was started.
     pub(crate) fn cleared_erasures(&self) -> u64 {
         self.snapshots.snapshotted_erasures
     }
@@ -309,7 +309,7 @@ impl FoundSnapshot {
         Ok(Some(Self { group, entry, config: read_config(stream, config)?, location, snapshot, rest }))
     }
 
-    /// The mark as its group knows it; `None` if it was made before the replica knew its group.
+    /// The snapshot as its group knows it; `None` if it was made before the replica knew its group.
     #[must_use]
     pub fn raft_snapshot(&self) -> Option<raft_group::RaftSnapshot> {
         self.group.raft_snapshot(self.entry)

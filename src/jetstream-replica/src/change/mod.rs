@@ -109,9 +109,9 @@ pub enum Change<'a> {
     },
     /// Replaces the stream's configuration, given as JSON.
     Config(&'a [u8]),
-    /// Notes which version of the meta log's configuration the stream has now.
+    /// Records which version of the meta log's configuration the stream has now.
     ConfigVersion(u64),
-    /// Makes every replica note its [`Digest`](crate::Digest) after this round.
+    /// Makes every replica record its [`Digest`](crate::Digest) after this round.
     Check,
     /// Creates a consumer in place of any with the same name. Its configuration follows in the same round.
     PutConsumer {
@@ -135,7 +135,7 @@ pub enum ConsumerChange<'a> {
     Config(ConsumerStoreConfig, &'a [u8]),
     /// Notes a run of deliveries: the first, and how many there are. Both sequences increase by one with each.
     Delivered(Delivery, u64),
-    /// Notes an acknowledgement.
+    /// Records an acknowledgement.
     Acked {
         /// The delivery.
         consumer_seq: u64,
@@ -212,12 +212,12 @@ pub(crate) fn level_of(entry: &[u8]) -> Level {
     Level(entry[0])
 }
 
-/// Notes in an entry's bytes that it has a change of this level.
+/// Records in an entry's bytes that it has a change of this level.
 pub(crate) fn raise_level(entry: &mut [u8], level: Level) {
     entry[0] = entry[0].max(level.0);
 }
 
-/// Notes in an entry's bytes that its round continues.
+/// Records in an entry's bytes that its round continues.
 pub(crate) fn set_continued(entry: &mut [u8]) {
     entry[1] = CONTINUED;
 }

@@ -41,7 +41,8 @@ impl StreamReplica {
         self.open_for_repair(context)?;
         let is_checking = self.review_last_copy(servers, context.now.mono)?;
         self.drain(servers, context)?;
-        // No leader and no quorum recovery helps the last member if it is untrusted, and no other server has more.
+        // The stream is being scaled to one replica, and ours is untrusted. It would normally wait for a snapshot from
+        // a leader, but no other replica is left to send one. Apply the local log and continue standalone.
         if self.spec.is_standalone && self.works == 0 && self.local_peer.as_mut().is_some_and(|it| it.stop_joining()) {
             self.drain(servers, context)?;
             return self.close_untrusted(context).map(|()| Delivered::More);

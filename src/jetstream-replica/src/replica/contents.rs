@@ -1,7 +1,8 @@
 //! [`Contents`]: the state of a replica, from the files that it finds to the stream that it leads.
 //!
-//! Opening a store at its snapshot cuts off what the blocks hold after it. So the files of a replica untrusted stay closed until a new
-//! group begins from them, or a transfer replaces them.
+//! Opening a store at its snapshot cuts off what the blocks hold after it, because the log is expected to write that
+//! again. An untrusted log may not. So the files of an untrusted replica stay closed until a group is bootstrapped from
+//! them, a repair needs them, or a transfer replaces them.
 
 use jetstream::StreamContext;
 use jetstream_api::StreamConfig;
@@ -10,7 +11,7 @@ use raft_group::{Store, StoredLog};
 use super::leading::Leading;
 use crate::{Applied, FoundFiles, FoundSnapshot, LocalFault, ReplicaFiles};
 
-/// What a replica has of its stream.
+/// The state of a replica's store.
 #[derive(Debug)]
 pub(super) enum Contents {
     /// The state before the first entry. Files that exist were made from the log, which makes them again.
@@ -65,7 +66,7 @@ impl Contents {
     /// Opens files that are empty or have a snapshot.
     ///
     /// # Errors
-    /// They do not fit their snapshot, or the disk fails. They count as unmarked then.
+    /// They do not fit their snapshot, or the disk fails. They count as having no snapshot then.
     pub(super) fn open_known(&mut self, files: &ReplicaFiles, config: &StreamConfig) -> Result<(), LocalFault> {
         *self = match std::mem::replace(self, Self::WithoutSnapshot) {
             Self::Empty => {
@@ -92,7 +93,8 @@ impl Contents {
     ) -> Result<&mut Applied, LocalFault> {
         match self {
             Self::Empty => self.open_known(files, config)?,
-            // A group begins from these files, so no transfer will replace them. The other servers may supply what they lack.
+            // A group is bootstrapped from these files, so no transfer will replace them. The other servers may supply
+            // what they lack.
             Self::WithSnapshot(_) => {
                 if let Self::WithSnapshot(found) = std::mem::replace(self, Self::WithoutSnapshot) {
                     files.write_meta(&found.config)?;

@@ -1,7 +1,9 @@
-//! How a replica ends: the server stops, the stream is deleted or continues without a group, or a local fault occurs.
+//! How a replica ends: the server stops, the stream is deleted or continues standalone, or a local fault occurs.
 //!
-//! A stream leaves its group in three durable steps: a snapshot includes the whole log; the server records that the group is closed;
-//! the snapshot is removed. After a crash, the record shows whether the log or the files have the newer state.
+//! A stream leaves its group in three durable steps: a snapshot includes the whole log; the server records that the
+//! group is closed; the snapshot is removed. After a crash, the record shows whether the log or the files have the
+//! newer state. Without it, a start could replay the old log in place of messages that the standalone stream has
+//! acknowledged since.
 
 use jetstream::StreamContext;
 use raft_group::{HostEffect, Leadership, RaftGroup, TrustRecord};

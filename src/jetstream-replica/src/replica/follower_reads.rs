@@ -1,12 +1,14 @@
 //! [`FollowerReads`]: whether a follower lags by less than a second, and the direct gets that wait on it.
 //!
-//! Raft does not tell a follower how far behind it is: a heartbeat names no entry that the follower lacks. So the follower asks
-//! each new leader, and after each new connection, where the log ends. From then on, the appends show whether it keeps up.
+//! Raft does not tell a follower how far behind it is: a heartbeat names no entry that the follower lacks. So the
+//! follower asks each new leader, and after each new connection, where the log ends. From then on, the appends show
+//! whether it keeps up.
 //!
-//! A follower learns of a commit later than the publisher does. So that a client reads its own write, a direct get waits for the
-//! entries that the follower has received before it, and the leader is asked to send their commit without delay.
+//! A follower learns of a commit later than the publisher does. So that a client reads its own write, a direct get
+//! waits for the entries that the follower has received before it, and the leader is asked to send their commit without
+//! delay.
 //!
-//! | note | fields | meaning |
+//! | message | fields | meaning |
 //! |---|---|---|
 //! | `0x80` | | where does the log end? |
 //! | `0x81` | index, u64, little endian | the leader's response |
@@ -34,7 +36,7 @@ const WAITING_BYTES_MAX: usize = 1 << 20;
 /// The goal of a follower that does not know where the log ends.
 const UNKNOWN: LogIndex = LogIndex::MAX;
 
-/// What a follower knows of its lag.
+/// The lag of a follower, and its waiting direct gets.
 #[derive(Debug, Default)]
 pub(super) struct FollowerReads {
     is_current: bool,
@@ -76,17 +78,17 @@ impl FollowerReads {
         self.is_current
     }
 
-    /// Notes that this replica leads, so it has everything.
+    /// Records that this replica leads, so it has everything.
     pub(super) fn handle_leading(&mut self) {
         (self.is_current, self.asked, self.goal) = (true, None, None);
     }
 
-    /// Notes that the connection to a server is new, so messages may have been lost.
+    /// Records that the connection to a server is new, so messages may have been lost.
     pub(super) fn handle_connected(&mut self, server: ServerId) {
         self.asked.take_if(|(leader, _)| *leader == server);
     }
 
-    /// Notes the commit index in an append.
+    /// Records the commit index in an append.
     pub(super) fn handle_append(&mut self, commit: LogIndex, now: Moment) {
         if self.is_current {
             self.goal.get_or_insert((commit, now));

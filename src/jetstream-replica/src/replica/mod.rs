@@ -1,8 +1,28 @@
 //! [`StreamReplica`]: one server's part of a replicated stream, without clock, thread or socket.
 //!
-//! It joins a [`LocalPeer`], which decides what is committed and who leads, with the [`Applied`] state or the [`StreamLeader`] on it.
-//! After any batch of inputs, the caller runs [`StreamReplica::advance`], performs every output of [`StreamReplica::poll_output`], publishes
-//! the outputs of the turn, and control messages [`StreamReplica::next_deadline`].
+//! It joins a [`LocalPeer`], which decides what is committed and who leads, with the [`Applied`] state or the
+//! [`StreamLeader`] on it. After any batch of inputs, the caller runs [`StreamReplica::advance`], performs every output
+//! of [`StreamReplica::poll_output`], publishes the outputs of the `StreamContext`, and sets a timer for
+//! [`StreamReplica::next_deadline`].
+//!
+//! # States
+//!
+//! `Contents` is the state of the store:
+//!
+//! - `Empty`, `WithSnapshot`, `WithoutSnapshot`: the files are closed. They become `Following` when a trusted log is
+//!   resumed, an entry is applied, a group is bootstrapped from them, or a fetched snapshot is installed.
+//! - `Following`: the replica applies committed entries. It becomes `Leading` when its peer starts to serve, and
+//!   `Empty` when the meta group releases this server.
+//! - `Leading`: a stream runs on the applied state. When the leadership ends, the stream and its changes in flight are
+//!   dropped, and the replica is `Following` again.
+//! - `Ended`: the replica was stopped or deleted, has failed, or continues as a standalone stream.
+//!
+//! `Stage` is the progress towards that end:
+//!
+//! - `Running` becomes `Closed` when the stream is to be standalone and a snapshot includes the whole log. The next
+//!   step converts the files.
+//! - `Running` becomes `Failing` when the log or the store's maintenance fails. The next step makes it `Failed`, as
+//!   does any fault within a step. Files and logs stay for the next start.
 
 mod advance;
 mod contents;
@@ -40,7 +60,7 @@ use snapshots::Snapshots;
 
 pub use output::{Maintenance, ReplicaOutput, ReplicaRole, ReplicaStatus, Work, WorkDone};
 
-/// What all replicas of a server share.
+/// The settings that all replicas of a server share.
 #[derive(Clone, Debug)]
 pub struct ReplicaSettings {
     /// The limits of their groups.
@@ -53,13 +73,13 @@ pub struct ReplicaSettings {
     pub domain: Option<String>,
     /// The size of blocks; `None` for the one that the stream's configuration calls for.
     pub block_len: Option<usize>,
-    /// A snapshot is due after so many bytes of entries, if that is before [`Applied::is_snapshot_due`].
+    /// A snapshot is due after this many bytes of entries, if that is before [`Applied::is_snapshot_due`].
     pub snapshot_bytes: Option<u64>,
     /// The limits of catch-up, comparison and repair.
     pub sync: SyncSettings,
 }
 
-/// What the meta log says of a stream.
+/// The part of the cluster metadata that a replica needs.
 #[derive(Clone, Debug)]
 pub struct StreamSpec {
     /// Its account.
@@ -165,7 +185,8 @@ impl StreamReplica {
                         if !matches!(contents, Contents::WithoutSnapshot) || !contents::is_damage_to_blocks(&fault) {
                             continue;
                         }
-                        // The snapshot is good, so the other blocks can serve a repair, and a group can begin from them.
+                        // The snapshot is good, so the other blocks can serve a repair, and a group can be bootstrapped
+                        // from them.
                         contents = Contents::find(&files, &[])?;
                         local_peer.handle_data_loss(raft_group::DataLossCause::SnapshotDoesNotFit);
                     }
@@ -212,7 +233,8 @@ impl StreamReplica {
                 && matches!(body, Body::Append { .. } | Body::Heartbeat { .. })
                 && self.role() == ReplicaRole::Failed
             {
-                // Otherwise the leader would count on this replica for as long as its server runs.
+                // Report the peer as absent. Otherwise the leader would count on this failed replica for as long as its
+                // server runs.
                 self.outputs.push_back(ReplicaOutput::Host(HostEffect::Send(from, Message::Absent { group, peer })));
             }
             return;
@@ -258,7 +280,7 @@ impl StreamReplica {
         self.spec = spec;
     }
 
-    /// Takes doubt that was found after the start.
+    /// Stops using logs that have become untrusted after the start.
     pub fn handle_log_trust(&mut self, log_trust: &LogTrust) {
         self.local_peer.iter_mut().for_each(|local_peer| local_peer.handle_log_trust(log_trust));
     }
@@ -370,7 +392,7 @@ impl StreamReplica {
         self.contents.leading().into_iter().flat_map(|leading| leading.leader.offline_consumers())
     }
 
-    /// Notes that an API request waits for the changes so far. Otherwise, they may be held back for a moment.
+    /// Records that an API request waits for the changes so far. Otherwise, they may be held back for a moment.
     pub fn propose_now(&mut self) {
         self.contents.leading().into_iter().for_each(leading::Leading::propose_now);
     }

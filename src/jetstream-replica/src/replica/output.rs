@@ -1,4 +1,4 @@
-//! What a replica asks of its server, and what it reports.
+//! The effects and the status of a replica.
 
 use clock::Timestamp;
 use jetstream::{Stream, SubscriptionChange};
@@ -8,7 +8,7 @@ use store::{SnapshotOutcome, SnapshotWrite};
 use crate::SyncStatus;
 use crate::store_sync::{SyncDone, SyncWork};
 
-/// An effect. The caller performs effects in order, and before it publishes the outputs of the turn.
+/// An effect. The caller performs effects in order, and before it publishes the outputs of the `StreamContext`.
 #[derive(Debug)]
 pub enum ReplicaOutput {
     /// Something for the links or the log.
@@ -19,7 +19,7 @@ pub enum ReplicaOutput {
     Leading,
     /// It no longer does. Changes in flight and reads get no outcome.
     Resigned {
-        /// False if the leadership has ended because too many servers are gone.
+        /// False if the leadership has ended because too many servers are offline.
         has_quorum: bool,
     },
     /// A mirror or source subscribes or unsubscribes.
@@ -93,7 +93,7 @@ pub enum Maintenance {
     Done,
 }
 
-/// What a replica does for clients.
+/// The role of a replica towards clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplicaRole {
     /// It runs the stream.

@@ -1,6 +1,9 @@
 //! [`Snapshots`]: when a replica makes a snapshot, and the compaction of the log that follows.
 //!
 //! A stream in memory has nothing to write, so each of its snapshots is durable at once.
+//!
+//! The log is compacted only after the snapshot is durable. The store is synced only with a snapshot, so until then the
+//! log has the only durable copy of the latest messages.
 
 use std::time::Duration;
 
@@ -12,7 +15,7 @@ use store::SnapshotOutcome;
 use super::output::{Job, Work};
 use crate::{Applied, EntryId, Group, LocalFault};
 
-/// After so many bytes of entries, a replica checks whether a snapshot is due, and one in memory compacts its log.
+/// After this many bytes of entries, a replica checks whether a snapshot is due, and one in memory compacts its log.
 pub(super) const CHECK_BYTES: u64 = 1 << 20;
 /// The pause after a snapshot that could not be written.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -31,7 +34,7 @@ pub(super) struct Snapshots {
     wanted: Option<Retention>,
     /// Whether blocks were found damaged or were repaired since the last one was started.
     is_outdated: bool,
-    /// The snapshot from which a new group begins, until it is durable.
+    /// The snapshot from which a new group is bootstrapped, until it is durable.
     beginning: Option<Box<RaftSnapshot>>,
     retry_at: Option<Moment>,
     erasure: Erasure,
@@ -58,7 +61,7 @@ impl Snapshots {
         self.latest.as_deref()
     }
 
-    /// Asks for a mark as soon as one can be made.
+    /// Asks for a snapshot as soon as one can be made.
     pub(super) fn want(&mut self, retention: Retention) {
         if self.wanted != Some(Retention::Nothing) {
             self.wanted = Some(retention);
@@ -72,13 +75,13 @@ impl Snapshots {
         }
     }
 
-    /// Asks for another snapshot, also if the last one is at the same entry: the blocks have changed.
+    /// Asks for another snapshot, even if the last one is at the same entry: the blocks have changed.
     pub(super) fn want_anew(&mut self) {
         self.is_outdated = true;
         self.want(Retention::ForMembers);
     }
 
-    /// Notes that the log has the bytes of erased messages before the next snapshot.
+    /// Records that the log has the bytes of erased messages before the next snapshot.
     pub(super) fn record_erased(&mut self) {
         self.erasure.awaits_snapshot = true;
     }
@@ -88,7 +91,7 @@ impl Snapshots {
         std::mem::take(&mut self.erasure.is_compacted)
     }
 
-    /// Makes the present state the beginning of a new group. Its snapshot follows one that is being written.
+    /// Makes the present state the initial state of a new group. Its snapshot follows one that is being written.
     pub(super) fn begin(&mut self, applied: &mut Applied, snapshot: RaftSnapshot) {
         applied.rebase(EntryId { index: snapshot.point.index, term: snapshot.point.term });
         (self.latest, self.beginning, self.wanted) = (None, Some(Box::new(snapshot)), Some(Retention::Nothing));

@@ -61,8 +61,8 @@ impl StreamReplica {
         has_happened
     }
 
-    /// Opens the store of a replica that has not joined its group yet, when another replica asks it for damaged messages. It may
-    /// have the only good copy, if the group has begun again from the damaged one.
+    /// Opens the store of a replica that has not joined its group yet, when another replica asks it for damaged
+    /// messages. It may have the only good copy, if the group was bootstrapped again from the damaged one.
     pub(super) fn open_for_repair(&mut self, turn: &mut StreamContext<'_>) -> Result<(), LocalFault> {
         let Some(local_peer) = self.local_peer.as_mut().filter(|it| self.sync.is_asked() && it.has_earlier_state())
         else {

@@ -7,7 +7,8 @@ use super::message::RepairMessage;
 use super::{Context, SyncOutput};
 use crate::applied::Digest;
 
-/// The checksum of a state takes time for each gap between its messages, so the interval grows by its length for so many gaps.
+/// The checksum of a state takes time for each gap between its messages, so the interval grows by its length for this
+/// many gaps.
 const GAPS_PER_INTERVAL: u64 = 50_000;
 
 /// What a replica knows of the checks in its group.

@@ -3,7 +3,7 @@
 //! A control message is a kind (u8, below 128) and its fields. Numbers, times and bytes are as in entries; a set of sequences is a count of
 //! runs, then the first and last sequence of each. The link has the checksums.
 //!
-//! | kind | note | fields |
+//! | kind | message | fields |
 //! |---|---|---|
 //! | 1 | `Offer` | transfer, peer, bytes |
 //! | 2 to 5 | `Accept`, `Refuse`, `Cancel`, `Fetched` | transfer |
@@ -90,12 +90,12 @@ pub enum Step<'a> {
         block: u64,
         /// How many bytes the receiver has under that number.
         len: u64,
-        /// Their hash.
+        /// The hash of those bytes.
         hash: u64,
     },
     /// A piece of the snapshot or of a block.
     Data(Chunk<'a>),
-    /// The receiver has got so many bytes of data in all.
+    /// The receiver has got this many bytes of data in all.
     Credit(u64),
 }
 

@@ -1,8 +1,8 @@
 //! [`MissedDeletes`]: removing what a replica has kept only because messages were missing.
 //!
-//! Limits and purges do not count a missing message, so entries that are applied meanwhile may leave older messages that the other
-//! replicas have removed. After the repair, the replica asks each voter which messages are gone. A removal is final, so a response
-//! holds from its entry on.
+//! Limits and purges do not count a missing message, so entries that are applied meanwhile may leave older messages
+//! that the other replicas have removed. After the repair, the replica asks each voter which messages it has deleted. A
+//! removal is final, so a response holds from its entry on.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ const RUN_LEN_MAX: usize = 20;
 /// The pause after a round in which no voter had come far enough.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The rounds of a replica that may have a surplus.
+/// The rounds of a replica that may have missed deletions.
 #[derive(Debug, Default)]
 pub(super) struct MissedDeletes {
     /// The voters that have not responded in this round; the last one is being asked.
@@ -115,7 +115,7 @@ impl MissedDeletes {
         context.applied.iter_mut().for_each(|applied| applied.record_exact_up_to(known_index));
     }
 
-    /// Removes the messages that are gone on another replica. Returns where its list continues, or 0.
+    /// Removes the messages that another replica has deleted. Returns where its list continues, or 0.
     fn remove(&mut self, absent: DeletedResponse, context: &mut Context<'_>) -> u64 {
         let DeletedResponse { index, below, mut deleted, next } = absent;
         let index = *self.first_page_index.insert(self.first_page_index.map_or(index, |first| first.min(index)));

@@ -5,10 +5,11 @@
 //! | `sender`, `receiver` | catch-up: the leader's present state replaces that of a member whose entries the log no longer has |
 //! | `comparison` | after each check, all replicas compare their digests; one that a quorum contradicts joins again |
 //! | `repair` | messages whose records are damaged are fetched from the other replicas |
-//! | `surplus` | after a repair, the replica removes what the limits would have removed without the damage |
+//! | `missed_deletes` | after a repair, the replica removes what the limits would have removed without the damage |
 //!
-//! A transfer is `Offer`, `Accept`, the mark as `Data`, then for each block a `Want` and its `Data`, and `Fetched`. A `Want` has the
-//! hash of what the receiver has under that block's number, so only the rest is sent. The Raft message that follows installs it.
+//! A transfer is `Offer`, `Accept`, the snapshot as `Data`, then for each block a `Want` and its `Data`, and `Fetched`.
+//! A `Want` has the hash of what the receiver has under that block's number, so only the rest is sent. The Raft message
+//! that follows installs it.
 
 mod comparison;
 mod message;
@@ -89,7 +90,7 @@ pub(crate) enum SyncInput {
     /// The group wants this member to get the leader's state.
     SendSnapshot(Member),
     Control(ServerId, Bytes),
-    /// Notes from or to this server may have been lost.
+    /// Control messages from or to this server may have been lost.
     Interrupted(ServerId),
     Done(SyncDone),
 }
@@ -111,7 +112,8 @@ pub(crate) enum SyncOutput {
     Repaired,
 }
 
-/// What the parts use of their replica. The local peer has no outputs left, and may have new ones afterwards.
+/// The parts of a replica that transfers, comparison and repair use. The local peer has no outputs left, and may have
+/// new ones afterwards.
 pub(crate) struct Context<'a> {
     pub(crate) settings: &'a SyncSettings,
     pub(crate) files: &'a ReplicaFiles,
@@ -128,7 +130,7 @@ pub(crate) struct Context<'a> {
 }
 
 impl StoreSync {
-    /// Continues from the blocks that an earlier run has fetched, if there are any.
+    /// Continues from the blocks that an earlier incarnation has fetched, if there are any.
     pub(crate) fn open(files: &ReplicaFiles) -> Self {
         let staging = Some(Staging::new(files.name(), files.location())).filter(Staging::has_files);
         Self { receiver: staging.map(|staging| Box::new(Receiver::new(staging))), ..Self::default() }
@@ -172,7 +174,7 @@ impl StoreSync {
         self.repair = None;
     }
 
-    /// Replaces the store by the one that was fetched for `mark`, durably. The old [`Applied`] must be dropped.
+    /// Replaces the store by the one that was fetched for `snapshot`, durably. The old [`Applied`] must be dropped.
     ///
     /// # Errors
     /// The disk fails. A start then finds the old store or the new one.

@@ -1,4 +1,15 @@
 //! [`Receiver`]: the transfer from the leader to this replica, and the installation of what has arrived.
+//!
+//! # States
+//!
+//! - No transfer: an `Offer` for the current peer starts one, unless the server has too many or has just had a fault.
+//! - Awaiting the snapshot: it arrives as `Data`, and lists the blocks.
+//! - Fetching blocks: up to three are requested at a time, and written to a staging area.
+//! - Fetched: all blocks are durable, and the leader is notified. Its Raft message `Install` then replaces the store.
+//!
+//! Silence, a lost connection, a fault or a new peer ID ends the transfer. The staged blocks stay for ten minutes, so
+//! that the next transfer need not fetch them again. The old store is untouched until the installation: it may be
+//! needed for quorum recovery if the leader dies meanwhile.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -219,7 +230,7 @@ impl Receiver {
         (self.incoming, self.leftovers) = (None, Leftovers::New);
     }
 
-    /// Replaces the store by the one that was fetched for `mark`; `None` if there is none.
+    /// Replaces the store by the one that was fetched for `snapshot`; `None` if there is none.
     pub(super) fn install(
         mut self,
         files: &ReplicaFiles,

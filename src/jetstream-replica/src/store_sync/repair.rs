@@ -1,10 +1,23 @@
 //! [`Repair`]: fetching messages whose records are damaged from the other replicas.
 //!
-//! A round asks the other replicas in turn, also those that have not joined the group yet. A message is lost only if all of them are
-//! members and respond that it is damaged there too, and if the snapshots of all replicas have recorded that.
+//! A round asks the other replicas in turn, also those that have not joined the group yet. A message is lost only if
+//! all of them are members and respond that it is damaged there too, and if the snapshots of all replicas have recorded
+//! that.
 //!
-//! A message that comes back counts for the limits at once, and [`MissedDeletes`] cannot undo what they remove then. So a replica takes no
-//! message that a purge may have removed: it waits until the supplier has applied that purge, unless it never will.
+//! A message that comes back counts for the limits at once, and [`MissedDeletes`] cannot undo what they remove then. So
+//! a replica takes no message that a purge may have removed: it waits until the supplier has applied that purge, unless
+//! it never will.
+//!
+//! # States
+//!
+//! - Awaiting a snapshot: the store rewrites some damaged blocks only after the next snapshot.
+//! - Asking: a round is under way. A message that arrives is written back. One that a member has deleted is no longer
+//!   missing.
+//! - Paused: the last round made no progress, and the next one starts after a second.
+//! - Replaying deletions: no message is missing, and [`MissedDeletes`] asks the voters. New damage leads back to
+//!   asking.
+//!
+//! The repair ends when the store is exact again, or when a transfer is about to replace it.
 
 use std::time::Duration;
 
@@ -18,9 +31,9 @@ use super::missed_deletes::MissedDeletes;
 use super::{Context, SyncOutput};
 use crate::Applied;
 
-/// One round asks for at most so many messages.
+/// One round asks for at most this many messages.
 const ASKED_MAX: usize = 65_536;
-/// A response ends after about so many chunks.
+/// A response ends after about this many chunks.
 const RESPONSE_CHUNKS: usize = 16;
 pub(super) const RESPONSE_WAIT: Duration = Duration::from_secs(3);
 /// The pause after a round that has changed nothing, and between two requests for a snapshot.
@@ -82,7 +95,9 @@ pub(super) fn repair_response(group: GroupId, seqs: &SequenceSet, context: &mut 
         repair_response.covered = seq;
     }
     store.set_allows_gaps(false);
-    // Nothing is said from the first message on whose damage a restart could forget.
+    // Report a message as damaged only after a snapshot has recorded the damage. The requester declares it lost when
+    // all replicas report it, so the report must survive our restart, after which the log could restore the message.
+    // End the response before the first unrecorded one, and request a snapshot.
     let unsnapshotted =
         repair_response.damaged.iter().find(|seq| is_trusted && !applied.is_snapshotted_as_damaged(*seq));
     if let Some(seq) = unsnapshotted {
@@ -90,7 +105,8 @@ pub(super) fn repair_response(group: GroupId, seqs: &SequenceSet, context: &mut 
         repair_response.covered = seq.saturating_sub(1);
         context.outputs.push(SyncOutput::SnapshotDue);
     }
-    // An earlier state says nothing of what exists now.
+    // A replica that is not a member has an outdated store. Its messages are good, but the requester must not conclude
+    // from a gap that a message was deleted or lost.
     if is_trusted {
         repair_response
     } else {
@@ -115,7 +131,8 @@ impl Repair {
         let removed = set_of(covered.filter(|seq| !is_supplied(seq) && !repair_response.damaged.contains(*seq)));
         if !removed.is_empty() {
             applied.store_mut().forget_missing(&removed, false);
-            // They may exist until that entry.
+            // The responder may be ahead of us, so these messages may exist, and count for the limits, until that
+            // entry.
             applied.record_inexact_up_to(repair_response.index);
         }
         round.index = round.index.max(repair_response.index);

@@ -1,4 +1,15 @@
 //! [`Sender`]: the transfers from a leader to members whose entries its log no longer has.
+//!
+//! # States
+//!
+//! - `Queued`: waits for one of the server's transfer slots, then sends `Offer`.
+//! - `Offered`: waits for `Accept`.
+//! - `Accepted`: waits until the store is between two rounds and needs no repair, then holds a snapshot of it.
+//! - `Sending`: sends the snapshot and the requested blocks, within the receiver's credit, until `Fetched` arrives.
+//! - `Ended`: the result goes to the Raft group, which has the snapshot installed or requests another transfer.
+//!
+//! Any state leads to `Ended` without a snapshot if the leadership ends, the member is removed or goes offline, or its
+//! connection is interrupted. So do a timeout, and a log that has outrun the transfer.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -22,7 +33,7 @@ const QUEUE_POLL: Duration = Duration::from_millis(100);
 /// How long an offer waits for its response.
 const OFFER_WAIT: Duration = Duration::from_secs(2);
 
-/// One step of the replica sends no further chunk after so many bytes, because the stream's clients wait meanwhile.
+/// One step of the replica sends no further chunk after this many bytes, because the stream's clients wait meanwhile.
 const STEP_BYTES_MAX: u64 = 256 << 10;
 
 /// The outgoing transfers of one replica.
@@ -211,7 +222,8 @@ impl Outgoing {
             }
             Phase::Offered => {}
             Phase::Accepted => self.hold(repair, context),
-            // Its blocks are kept meanwhile, and the log after them is not.
+            // The leader no longer keeps the log after this snapshot, so the member could not continue from it. Ending
+            // the transfer releases its blocks.
             Phase::Sending(_) if context.group.has_outrun(self.to.peer) => self.phase = Phase::Ended(None),
             Phase::Sending(sending) => sending.send((self.to.server, self.id), context),
         }
@@ -222,7 +234,8 @@ impl Outgoing {
         let Some(applied) = context.applied.as_deref_mut().filter(|it| !it.store().has_damaged_blocks()) else {
             return;
         };
-        // The transfer replaces the member's store, which may have what is missing here.
+        // The transfer replaces the member's store, which may have the last copy of a message that is missing here.
+        // Wait until the repair has asked that member.
         if applied.store().missing().is_some() && !repair.is_some_and(|repair| repair.has_drained(self.to.server)) {
             return;
         }

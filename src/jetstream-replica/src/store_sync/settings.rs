@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 /// So many transfers of at most one chunk run in each direction, beside the larger ones.
 const SMALL_TRANSFERS_MAX: usize = 64;
 
-/// A transfer may send at least so many bytes a second, also while clients write to its stream.
+/// A transfer may send at least this many bytes a second, also while clients write to its stream.
 const BUSY_RATE_MIN: u64 = 64 << 20;
 
 /// The limits of catch-up, comparison and repair. All replicas of a server use clones of one value.

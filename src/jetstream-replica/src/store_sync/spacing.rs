@@ -6,7 +6,7 @@ use clock::Moment;
 
 /// A stream counts as busy for this long after an entry.
 const BUSY_TIME: Duration = Duration::from_secs(1);
-/// A transfer of a busy stream may always send so many times the bytes that clients write.
+/// A transfer of a busy stream may always send this many times the bytes that clients write.
 const LEAD_FACTOR: u64 = 4;
 
 /// When the next chunk of one transfer may leave.
@@ -45,7 +45,7 @@ impl Spacing {
         self.is_chunk_waiting
     }
 
-    /// Notes that a chunk has left, and when its pause ends.
+    /// Records that a chunk has left, and when its pause ends.
     pub(super) fn record_chunk(&mut self, pause_end: Moment) {
         self.chunk_due = pause_end;
     }

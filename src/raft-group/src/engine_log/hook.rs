@@ -22,7 +22,7 @@ const CHUNK_BYTES: u64 = 1 << 20;
 /// Zeros that are written ahead of short writes. A sync that changes neither length nor blocks needs no journal.
 static ZEROS: [u8; 256 << 10] = [0; 256 << 10];
 
-/// The zeros last for at least about so many syncs.
+/// The zeros last for at least about this many syncs.
 const FILLED_SYNCS: u64 = 16;
 
 /// With more bytes between two syncs, writing everything twice costs more than it saves.
@@ -39,7 +39,8 @@ pub(super) struct Shared {
     pub(super) record: Arc<dyn File>,
     pub(super) spans: Mutex<[Span; 2]>,
     pub(super) loss: OnceLock<DataLossCause>,
-    /// Until the first write, `synced` keeps its evidence for the next start, since doubt may not be recorded yet.
+    /// True until the first write. The file `synced` is not updated meanwhile: if we crashed before `LogTrust` has
+    /// recorded a loss, the next start must find the same loss again.
     pub(super) is_recovering: AtomicBool,
     /// The length of the file that takes new writes.
     pub(super) active_bytes: AtomicU64,
@@ -80,7 +81,7 @@ impl Shared {
         self.record.write_all_at(&bytes, 0)
     }
 
-    /// Notes a loss, and invalidates `synced`, so that a crash before the doubt is recorded cannot hide it.
+    /// Records a loss, and invalidates `synced`, so that a crash before `LogTrust` has recorded it cannot hide it.
     pub(super) fn record_loss(&self, loss: DataLossCause) -> disk::Result<()> {
         if self.loss.set(loss).is_ok() {
             self.record.write_all_at(&[0xff; RECORD_BYTES], 0)?;

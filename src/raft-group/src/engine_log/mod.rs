@@ -146,7 +146,8 @@ impl EngineLog {
     /// As [`RaftLog::write`]. After [`Error::Unreadable`] the log continues, and can be purged once that entry is gone.
     pub fn purge(&self) -> Result<Vec<PeerId>> {
         let purged = self.change(|batch| {
-            // A compaction that is lost must not find its entries gone.
+            // Sync the compactions before their files are removed. If a power failure undid a compaction, the log would
+            // refer to entries that no longer exist.
             self.write_and_sync(batch)?;
             match self.engine.purge_expired_files() {
                 Err(damage @ raft_engine::Error::Corruption(_)) => Ok(Err(damage)),
@@ -251,7 +252,8 @@ fn check_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {
         shared.record_loss(DataLossCause::FileDamaged)?;
     }
     for (queue, span) in files.iter_mut().zip(spans.unwrap_or_default()) {
-        // The engine would drop all files before a gap without an error.
+        // The engine would silently drop all files before a gap. Keep those, and set aside the files after it: a log
+        // that ends early is still a valid prefix.
         if let Some(gap) = queue.windows(2).position(|pair| pair[0].number + 1 != pair[1].number) {
             shared.record_loss(DataLossCause::FileMissing)?;
             queue.drain(gap + 1..).rev().try_for_each(|name| shared.move_to_quarantine(name))?;
@@ -266,7 +268,8 @@ fn check_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {
             if file.len()? < synced {
                 shared.record_loss(DataLossCause::LogTruncated)?;
             }
-            // After a failed sync, a cache may return data that the device never received.
+            // Write the unsynced tail again. After a failed sync, the page cache may return data that the device never
+            // received, and another sync alone would not write it.
             copy_tail(&*file, synced, &*file, synced)?;
         }
     }

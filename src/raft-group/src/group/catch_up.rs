@@ -153,7 +153,7 @@ impl CatchUp {
         if self.transfers.is_empty() { 0 } else { self.window_bytes }
     }
 
-    /// Returns how far the log may be compacted after a snapshot at `marked`.
+    /// Returns how far the log may be compacted after a snapshot at `snapshotted`.
     pub(super) fn compaction_limit(&self, driver: &Driver, snapshotted: LogIndex) -> LogIndex {
         let limit = |(&peer, progress): (&u64, &raft::Progress)| {
             let (needed, bytes) = match self.transfers.iter().find(|transfer| transfer.peer.0 == peer) {
@@ -167,7 +167,7 @@ impl CatchUp {
 }
 
 impl Transfer {
-    /// Returns the pace for the pass that follows this one.
+    /// Returns the throttle for the pass that follows this one.
     fn next_pass(mut self, driver: &Driver) -> CatchUpThrottle {
         let is_compacted = self.reached.is_some_and(|(index, _)| index < driver.node.store().start().index);
         self.throttle.begin_pass(is_compacted || self.throttle.is_outrun(&driver.settings));

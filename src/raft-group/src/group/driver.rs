@@ -5,6 +5,10 @@
 //! 3. Entries go into the window, and with term, vote and commit index into one write.
 //! 4. All other messages wait until this write and all earlier ones are complete.
 //! 5. Committed entries are applied, memberships among them; only then does the applied index move.
+//!
+//! Step 4 protects acknowledged data. If a vote left before its sync, a restart could make this peer vote twice in one
+//! term. If the response to an append did, the leader could commit an entry that a power failure then removes from the
+//! quorum.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -166,7 +170,7 @@ impl Driver {
         self.membership.member(peer).map(|member| member.server).or_else(stranger)
     }
 
-    /// Notes where a message came from. Returns false if the peer is known to be on another server.
+    /// Records where a message came from. Returns false if the peer is known to be on another server.
     pub(super) fn record_sender(&mut self, peer: PeerId, server: ServerId) -> bool {
         if let Some(known) = self.server_of(peer) {
             return known == server;
@@ -195,7 +199,8 @@ impl Driver {
         let raft = &self.node.raft;
         let changes_vote = (raft.term, raft.vote) != (self.stored.term, self.stored.vote.map_or(0, |vote| vote.0));
         let mut held = self.address(ready.take_messages());
-        // A single voter leads before its new term is durable.
+        // The raft crate makes a single voter leader before its new term is durable. Hold its messages until then:
+        // after a crash it could lead the same term again, and append different entries at the same indexes.
         if !changes_vote && self.pending.iter().all(|write| !write.changes_vote) {
             self.outputs.extend(held.drain(..));
         }

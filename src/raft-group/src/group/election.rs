@@ -23,7 +23,7 @@ const RETRY: Duration = Duration::from_millis(300);
 /// Each further term without a leader gets one more `RETRY`, so that slow disks can finish an election.
 const RETRIES_MAX: u32 = 12;
 
-/// How much later a reluctant server campaigns.
+/// How much later a server campaigns if it avoids leadership.
 const AVOIDANCE_DELAY: Duration = Duration::from_secs(1);
 
 /// The first and the longest pause between requests to join.
@@ -91,7 +91,7 @@ impl Election {
         }
     }
 
-    /// Forgets a leader that is gone or does not respond.
+    /// Forgets a leader that is offline or does not respond.
     pub(super) fn review_leader(&self, driver: &mut Driver, context: RaftContext<'_>) {
         if let Some(leader) = driver.leader() {
             let is_offline = !driver.server_of(leader).is_some_and(|server| context.is_live(server));

@@ -1,4 +1,8 @@
-//! What only a leader does, for one term: it serves, reads, reconfigures, reports its members and hands over.
+//! The state of a Raft leader for one term: serving, reads, membership changes and their reports, leadership transfer.
+//!
+//! A new leader serves once it has applied an entry of its own term, and the assignment has a membership of its group.
+//! Before that entry, it may not have applied everything that its predecessor acknowledged, and would assign the same
+//! sequences again. It steps down as soon as it cannot reach a quorum.
 
 use std::time::Duration;
 
@@ -29,7 +33,8 @@ const HAND_OVER_MAX: Duration = Duration::from_secs(1);
 /// How long a new group waits for all its live servers, so that one change adds them and its first report has them all.
 const GATHERING_MAX: Duration = Duration::from_millis(500);
 
-/// A learner that has the entries of so many ticks ago can become a voter. A distant one comes no closer while clients write.
+/// A learner that has the entries of this many ticks ago can become a voter. A distant one comes no closer while
+/// clients write.
 const LAG_TICKS_MAX: u8 = 10;
 
 /// The time after which `CommittedMembership` is reported again.
@@ -45,7 +50,8 @@ pub(super) struct RaftLeader {
     joiners: Vec<Member>,
     /// Members that no longer exist, although their server does.
     absent: Vec<PeerId>,
-    /// Those of `absent` whose own server has said so. The others are inferred from a request to join, which may be outdated.
+    /// The members in `absent` whose own server has confirmed it. The others are inferred from a request to join, which
+    /// may be outdated.
     ended: Vec<PeerId>,
     /// The successor, and when the attempt ends.
     hand_over: Option<(PeerId, Moment)>,
@@ -311,7 +317,8 @@ impl RaftLeader {
         }
     }
 
-    /// Whether the bootstrap server of a group that was never placed waits for a live server to ask to join.
+    /// Whether the bootstrap server of a group that has never reported a membership waits for a live server to ask to
+    /// join.
     fn is_gathering(&mut self, driver: &Driver, assignment: &Assignment, context: RaftContext<'_>) -> bool {
         let is_expected = |&server: &ServerId| {
             server != context.servers.server()
@@ -359,9 +366,11 @@ impl RaftLeader {
         }
     }
 
-    /// Reports the members once an entry is committed that has carried their commit to the logs of a quorum.
+    /// Reports the committed membership to the meta group, once a quorum has stored the fact that it is committed.
     ///
-    /// Before that, a restart can bring back the joint state, which needs the votes of replicas that `CommittedMembership` deletes.
+    /// The report makes the removed servers delete their replicas. If the commit were only in memory, a restart could
+    /// bring back the joint state, which needs the votes of those replicas, and the group could never elect a leader.
+    /// So the leader first commits an empty entry, whose write carries the commit index to the logs of a quorum.
     fn report(&mut self, driver: &mut Driver, assignment: &Assignment, now: Moment) {
         let membership = &driver.membership;
         let votes =

@@ -47,7 +47,7 @@ pub enum Retention {
     Nothing,
 }
 
-/// What a group waits for before it shrinks to one of its voters, whose store is then the only copy.
+/// The condition for shrinking a group to one of its voters, whose store is then the only copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LastCopy {
     /// Nothing.
@@ -158,7 +158,7 @@ impl RaftGroup {
         if self.serving()?.is_handing_over() && !Bug::AcceptsDuringTransfer.is_on() {
             Err(Refusal::Transferring)
         } else if in_flight > settings.window_bytes_max || (in_flight > 0 && settings.budget.is_exceeded()) {
-            // A group with nothing in flight always accepts: no event of its own would tell it to try again.
+            // A group with nothing in flight always accepts: no event of its own would make it try again.
             Err(Refusal::Busy)
         } else if self.is_holding() {
             // The group is ticked meanwhile.
@@ -282,7 +282,7 @@ impl RaftGroup {
     /// Hands the leadership to the most up-to-date voter whose server qualifies, and returns that server.
     ///
     /// The leader stops accepting messages and first finishes those in flight. After a second it continues to lead,
-    /// unless its server is reluctant and its own log is still not written: then it resigns.
+    /// unless its server avoids leadership and its own log is still not written: then it resigns.
     ///
     /// # Errors
     /// [`Refusal::NotLeader`], [`Refusal::Transferring`], [`Refusal::NoSuccessor`].
@@ -307,17 +307,18 @@ impl RaftGroup {
         self.driver.node.store().bytes_through(self.driver.applied()).saturating_sub(self.driver.snapshotted_bytes)
     }
 
-    /// Notes that the data of the leader's snapshot has arrived and is synced. It replaces any fetched before.
+    /// Records that the data of the leader's snapshot has arrived and is synced. It replaces any fetched before.
     pub fn handle_snapshot_fetched(&mut self, snapshot: RaftSnapshot) {
         self.fetched = Some(Box::new(snapshot));
     }
 
-    /// Notes that the data of the fetched snapshot is no longer ready, so that it is not installed.
+    /// Records that the data of the fetched snapshot is no longer ready, so that it is not installed.
     pub fn forget_fetched_snapshot(&mut self) {
         self.fetched = None;
     }
 
-    /// Keeps up to so many bytes of entries in memory while members catch up from snapshots. It is for a group without a log on disk.
+    /// Keeps up to this many bytes of entries in memory while members catch up from snapshots. It is for a group
+    /// without a log on disk.
     pub fn widen_window(&mut self, bytes: u64) {
         self.leader.iter_mut().for_each(|leader| leader.catch_up.window_bytes = bytes);
     }
@@ -327,13 +328,13 @@ impl RaftGroup {
         self.leader.iter_mut().for_each(|leader| leader.catch_up.handle_received(peer, bytes));
     }
 
-    /// Whether so much was written during the transfer to `peer` that it must be bootstrapped again from a newer snapshot.
+    /// Whether so much was written during the transfer to `peer` that it must restart from a newer snapshot.
     #[must_use]
     pub fn has_outrun(&self, peer: PeerId) -> bool {
         self.leader.as_ref().is_some_and(|leader| leader.catch_up.is_outrun(&self.driver, peer))
     }
 
-    /// Whether a member is catching up from a snapshot, so that [`Retention::Nothing`] would make it be bootstrapped again.
+    /// Whether a member is catching up from a snapshot, so that [`Retention::Nothing`] would restart its transfer.
     #[must_use]
     pub fn is_log_claimed(&self) -> bool {
         self.leader.as_ref().is_some_and(|leader| leader.catch_up.has_claim())
@@ -459,7 +460,8 @@ impl RaftGroup {
             && is_current
             && commit > self.driver.last()
         {
-            // The leader sends only what this peer has acknowledged.
+            // A heartbeat's commit index never exceeds what this peer has acknowledged, so our log has lost entries.
+            // The raft crate would panic on this message.
             self.driver.data_loss = Some(DataLossCause::PeerRemembersMore);
             return;
         }
@@ -622,7 +624,8 @@ impl RaftGroup {
             if self.driver.data_loss.is_some() {
                 return None;
             }
-            // First, so that a caller that still serves is not given the entries of another leader.
+            // Report a change of role first. Otherwise a caller that still serves would take the entries of another
+            // leader for its own, and acknowledge messages that were never committed.
             self.record_role();
             if self.driver.node.has_ready() {
                 self.driver.process_ready();

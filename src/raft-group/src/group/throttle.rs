@@ -1,7 +1,9 @@
 //! [`CatchUpThrottle`]: makes a catch-up end, by slowing down publishers that write faster than the member receives.
 //!
-//! Publishers are free at first. When a period has brought the member no closer, or the log has outrun a whole pass, they may write
-//! half as many bytes as the member receives; each further time halves that share. A member that receives nothing delays no message.
+//! Publishers are not throttled at first. Throttling starts if they write more than 3/4 of what the member receives in
+//! a `catch_up_period`, or if the log outruns one snapshot transfer (a *pass*). They may then write half as fast as the
+//! member receives. Each repetition halves the limit, down to 1/256. A member that receives nothing for 5 s throttles
+//! no publisher, so a broken replica cannot stop the stream.
 
 use std::time::Duration;
 
@@ -15,7 +17,7 @@ const HALVINGS_MAX: u32 = 8;
 const STALL_MAX: Duration = Duration::from_secs(5);
 /// A member that has received nothing for this long has no claim on the log.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
-/// After so many passes in a row have failed midway, the cause is not speed, until the log outruns a later one.
+/// After this many passes in a row have failed midway, the cause is not speed, until the log outruns a later one.
 const FAILURES_MAX: u32 = 3;
 /// Messages wait at most this long for each halving, so that clients rarely time out.
 const HOLD_MAX: Duration = Duration::from_millis(500);
@@ -27,7 +29,7 @@ const OPENING: Duration = Duration::from_millis(10);
 pub(super) struct CatchUpThrottle {
     /// The bytes of the log at the last review.
     log_bytes: u64,
-    /// The same when the present pass made its first progress.
+    /// The bytes of the log when the present pass made its first progress.
     pass_bytes: Option<u64>,
     /// Bytes that the member has received since the last review.
     news_bytes: u64,
@@ -67,7 +69,8 @@ impl CatchUpThrottle {
         self.pass_bytes.is_some_and(|began| self.log_bytes.saturating_sub(began) > settings.catch_up_bytes_max)
     }
 
-    /// Notes that the member needs another pass. `was_outrun` says that the log has moved on too far during the last one.
+    /// Records that the member needs another pass. `was_outrun` says that the log has moved on too far during the last
+    /// one.
     pub(super) fn begin_pass(&mut self, was_outrun: bool) {
         if self.pass_bytes.take().is_none() {
             return;
@@ -118,7 +121,7 @@ impl CatchUpThrottle {
         *self = Self { log_bytes: self.log_bytes, pass_bytes: self.pass_bytes, ..Self::default() };
     }
 
-    /// Whether publishers have a share, and are not free.
+    /// Whether publishers are throttled.
     pub(super) fn is_slowing(&self, now: Moment) -> bool {
         self.halvings > 0 && self.is_promising(now)
     }

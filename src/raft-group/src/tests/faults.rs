@@ -114,7 +114,7 @@ impl World {
                     (self.links[slot][other].is_cut, self.links[other][slot].is_cut) = (true, true)
                 }
                 3 | 4 => {
-                    // The others know at once that it is gone; the server itself notices a second later.
+                    // The others know at once that it is offline; the server itself notices a second later.
                     self.disconnect(slot, other);
                     self.links[other][slot].is_cut = true;
                     self.schedule_input(other, MS, Input::Refused(self.servers[slot].id));

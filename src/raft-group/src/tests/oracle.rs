@@ -1,4 +1,4 @@
-//! The invariants. They judge outputs and disks, and know nothing of the state inside a local peer.
+//! The invariants. They check outputs and disks, and know nothing of the state inside a local peer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -110,7 +110,7 @@ impl World {
             }
             Output::Log(LogChange::Remove(peer)) => _ = self.oracle.removed.insert(*peer),
             Output::Delete => {
-                // The server may act on an older assignment, but some group must have been placed without it.
+                // The server may act on an older assignment, but some group must have reported members without it.
                 assert!(self.released.contains(&server.id), "a replica is deleted without evidence");
             }
             Output::Send(..)

@@ -73,7 +73,7 @@ pub(super) struct World {
     /// The quorum recovery, and the server on which it runs.
     pub(super) quorum_recovery: Option<(usize, QuorumRecovery)>,
     pub(super) oracle: Oracle,
-    /// Servers that were neither desired nor placed at some time.
+    /// Servers that were neither desired nor reported as members at some time.
     pub(super) released: BTreeSet<ServerId>,
     /// The longest time between two requests; `None` while the clients rest.
     pub(super) load: Option<u64>,
