@@ -53,7 +53,7 @@ pub struct Membership {
 }
 
 impl Membership {
-    /// Returns the membership with which `server` begins `group`.
+    /// Returns the membership with which `server` bootstraps `group`.
     #[must_use]
     pub fn initial(group: GroupId, server: ServerId) -> Self {
         Self {

@@ -10,7 +10,7 @@ use crate::moves::named;
 use crate::network::{ACCOUNT, Network, config};
 use crate::streams::tagged;
 
-/// Returns notes, entries and the content of a snapshot, in the order of [`reencode`].
+/// Returns control messages, entries and the content of a snapshot, in the order of [`reencode`].
 fn samples() -> [Vec<Vec<u8>>; 3] {
     let mut network = Network::new(4, 1);
     network.servers.iter_mut().for_each(|server| server.settings.tuning.snapshot_bytes = u64::MAX);

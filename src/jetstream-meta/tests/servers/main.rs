@@ -1,6 +1,6 @@
 //! Several `Meta`s in one thread, with logs in memory and simulated time.
 //!
-//! Streams are bare local peers without content, so groups are really begun, placed, moved and judged.
+//! Streams are bare local peers without content, so groups are really bootstrapped, moved and recovered.
 
 #![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 

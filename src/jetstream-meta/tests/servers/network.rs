@@ -32,7 +32,7 @@ pub(crate) struct Server {
 pub(crate) struct Network {
     pub(crate) servers: Vec<Server>,
     pub(crate) shared: Shared,
-    /// One in this many notes of the meta group is lost; none if 0.
+    /// One in this many control messages of the meta group is lost; none if 0.
     pub(crate) record_loss: u64,
     /// Notes of the meta group, for the tests of the decoders.
     pub(crate) controls: Vec<Bytes>,

@@ -497,7 +497,7 @@ fn files_that_a_rescue_has_forgotten_are_set_aside_before_a_snapshot_replaces_th
     let mut trio = filled();
     trio.publish(3);
     (0..3).for_each(|at| trio.cut_power(at));
-    // The first server is bootstrapped again without the stream's files.
+    // The first server starts again without the stream's files.
     trio.servers[0].log = raft_group::MemoryLog::simulated();
     let directory = store::StoreDirectory::new(Arc::new(trio.servers[0].disk.clone()), Path::new("/data"), None);
     directory.delete_stream("A", "S").unwrap();

@@ -1,4 +1,4 @@
-//! A replica whose power is cut at every disk operation continues from its mark as if nothing had happened.
+//! A replica whose power is cut at every disk operation continues from its snapshot as if nothing had happened.
 
 use std::path::Path;
 use std::sync::Arc;

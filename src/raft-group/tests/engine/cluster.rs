@@ -63,7 +63,7 @@ fn store_snapshot(directory: &Path, stream: usize, snapshot: &RaftSnapshot) {
 }
 
 impl Cluster {
-    /// Creates the streams, or resumes them if they were placed in an earlier run.
+    /// Creates the streams, or resumes them if an earlier incarnation has reported their members.
     pub(crate) fn open(root: &Path, streams: usize, settings: &Settings, sizes: EngineSettings) -> Self {
         let (mut rng, now, disk) = (Rng::from_system(), Moment::default(), Arc::new(RealDisk));
         let start = Start { time: Clock::real().wall(), syncs_entries: settings.syncs_entries, machine_boot: 0 };

@@ -194,7 +194,7 @@ fn a_truncated_log_is_evidence_until_the_first_write() {
     let place = Place::filled();
     place.edit(3, |bytes| bytes.truncate(bytes.len() - 1));
     assert_eq!(place.recover(), (Some(DataLossCause::LogTruncated), 27));
-    // The process may have died before it recorded the doubt.
+    // The process may have died before it recorded the loss.
     assert!(place.recover().0.is_some());
     place.open().write(&[append(1, 28)]).unwrap();
     assert_eq!(place.recover(), (None, 28));
