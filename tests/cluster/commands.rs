@@ -58,12 +58,15 @@ fn members(cluster: &Cluster) -> Vec<usize> {
 }
 
 #[test]
-fn the_check_of_replicas_fails_while_the_cluster_has_not_begun() {
+fn the_check_of_replicas_fails_while_the_cluster_is_not_bootstrapped() {
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).spawn().unwrap();
     (0..3).for_each(|index| cluster.kill(index).unwrap());
     std::fs::remove_dir_all(cluster.server(0).folder().join("store")).unwrap();
     cluster.restart(0).unwrap();
-    until(&cluster, "sys", "server check replicas --timeout 1s", 2, |it| it.to_string().contains("has not begun"));
+    until(&cluster, "sys", "server check replicas --timeout 1s", 2, |it| it.to_string().contains("not bootstrapped"));
+    for name in ["bootstrap", "begin"] {
+        until(&cluster, "sys", &format!("meta {name} --dry-run --timeout 1s"), 0, |plan| plan["action"] == "begin");
+    }
 }
 
 fn shows_and_steers(implementation: Implementation) {

@@ -97,8 +97,8 @@ fn not_clustered() -> CommandError {
 pub fn leaderless(meta: &MetaGroup) -> CommandError {
     let unavailable = |message: String| CommandError::message(CommandErrorKind::Unavailable, message);
     if !meta.waiting_for.is_empty() {
-        return unavailable(format!("the cluster has not begun: it waits for {}", meta.waiting_for.join(", ")))
-            .hint("start these servers, or begin without them: nats-rs meta begin");
+        return unavailable(format!("the cluster is not bootstrapped: it waits for {}", meta.waiting_for.join(", ")))
+            .hint("start these servers, or bootstrap without them: nats-rs meta bootstrap");
     }
     match meta.names(true).as_slice() {
         [] => unavailable("the meta group has no leader".to_owned())

@@ -1,7 +1,7 @@
 //! Commands that inspect and steer servers and their cluster: `server`, `meta`, `raft` and `audit`.
 //!
-//! `meta` and `raft` use only requests that nats-server has too, except `meta begin` and `meta upgrade`. `client::survey` decides
-//! what the servers' reports mean. Every command that changes a cluster prints its plan first.
+//! `meta` and `raft` use only requests that nats-server has too, except `meta bootstrap` and `meta upgrade`.
+//! `client::survey` decides what the servers' reports mean. Every command that changes a cluster prints its plan first.
 
 pub mod audit;
 pub mod meta;

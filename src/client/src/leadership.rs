@@ -144,11 +144,11 @@ impl JetStream {
         self.ask_all::<MetaRescued>("META.RESCUE", json::encode(&request), servers).await
     }
 
-    /// Lets `servers` begin a cluster without the others in their routes; only the system account may.
+    /// Lets `servers` bootstrap a cluster without the others in their routes; only the system account may.
     ///
     /// # Errors
     /// The error of a server if none agrees.
-    pub async fn begin_meta(&self, servers: usize) -> Result<(), Error> {
+    pub async fn bootstrap_meta(&self, servers: usize) -> Result<(), Error> {
         self.ask_all::<MetaBootstrapped>("META.BEGIN", b"{}".to_vec(), servers).await
     }
 

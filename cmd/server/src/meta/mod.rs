@@ -30,8 +30,9 @@ pub enum Command {
     ///
     /// Changes to streams that only the missing servers know are lost. Start these servers instead if their disks still exist.
     Rescue(recovery::Args),
-    /// Begin a new cluster without the servers that it still waits for
-    Begin(recovery::Args),
+    /// Bootstrap a new cluster without the servers that it still waits for
+    #[command(visible_alias = "begin")]
+    Bootstrap(recovery::Args),
     /// Raise the format level of the cluster to the highest that all its servers support
     ///
     /// Run it after all servers, offline ones too, have run the new build. It cannot be undone: older builds can no longer join the
@@ -63,7 +64,7 @@ pub async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), C
         Command::Change(command) => change(command, invocation).await,
         Command::Rescue(args) => recovery::rescue(args, invocation).await,
         Command::Upgrade(args) => upgrade::run(args, invocation).await,
-        Command::Begin(args) => recovery::begin(args, invocation).await,
+        Command::Bootstrap(args) => recovery::bootstrap(args, invocation).await,
     }
 }
 

@@ -1,4 +1,4 @@
-//! `nats-rs meta rescue` and `meta begin`: a meta group without some of its servers.
+//! `nats-rs meta rescue` and `meta bootstrap`: a meta group without some of its servers.
 
 use client::survey::{MetaGroup, PeerState, PlacedStream, Survey};
 use cmd_base::change_report::{ChangeReport, Guard};
@@ -31,7 +31,7 @@ pub(super) async fn rescue(args: &Args, invocation: &mut Invocation) -> Result<(
         logs if logs.is_empty() => plan.step(format!("the meta group continues with {}", listed(&remaining))),
         logs => plan.step(format!("the meta group continues from the most up-to-date of {logs}")),
     }
-    // Our servers begin a new meta group, for which one of the old members is enough.
+    // Our servers bootstrap a new meta group, for which one of the old members is enough.
     let mut quorum = 1;
     if !cluster.jetstream.is_nats_rs() {
         quorum = meta.quorum_needed.clamp(1, (remaining.len() as u64).max(1));
@@ -73,25 +73,33 @@ pub(super) async fn rescue(args: &Args, invocation: &mut Invocation) -> Result<(
     plan.report(change.with("missing", missing).with("remaining", remaining), invocation)
 }
 
-pub(super) async fn begin(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+pub(super) async fn bootstrap(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut cluster = Cluster::survey(invocation, JszOptions::default()).await?;
-    require_nats_rs(&cluster.jetstream, "begin a cluster on request")?;
+    require_nats_rs(&cluster.jetstream, "bootstrap a cluster on request")?;
     let meta = without_leader(&cluster)?;
     if meta.waiting_for.is_empty() {
-        let error = CommandError::message(CommandErrorKind::Refused, "the servers do not wait to begin a cluster");
+        let error = CommandError::message(CommandErrorKind::Refused, "the servers do not wait to bootstrap a cluster");
         return Err(error.hint("'nats-rs meta info' shows why there is no leader"));
     }
     let (servers, mut plan) = (meta.names(false), Plan::default());
-    plan.step(format!("a new cluster begins with {}, without {}", listed(&servers), listed(&meta.waiting_for)));
+    plan.step(format!(
+        "a new cluster is bootstrapped with {}, without {}",
+        listed(&servers),
+        listed(&meta.waiting_for)
+    ));
     plan.step("servers with empty disks can join it later");
     plan.warn(
         "if the missing servers already belong to a cluster, they cannot join, and their streams are not in this one",
     );
-    let mut sentence = "begun the cluster".to_owned();
-    if plan.is_approved(args.guard, &format!("Begin a cluster with {} alone?", listed(&servers)), invocation).await? {
-        cluster.jetstream.begin_meta(servers.len()).await?;
-        sentence = format!("began the cluster{}", elected(&mut cluster, invocation).await?);
+    let mut sentence = "bootstrapped the cluster".to_owned();
+    if plan
+        .is_approved(args.guard, &format!("Bootstrap a cluster with {} alone?", listed(&servers)), invocation)
+        .await?
+    {
+        cluster.jetstream.bootstrap_meta(servers.len()).await?;
+        sentence += &elected(&mut cluster, invocation).await?;
     }
+    // Scripts read the action, which is named after the API subject `META.BEGIN`.
     let change = ChangeReport::new("begin", args.guard.is_dry(), sentence).with("servers", servers);
     plan.report(change.with("missing", meta.waiting_for.clone()), invocation)
 }
