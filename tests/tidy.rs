@@ -70,7 +70,7 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// Large types: the crate, the type's name and aliases, and its number of methods. These numbers may only fall: a new feature
 /// gets a struct of its own.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
-    ("store", &["BlockStore", "FileStore", "MemoryStore"], 191),
+    ("store", &["BlockStore", "FileStore", "MemoryStore"], 190),
     ("jetstream", &["Stream"], 231),
     ("jetstream-server", &["StreamOwner"], 119),
 ];

@@ -159,20 +159,6 @@ impl Context {
         redact_servers(self.servers())
     }
 
-    /// The field that decides who logs in, in the order in which fields are consulted; `None` when nobody does.
-    #[must_use]
-    pub fn credential_kind(&self) -> Option<&'static str> {
-        let fields = [
-            ("user", &self.login.user),
-            ("creds", &self.login.creds),
-            ("nkey", &self.login.nkey),
-            ("user_jwt", &self.user_jwt),
-            ("nsc", &self.nsc),
-            ("token", &self.login.token),
-        ];
-        fields.into_iter().find(|(_, value)| !value.is_empty()).map(|(name, _)| name)
-    }
-
     /// Checks what the official tool checks before it saves.
     ///
     /// # Errors

@@ -104,12 +104,6 @@ impl Error {
         self.source.kind() == io::ErrorKind::NotFound
     }
 
-    /// Whether the file is there although it had to be new.
-    #[must_use]
-    pub fn is_already_there(&self) -> bool {
-        self.source.kind() == io::ErrorKind::AlreadyExists
-    }
-
     /// Whether space ran out: a full device, an exhausted quota, or as many open files as there may be. Passes by itself once some
     /// is freed.
     #[must_use]

@@ -9,7 +9,7 @@ use jetstream_api::{ConsumerConfig, json};
 use store::{
     Ahead, Appended, ConsumerStore, Durability, Error, Filter, FilteredState, Limits, Lost, NewMessage, Position,
     Purge, Purged, Removal, RemovedMessage, Result, ScrubStep, StoreConfig, StoredMessage, StreamState, StreamStore,
-    SubjectState, SyncOutcome, SyncRequest, UsageChange, Utilization,
+    SubjectState, SyncOutcome, SyncRequest, UsageChange,
 };
 use store_format::SequenceSet;
 use store_format::message_ids::{KeptMessageIds, MessageId};
@@ -258,7 +258,6 @@ impl StreamStore for LeaderStore {
         ref fn encoded_state(&self, failed: u64) -> Vec<u8>;
         ref fn config(&self) -> &StoreConfig;
         ref fn lost(&self) -> &Lost;
-        ref fn utilization(&self) -> Utilization;
         ref fn subject_totals(&self, filter: &Filter) -> Vec<(Vec<u8>, u64)>;
         ref fn obstacle(&self) -> Option<String>;
     }

@@ -111,32 +111,6 @@ impl Endpoint {
         full_path(base_path, self.path())
     }
 
-    /// How its answer is labelled.
-    #[must_use]
-    pub const fn body_kind(self) -> BodyKind {
-        match self {
-            Self::Index => BodyKind::Html,
-            Self::Expvarz => BodyKind::Variables,
-            Self::Metrics => BodyKind::Metrics,
-            Self::Varz
-            | Self::Connz
-            | Self::Routez
-            | Self::Gatewayz
-            | Self::Leafz
-            | Self::Subsz
-            | Self::Accountz
-            | Self::Accstatz
-            | Self::Jsz
-            | Self::Healthz
-            | Self::Raftz
-            | Self::Ipqueuesz
-            | Self::Stacksz
-            | Self::Livez
-            | Self::Readyz
-            | Self::Startupz => BodyKind::Json,
-        }
-    }
-
     /// Whether requests are counted in `http_req_stats`.
     #[must_use]
     pub const fn is_counted(self) -> bool {

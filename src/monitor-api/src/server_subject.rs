@@ -226,18 +226,6 @@ pub fn auth_error_event(server_id: &str) -> String {
     format!("$SYS.SERVER.{server_id}.CLIENT.AUTH.ERR")
 }
 
-/// A peer's certificate was refused by OCSP.
-#[must_use]
-pub fn ocsp_peer_reject_event(server_id: &str) -> String {
-    format!("$SYS.SERVER.{server_id}.OCSP.PEER.CONN.REJECT")
-}
-
-/// A certificate in a peer's chain is invalid by OCSP.
-#[must_use]
-pub fn ocsp_link_invalid_event(server_id: &str) -> String {
-    format!("$SYS.SERVER.{server_id}.OCSP.PEER.LINK.INVALID")
-}
-
 /// Asks a server to read its configuration again.
 #[must_use]
 pub fn reload_request(server_id: &str) -> String {
@@ -260,12 +248,6 @@ pub fn lame_duck_client_request(server_id: &str) -> String {
 #[must_use]
 pub fn user_info_request(account: &str) -> String {
     format!("$SYS.REQ.USER.{account}.INFO")
-}
-
-/// Asks the resolver for one account's JWT.
-#[must_use]
-pub fn claims_lookup_request(account: &str) -> String {
-    format!("$SYS.REQ.ACCOUNT.{account}.CLAIMS.LOOKUP")
 }
 
 /// Asks the resolver to store this account's JWT: the present subject, then the old one.

@@ -60,11 +60,3 @@ pub struct ConnectionKindCounts {
     /// Leafnodes.
     pub leafs: u64,
 }
-
-impl ConnectionKindCounts {
-    /// The counts, unless all are zero: the form that `statsz` uses.
-    #[must_use]
-    pub fn unless_zero(self) -> Option<Self> {
-        (self != Self::default()).then_some(self)
-    }
-}

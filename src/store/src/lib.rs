@@ -72,7 +72,7 @@ pub use replica_store::{Ahead, ReplicaStore};
 pub use scrub_pace::ScrubPace;
 pub use snapshot_write::{SnapshotOutcome, SnapshotWrite};
 pub use staging::{Base, Fetch, Staging, StagingAccess};
-pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState, Utilization};
+pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState};
 pub use store_level::{LevelError, check_level, raise_level, read_level};
 pub use stream_store::StreamStore;
 pub use sync_request::{SyncOutcome, SyncRequest};

@@ -155,12 +155,3 @@ impl Purge {
         }
     }
 }
-
-/// Live bytes, and bytes that the blocks take uncompressed as far as that is known.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Utilization {
-    /// Record lengths of live messages.
-    pub live_bytes: u64,
-    /// Lengths of all blocks.
-    pub block_bytes: u64,
-}

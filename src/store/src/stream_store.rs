@@ -12,7 +12,7 @@ use crate::error::Result;
 use crate::filter::Filter;
 use crate::ledger::Position;
 use crate::message::{NewMessage, StoredMessage};
-use crate::state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState, Utilization};
+use crate::state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState};
 use crate::sync_request::{SyncOutcome, SyncRequest};
 use crate::usage::{RemovedMessage, UsageChange};
 
@@ -151,7 +151,6 @@ stream_store! {
     ref fn state(&self) -> StreamState;
     ref fn held_bytes(&self) -> u64;
     ref fn lost(&self) -> &Lost;
-    ref fn utilization(&self) -> Utilization;
     ref fn subject_totals(&self, filter: &Filter) -> Vec<(Vec<u8>, u64)>;
     ref fn newest_on(&self, subject: &[u8]) -> Option<u64>;
     ref fn next_deadline(&self) -> Option<(Timestamp, &'static str)>;

@@ -151,20 +151,6 @@ impl fmt::Display for ArgumentError {
 
 impl std::error::Error for ArgumentError {}
 
-impl ArgumentError {
-    /// The flags themselves are wrong, so that the usage should be shown beside the message.
-    #[must_use]
-    pub fn is_about_flags(&self) -> bool {
-        match self {
-            Self::BadSyntax { .. } | Self::UnknownFlag { .. } | Self::NoValue { .. } | Self::BadValue { .. } => true,
-            Self::UnknownCommand { .. }
-            | Self::CheckWithoutConfig
-            | Self::UnknownSignal { .. }
-            | Self::BadSignal { .. } => false,
-        }
-    }
-}
-
 /// Understands the arguments of `nats-server`, without the program's name.
 ///
 /// # Errors

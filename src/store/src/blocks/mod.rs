@@ -60,7 +60,7 @@ use crate::error::Result;
 use crate::expiry::ExpiryQueue;
 use crate::ledger::{Ledger, Position};
 use crate::per_subject::SubjectIndex;
-use crate::state::{Lost, StreamState, Utilization};
+use crate::state::{Lost, StreamState};
 use crate::usage::{RemovedMessage, Usage, UsageChange};
 
 /// The messages of one stream.
@@ -330,13 +330,6 @@ impl<B: Backing> BlockStore<B> {
             subjects: self.catalog.visible_subjects(&self.ledger),
             deleted: if msgs == 0 { 0 } else { (visible_last + 1 - first.seq).saturating_sub(msgs) },
         }
-    }
-
-    /// How much of the blocks is in use.
-    pub fn utilization(&self) -> Utilization {
-        let block_bytes =
-            self.catalog.blocks().iter().map(|block| block.raw_len.map_or(block.bytes, |len| len as u64)).sum();
-        Utilization { live_bytes: self.catalog.bytes(), block_bytes }
     }
 
     /// The position of the newest change.

@@ -49,14 +49,6 @@ impl StoreDirectory {
             || !self.list(&dir.join(super::CONSUMERS))?.is_empty())
     }
 
-    /// Whether a stream is a replica with a snapshot.
-    ///
-    /// # Errors
-    /// The disk fails.
-    pub fn has_snapshot(&self, account: &str, stream: &str) -> Result<bool> {
-        Ok(self.disk.exists(&self.own_stream_dir(account, stream).join(SNAPSHOT))?)
-    }
-
     /// Removes a stream's snapshot, durably. Its files are those of a stream with one replica from then on.
     ///
     /// # Errors
