@@ -8,6 +8,7 @@ mod client_port;
 mod connection;
 mod events;
 
+mod http_client;
 mod hub;
 mod identity;
 

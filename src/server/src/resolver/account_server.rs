@@ -1,20 +1,22 @@
 //! The `URL` resolver: fetches account JWTs over HTTP or HTTPS. It follows no redirects.
 
-use std::io::{self, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use account::AccountName;
-use clock::{Clock, Moment};
+use clock::Clock;
 use data_encoding::BASE64;
+use http_body_util::Full;
+use hyper::Request;
+use hyper::header::{AUTHORIZATION, HOST};
 use options::{ServerUrl, TlsOptions};
 use rustls::pki_types::ServerName;
-use rustls::{ClientConfig, ClientConnection, StreamOwned};
 use tokio::sync::Semaphore;
 
-use crate::tls::{SolicitingTls, http_body};
+use crate::http_client::{self, HttpTls};
+use crate::tls::SolicitingTls;
 
 /// How long a request may take.
 pub(super) const FETCH_TIMEOUT: Duration = Duration::from_millis(1900);
@@ -22,12 +24,12 @@ pub(super) const FETCH_TIMEOUT: Duration = Duration::from_millis(1900);
 /// How long a request may wait for its turn, while the account server responds to others.
 pub(super) const DOWNLOAD_TIME_MAX: Duration = Duration::from_mins(1);
 
-/// Requests at a time; each has a thread.
+/// Requests at a time; each has two threads.
 const REQUESTS_MAX: usize = 32;
 
 pub(super) struct AccountServer {
     url: ServerUrl,
-    tls: Option<(Arc<ClientConfig>, ServerName<'static>)>,
+    tls: Option<HttpTls>,
     clock: Clock,
     turns: Semaphore,
     /// The requests that have ended before their timeout.
@@ -71,10 +73,7 @@ impl AccountServer {
         };
         let server = Arc::clone(&self);
         let fetched = threads::tasks::run_alone("account-fetch", move || server.fetch(key.as_str())).await.flatten();
-        if !fetched
-            .as_ref()
-            .is_err_and(|error| matches!(error.kind(), io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock))
-        {
+        if !fetched.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::TimedOut) {
             self.finished.fetch_add(1, Ordering::Relaxed);
         }
         fetched
@@ -86,68 +85,18 @@ impl AccountServer {
         if !key.is_empty() && !jwt::is_valid_public_key(key, jwt::KeyKind::Account) {
             return Err(io::Error::other("not the public key of an account"));
         }
-        let (url, until) = (&self.url, self.clock.mono() + FETCH_TIMEOUT);
-        let port = url.port.unwrap_or(if self.tls.is_some() { 443 } else { 80 });
-        let mut connected = Err(io::Error::other("the host has no address"));
-        for address in (url.host.as_str(), port).to_socket_addrs()? {
-            connected = connected.or_else(|_| TcpStream::connect_timeout(&address, time_left(&self.clock, until)?));
-        }
-        let socket = TimedSocket { socket: connected?, clock: &self.clock, until };
+        let url = &self.url;
         let mut request =
-            format!("GET {}/{key} HTTP/1.0\r\nHost: {}\r\n", url.path.trim_end_matches('/'), url.authority());
+            Request::get(format!("{}/{key}", url.path.trim_end_matches('/'))).header(HOST, url.authority());
         if let Some(user) = &url.user {
             let login = format!("{user}:{}", url.password.as_deref().unwrap_or_default());
-            request += &format!("Authorization: Basic {}\r\n", BASE64.encode(login.as_bytes()));
+            request = request.header(AUTHORIZATION, format!("Basic {}", BASE64.encode(login.as_bytes())));
         }
-        request += "\r\n";
-        let Some((config, name)) = self.tls.clone() else { return exchange(socket, &request) };
-        exchange(StreamOwned::new(ClientConnection::new(config, name).map_err(io::Error::other)?, socket), &request)
-    }
-}
-
-fn exchange(mut stream: impl Read + Write, request: &str) -> io::Result<String> {
-    stream.write_all(request.as_bytes())?;
-    let (mut response, mut piece) = (Vec::new(), [0; 16 * 1024]);
-    loop {
-        // A JWT that is cut off has no valid signature, so TLS need not be closed properly.
-        let count = stream
-            .read(&mut piece)
-            .or_else(|error| if error.kind() == io::ErrorKind::UnexpectedEof { Ok(0) } else { Err(error) })?;
-        response.extend_from_slice(&piece[..count]);
-        if let Some(body) = http_body(&response, count == 0) {
-            return Ok(String::from_utf8_lossy(&body.map_err(io::Error::other)?).trim().to_owned());
-        } else if count == 0 || response.len() > jwt::TOKEN_BYTES_MAX {
-            return Err(io::Error::other("the response is incomplete or too large"));
-        }
-    }
-}
-
-fn time_left(clock: &Clock, until: Moment) -> io::Result<Duration> {
-    Some(until.since(clock.mono())).filter(|left| !left.is_zero()).ok_or_else(|| io::ErrorKind::TimedOut.into())
-}
-
-/// A socket with one deadline for all reads and writes.
-struct TimedSocket<'a> {
-    socket: TcpStream,
-    clock: &'a Clock,
-    until: Moment,
-}
-
-impl Read for TimedSocket<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.socket.set_read_timeout(Some(time_left(self.clock, self.until)?))?;
-        self.socket.read(buffer)
-    }
-}
-
-impl Write for TimedSocket<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.socket.set_write_timeout(Some(time_left(self.clock, self.until)?))?;
-        self.socket.write(bytes)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
+        let request = request.body(Full::default()).map_err(io::Error::other)?;
+        let address = (url.host.as_str(), url.port.unwrap_or(if self.tls.is_some() { 443 } else { 80 }));
+        let body =
+            http_client::send(address, self.tls.clone(), request, jwt::TOKEN_BYTES_MAX, FETCH_TIMEOUT, &self.clock)?;
+        Ok(String::from_utf8_lossy(&body).trim().to_owned())
     }
 }
 

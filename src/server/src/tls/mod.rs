@@ -26,7 +26,6 @@ use rustls::pki_types::CertificateDer;
 use server_core::PeerCertificate;
 
 use self::certificates::Certificates;
-pub(crate) use ocsp::http_body;
 use ocsp::{PeerCheck, Staple, StapleContext, StapleError};
 pub(crate) use pins::{close_unpinned, is_pinned};
 use provider::Offer;

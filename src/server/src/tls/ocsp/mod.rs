@@ -9,8 +9,6 @@ mod responder;
 mod staple;
 mod staple_check;
 
-pub(crate) use responder::body as http_body;
-
 use std::sync::Arc;
 
 use clock::Clock;
