@@ -1,21 +1,14 @@
 //! Times counted in buckets: bounded memory whatever the number of samples, less than 1 % error.
-//!
-//! Buckets are linear within a power of two: values below 256 ns are exact, above that each power of two has 128 buckets.
 
 use std::time::Duration;
 
-/// Buckets of one power of two.
-const SUB_BUCKETS: u64 = 128;
-/// Bits of a value that choose the bucket within its power of two.
-const SUB_BITS: u32 = 7;
-/// Buckets in all: 128 exact ones at the start and 128 for each of the other powers of two.
-const BUCKETS: usize = 58 * 128;
+/// Decimal digits of a time that its bucket preserves.
+const SIGNIFICANT_DIGITS: u8 = 2;
 
-/// Counts of times.
+/// Counts of times. Only percentiles come from the buckets; the other figures are exact.
 #[derive(Clone, Debug)]
 pub struct Histogram {
-    counts: Vec<u64>,
-    count: u64,
+    buckets: hdrhistogram::Histogram<u64>,
     sum_nanos: u128,
     sum_squares: f64,
     min_nanos: u64,
@@ -24,7 +17,10 @@ pub struct Histogram {
 
 impl Default for Histogram {
     fn default() -> Self {
-        Self { counts: vec![0; BUCKETS], count: 0, sum_nanos: 0, sum_squares: 0.0, min_nanos: u64::MAX, max_nanos: 0 }
+        // With the full range from the start, recording never allocates during a measurement.
+        let buckets =
+            hdrhistogram::Histogram::new_with_max(u64::MAX, SIGNIFICANT_DIGITS).expect("the bounds are valid");
+        Self { buckets, sum_nanos: 0, sum_squares: 0.0, min_nanos: u64::MAX, max_nanos: 0 }
     }
 }
 
@@ -32,10 +28,7 @@ impl Histogram {
     /// Counts a time.
     pub fn record(&mut self, time: Duration) {
         let nanos = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
-        if let Some(count) = self.counts.get_mut(bucket_of(nanos)) {
-            *count += 1;
-        }
-        self.count += 1;
+        self.buckets.saturating_record(nanos);
         self.sum_nanos += u128::from(nanos);
         self.sum_squares += (nanos as f64).powi(2);
         self.min_nanos = self.min_nanos.min(nanos);
@@ -44,10 +37,7 @@ impl Histogram {
 
     /// Adds the counts of another histogram.
     pub fn merge(&mut self, other: &Self) {
-        for (count, more) in self.counts.iter_mut().zip(&other.counts) {
-            *count += more;
-        }
-        self.count += other.count;
+        self.buckets.add(&other.buckets).expect("all histograms have the same bounds");
         self.sum_nanos += other.sum_nanos;
         self.sum_squares += other.sum_squares;
         self.min_nanos = self.min_nanos.min(other.min_nanos);
@@ -57,13 +47,13 @@ impl Histogram {
     /// How many times were counted.
     #[must_use]
     pub fn count(&self) -> u64 {
-        self.count
+        self.buckets.len()
     }
 
     /// The shortest time; zero without any.
     #[must_use]
     pub fn min(&self) -> Duration {
-        Duration::from_nanos(if self.count == 0 { 0 } else { self.min_nanos })
+        Duration::from_nanos(if self.buckets.is_empty() { 0 } else { self.min_nanos })
     }
 
     /// The longest time.
@@ -75,17 +65,17 @@ impl Histogram {
     /// The arithmetic mean; zero without any.
     #[must_use]
     pub fn mean(&self) -> Duration {
-        let mean = self.sum_nanos.checked_div(u128::from(self.count)).unwrap_or(0);
+        let mean = self.sum_nanos.checked_div(u128::from(self.count())).unwrap_or(0);
         Duration::from_nanos(u64::try_from(mean).unwrap_or(u64::MAX))
     }
 
     /// The standard deviation of the population; zero without any.
     #[must_use]
     pub fn standard_deviation(&self) -> Duration {
-        if self.count == 0 {
+        if self.buckets.is_empty() {
             return Duration::ZERO;
         }
-        let count = self.count as f64;
+        let count = self.count() as f64;
         let mean = self.sum_nanos as f64 / count;
         let variance = (self.sum_squares / count - mean * mean).max(0.0);
         Duration::from_nanos(variance.sqrt() as u64)
@@ -94,38 +84,9 @@ impl Histogram {
     /// The time that this share of all times (0 to 100) does not exceed, within 1 %.
     #[must_use]
     pub fn percentile(&self, percent: f64) -> Duration {
-        let wanted = ((percent.clamp(0.0, 100.0) / 100.0) * self.count as f64).ceil().max(1.0) as u64;
-        let mut seen = 0;
-        for (bucket, count) in self.counts.iter().enumerate() {
-            seen += count;
-            if seen >= wanted {
-                let top = bucket_top(bucket).clamp(self.min().as_nanos() as u64, self.max_nanos);
-                return Duration::from_nanos(top);
-            }
-        }
-        self.max()
+        let top = self.buckets.value_at_quantile(percent.clamp(0.0, 100.0) / 100.0);
+        Duration::from_nanos(top).clamp(self.min(), self.max())
     }
-}
-
-fn bucket_of(nanos: u64) -> usize {
-    if nanos < 2 * SUB_BUCKETS {
-        return usize::try_from(nanos).unwrap_or(0);
-    }
-    let shift = nanos.ilog2() - SUB_BITS;
-    let within = (nanos >> shift) - SUB_BUCKETS;
-    let bucket = u64::from(shift + 1) * SUB_BUCKETS + within;
-    usize::try_from(bucket).unwrap_or(usize::MAX)
-}
-
-/// The largest value of a bucket.
-fn bucket_top(bucket: usize) -> u64 {
-    let bucket = bucket as u64;
-    if bucket < 2 * SUB_BUCKETS {
-        return bucket;
-    }
-    let shift = bucket / SUB_BUCKETS - 1;
-    let within = bucket % SUB_BUCKETS + SUB_BUCKETS;
-    ((within + 1) << shift).wrapping_sub(1)
 }
 
 #[cfg(test)]
@@ -136,12 +97,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_bucket_is_less_than_one_percent_wide(nanos in proptest::num::u64::ANY) {
-            let bucket = bucket_of(nanos);
-            prop_assert!(bucket < BUCKETS);
-            let top = bucket_top(bucket);
+        fn a_bucket_is_less_than_one_percent_wide(nanos in 0..u64::MAX) {
+            let mut histogram = Histogram::default();
+            for time in [Duration::ZERO, Duration::from_nanos(nanos), Duration::MAX] {
+                histogram.record(time);
+            }
+            let (top, nanos) = (histogram.percentile(50.0).as_nanos(), u128::from(nanos));
             prop_assert!(top >= nanos);
-            prop_assert!(u128::from(top - nanos) * 100 <= u128::from(nanos));
+            prop_assert!((top - nanos) * 100 <= nanos);
         }
     }
 
