@@ -44,6 +44,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("client", 3),
     ("server-core", 3),
     ("threads", 3),
+    ("jetstream-node", 4),
     ("raft-node", 4),
     ("jetstream-server", 5),
     ("server-links", 4),
@@ -72,7 +73,7 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("store", &["BlockStore", "FileStore", "MemoryStore"], 190),
     ("jetstream", &["Stream"], 231),
-    ("jetstream-server", &["StreamOwner"], 119),
+    ("jetstream-server", &["StreamOwner"], 48),
 ];
 
 fn root() -> PathBuf {

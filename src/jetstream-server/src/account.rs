@@ -16,8 +16,7 @@ use subject::overlap::filters_overlap;
 use super::JetStreamContext;
 use super::quota::Scalings;
 use super::stored_subjects::StoredSubjects;
-use super::stream_owner::StreamOwner;
-use super::upstream::Mirrors;
+use super::stream_owner::{Mirrors, StreamOwner};
 use super::usage::{AccountUsage, Limits};
 
 /// A stream that is there and can't be run: its files stay as they are.
@@ -254,7 +253,7 @@ impl JsAccount {
         self.streams.write().insert(owner.name().to_owned(), owner);
     }
 
-    /// Takes a stream that has ended out of the metadata. Another stream of its name stays.
+    /// Takes a stream that has ended out of the list. Another stream of its name stays.
     pub(crate) fn remove(&self, owner: &StreamOwner) {
         let mut streams = self.streams.write();
         let is_listed = streams.get(owner.name()).is_some_and(|listed| std::ptr::eq(&**listed, owner));
@@ -378,7 +377,7 @@ impl JsAccount {
     }
 }
 
-/// How many streams metadata has, and whether one of them has this name.
+/// How many streams a list has, and whether one of them has this name.
 fn with_own<T>(streams: &BTreeMap<String, T>, name: &str) -> (usize, bool) {
     (streams.len(), streams.contains_key(name))
 }

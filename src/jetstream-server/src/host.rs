@@ -8,6 +8,7 @@ use arc_swap::ArcSwap;
 use clock::{Clock, Rng};
 use disk::{DirLock, Disk, RealDisk};
 use jetstream_api::AccountLimits;
+use jetstream_node::Fate;
 use options::{AccountJetStreamOptions, Options};
 use parking_lot::{Mutex, RwLock};
 use raft_node::{Node, NodeError};
@@ -17,7 +18,6 @@ use store::{CreationJournal, StoreDirectory};
 use crate::account::JsAccount;
 use crate::scrubber::ScrubCounts;
 
-use crate::stream_owner::Fate;
 use threads::fault;
 use threads::tasks::Threads;
 
@@ -411,8 +411,7 @@ impl JetStream {
             let tiers = options.into_iter().flat_map(|options| &options.tiers);
             account.set_limits(limits, tiers.map(|(tier, options)| (tier.clone(), account_limits(options))).collect());
             for owner in account.streams() {
-                owner.end_withdrawn_imports();
-                owner.renew_imports();
+                owner.follow_imports();
             }
             new.extend(known.is_none().then_some(account));
         }
@@ -450,7 +449,8 @@ impl JetStream {
             }
         });
         if let Some(cluster) = self.cluster() {
-            cluster.node().find_logs_again(&owners.iter().filter_map(|owner| owner.stream_id()).collect());
+            let batch = &mut Batch::new(RECOVERY_BATCH, Rng::from_system());
+            cluster.node().find_logs_again(&owners.iter().filter_map(|owner| owner.logged_as(batch)).collect());
         }
     }
 
@@ -459,7 +459,7 @@ impl JetStream {
         let mut batch = Batch::new(RECOVERY_BATCH, Rng::from_system());
         for owner in accounts.iter().flat_map(|account| account.streams()) {
             batch.begin(self.context.clock.now());
-            owner.start_sourcing(&mut batch);
+            owner.start(&mut batch);
             batch.flush();
         }
     }

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use jetstream::{ConsumerId, Input, InputKind};
-use jetstream_replica::WorkDone;
-use raft_group::HostInput;
+use jetstream::{Input, InputKind};
+use jetstream_node::RunnerInput;
 use server_core::{InternalDelivery, StreamVerdict};
-use store::SyncOutcome;
 
 /// Room that is kept for the next time, in bytes and in messages.
 const KEPT_BYTES_MAX: usize = 1 << 20;
@@ -14,24 +12,6 @@ const KEPT_MESSAGES_MAX: usize = 1 << 14;
 
 /// Refused publishers that are told so; further ones time out.
 const REFUSED_MAX: usize = 4096;
-
-/// Whose files were synced.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Synced {
-    /// The messages.
-    Messages,
-    /// The state of a consumer.
-    Consumer(ConsumerId),
-}
-
-/// What a replica takes even while messages have to wait.
-#[derive(Debug)]
-pub(super) enum ReplicaInput {
-    /// Something from the links or the log.
-    Host(HostInput),
-    /// The result of slow work.
-    Done(Box<WorkDone>),
-}
 
 /// Where the parts of a message in an inbox stand: one behind the other.
 #[derive(Debug, Clone, Copy)]
@@ -60,15 +40,13 @@ pub(super) struct Inbox {
     messages: Vec<Waiting>,
     /// The traced ones among them, in order.
     pub(super) traced: Vec<Awaited>,
-    /// Outcomes of syncs; one for the messages and one for each consumer at the most.
-    pub(super) synced: Vec<(Synced, SyncOutcome)>,
     /// Push consumers whose deliver subjects have a new subscriber.
     pub(super) listened_to: BTreeSet<String>,
     /// Where those wait whose messages found the inbox full.
     pub(super) refused: Vec<Vec<u8>>,
-    /// Bounded by what other replicas may have in flight, and by the replica's own writes and work.
-    pub(super) inputs: Vec<ReplicaInput>,
-    /// Whether the messages wait for the replica, which takes them by itself when it accepts them again.
+    /// Bounded by what other replicas may have in flight, and by the stream's own syncs, writes and work.
+    pub(super) inputs: Vec<RunnerInput>,
+    /// Whether the messages wait for the runner, which takes them by itself when it accepts them again.
     is_held: bool,
 }
 
@@ -78,12 +56,17 @@ impl Inbox {
         self.inputs.is_empty() && (self.is_held || !self.has_messages())
     }
 
-    fn has_messages(&self) -> bool {
-        !(self.messages.is_empty() && self.synced.is_empty() && self.refused.is_empty() && self.listened_to.is_empty())
+    /// Whether nothing waits, not even messages that are held.
+    pub(super) fn has_nothing(&self) -> bool {
+        self.inputs.is_empty() && !self.has_messages()
     }
 
-    /// Adds an input of a replica. Returns whether the caller has to run the owner, because nothing else waited.
-    pub(super) fn push_input(&mut self, input: ReplicaInput) -> bool {
+    fn has_messages(&self) -> bool {
+        !(self.messages.is_empty() && self.refused.is_empty() && self.listened_to.is_empty())
+    }
+
+    /// Adds an input. Returns whether the caller has to run the owner, because nothing else waited.
+    pub(super) fn push_input(&mut self, input: RunnerInput) -> bool {
         let was_empty = self.is_empty();
         self.inputs.push(input);
         was_empty
@@ -102,7 +85,7 @@ impl Inbox {
         std::mem::swap(&mut self.inputs, &mut taken.inputs);
     }
 
-    /// Sets whether the messages wait for the replica. Returns whether they did.
+    /// Sets whether the messages wait for the runner. Returns whether they did.
     pub(super) fn hold(&mut self, is_held: bool) -> bool {
         std::mem::replace(&mut self.is_held, is_held)
     }
@@ -143,7 +126,6 @@ impl Inbox {
         self.messages.clear();
         self.traced.clear();
         self.refused.clear();
-        self.synced.clear();
         self.listened_to.clear();
         self.inputs.clear();
         if self.bytes.capacity() > KEPT_BYTES_MAX || self.messages.capacity() > KEPT_MESSAGES_MAX {

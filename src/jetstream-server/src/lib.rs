@@ -10,10 +10,8 @@ mod assets;
 mod banner;
 mod cluster;
 mod disabled_responders;
-mod environment;
 mod host;
 mod inbox;
-mod lost;
 mod quota;
 mod receivers;
 mod recover;
@@ -27,7 +25,6 @@ mod stream_owner;
 mod switch;
 mod sync_pool;
 mod timers;
-mod upstream;
 mod usage;
 
 pub use host::{JetStream, JetStreamError};

@@ -10,12 +10,13 @@ use clock::{Rng, Timestamp};
 use jetstream::ConsumerParts;
 use jetstream_api::{StoredConfig, StreamConfig, read_stored_stream};
 use jetstream_meta::StoredStream;
+use jetstream_node::Fate;
 use server_core::Batch;
 use store::{FileStore, FoundAsset};
 
 use super::account::{JsAccount, OfflineStream};
 use super::assets::{durability_of_consumer, stream_store_config};
-use super::stream_owner::{Fate, StreamOwner};
+use super::stream_owner::StreamOwner;
 use super::{JetStreamContext, RECOVERY_BATCH};
 use threads::fault;
 
@@ -142,7 +143,7 @@ fn open(
 ) -> Result<Arc<StreamOwner>, store::Error> {
     let owner = open_unlisted(context, account, stream, batch)?;
     account.insert(Arc::clone(&owner));
-    owner.subscribe(&owner.config().subjects);
+    owner.subjects().subscribe(&owner, &owner.config().subjects);
     Ok(owner)
 }
 
@@ -182,7 +183,7 @@ pub(super) fn open_unlisted(
         stream.begin_at(first_seq)?;
     }
     let state = stream.state(false);
-    let owner = StreamOwner::new(stream, Arc::clone(account), Arc::clone(context));
+    let owner = StreamOwner::new(stream, Arc::clone(account));
     // Counts its bytes, and tells what is lost.
     owner.with_stream(batch, |_, _| ());
     if let Err(error) = recover_consumers(context, account, &owner, batch) {
@@ -222,8 +223,7 @@ fn recover_consumers(
                 owner.name(),
                 found.name
             );
-            owner.insert_offline_consumer(&found.name, reason);
-            owner.with_stream(batch, |stream, _| stream.record_absent_consumer());
+            owner.command(batch, |runner, _| runner.add_offline_consumer(&found.name, reason));
         }
     }
     let has_maintenance = owner.with_stream(batch, |stream, turn| {

@@ -180,7 +180,7 @@ impl JsAccount {
         let context = self.context();
         let stream = context.open_stream(self.name(), (config, created), Box::new(store))?;
         let footprint = stream.footprint();
-        let owner = StreamOwner::new(stream, Arc::clone(self), Arc::clone(context));
+        let owner = StreamOwner::new(stream, Arc::clone(self));
         self.usage().count(owner.usage(), StorageType::Memory, footprint);
         for parts in consumers {
             let name = parts.config.name.clone();

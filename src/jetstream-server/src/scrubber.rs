@@ -228,7 +228,7 @@ fn place_file(context: &JetStreamContext) -> PathBuf {
 
 /// Verifies a block of a stream; `None` if it can't be read, or has ended.
 fn scrub(owner: &StreamOwner, batch: &mut Batch) -> Option<ScrubStep> {
-    let step = owner.scrub(ScrubPace::STEP_LEN, batch)?;
+    let step = owner.command(batch, |runner, _| runner.scrub(ScrubPace::STEP_LEN))??;
     let (account, name) = (owner.account().name(), owner.name());
     match step {
         Ok(step) => {

@@ -4,11 +4,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use clock::{Clock, Rng};
+use jetstream_node::{RunnerInput, SyncTarget};
 use parking_lot::{Condvar, Mutex};
 use server_core::Batch;
 use store::SyncRequest;
 
-use super::inbox::Synced;
 use super::stream_owner::StreamOwner;
 use threads::fault;
 use threads::tasks::Threads;
@@ -17,7 +17,7 @@ use threads::tasks::Threads;
 #[derive(Debug)]
 pub(super) enum Job {
     /// Waits for the device, and hands the outcome to the stream.
-    Sync(Arc<StreamOwner>, Synced, SyncRequest),
+    Sync(Arc<StreamOwner>, SyncTarget, SyncRequest),
     /// Does slow work of a replica, and hands it the result.
     Work(Arc<StreamOwner>, jetstream_replica::Work),
     /// The same for a transfer. The thread has a low priority, so a worker runs the replica afterwards.
@@ -143,16 +143,16 @@ fn carry_out(job: Job, batch: &mut Batch, clock: &Clock) {
         Job::Sync(owner, of, request) => {
             let Some(outcome) = owner.use_files(|| request.run()) else { return };
             batch.begin(clock.now());
-            owner.handle_synced(of, outcome, batch);
+            owner.handle_result(RunnerInput::Synced(of, outcome), batch);
         }
         Job::Work(owner, work) => {
             let Some(done) = owner.use_files(|| work.run()) else { return };
             batch.begin(clock.now());
-            owner.handle_done(done, batch);
+            owner.handle_result(RunnerInput::Done(Box::new(done)), batch);
         }
         Job::Transfer(owner, work) => {
             let Some(done) = owner.use_files(|| work.run()) else { return };
-            owner.hand_over_done(done);
+            owner.hand_over_result(RunnerInput::Done(Box::new(done)));
         }
         Job::Run(owner) => {
             batch.begin(clock.now());

@@ -24,7 +24,7 @@ const SET_BACK_MIN: Duration = Duration::from_millis(100);
 
 /// Which times a thread waits for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Duty {
+pub(crate) enum Duty {
     /// Deadlines of streams and consumers.
     Deadlines,
     /// Maintenance.

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use jetstream_api::response::{Response, ResponseBody, encode_system_refusal};
 use jetstream_api::{ApiError, ErrorCode, json};
+use jetstream_node::Receipt;
 
-use crate::stream_owner::{Receipt, StreamOwner};
+use crate::stream_owner::StreamOwner;
 
 /// A change of a stream that has to be durable before anybody is told.
 pub(super) type Pending = (Arc<StreamOwner>, Receipt);

@@ -70,7 +70,7 @@ pub(super) fn names(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerNames>
     let request: PagedRequest = call.decode_optional()?;
     let owner = find(account, stream)?;
     let mut names = call.read_stream(&owner, public_names)?;
-    names.extend(owner.offline_consumers().into_keys());
+    names.extend(owner.offline_consumers(call.batch).into_keys());
     names.sort_unstable();
     let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, NAMES_MAX);
     let consumers = names.get(range).unwrap_or_default().to_vec();
@@ -82,7 +82,7 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
     let account = call.admit()?;
     let request: PagedRequest = call.decode_optional()?;
     let owner = find(account, stream)?;
-    let offline = owner.offline_consumers();
+    let offline = owner.offline_consumers(call.batch);
     let mut list = call.run(&owner, |stream, turn| {
         let names = public_names(stream);
         let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, INFOS_MAX);
@@ -100,7 +100,7 @@ pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Co
     check_empty(call.body())?;
     let account = call.admit()?;
     let owner = find(account, stream)?;
-    if let Some(reason) = owner.offline_consumers().remove(name) {
+    if let Some(reason) = owner.offline_consumers(call.batch).remove(name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
     let mut info = call.run(&owner, |stream, turn| described_fully(stream, name, turn))?;
@@ -113,15 +113,15 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
     let account = call.admit()?;
     check_empty(call.body())?;
     let owner = find(account, stream)?;
-    if owner.stream_id().is_some() && owner.offline_consumers().contains_key(name) {
-        let receipt = owner.delete_replicated_offline_consumer(name, call.batch)?;
-        return Ok(Done { waits_for: Some((owner, receipt)), ..ConsumerDeleted::DONE.into() });
+    let offline = owner.command(call.batch, |runner, shell| runner.delete_offline_consumer(name, shell));
+    if let Some(receipt) = offline.transpose()?.flatten() {
+        return Ok(Done {
+            waits_for: receipt.is_replicated().then_some((owner, receipt)),
+            ..ConsumerDeleted::DONE.into()
+        });
     }
-    if owner.delete_offline_consumer(name, call.batch)? {
-        return Ok(ConsumerDeleted::DONE.into());
-    }
-    let (deleted, receipt) =
-        call.change(&owner, |stream, turn| (stream.delete_consumer(name, turn), owner.receipt(stream)))?;
+    let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.delete_consumer(name, turn))?;
+    call.record_change(&owner, receipt);
     // What only this consumer needed is to stay gone.
     let waits_for = (owner.config().retention == RetentionPolicy::Interest).then_some((owner, receipt));
     match deleted {

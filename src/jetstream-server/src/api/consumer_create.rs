@@ -36,7 +36,7 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     let account = call.admit()?;
     let mut request = check_consumer_request(&request, subject, call.api.cluster().is_none())?;
     let owner = find(account, &request.stream_name)?;
-    if let Some(reason) = owner.offline_consumers().remove(&request.config.name) {
+    if let Some(reason) = owner.offline_consumers(call.batch).remove(&request.config.name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
     let stream = owner.config();
@@ -135,7 +135,7 @@ fn make(
             consumer.announce(Action::Create, upstream, turn);
             consumer.announce_pause(upstream, turn);
         });
-        (info, owner.receipt(core))
+        info
     });
     let (shown, receipt) = made.map_err(|error| {
         if error.is(ErrorCode::ClusterNotAvail) {

@@ -45,7 +45,7 @@ fn remove(call: &mut Call<'_>, stream: &str) -> Outcome<MsgDeleted> {
     call.check_not_empty()?;
     let request: MsgDeleteRequest = call.decode()?;
     let owner = find(account, stream)?;
-    let receipt =
-        call.run(&owner, |stream, turn| stream.delete_message(request, turn).map(|_| owner.receipt(stream)))??;
+    let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.delete_message(request, turn))?;
+    deleted?;
     Ok(Done { waits_for: Some((owner, receipt)), ..MsgDeleted::DONE.into() })
 }

@@ -16,6 +16,7 @@ use jetstream_api::request::{RestoreRequest, StreamConfigRequest};
 use jetstream_api::response::{RestoreStarted, StreamCreated};
 use jetstream_api::{ApiError, ClusterInfo, ErrorCode, StreamConfig, StreamInfo, add_answer_metadata};
 use jetstream_meta::{Phase, Request, StreamRecord, StreamReport};
+use jetstream_node::Availability;
 use parking_lot::{Condvar, Mutex};
 use server_core::{Batch, InternalDelivery, InternalReceiver};
 
@@ -28,7 +29,7 @@ use crate::account::JsAccount;
 use crate::cluster::Cluster;
 use crate::quota::{RestoreRoom, no_room};
 use crate::restored::RestoreError;
-use crate::stream_owner::{Role, StreamOwner};
+use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
 
 /// How long the sender may be silent.
@@ -319,8 +320,7 @@ impl Restoring {
             let owner = account.place_restored(prepared, batch).map_err(failed)?;
             room.pass_to(owner.usage());
             account.insert(Arc::clone(&owner));
-            owner.subscribe(&self.config.subjects);
-            owner.start_sourcing(batch);
+            owner.start(batch);
             owner.with_stream(batch, |stream, turn| stream.info(false, turn.now))
         };
         let mut info = info.ok_or_else(|| restore_failed("the stream has ended"))?;
@@ -343,7 +343,8 @@ impl Restoring {
             let metadata = cluster.metadata();
             let record = metadata.stream(reserved.id)?;
             if record.phase == Phase::Running
-                && (owner.is_subscribed() || matches!(owner.role(), Role::Follower { .. }))
+                && (owner.subjects().is_subscribed()
+                    || matches!(owner.availability(), Availability::Current | Availability::Behind))
             {
                 return Some(cluster_info(cluster, record, owner.replica_status(batch).as_ref()));
             }

@@ -14,7 +14,7 @@ use super::queue::Queued;
 use super::stream_list;
 use crate::JetStreamContext;
 use crate::account::JsAccount;
-use crate::stream_owner::{Role, StreamOwner};
+use crate::stream_owner::StreamOwner;
 
 /// A request that waits. It returns to the queue when the last stream drops this, also if that one was deleted.
 struct Parked {
@@ -57,18 +57,14 @@ impl Api {
         let mut owners = self.concerned(&queued);
         let is_read =
             matches!(ApiRequest::parse(&queued.message.subject), Some(ApiRequest::Stream(StreamVerb::MsgGet, _)));
-        let needs_quorum = |owner: &StreamOwner| is_read && owner.role() != Role::Standalone;
-        owners.retain(|owner| needs_quorum(owner) || owner.has_unsettled(batch));
+        owners.retain(|owner| owner.must_settle(is_read, batch));
         if owners.is_empty() {
             return Some(queued);
         }
         self.requests().park();
         let parked = Arc::new(Parked { queued: Some(queued), context: self.context() });
         for owner in owners {
-            owner.when_settled(batch, Arc::<Parked>::clone(&parked));
-            if needs_quorum(&owner) {
-                owner.when_current(batch, Arc::<Parked>::clone(&parked));
-            }
+            owner.command(batch, |runner, shell| runner.when_settled(Arc::<Parked>::clone(&parked), is_read, shell));
         }
         None
     }

@@ -147,7 +147,7 @@ fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>,
     }
     let no_consumers = request.no_consumers;
     // A restore without this consumer would also remove the messages that only it needs.
-    if let Some((name, reason)) = owner.offline_consumers().pop_first().filter(|_| !no_consumers) {
+    if let Some((name, reason)) = owner.offline_consumers(call.batch).pop_first().filter(|_| !no_consumers) {
         let text = format!("consumer {name} is offline ({reason}); delete it, or leave the consumers out");
         return Err(ErrorCode::StreamSnapshot.because(text));
     }

@@ -13,13 +13,14 @@ use jetstream_api::{
     check_consumer_limits, headers,
 };
 use jetstream_meta::admission::Admitted;
+use jetstream_node::Receipt;
 
 use super::answer::{Answer, Done, Outcome};
 use super::call::Call;
 use super::cluster::info::{alternates, cluster_info};
 use super::cluster::routing::visible;
 use crate::account::JsAccount;
-use crate::stream_owner::{Receipt, StreamOwner};
+use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
 
 /// The value of the header with which a client asks for an answer in the form of one to a creation.
@@ -64,6 +65,18 @@ impl Call<'_> {
         owner.with_stream(self.batch, act).ok_or_else(|| self.ended())
     }
 
+    /// The same for a caller that waits until the change is durable.
+    ///
+    /// # Errors
+    /// As [`Call::run`].
+    pub(super) fn run_with_receipt<T>(
+        &mut self,
+        owner: &StreamOwner,
+        act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
+    ) -> Result<(T, Receipt), ApiError> {
+        owner.change(self.batch, act).ok_or_else(|| self.ended())
+    }
+
     /// The same for a change of consumers. On a replicated stream, the response waits until the change is committed.
     ///
     /// # Errors
@@ -73,7 +86,7 @@ impl Call<'_> {
         owner: &Arc<StreamOwner>,
         act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
     ) -> Result<T, ApiError> {
-        let (acted, receipt) = self.run(owner, |stream, turn| (act(stream, turn), owner.receipt(stream)))?;
+        let (acted, receipt) = self.run_with_receipt(owner, act)?;
         self.record_change(owner, receipt);
         Ok(acted)
     }
@@ -148,7 +161,7 @@ pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> 
     let owner = find(account, name)?;
     let _changing = owner.lock_changes();
     check_consumers(call, &owner, &config)?;
-    let receipt = account.update_stream(&owner, &config, call.batch)?;
+    let receipt = owner.command(call.batch, |runner, shell| runner.update(&config, shell)).ok_or_else(not_found)??;
     call.api.announce_stream(call.batch, call.state(), name, Action::Modify);
     let body = StreamUpdated { info: Some(described(call, &owner)?) };
     Ok(Done { waits_for: Some((Arc::clone(&owner), receipt)), ..body.into() })
@@ -259,7 +272,7 @@ fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jet
         return Err(ErrorCode::BadRequest.error());
     }
     let owner = find(account, name)?;
-    let (purged, receipt) = call.run(&owner, |stream, turn| (stream.purge(&request, turn), owner.receipt(stream)))?;
+    let (purged, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.purge(&request, turn))?;
     let purged = purged?;
     // Blocks that are mostly dead now are written anew at once, since space may be what this is about.
     owner.ask_maintenance(call.batch.now.wall);

@@ -1,12 +1,12 @@
 //! Whether this server does all that the cluster expects of it.
 
 use jetstream_meta::{MemberState, Phase};
+use jetstream_node::Availability;
 use raft_group::{GroupStatus, ServerId, StreamId};
 use server_core::Batch;
 
 use super::reconciler::Idle;
 use super::{Cluster, Orphan};
-use crate::stream_owner::Role;
 
 impl Cluster {
     /// Returns the streams on disk that the cluster does not assign to this server, also those that were moved aside.
@@ -71,17 +71,17 @@ impl Cluster {
             .filter(|record| !matches!(record.phase, Phase::Restoring | Phase::Bootstrapping { is_empty: true }))
         {
             let owner = self.owner(record.id);
-            let fault = match owner.as_ref().map(|owner| owner.role()) {
-                Some(Role::Standalone) => continue,
-                Some(Role::Leader | Role::Follower { is_current: true }) => {
+            let fault = match owner.as_ref().map(|owner| owner.availability()) {
+                Some(Availability::Serving) if record.is_standalone => continue,
+                Some(Availability::Serving | Availability::HandingOver | Availability::Current) => {
                     let status = owner.and_then(|owner| owner.replica_status(batch));
                     if status.is_none_or(|status| votes(status.raft.as_ref(), own)) {
                         continue;
                     }
                     "does not vote yet".to_owned()
                 }
-                Some(Role::Follower { is_current: false }) => "is not current".to_owned(),
-                Some(Role::Ended) => "has stopped".to_owned(),
+                Some(Availability::Behind) => "is not current".to_owned(),
+                Some(Availability::Ended) => "has stopped".to_owned(),
                 None => {
                     self.local_fault(record.id).map_or("is starting".to_owned(), |why| format!("is offline: {why}"))
                 }

@@ -7,8 +7,8 @@ mod health;
 mod meta_owner;
 mod reconciler;
 mod reconciliation;
-mod replica_events;
 mod shared_usage;
+mod stream_events;
 mod take_over;
 
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ use reconciler::Reconciler;
 use threads::tasks::Threads;
 
 pub(crate) use reconciler::Orphan;
-pub(crate) use replica_events::handle_replica_event;
+pub(crate) use stream_events::handle_stream_event;
 
 /// How long a stop waits for other servers to take over, in all and without any of them doing so.
 const DRAIN_MAX: Duration = Duration::from_secs(10);
@@ -112,12 +112,11 @@ impl Cluster {
         (self.reconciler.load_account)(account);
     }
 
-    /// Notes the record that an owner follows, and returns the one before.
-    fn enter(&self, owner: &Arc<StreamOwner>, record: &Arc<StreamRecord>) -> Option<Arc<StreamRecord>> {
-        let before = self.owners.write().insert(record.id, (Arc::clone(owner), Arc::clone(record)));
+    /// Notes the record that an owner follows.
+    fn enter(&self, owner: &Arc<StreamOwner>, record: &Arc<StreamRecord>) {
+        self.owners.write().insert(record.id, (Arc::clone(owner), Arc::clone(record)));
         // A metadata without the stream may have come while the owner was starting.
         self.retire_if_dropped(record.id);
-        before.map(|(_, record)| record)
     }
 
     /// Keeps clients from a stream that the latest metadata no longer has. The reconciler ends it later.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use clock::Timestamp;
 use jetstream_api::{ErrorCode, StorageType};
 use jetstream_meta::{ClusterMetadata, FileAction, Offer, Phase, Request, StoredStream, StreamRecord, StreamReport};
+use jetstream_node::{Availability, Fate};
 use jetstream_replica::StreamSpec;
 use parking_lot::{Mutex, RwLock};
 use raft_group::{BootstrapServer, HealthProblem, StreamId};
@@ -20,7 +21,7 @@ use super::reconciler::{Idle, Name, may_have_data};
 use super::take_over::Step;
 use crate::account::JsAccount;
 use crate::assets::stream_store_config;
-use crate::stream_owner::{Fate, Role, StreamOwner};
+use crate::stream_owner::StreamOwner;
 use crate::{JetStreamContext, JsAccounts, recover};
 
 /// How long a replica of a nats-server waits for most of the others, before it is reported as an orphan.
@@ -77,7 +78,7 @@ impl Reconciliation<'_> {
         let account = self.accounts.read().get(&*name.0).cloned();
         let wanted = record.filter(|record| may_have_data(record, own));
         if let Some(owner) = account.as_ref().and_then(|account| account.stream(&name.1)) {
-            match wanted.filter(|record| self.runs(&owner, record)) {
+            match wanted.filter(|record| self.runs(&owner, record, batch)) {
                 Some(record) => return self.update(&owner, record, batch).map(|()| None),
                 None => self.end(&owner, batch)?,
             }
@@ -120,14 +121,14 @@ impl Reconciliation<'_> {
     }
 
     /// Whether an owner is that of a record, and can go on following it.
-    fn runs(&self, owner: &StreamOwner, record: &StreamRecord) -> bool {
+    fn runs(&self, owner: &StreamOwner, record: &StreamRecord, batch: &mut Batch) -> bool {
         // After a local fault, a replica is opened again. Nothing helps if the log has failed.
         let may_recover = || !matches!(self.cluster.node.health_problem(), Some(HealthProblem::LogFailed(_)));
         owner.created() == record.created
             && record.unsupported.is_none()
-            && owner.stream_id().is_none_or(|id| id == record.id)
-            && !owner.is_retired()
-            && !(owner.role() == Role::Ended && may_recover())
+            && owner.logged_as(batch).is_none_or(|id| id == record.id)
+            && !owner.subjects().is_retired()
+            && !(owner.availability() == Availability::Ended && may_recover())
     }
 
     /// Ends an owner that has no place here. Its files are deleted on evidence; otherwise they are left to be judged.
@@ -138,7 +139,7 @@ impl Reconciliation<'_> {
         let own = self.cluster.node.id();
         let is_deleted = dropped.is_some_and(|it| it.releases(own)) || record.is_some_and(|it| it.releases_unseen(own));
         let ended = owner.end(if is_deleted { Fate::Delete } else { Fate::Stop }, batch);
-        if let Some(stream) = owner.stream_id() {
+        if let Some(stream) = owner.logged_as(batch) {
             batch.flush();
             self.cluster.node.find_logs_again(&[stream].into());
         }
@@ -281,8 +282,7 @@ impl Reconciliation<'_> {
         let (context, node) = (self.context, &self.cluster.node);
         // A stream that has just become standalone may still have the files of its last group, or only its log.
         if !record.is_standalone || node.has_logs(record.id) || stored.is_some_and(|stored| stored.has_snapshot) {
-            let owner =
-                StreamOwner::open_replica(spec(record, self.metadata), Arc::clone(account), Arc::clone(context))?;
+            let owner = StreamOwner::open_replica(spec(record, self.metadata), Arc::clone(account), batch)?;
             self.cluster.enter(&owner, record);
             account.insert(Arc::clone(&owner));
             owner.start(batch);
@@ -292,7 +292,6 @@ impl Reconciliation<'_> {
         if stored.is_some() {
             let found = context.directory.stream(account.name(), record.name())?.ok_or("its directory is gone")?;
             let owner = recover::open_found(context, account, &found, batch).map_err(|offline| offline.reason)?;
-            owner.start_sourcing(batch);
             return self.update(&owner, record, batch);
         }
         if record.assignment.bootstrap_server.incarnation != node.incarnation()
@@ -316,26 +315,8 @@ impl Reconciliation<'_> {
         if record.phase == Phase::Restoring {
             return Ok(());
         }
-        let before = self.cluster.enter(owner, record);
-        if !record.is_standalone || owner.role() != Role::Standalone {
-            // A replica that becomes standalone has its name looked at again. Only this thread makes a replica of a standalone stream.
-            return Ok(owner.follow(spec(record, self.metadata), batch)?);
-        }
-        if before.is_some_and(|before| before.phase == Phase::Restoring) {
-            owner.subscribe(&owner.config().subjects);
-            owner.start_sourcing(batch);
-        }
-        let (cluster, stream) = (Arc::clone(self.cluster), record.id);
-        let serving = StreamReport::Serving { config_version: record.config_version };
-        if owner.config() == record.config {
-            cluster.report(stream, serving);
-            return Ok(());
-        }
-        let _changing = owner.lock_changes();
-        let receipt = owner.account().update_stream(owner, &record.config, batch).map_err(|error| error.description)?;
-        // Only the removals that lower limits cause are still to be synced; the next start repeats them.
-        owner.when_durable(batch, receipt, Box::new(move |_, _| cluster.report(stream, serving)));
-        Ok(())
+        self.cluster.enter(owner, record);
+        Ok(owner.follow(&spec(record, self.metadata), batch)?)
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clock::Timestamp;
 use jetstream_api::StreamState;
 use jetstream_meta::{ClusterMetadata, MemberState, MetaStatus};
+use jetstream_node::Availability;
 use monitor_api::metrics::{Exposition, Labels, MetricKind};
 use monitor_api::{
     FormatLevels, META_GROUP, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupInfo, RaftPeerInfo, Raftz,
@@ -17,7 +18,6 @@ use super::replica::condition;
 use crate::JetStream;
 use crate::api::meta_peer_infos;
 use crate::cluster::Cluster;
-use crate::stream_owner::Role as OwnerRole;
 
 impl JetStream {
     /// Returns the meta group as this server sees it; `None` on a single server.
@@ -94,10 +94,10 @@ impl JetStream {
             metadata.streams().filter(|record| !record.is_standalone && record.assignment.wants(node.id()));
         let (mut replicas, mut led, mut behind, mut leaderless) = (0, 0, 0, 0);
         for record in replicated {
-            let role = cluster.owner(record.id).map(|owner| owner.role());
+            let availability = cluster.owner(record.id).map(|owner| owner.availability());
             replicas += 1;
-            led += u64::from(role == Some(OwnerRole::Leader));
-            behind += u64::from(!matches!(role, Some(OwnerRole::Leader | OwnerRole::Follower { is_current: true })));
+            led += u64::from(matches!(availability, Some(Availability::Serving | Availability::HandingOver)));
+            behind += u64::from(!availability.is_some_and(Availability::is_current));
             leaderless += u64::from(node.leader_of(record.id).is_none());
         }
         let offline = metadata.servers().filter(|server| server.id != node.id() && !node.is_live(server.id)).count();

@@ -11,7 +11,7 @@ use crate::account::{CONSUMER_IS_MISSING, JsAccount};
 use crate::cluster::Cluster;
 use crate::recover::IS_MISSING;
 use crate::stream_owner::StreamOwner;
-use crate::{JetStream, JsAccounts, lost};
+use crate::{JetStream, JsAccounts};
 
 impl JetStream {
     /// Returns whether everything that is asked for exists and works.
@@ -166,7 +166,7 @@ impl Search<'_> {
         let Self { asked, batch, warnings, has_consumer, .. } = self;
         let mut warn_of = |lost: &store::Lost| {
             if lost.bytes > 0 || !lost.seqs.is_empty() {
-                warnings.push(stream_fault(account.name(), owner.name(), &lost::describe(lost)));
+                warnings.push(stream_fault(account.name(), owner.name(), &jetstream_node::describe_loss(lost)));
             }
         };
         if let Some(status) = owner.replica_status(batch) {

@@ -64,7 +64,8 @@ fn step_down(call: &mut Call<'_>, cluster: &Cluster, owner: &StreamOwner) -> Res
     let StepDownRequest { placement } = call.decode_optional()?;
     let (members, own) = (&record.assignment.voters, cluster.node().id());
     let successors = metadata.successors(members, own, placement.as_ref(), |server| is_live(cluster, server))?;
-    match owner.step_down(call.batch, |server| successors.contains(&server)) {
+    let begun = owner.command(call.batch, |runner, shell| runner.step_down(|it| successors.contains(&it), shell));
+    match begun.unwrap_or(Err(raft_group::Refusal::NoSuccessor)) {
         Ok(_) => Ok(()),
         // A replica of a new stream may still be joining. The request waits for it, as for a leader.
         Err(Refusal::NoSuccessor) if call.envelope.held >= ELECTION_TIMEOUT => {

@@ -301,7 +301,7 @@ impl Routing<'_> {
         if self.message.arrival != Arrival::Copied {
             let replica = origin.and_then(|record| self.cluster.owner(record.id));
 
-            let has_replica = replica.is_some_and(|owner| owner.serves_direct_gets());
+            let has_replica = replica.is_some_and(|owner| owner.availability().is_current());
             let has_mirror = || self.account.is_some_and(|account| account.mirrors().any(stream).is_some());
             if has_replica || (has_mirror() && !leader.is_some_and(|leader| self.is_near(leader))) {
                 return Responder::Server(node.id());

@@ -107,7 +107,7 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
             let stored_bytes = call.read_stream(&owner, jetstream::Stream::held_bytes)?;
             account.check_scaling(&owner.config(), body.config.num_replicas.max(1), stored_bytes)?;
             if changes_servers(&owner.config(), &body.config) {
-                check_replicable(&owner)?;
+                check_replicable(&owner, call.batch)?;
             }
             call.defer().pass_on_with_size(call.batch, Stage::Checked, stored_bytes);
         }
@@ -141,10 +141,10 @@ fn changes_servers(old: &StreamConfig, new: &StreamConfig) -> bool {
 }
 
 /// Refuses other servers for a standalone stream with a damaged consumer. Replicas would not have it, nor keep messages for it.
-fn check_replicable(owner: &StreamOwner) -> Result<(), ApiError> {
-    let (account, offline) = (owner.account(), owner.offline_consumers());
+fn check_replicable(owner: &StreamOwner, batch: &mut server_core::Batch) -> Result<(), ApiError> {
+    let (account, offline) = (owner.account(), owner.query(batch, |runner, _| runner.local_offline_consumers()));
     let is_lost = |name: &&String| !can_replicate(&account.context().directory, (account.name(), owner.name()), name);
-    match offline.keys().filter(|_| owner.stream_id().is_none()).find(is_lost) {
+    match offline.iter().flatten().find(is_lost) {
         Some(name) => {
             Err(ErrorCode::StreamUpdate.because(format!("consumer {name} is damaged; repair or delete it first")))
         }

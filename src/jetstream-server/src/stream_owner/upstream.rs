@@ -11,8 +11,8 @@ use jetstream::{InputKind, Listener, SubscriptionChange};
 use parking_lot::Mutex;
 use server_core::{AccountState, Batch, InternalDelivery, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 
-use super::account::JsAccount;
-use super::stream_owner::StreamOwner;
+use super::StreamOwner;
+use crate::account::JsAccount;
 
 /// The subscriptions behind one subject: in the stream's account, and in those that it imports the subject from.
 type Heard = Vec<(Arc<AccountState>, SubscriptionRef)>;
@@ -63,7 +63,7 @@ impl Listening {
         self.0.lock().insert(listener, heard);
         // The imports may have changed since the view was read.
         if !Arc::ptr_eq(&view, &account.context().published.view()) {
-            owner.end_withdrawn_imports();
+            self.end_withdrawn_imports(owner);
         }
     }
 
@@ -114,19 +114,20 @@ impl Mirrors {
 
 impl JsAccount {
     /// Who answers direct gets for a stream: itself if it does, else a mirror that has caught up, if there is one.
-    pub(super) fn direct_getter(&self, name: &str) -> Option<Arc<StreamOwner>> {
-        let itself = self.stream(name).filter(|owner| self.context().cluster().is_none() || owner.serves_direct_gets());
+    pub(crate) fn direct_getter(&self, name: &str) -> Option<Arc<StreamOwner>> {
+        let itself =
+            self.stream(name).filter(|owner| self.context().cluster().is_none() || owner.availability().is_current());
         let answers = |owner: &Arc<StreamOwner>| owner.config().allow_direct;
         itself.as_ref().filter(|owner| answers(owner)).cloned().or_else(|| self.mirrors().any(name)).or(itself)
     }
 }
 
-impl StreamOwner {
+impl Listening {
     /// Ends the subscriptions in exporting accounts that the account's imports no longer allow.
-    pub(super) fn end_withdrawn_imports(&self) {
-        let view = self.account().context().published.view();
-        let (entry, mut withdrawn) = (view.accounts.get(&self.account().state().name), Vec::new());
-        for heard in self.listening().0.lock().values_mut() {
+    pub(super) fn end_withdrawn_imports(&self, owner: &StreamOwner) {
+        let view = owner.account().context().published.view();
+        let (entry, mut withdrawn) = (view.accounts.get(&owner.account().state().name), Vec::new());
+        for heard in self.0.lock().values_mut() {
             let Some((_, own)) = heard.first() else { continue };
             let wanted = entry.map(|entry| entry.view.shadow_subscriptions(own.subject().as_bytes()));
             withdrawn.extend(heard.extract_if(1.., |(exporter, shadow)| {
@@ -138,24 +139,14 @@ impl StreamOwner {
     }
 
     /// Applies the subscription changes of the stream before its messages are published.
-    pub(super) fn fulfil(self: &Arc<Self>, subscription_change: SubscriptionChange) {
-        let account = self.account();
-        match subscription_change {
-            SubscriptionChange::Listen { listener, subject } => self.listening().listen(self, listener, &subject),
-            SubscriptionChange::StopListening { listener } => self.listening().stop_listening(listener),
-            SubscriptionChange::AnswerFor { origin } => account.mirrors().add(origin, self),
-            SubscriptionChange::StopAnsweringFor { origin } => account.mirrors().remove(&origin, self),
-        }
-    }
-
-    /// Begins to take messages of other streams, if the configuration names any. The account's subscriptions are there.
-    pub(super) fn start_sourcing(&self, batch: &mut Batch) {
-        let config = self.config();
-        if config.mirror.is_none() && config.sources.is_empty() {
-            return;
-        }
-        if let Some(Err(error)) = self.with_stream(batch, |stream, turn| stream.start_sourcing(turn)) {
-            tracing::error!("JetStream stream '{} > {}': {error}", self.account().name(), self.name());
+    pub(super) fn apply(&self, owner: &StreamOwner, change: SubscriptionChange) {
+        let Some(owner) = &owner.me.upgrade() else { return };
+        let account = owner.account();
+        match change {
+            SubscriptionChange::Listen { listener, subject } => self.listen(owner, listener, &subject),
+            SubscriptionChange::StopListening { listener } => self.stop_listening(listener),
+            SubscriptionChange::AnswerFor { origin } => account.mirrors().add(origin, owner),
+            SubscriptionChange::StopAnsweringFor { origin } => account.mirrors().remove(&origin, owner),
         }
     }
 }

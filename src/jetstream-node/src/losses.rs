@@ -11,7 +11,7 @@ const NAMED_MAX: usize = 10;
 
 /// What the log has said of a stream's store.
 #[derive(Debug, Default)]
-pub(super) struct LoggedLosses {
+pub(crate) struct LoggedLosses {
     /// Messages and bytes that were told to be lost.
     lost: (u64, u64),
     /// Damaged blocks of which was told that they were written anew.
@@ -26,12 +26,12 @@ pub(super) struct LoggedLosses {
 
 impl LoggedLosses {
     /// Says what damage has taken whenever that has grown, and when space runs out and returns. Whether there is new damage.
-    pub(super) fn report(&mut self, account: &str, stream: &Stream) -> bool {
+    pub(crate) fn report(&mut self, account: &str, stream: &Stream) -> bool {
         let (lost, name) = (stream.lost(), &stream.config().name);
         let is_new = self.lost != (lost.seqs.len(), lost.bytes);
         if is_new {
             self.lost = (lost.seqs.len(), lost.bytes);
-            tracing::warn!("JetStream stream '{account} > {name}' {}", describe(lost));
+            tracing::warn!("JetStream stream '{account} > {name}' {}", describe_loss(lost));
         }
         if self.mended_blocks != lost.mended_blocks {
             self.mended_blocks = lost.mended_blocks;
@@ -62,7 +62,7 @@ impl LoggedLosses {
 }
 
 /// What was lost, as the end of a sentence that begins with the stream: how many messages, which, and where the damage is.
-pub(super) fn describe(lost: &Lost) -> String {
+pub fn describe_loss(lost: &Lost) -> String {
     let mut text = match lost.seqs.len() {
         0 => "has damaged bytes on disk that contained no message".to_owned(),
         1 => "lost 1 message to disk damage: sequence ".to_owned(),
@@ -113,16 +113,19 @@ mod tests {
         lost.seqs.insert(7);
         lost.places.push((3, 400, 131));
         let told = "lost 1 message to disk damage: sequence 7 (131 bytes at 400 of block 3)";
-        assert_eq!(describe(&lost), told);
+        assert_eq!(describe_loss(&lost), told);
         lost.places.clear();
         lost.seqs.insert_range(9, 12);
-        assert_eq!(describe(&lost), "lost 5 messages to disk damage: sequences 7, 9-12");
+        assert_eq!(describe_loss(&lost), "lost 5 messages to disk damage: sequences 7, 9-12");
         let cut = Lost { is_upper_bound: true, ..lost.clone() };
-        assert_eq!(describe(&cut), "lost up to 5 messages to disk damage: sequences 7, 9-12");
+        assert_eq!(describe_loss(&cut), "lost up to 5 messages to disk damage: sequences 7, 9-12");
         (10..30).for_each(|seq| _ = lost.seqs.insert(seq * 2));
-        assert!(describe(&lost).ends_with("30, 32, 34 and 12 more"), "{}", describe(&lost));
+        assert!(describe_loss(&lost).ends_with("30, 32, 34 and 12 more"), "{}", describe_loss(&lost));
         assert!(describe_misplaced(&cut.seqs).ends_with("on disk: sequences 7, 9-12"));
         let bytes = Lost { places: vec![(1, 2, 3)], bytes: 3, ..Lost::default() };
-        assert_eq!(describe(&bytes), "has damaged bytes on disk that contained no message (3 bytes at 2 of block 1)");
+        assert_eq!(
+            describe_loss(&bytes),
+            "has damaged bytes on disk that contained no message (3 bytes at 2 of block 1)"
+        );
     }
 }

@@ -1,0 +1,160 @@
+//! [`Host`]: what a [`StreamRunner`](crate::StreamRunner) needs of its server, and the [`Effect`]s that it asks for.
+
+use std::ops::Deref;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Timestamp;
+use jetstream::{ConsumerId, Footprint, StreamContext, SubscriptionChange};
+use jetstream_api::{StorageType, StreamConfig};
+use jetstream_meta::StreamReport;
+use jetstream_replica::{ReplicaSettings, Work};
+use raft_group::{HostEffect, Liveness, LogTrust, Message, ServerId, StoredLog, StreamId};
+use store::{Durability, StoreDirectory, SyncRequest};
+
+use crate::Tenure;
+
+/// The server around a runner. A runner calls the methods about Raft only while it runs or opens a replica.
+pub trait Host {
+    /// A view of the other servers.
+    type Servers: Deref<Target = Liveness>;
+
+    /// Returns the time, the account, and the buffer for messages to clients. They leave at the next [`Effect::Publish`].
+    fn context(&mut self) -> StreamContext<'_>;
+
+    /// Performs an effect, before any later one. It does not call the runner.
+    fn perform(&mut self, effect: Effect);
+
+    /// Returns the names of the account and the stream.
+    fn names(&self) -> (&str, &str);
+
+    /// Returns where and how streams are stored.
+    fn storage(&self) -> Storage;
+
+    /// Returns what is known of all servers now.
+    fn servers(&self) -> Self::Servers;
+
+    /// Returns the settings of a stream's replica.
+    fn replica_settings(&self, stream: StreamId) -> Arc<ReplicaSettings>;
+
+    /// Returns which Raft logs may have lost writes.
+    fn log_trust(&self) -> LogTrust;
+
+    /// Reads the Raft logs that this server has of a stream.
+    fn take_logs(&mut self, stream: StreamId) -> Vec<StoredLog>;
+}
+
+/// Where and how a server stores streams.
+#[derive(Clone, Debug)]
+pub struct Storage {
+    /// The store directory.
+    pub directory: StoreDirectory,
+    /// Whether it has keys.
+    pub is_encrypted: bool,
+    /// Whether changes are synced before they are confirmed.
+    pub durability: Durability,
+    /// How often the state of a stream is written.
+    pub checkpoint_interval: Duration,
+}
+
+/// What a runner asks its host to do.
+#[derive(Debug)]
+pub enum Effect {
+    /// Publish the messages in the buffer of the context.
+    Publish,
+    /// Let these subjects lead to the stream, and no others.
+    Subscribe(Arc<StreamConfig>),
+    /// Let no subject lead to it.
+    Unsubscribe,
+    /// Have other servers stop sending to its subjects, or send again. Messages under way still get a response.
+    Withdraw(bool),
+    /// A mirror or source subscribes or unsubscribes.
+    Subscription(SubscriptionChange),
+    /// End all subscriptions of its mirror or sources.
+    StopListening,
+    /// This configuration is in force.
+    Configure(Arc<StreamConfig>),
+    /// Count the stream with this against the limits of its account.
+    Count(StorageType, Footprint),
+    /// Count only its stored messages from now on.
+    UncountMemory(StorageType),
+    /// Show this to the threads that choose a server for a request, and to reports.
+    Show(Availability),
+    /// A new tenure has begun.
+    Tenure(Tenure),
+    /// Run the request on another thread, and pass [`RunnerInput::Synced`](crate::RunnerInput::Synced).
+    Sync(SyncTarget, SyncRequest),
+    /// Run the work on another thread, and pass [`RunnerInput::Done`](crate::RunnerInput::Done).
+    Work(Work),
+    /// Wait for the syncs and the work that have begun, and never start those that are queued.
+    CloseFiles,
+    /// Call [`StreamRunner::handle_deadline`](crate::StreamRunner::handle_deadline) at this time at the latest.
+    WakeAt(Timestamp),
+    /// Call [`StreamRunner::maintain`](crate::StreamRunner::maintain) at this time at the latest.
+    MaintainAt(Timestamp),
+    /// The same with a step that is a checkpoint.
+    CheckpointAt(Timestamp),
+    /// Pass the inputs of this stream's group to the runner from now on.
+    Register(StreamId, StorageType),
+    /// Stop that.
+    Unregister,
+    /// An effect on the links or the Raft log.
+    Raft(HostEffect),
+    /// Send a message within some milliseconds, together with others.
+    SendSoon(ServerId, Message),
+    /// Have the files of the Raft log rewritten, because entries of erased messages were compacted.
+    EraseLog,
+    /// Publishers are now slowed down for the replica on this server, or no longer.
+    SlowingFor(Option<ServerId>),
+    /// Pass this on when the present call has returned. A report lets the meta leader respond to a client, whose next message
+    /// must find the subscriptions that later effects of the same call install.
+    Event(Event),
+}
+
+/// Whose files are synced.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum SyncTarget {
+    /// The messages.
+    Messages,
+    /// The state of a consumer.
+    Consumer(ConsumerId),
+}
+
+/// What the rest of a cluster's server must learn of a stream.
+#[derive(Debug)]
+pub enum Event {
+    /// Its replica serves as the leader.
+    Leading,
+    /// Its replica has resigned, because too many servers are offline.
+    LostQuorum,
+    /// A report for the meta leader.
+    Report(StreamId, StreamReport),
+    /// It has left its group, to continue standalone or because it was placed elsewhere. Reconcile it again.
+    LeftGroup,
+    /// A local fault has ended its replica.
+    Failed,
+}
+
+/// What a stream does for clients on this server. It can change at any time, so it serves to choose a server and to report,
+/// never to choose a command: each command of a runner works in every role.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Availability {
+    /// It takes messages and requests.
+    Serving,
+    /// It finishes what is in flight, and then lets another server lead.
+    HandingOver,
+    /// It follows a leader and lags by less than a second.
+    Current,
+    /// It lags by more, or has no leader.
+    Behind,
+    /// It was deleted or stopped, or a fault has ended its replica.
+    Ended,
+}
+
+impl Availability {
+    /// Whether the stream has all messages here, or lags by less than a second.
+    #[must_use]
+    pub fn is_current(self) -> bool {
+        matches!(self, Self::Serving | Self::HandingOver | Self::Current)
+    }
+}

@@ -1,0 +1,224 @@
+//! [`Replicated`]: a replica of a stream, and what follows from its role: subscriptions, reports, reads and responses.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::{Moment, Timestamp};
+use jetstream::{Delivered, Stream};
+use jetstream_api::StreamConfig;
+use jetstream_meta::StreamReport;
+use jetstream_replica::{
+    Applied, LocalFault, Maintenance, ReplicaOutput, ReplicaParts, ReplicaRole, StreamLeader, StreamReplica, StreamSpec,
+};
+use raft_group::{HostEffect, ReadId};
+
+use crate::host::{Availability, Effect, Event, Host};
+use crate::runner::{Tenure, not_leading};
+use crate::standalone::{MAINTENANCE_DELAY, MAINTENANCE_PAUSE};
+use crate::waiters::{Waiter, Waiters};
+
+/// How long the messages of a stream that was standalone wait for it to lead its new group.
+const LEAD_WAIT_MAX: Duration = Duration::from_secs(5);
+
+pub(crate) struct Replicated {
+    pub(crate) replica: StreamReplica,
+    /// The consumers that it could not run when it last led, each with the reason.
+    pub(crate) offline_consumers: BTreeMap<String, String>,
+    /// Until then it takes no part in its group, and messages wait.
+    pub(crate) is_started: bool,
+    /// Requests that wait for a read that is under way, and those that came after it began.
+    reading: Option<(ReadId, Vec<Waiter>)>,
+    pub(crate) next_reads: Vec<Waiter>,
+    /// A stream that was standalone keeps its subjects until this time, and its messages wait for it to lead.
+    pub(crate) awaits_lead_until: Option<Moment>,
+    /// The versions of the applied and of the wanted configuration, and whether it led, when the configuration was last compared.
+    compared: Option<(Option<u64>, u64, bool)>,
+}
+
+impl Replicated {
+    /// Opens a replica with the logs that this server has of its stream. `contents` is a stream that was standalone until now.
+    pub(crate) fn open(
+        spec: StreamSpec,
+        contents: Option<Applied>,
+        host: &mut impl Host,
+    ) -> Result<Box<Self>, LocalFault> {
+        let (stream, now) = (spec.assignment.stream, host.context().now.mono);
+        let awaits_lead_until = contents.is_some().then(|| now + LEAD_WAIT_MAX);
+        let (settings, log_trust, logs) = (host.replica_settings(stream), &host.log_trust(), host.take_logs(stream));
+        let replica =
+            StreamReplica::open(ReplicaParts { settings, spec, log_trust, logs, contents }, host.context().rng)?;
+        let (reading, next_reads) = (None, Vec::new());
+        Ok(Box::new(Self {
+            replica,
+            offline_consumers: BTreeMap::new(),
+            is_started: false,
+            reading,
+            next_reads,
+            awaits_lead_until,
+            compared: None,
+        }))
+    }
+
+    pub(crate) fn start(&mut self, host: &mut impl Host) {
+        if !std::mem::replace(&mut self.is_started, true) {
+            let spec = self.replica.spec();
+            host.perform(Effect::Register(spec.assignment.stream, spec.config.storage));
+            // A server heartbeat may have shown a loss since the replica was opened.
+            self.replica.handle_log_trust(&host.log_trust());
+        }
+    }
+
+    /// Returns the leader, if it may respond to requests.
+    pub(crate) fn leader(&mut self, host: &mut impl Host) -> Option<&mut StreamLeader> {
+        self.replica.leader(&host.servers(), host.context().now.mono)
+    }
+
+    /// Returns the configuration in force. Mostly it is that of the cluster metadata, which needs no memory of its own.
+    pub(crate) fn config(&mut self) -> Arc<StreamConfig> {
+        let wanted = Arc::clone(&self.replica.spec().config);
+        let config = self.replica.config();
+        if *config == *wanted { wanted } else { Arc::new(config.clone()) }
+    }
+
+    pub(crate) fn is_accepting(&mut self, host: &mut impl Host) -> bool {
+        self.is_started
+            && self.awaits_lead_until.is_none()
+            && self.replica.is_accepting(&host.servers(), host.context().now.mono)
+    }
+
+    /// Lets the replica take a step. Its outputs wait for [`Self::perform_outputs`].
+    pub(crate) fn advance(&mut self, host: &mut impl Host) -> Delivered {
+        let servers = host.servers();
+        if self.has_due_reads() {
+            // After a refusal the replica does not serve, so the requests fail.
+            let waiting = std::mem::take(&mut self.next_reads);
+            self.reading = self.replica.request_read(&servers, host.context().now.mono).ok().map(|it| (it, waiting));
+        }
+        self.replica.advance(&servers, &mut host.context())
+    }
+
+    pub(crate) fn has_due_reads(&self) -> bool {
+        self.reading.is_none() && !self.next_reads.is_empty()
+    }
+
+    pub(crate) fn next_deadline(&mut self, host: &mut impl Host) -> Option<Timestamp> {
+        let now = host.context().now;
+        let waits = self.awaits_lead_until.map(|until| now.wall + until.since(now.mono));
+        self.replica.next_deadline(now).into_iter().chain(waits).min()
+    }
+
+    /// Passes on the outputs of the replica, then what follows from its role. Returns the stream if it has left its group.
+    pub(crate) fn perform_outputs(
+        &mut self,
+        (tenure, waiters): (&mut Tenure, &mut Waiters),
+        host: &mut impl Host,
+    ) -> Option<Box<Stream>> {
+        let (id, now, mut standalone) = (self.replica.spec().assignment.stream, host.context().now, None);
+        while let Some(output) = self.replica.poll_output() {
+            let effect = match output {
+                ReplicaOutput::Host(HostEffect::Send(to, message))
+                    if self.replica.may_delay(&message, &host.servers(), now.mono) =>
+                {
+                    Effect::SendSoon(to, message)
+                }
+                ReplicaOutput::Host(effect) => Effect::Raft(effect),
+                ReplicaOutput::Work(work) => Effect::Work(work),
+                ReplicaOutput::Subscription(change) => Effect::Subscription(change),
+                ReplicaOutput::EraseLog => Effect::EraseLog,
+                ReplicaOutput::SlowingFor(server) => Effect::SlowingFor(server),
+                ReplicaOutput::MaintenanceDue => Effect::MaintainAt(now.wall + MAINTENANCE_DELAY),
+                ReplicaOutput::CommittedMembership(members) => {
+                    Effect::Event(Event::Report(id, StreamReport::CommittedMembership(members)))
+                }
+                ReplicaOutput::Configured(config_version) => {
+                    Effect::Event(Event::Report(id, StreamReport::Serving { config_version }))
+                }
+                ReplicaOutput::Released => Effect::Event(Event::LeftGroup),
+                ReplicaOutput::Failed(_) => Effect::Event(Event::Failed),
+                ReplicaOutput::Leading => {
+                    tenure.end(host);
+                    let offline = self.replica.offline_consumers();
+                    self.offline_consumers = offline.map(|(name, why)| (name.into(), why.into())).collect();
+                    Effect::Event(Event::Leading)
+                }
+                ReplicaOutput::Resigned { has_quorum } => {
+                    tenure.end(host);
+                    self.reading = None;
+                    if has_quorum {
+                        continue;
+                    }
+                    Effect::Event(Event::LostQuorum)
+                }
+                ReplicaOutput::ReadReady(read) => {
+                    self.reading.take_if(|(awaited, _)| *awaited == read);
+                    continue;
+                }
+                ReplicaOutput::Standalone(stream) => {
+                    standalone = Some(stream);
+                    continue;
+                }
+            };
+            host.perform(effect);
+        }
+        if standalone.is_none() {
+            self.follow_role(host);
+            let replica = &mut self.replica;
+            host.perform(Effect::Count(replica.spec().config.storage, replica.footprint()));
+            waiters.release(|position| replica.durability(position).is_some());
+            waiters.answer(host.context().outputs, |position| {
+                replica.durability(position).map(|is_durable| if is_durable { Ok(()) } else { Err(not_leading()) })
+            });
+        }
+        standalone
+    }
+
+    /// Subscribes to the stream's subjects while the replica leads, and shows its role and configuration.
+    ///
+    /// A leader is shown only after its subscriptions exist, and anything else before they end. Otherwise a client could learn of
+    /// a leader from a response, and then find no responder for its message.
+    fn follow_role(&mut self, host: &mut impl Host) {
+        let group = self.replica.local_peer().and_then(|local_peer| local_peer.group());
+        let availability = match self.replica.role() {
+            ReplicaRole::Leading if group.is_some_and(|group| group.is_handing_over()) => Availability::HandingOver,
+            ReplicaRole::Leading => Availability::Serving,
+            ReplicaRole::Following { is_current: true } => Availability::Current,
+            ReplicaRole::Following { is_current: false } => Availability::Behind,
+            ReplicaRole::Released | ReplicaRole::Failed => Availability::Ended,
+        };
+        let (leads, now) = (self.replica.role() == ReplicaRole::Leading, host.context().now.mono);
+        let has_waited = self.awaits_lead_until.take_if(|until| leads || *until <= now).is_some();
+        if availability != Availability::Serving {
+            host.perform(Effect::Show(availability));
+        }
+        if leads {
+            host.perform(Effect::Withdraw(availability == Availability::HandingOver));
+        }
+        let applied = self.replica.applied().and_then(Applied::config_version);
+        let state = Some((applied, self.replica.spec().config_version, leads));
+        if std::mem::replace(&mut self.compared, state) != state || has_waited {
+            let config = self.config();
+            host.perform(Effect::Configure(Arc::clone(&config)));
+            if leads {
+                host.perform(Effect::Subscribe(config));
+            } else if self.awaits_lead_until.is_none() {
+                host.perform(Effect::Unsubscribe);
+            }
+        }
+        if availability == Availability::Serving {
+            host.perform(Effect::Show(availability));
+        }
+    }
+
+    pub(crate) fn maintain(&mut self, has_time: impl Fn() -> bool, host: &mut impl Host) {
+        let now = host.context().now;
+        loop {
+            match self.replica.maintain(now) {
+                Maintenance::More if has_time() => {}
+                Maintenance::More => return host.perform(Effect::MaintainAt(now.wall + 2 * MAINTENANCE_PAUSE)),
+                Maintenance::At(at) => return host.perform(Effect::MaintainAt(at)),
+                Maintenance::Done => return,
+            }
+        }
+    }
+}

@@ -1,0 +1,689 @@
+//! [`StreamRunner`]: one stream on this server, standalone or as a replica.
+//!
+//! | from | to | when |
+//! |---|---|---|
+//! | standalone | replicated | [`StreamRunner::follow`] gives it a group, and its syncs have ended |
+//! | replicated | standalone | its group is down to this server, and was closed |
+//! | both | ended | [`StreamRunner::end`] or [`StreamRunner::fail`]; a conversion that fails |
+//!
+//! The role is private, and every command works in each of them. A caller that tested the role and acted afterwards could meet
+//! another one by then: a stream that had just become standalone would survive its deletion, and overwrite the files of its successor.
+//!
+//! A round is [`StreamRunner::handle_input`] for all inputs; then, if [`StreamRunner::is_accepting`], the messages of clients; then
+//! [`StreamRunner::advance`]. A round also follows each command.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use jetstream::{Delivered, Footprint, Input, InputKind, Stream, StreamContext, TraceResult};
+use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
+use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec, WorkDone};
+use raft_group::{HostInput, Refusal, ServerId, StreamId};
+use store::{Position, ScrubStep, StoreDirectory, SyncOutcome};
+
+use crate::host::{Availability, Effect, Event, Host, SyncTarget};
+use crate::replicated::Replicated;
+use crate::standalone::{MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
+use crate::waiters::{Answer, Waiter, Waiters};
+
+/// Messages to clients are published in the middle of a round when they have so many bytes.
+const OUTPUT_BYTES_MAX: usize = 256 << 10;
+
+/// Runs one stream.
+pub struct StreamRunner {
+    role: Role,
+    storage: StorageType,
+    /// The stream's ID while it has Raft logs on this server, also after it has ended.
+    logged_as: Option<StreamId>,
+    tenure: Tenure,
+    waiters: Waiters,
+}
+
+enum Role {
+    Standalone(Box<Standalone>),
+    Replicated(Box<Replicated>),
+    Ended(Reason),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reason {
+    /// It was deleted or stopped, or is not opened yet. Messages get no response.
+    Closed,
+    /// A fault has ended it. Publishers receive an error.
+    Failed,
+}
+
+/// What a runner takes even while the messages of clients wait.
+#[derive(Debug)]
+pub enum RunnerInput {
+    /// Something from the links or the Raft log.
+    Host(HostInput),
+    /// The result of an [`Effect::Work`].
+    Done(Box<WorkDone>),
+    /// The outcome of an [`Effect::Sync`].
+    Synced(SyncTarget, SyncOutcome),
+}
+
+/// The time in which a runner runs one [`Stream`]: standalone, or during one leadership.
+///
+/// Between two tenures, other servers may change the stream, and the positions of its store start again. So a check or a position
+/// holds only for its own tenure.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Tenure(pub u32);
+
+/// A change of a stream, by which a response waits until it is durable.
+#[derive(Clone, Copy, Debug)]
+pub struct Receipt {
+    tenure: Tenure,
+    is_replicated: bool,
+    position: Position,
+}
+
+/// What becomes of a stream that ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fate {
+    /// Everything is made durable, and written so that a start need not read it all.
+    Stop,
+    /// Its files stay as they are. For a stream that could not be opened as a whole.
+    Abandon,
+    /// Its consumers are dismissed, and its files and logs are removed.
+    Delete,
+}
+
+/// The result of a command that needs syncs or work to end first.
+#[derive(Debug)]
+#[must_use]
+pub enum Progress<T> {
+    /// Pass the next input to the runner, and repeat the command.
+    Waits,
+    /// It is done.
+    Done(T),
+}
+
+/// What is left to do for a stream that has ended. It may take long, and does not need the runner.
+#[derive(Debug)]
+#[must_use]
+pub struct Ending {
+    result: Result<(), LocalFault>,
+    /// The directory, the account and the stream.
+    files: Option<(StoreDirectory, String, String)>,
+}
+
+impl Tenure {
+    pub(crate) fn end(&mut self, host: &mut impl Host) {
+        self.0 = self.0.wrapping_add(1);
+        host.perform(Effect::Tenure(*self));
+    }
+}
+
+impl Receipt {
+    /// Whether the change takes effect only when a quorum has it.
+    #[must_use]
+    pub fn is_replicated(self) -> bool {
+        self.is_replicated
+    }
+}
+
+impl Ending {
+    /// Removes the files of a deleted stream.
+    ///
+    /// # Errors
+    /// They cannot be removed.
+    pub fn finish(self) -> Result<(), LocalFault> {
+        self.result?;
+        self.files.map_or(Ok(()), |(directory, account, name)| Ok(directory.delete_stream(&account, &name)?))
+    }
+}
+
+impl Reason {
+    fn error(self) -> ApiError {
+        match self {
+            Self::Closed => ErrorCode::StreamNotFound.error(),
+            Self::Failed => ErrorCode::StreamStoreFailed.because("the stream has stopped after an internal fault"),
+        }
+    }
+}
+
+/// Returns the error that a client receives if a leadership ends before its request is done.
+#[must_use]
+pub fn not_leading() -> ApiError {
+    ErrorCode::ClusterNotAvail.error()
+}
+
+/// Opening and rounds.
+impl StreamRunner {
+    /// Returns the runner of a standalone stream. Nothing leads to it before [`Self::start`].
+    #[must_use]
+    pub fn new(stream: Stream) -> Self {
+        let unopened = Self::unopened(stream.config().storage);
+        Self { role: Role::Standalone(Standalone::new(Box::new(stream))), ..unopened }
+    }
+
+    /// Returns a runner for [`Self::open_replica`].
+    #[must_use]
+    pub fn unopened(storage: StorageType) -> Self {
+        let (tenure, waiters) = Default::default();
+        Self { role: Role::Ended(Reason::Closed), storage, logged_as: None, tenure, waiters }
+    }
+
+    /// Opens or creates the replica of a stream. It takes part in its group after [`Self::start`].
+    ///
+    /// # Errors
+    /// The disk fails, or the files are of a newer version.
+    pub fn open_replica(&mut self, spec: StreamSpec, host: &mut impl Host) -> Result<(), LocalFault> {
+        debug_assert!(matches!(self.role, Role::Ended(Reason::Closed)), "a runner opens one stream");
+        host.perform(Effect::Show(Availability::Behind));
+        let id = spec.assignment.stream;
+        let mut replicated = Replicated::open(spec, None, host)?;
+        host.perform(Effect::Configure(replicated.config()));
+        (self.role, self.logged_as) = (Role::Replicated(replicated), Some(id));
+        Ok(())
+    }
+
+    /// Lets the stream serve, or take part in its group. Further calls do nothing.
+    pub fn start(&mut self, host: &mut impl Host) {
+        match &mut self.role {
+            Role::Standalone(standalone) => standalone.start(host),
+            Role::Replicated(replicated) => replicated.start(host),
+            Role::Ended(_) => {}
+        }
+    }
+
+    /// Takes an input. One that was meant for an earlier role is dropped.
+    pub fn handle_input(&mut self, input: RunnerInput, host: &mut impl Host) {
+        match (input, &mut self.role) {
+            (RunnerInput::Synced(target, outcome), Role::Standalone(it)) => it.handle_synced(target, outcome, host),
+            (RunnerInput::Host(input), Role::Replicated(it)) => {
+                it.replica.handle_host(input, &host.servers(), host.context().now.mono);
+            }
+            (RunnerInput::Done(done), Role::Replicated(it)) => it.replica.handle_done(*done, host.context().now.mono),
+            _ => {}
+        }
+    }
+
+    /// Whether the caller may pass the messages of clients in this round. Otherwise they wait.
+    pub fn is_accepting(&mut self, host: &mut impl Host) -> bool {
+        match &mut self.role {
+            Role::Replicated(replicated) => replicated.is_accepting(host),
+            Role::Standalone(_) | Role::Ended(_) => true,
+        }
+    }
+
+    /// Takes a message of a client.
+    #[inline]
+    pub fn handle_message(&mut self, input: &Input<'_>, host: &mut impl Host) {
+        match &mut self.role {
+            Role::Standalone(standalone) => {
+                standalone.count_message(input);
+                standalone.stream.handle(input, &mut host.context());
+            }
+            Role::Replicated(replicated) => replicated.replica.handle(input, &mut host.context()),
+            Role::Ended(Reason::Failed) if input.kind == InputKind::Publish && !input.reply.is_empty() => {
+                let body = json::encode(&PubAckResponse::refused(host.names().1, Reason::Failed.error()));
+                host.context().outputs.send(input.reply, b"", b"", &body);
+            }
+            Role::Ended(_) => {}
+        }
+        if host.context().outputs.len_bytes() >= OUTPUT_BYTES_MAX {
+            if let Some(stream) = self.stream(host) {
+                forward_subscriptions(stream, host);
+            }
+            host.perform(Effect::Publish);
+        }
+    }
+
+    /// Takes a message that is traced. `is_only`: it is not to be stored.
+    pub fn handle_traced(&mut self, input: &Input<'_>, is_only: bool, host: &mut impl Host) -> TraceResult {
+        let refusal = match &mut self.role {
+            Role::Standalone(standalone) => {
+                standalone.count_message(input);
+                return standalone.stream.handle_traced(input, is_only, &mut host.context());
+            }
+            Role::Replicated(replicated) => match replicated.leader(host) {
+                Some(leader) => return leader.stream().handle_traced(input, is_only, &mut host.context()),
+                None => not_leading(),
+            },
+            &mut Role::Ended(reason) => {
+                self.handle_message(input, host);
+                reason.error()
+            }
+        };
+        TraceResult { refusal: refusal.to_string(), ..TraceResult::default() }
+    }
+
+    /// Notes that the deliver subject of a consumer has a new subscriber.
+    pub fn handle_interest(&mut self, consumer: &str, host: &mut impl Host) {
+        if let Some(stream) = self.stream(host) {
+            stream.handle_interest(consumer);
+        }
+    }
+
+    /// Runs the timers. A replica finds what is due in the round that follows.
+    pub fn handle_deadline(&mut self, host: &mut impl Host) {
+        let Role::Standalone(standalone) = &mut self.role else { return };
+        let at = host.context().now.wall + MAINTENANCE_DELAY;
+        host.perform(Effect::MaintainAt(at));
+        if let Err(error) = standalone.stream.handle_timer(&mut host.context()) {
+            log_error(host, error);
+        }
+    }
+
+    /// Ends a round: syncs or replicates, delivers, responds. [`Delivered::More`] asks for another round.
+    pub fn advance(&mut self, host: &mut impl Host) -> Delivered {
+        let (delivered, deadline) = match &mut self.role {
+            Role::Standalone(standalone) => standalone.advance(&mut self.waiters, host),
+            Role::Replicated(replicated) if !replicated.is_started => (Delivered::Idle, None),
+            Role::Replicated(replicated) => {
+                let delivered = replicated.advance(host);
+                if let Some(stream) = replicated.perform_outputs((&mut self.tenure, &mut self.waiters), host) {
+                    let offline_consumers = std::mem::take(&mut replicated.offline_consumers);
+                    self.become_standalone(stream, offline_consumers, host);
+                    return Delivered::More;
+                }
+                (if replicated.has_due_reads() { Delivered::More } else { delivered }, replicated.next_deadline(host))
+            }
+            Role::Ended(reason) => {
+                self.waiters.finish(host.context().outputs, &Err(reason.error()));
+                (Delivered::Idle, None)
+            }
+        };
+        host.perform(Effect::Publish);
+        if let Some(at) = deadline {
+            host.perform(Effect::WakeAt(at));
+        }
+        delivered
+    }
+
+    /// Takes a step of maintenance, which continues while `has_time`. Returns a job that leads to the next step.
+    pub fn maintain(
+        &mut self,
+        step: MaintenanceStep,
+        has_time: impl Fn() -> bool,
+        host: &mut impl Host,
+    ) -> Option<MaintenanceJob> {
+        match &mut self.role {
+            Role::Standalone(standalone) => return standalone.maintain(step, has_time, host),
+            Role::Replicated(replicated) => replicated.maintain(has_time, host),
+            Role::Ended(_) => {}
+        }
+        None
+    }
+
+    /// Returns the stream, if it may respond to requests here.
+    fn stream(&mut self, host: &mut impl Host) -> Option<&mut Stream> {
+        match &mut self.role {
+            Role::Standalone(standalone) => Some(&mut standalone.stream),
+            Role::Replicated(replicated) => Some(replicated.leader(host)?.stream()),
+            Role::Ended(_) => None,
+        }
+    }
+}
+
+/// Requests. Those that return an `Option` give `None` if the stream has ended, or its replica does not serve as the leader.
+impl StreamRunner {
+    /// Lets `act` read the stream. No round needs to follow.
+    pub fn read<T>(&mut self, host: &mut impl Host, act: impl FnOnce(&Stream) -> T) -> Option<T> {
+        self.stream(host).map(|stream| act(stream))
+    }
+
+    /// Lets `act` change the stream. The change is synced or proposed without delay.
+    pub fn change<T>(
+        &mut self,
+        host: &mut impl Host,
+        act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
+    ) -> Option<(T, Receipt)> {
+        let stream = self.stream(host)?;
+        let before = stream.assigned();
+        let acted = act(stream, &mut host.context());
+        let position = stream.assigned();
+        match &mut self.role {
+            Role::Standalone(standalone) => _ = standalone.changing(),
+            Role::Replicated(replicated) if position != before => replicated.replica.propose_now(),
+            Role::Replicated(_) | Role::Ended(_) => {}
+        }
+        let is_replicated = matches!(self.role, Role::Replicated(_));
+        Some((acted, Receipt { tenure: self.tenure, is_replicated, position }))
+    }
+
+    /// Gives the stream of a single server another configuration, which the caller has checked. It is durable on return, and
+    /// what follows from lower limits with the receipt.
+    ///
+    /// # Errors
+    /// 10069 if it cannot be written; the old one stays in force. 10059 if the stream has ended.
+    pub fn update(&mut self, config: &StreamConfig, host: &mut impl Host) -> Result<Receipt, ApiError> {
+        let Role::Standalone(standalone) = &mut self.role else { return Err(Reason::Closed.error()) };
+        standalone.update(config, host)?;
+        Ok(Receipt { tenure: self.tenure, is_replicated: false, position: standalone.stream.assigned() })
+    }
+
+    /// Creates a consumer, and lets `then` see it before it delivers anything.
+    ///
+    /// # Errors
+    /// As [`Stream::add_consumer`]; 10104 if its store cannot be created; 10059 if the stream has ended; 10008 if the replica does
+    /// not serve, or the request was `checked_in` an earlier tenure.
+    pub fn add_consumer<T>(
+        &mut self,
+        (config, checked_in): (ConsumerConfig, Tenure),
+        host: &mut impl Host,
+        then: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
+    ) -> Result<(T, Receipt), ApiError> {
+        match &mut self.role {
+            Role::Standalone(standalone) if checked_in == self.tenure => standalone.add_consumer(config, host)?,
+            Role::Replicated(replicated) if checked_in == self.tenure => {
+                let (leader, context) = (replicated.leader(host).ok_or_else(not_leading)?, &mut host.context());
+                leader.add_consumer(config, context.now.wall, context)?;
+                replicated.replica.propose_now();
+            }
+            Role::Ended(_) if self.logged_as.is_none() => return Err(Reason::Closed.error()),
+            Role::Standalone(_) | Role::Replicated(_) | Role::Ended(_) => return Err(not_leading()),
+        }
+        self.change(host, then).ok_or_else(not_leading)
+    }
+
+    /// Returns the consumers that cannot run, each with the reason.
+    #[must_use]
+    pub fn offline_consumers(&self) -> BTreeMap<String, String> {
+        match &self.role {
+            Role::Standalone(standalone) => standalone.offline_consumers.clone(),
+            Role::Replicated(replicated) => replicated.offline_consumers.clone(),
+            Role::Ended(_) => BTreeMap::new(),
+        }
+    }
+
+    /// Returns the offline consumers that exist only as files on this server, and not in the state of a group.
+    #[must_use]
+    pub fn local_offline_consumers(&self) -> Vec<String> {
+        let Role::Standalone(standalone) = &self.role else { return Vec::new() };
+        standalone.offline_consumers.keys().cloned().collect()
+    }
+
+    /// Keeps a consumer whose files were found when the stream was opened, and that cannot run.
+    pub fn add_offline_consumer(&mut self, name: &str, reason: String) {
+        if let Role::Standalone(standalone) = &mut self.role {
+            standalone.offline_consumers.insert(name.to_owned(), reason);
+            standalone.changing().record_absent_consumer();
+        }
+    }
+
+    /// Deletes a consumer that cannot run; `None` if there is none of this name.
+    ///
+    /// # Errors
+    /// 10051 if its files cannot be removed; 10008 if the replica does not serve.
+    pub fn delete_offline_consumer(&mut self, name: &str, host: &mut impl Host) -> Result<Option<Receipt>, ApiError> {
+        let is_deleted = match &mut self.role {
+            Role::Standalone(standalone) => standalone.delete_offline_consumer(name, host)?,
+            Role::Replicated(it) => {
+                let is_offline = it.offline_consumers.contains_key(name);
+                if is_offline {
+                    it.leader(host).ok_or_else(not_leading)?.delete_offline_consumer(name, &mut host.context());
+                    it.offline_consumers.remove(name);
+                    it.replica.propose_now();
+                }
+                is_offline
+            }
+            Role::Ended(_) => false,
+        };
+        is_deleted
+            .then(|| self.change(host, |_, _| ()).map(|((), receipt)| receipt).ok_or_else(not_leading))
+            .transpose()
+    }
+
+    /// Calls `answer` when a change is durable, or when this server can no longer know.
+    pub fn when_durable(&mut self, receipt: Receipt, answer: Answer, host: &mut impl Host) {
+        if receipt.tenure != self.tenure {
+            // A standalone stream has made everything durable before it became a replica.
+            return answer(if receipt.is_replicated { Err(not_leading()) } else { Ok(()) }, host.context().outputs);
+        }
+        self.waiters.add_answer(receipt.position, answer);
+        if let Role::Replicated(replicated) = &mut self.role {
+            replicated.replica.propose_now();
+        }
+    }
+
+    /// Whether [`Self::when_settled`] would wait.
+    pub fn must_settle(&mut self, is_read: bool, host: &mut impl Host) -> bool {
+        (is_read && matches!(self.role, Role::Replicated(_))) || self.last_unsettled(host).is_some()
+    }
+
+    /// Drops `waiter` when the messages so far are durable or rejected. A read also waits until a quorum has confirmed the leader.
+    pub fn when_settled(&mut self, waiter: Waiter, is_read: bool, host: &mut impl Host) {
+        let position = self.last_unsettled(host);
+        if let Role::Replicated(replicated) = &mut self.role {
+            replicated.next_reads.extend(is_read.then(|| Waiter::clone(&waiter)));
+            position.iter().for_each(|_| replicated.replica.propose_now());
+        }
+        position.into_iter().for_each(|position| self.waiters.add_request(position, Waiter::clone(&waiter)));
+    }
+
+    /// Returns the last message that is not durable; on a leader, the last change of any kind, since it takes effect only then.
+    fn last_unsettled(&mut self, host: &mut impl Host) -> Option<Position> {
+        if let Role::Standalone(standalone) = &self.role {
+            return standalone.stream.last_unsettled();
+        }
+        let stream = self.stream(host)?;
+        Some(stream.assigned()).filter(|position| !stream.is_durable(*position))
+    }
+
+    /// Describes the replica; `None` if there is none.
+    pub fn replica_status(&self, host: &mut impl Host) -> Option<ReplicaStatus> {
+        let Role::Replicated(replicated) = &self.role else { return None };
+        Some(replicated.replica.status(&host.servers(), host.context().now.mono))
+    }
+
+    /// Returns the applied state of a leader or follower, for reads. A round must follow, since a read may find damage.
+    pub fn applied(&mut self) -> Option<&mut Applied> {
+        if let Role::Replicated(replicated) = &mut self.role { replicated.replica.applied_mut() } else { None }
+    }
+
+    /// Verifies blocks. A replica then repairs what is damaged. `None` while the files are closed.
+    pub fn scrub(&mut self, bytes_max: u64) -> Option<store::Result<ScrubStep>> {
+        match &mut self.role {
+            Role::Standalone(standalone) => Some(standalone.changing().scrub(bytes_max)),
+            Role::Replicated(replicated) => Some(replicated.replica.applied_mut()?.store_mut().scrub(bytes_max)),
+            Role::Ended(_) => None,
+        }
+    }
+
+    /// Begins to hand the leadership to the most up-to-date voter that qualifies, and returns its server.
+    ///
+    /// # Errors
+    /// As [`jetstream_replica::StreamReplica::step_down`]. A standalone stream has no successor.
+    pub fn step_down(
+        &mut self,
+        qualifies: impl Fn(ServerId) -> bool,
+        host: &mut impl Host,
+    ) -> Result<ServerId, Refusal> {
+        let Role::Replicated(replicated) = &mut self.role else { return Err(Refusal::NoSuccessor) };
+        replicated.replica.step_down(&host.servers(), host.context().now.mono, qualifies)
+    }
+}
+
+/// Changes of the role.
+impl StreamRunner {
+    /// Returns the stream's ID if it has Raft logs on this server that it has taken and not removed.
+    #[must_use]
+    pub fn logged_as(&self) -> Option<StreamId> {
+        self.logged_as
+    }
+
+    /// Takes the latest record of the cluster metadata. A standalone stream that gets a group becomes its first replica; its
+    /// subjects stay subscribed, and messages wait meanwhile.
+    ///
+    /// The error is a sentence: the configuration cannot be written, or a fault has ended the standalone stream.
+    pub fn follow(&mut self, spec: &StreamSpec, host: &mut impl Host) -> Progress<Result<(), String>> {
+        Progress::Done(match &mut self.role {
+            Role::Replicated(replicated) => {
+                replicated.replica.handle_spec(spec.clone());
+                Ok(())
+            }
+            Role::Standalone(standalone) if spec.is_standalone => {
+                let followed = standalone.follow(spec.assignment.stream, (&spec.config, spec.config_version), host);
+                followed.map_err(|error| error.description)
+            }
+            Role::Standalone(standalone) => {
+                if !standalone.drain() {
+                    return Progress::Waits;
+                }
+                self.become_replica(spec.clone(), host).map_err(|fault| fault.to_string())
+            }
+            Role::Ended(Reason::Failed) if self.logged_as.is_none() => Err(Reason::Failed.error().description),
+            Role::Ended(_) => Ok(()),
+        })
+    }
+
+    fn become_replica(&mut self, spec: StreamSpec, host: &mut impl Host) -> Result<(), LocalFault> {
+        let Role::Standalone(mut standalone) = std::mem::replace(&mut self.role, Role::Ended(Reason::Failed)) else {
+            return Ok(());
+        };
+        self.logged_as = Some(spec.assignment.stream);
+        host.perform(Effect::Show(Availability::Behind));
+        standalone.finish_syncs(&mut self.waiters, host);
+        self.waiters.finish(host.context().outputs, &Err(not_leading()));
+        let mut stream = standalone.stream;
+        // So that no subscription is left for `adopt` to end.
+        stream.stop_sourcing();
+        forward_subscriptions(&mut stream, host);
+        // Its messages stay counted, or other streams could take their room meanwhile.
+        host.perform(Effect::UncountMemory(self.storage));
+        let files = host.replica_settings(spec.assignment.stream).files(&spec);
+        let adopted = files.adopt(*stream, &mut host.context());
+        let opened = adopted.and_then(|(applied, _)| Replicated::open(spec, Some(applied), host));
+        let mut replicated = opened.inspect_err(|_| host.perform(Effect::Show(Availability::Ended)))?;
+        self.tenure.end(host);
+        replicated.start(host);
+        self.role = Role::Replicated(replicated);
+        Ok(())
+    }
+
+    fn become_standalone(
+        &mut self,
+        stream: Box<Stream>,
+        offline_consumers: BTreeMap<String, String>,
+        host: &mut impl Host,
+    ) {
+        let mut standalone = Standalone::new(stream);
+        standalone.offline_consumers = offline_consumers;
+        host.perform(Effect::Count(self.storage, standalone.stream.footprint()));
+        host.perform(Effect::Unregister);
+        // The group was closed when everything was applied.
+        self.waiters.finish(host.context().outputs, &Ok(()));
+        host.perform(Effect::Configure(standalone.stream.shared_config().clone()));
+        standalone.start(host);
+        (self.role, self.logged_as) = (Role::Standalone(standalone), None);
+        self.tenure.end(host);
+        host.perform(Effect::Show(Availability::Serving));
+        host.perform(Effect::Event(Event::LeftGroup));
+        let at = host.context().now.wall + MAINTENANCE_DELAY;
+        host.perform(Effect::MaintainAt(at));
+    }
+
+    /// Ends the stream, after a round. A stop waits for the syncs and snapshots under way, unless it `is_overdue`.
+    pub fn end(&mut self, fate: Fate, is_overdue: bool, host: &mut impl Host) -> Progress<Ending> {
+        let must_wait = fate == Fate::Stop
+            && !is_overdue
+            && match &mut self.role {
+                Role::Standalone(standalone) => !standalone.drain(),
+                Role::Replicated(replicated) => replicated.replica.is_working(),
+                Role::Ended(_) => false,
+            };
+        if must_wait {
+            return Progress::Waits;
+        }
+        host.perform(Effect::CloseFiles);
+        let (mut result, mut has_files) = (Ok(()), fate == Fate::Delete && self.storage == StorageType::File);
+        match std::mem::replace(&mut self.role, Role::Ended(Reason::Closed)) {
+            Role::Standalone(mut standalone) => self.end_standalone(&mut standalone, fate, host),
+            Role::Replicated(mut replicated) => {
+                replicated.awaits_lead_until = None;
+                if fate == Fate::Delete {
+                    // A replica that a fault has stopped cannot remove its logs.
+                    self.logged_as.take_if(|_| replicated.replica.local_peer().is_some());
+                    (result, has_files) = (replicated.replica.delete(&mut host.context()), false);
+                } else {
+                    replicated.replica.stop(&mut host.context());
+                }
+                drop(replicated.perform_outputs((&mut self.tenure, &mut self.waiters), host));
+                self.leave_group(host);
+            }
+            ended @ Role::Ended(_) => self.role = ended,
+        }
+        host.perform(Effect::StopListening);
+        host.perform(Effect::Show(Availability::Ended));
+        let files = has_files.then(|| {
+            let (storage, (account, name)) = (host.storage(), host.names());
+            (storage.directory.with_durability(storage.durability), account.to_owned(), name.to_owned())
+        });
+        Progress::Done(Ending { result, files })
+    }
+
+    fn end_standalone(&mut self, standalone: &mut Standalone, fate: Fate, host: &mut impl Host) {
+        let stream = &mut standalone.stream;
+        if fate == Fate::Delete {
+            stream.leave_origins(&mut host.context());
+            // Their files go with those of the stream, in one step.
+            stream.dismiss_consumers(&mut host.context());
+            // Without consumers, nothing is left to deliver.
+            let _ = standalone.advance(&mut self.waiters, host);
+            host.perform(Effect::Publish);
+        } else if fate == Fate::Stop
+            && let Err(error) = stream.stop(&mut host.context())
+        {
+            let (account, name) = host.names();
+            tracing::error!("JetStream stream '{account} > {name}' stopped with an error: {error}");
+        }
+        standalone.stream.stop_sourcing();
+        standalone.stream.abandon_batches(host.context().environment);
+        forward_subscriptions(&mut standalone.stream, host);
+    }
+
+    /// Ends the stream after a panic in one of its calls. Its files stay as they are. Dropping it may panic again.
+    pub fn fail(&mut self, host: &mut impl Host) {
+        let role = std::mem::replace(&mut self.role, Role::Ended(Reason::Failed));
+        host.perform(Effect::UncountMemory(self.storage));
+        host.perform(Effect::StopListening);
+        match role {
+            Role::Standalone(mut standalone) => standalone.stream.abandon_batches(host.context().environment),
+            Role::Replicated(_) => {
+                host.perform(Effect::Event(Event::Failed));
+                self.leave_group(host);
+            }
+            Role::Ended(_) if self.logged_as.is_some() => self.leave_group(host),
+            Role::Ended(_) => {}
+        }
+    }
+
+    fn leave_group(&self, host: &mut impl Host) {
+        host.perform(Effect::Show(Availability::Ended));
+        host.perform(Effect::Unsubscribe);
+        host.perform(Effect::Count(self.storage, Footprint::default()));
+        host.perform(Effect::Unregister);
+    }
+}
+
+impl fmt::Debug for StreamRunner {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.debug_struct("StreamRunner").field("tenure", &self.tenure).finish_non_exhaustive()
+    }
+}
+
+/// Passes on the subscriptions of a mirror or source. They must exist before the stream's requests are published.
+pub(crate) fn forward_subscriptions(stream: &mut Stream, host: &mut impl Host) {
+    while let Some(change) = stream.next_subscription_change() {
+        host.perform(Effect::Subscription(change));
+    }
+}
+
+pub(crate) fn log_error(host: &impl Host, error: impl fmt::Display) {
+    let (account, name) = host.names();
+    tracing::error!("JetStream stream '{account} > {name}': {error}");
+}
+
+#[cfg(test)]
+mod tests {
+    /// The limit is a size class of the allocator. What most streams do not use belongs in a `Box`.
+    #[test]
+    fn an_idle_replica_stays_in_its_size_class() {
+        let size = size_of::<super::Replicated>();
+        assert!(size <= 2560, "it takes {size} bytes");
+    }
+}

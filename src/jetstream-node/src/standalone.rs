@@ -1,0 +1,442 @@
+//! [`Standalone`]: a stream without a Raft group: when it syncs, delivers and is maintained.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Timestamp;
+use jetstream::{
+    ConsumerParts, Delivered, Input, StateWrites, Stream, WrittenStates, consumer_store_config, store_config,
+};
+use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StorageType, StreamConfig};
+use jetstream_meta::StreamReport;
+use jetstream_replica::{consumer_meta, stream_meta};
+use raft_group::StreamId;
+use store::{ConsumerStore, FileConsumerStore, MemoryConsumerStore, Position, SyncOutcome, SyncRequest};
+
+use crate::host::{Effect, Event, Host, SyncTarget};
+use crate::losses::LoggedLosses;
+use crate::runner::{forward_subscriptions, log_error};
+use crate::waiters::Waiters;
+
+/// How long after a change the maintenance of a stream is due.
+pub const MAINTENANCE_DELAY: Duration = Duration::from_secs(1);
+
+/// The pause between two steps of maintenance, if a stream needs many.
+pub(crate) const MAINTENANCE_PAUSE: Duration = Duration::from_millis(20);
+
+/// Messages that one consumer may deliver before others get their turn.
+const DELIVERY_BUDGET: usize = 256;
+
+/// Bytes that may arrive during a sync before they are written, although they cannot be synced yet.
+const UNWRITTEN_BYTES_MAX: usize = 1 << 20;
+
+/// The state is written after so many bytes, to bound what a start after a kill reads.
+const CHECKPOINT_BYTES: u64 = 128 << 20;
+
+/// How long the timers of a stream wait after its store has failed.
+const FAILED_PAUSE: Duration = Duration::from_secs(60);
+
+/// The interval of attempts to sync changes after the disk was full, if clients wait for them.
+const FULL_PAUSE: Duration = Duration::from_secs(1);
+
+/// After so long without a change, a stream frees its caches. The allocator returns them to the system 10 s later.
+const REST_DELAY_MAX: Duration = Duration::from_secs(35);
+
+pub(crate) struct Standalone {
+    pub(crate) stream: Box<Stream>,
+    /// Consumers that have files and cannot run, each with the reason.
+    pub(crate) offline_consumers: BTreeMap<String, String>,
+    /// Whether its subjects lead to it, and its mirror or sources run.
+    is_started: bool,
+    syncs: Syncs,
+    /// A version of the configuration that is reported when its position is durable.
+    unreported: Option<Box<(Position, StreamId, u64)>>,
+    /// Whether a message has arrived in this round.
+    has_news: bool,
+    bytes_since_checkpoint: u64,
+    /// How far the store had come at the last maintenance.
+    idle_since: Option<Position>,
+    /// When the stream counts as idle if it stays there; `None` once its memory is freed.
+    rest_at: Option<Timestamp>,
+    losses: LoggedLosses,
+}
+
+/// The syncs of a stream that are under way or due.
+#[derive(Default)]
+struct Syncs {
+    is_syncing: bool,
+    has_synced: bool,
+    consumers: u32,
+    is_maintaining: bool,
+    /// Whether a request has changed something that must be synced although no message waits for it.
+    has_changes: bool,
+    unwritten_bytes: usize,
+    /// Whether no further sync may begin, see [`Standalone::drain`].
+    is_draining: bool,
+}
+
+/// The next step of a stream's maintenance.
+#[derive(Debug)]
+pub struct MaintenanceStep {
+    is_checkpoint: bool,
+    stage: Stage,
+}
+
+#[derive(Debug)]
+enum Stage {
+    First,
+    StatesWritten(WrittenStates),
+    Synced(SyncOutcome),
+}
+
+/// A part of the maintenance that waits for the disk. The runner takes messages meanwhile.
+#[derive(Debug)]
+pub struct MaintenanceJob {
+    is_checkpoint: bool,
+    job: Job,
+}
+
+#[derive(Debug)]
+enum Job {
+    WriteStates(StateWrites),
+    Sync(SyncRequest),
+}
+
+impl MaintenanceStep {
+    /// Returns the first step. `is_checkpoint`: the time of an [`Effect::CheckpointAt`] has come.
+    #[must_use]
+    pub fn first(is_checkpoint: bool) -> Self {
+        Self { is_checkpoint, stage: Stage::First }
+    }
+}
+
+impl MaintenanceJob {
+    /// Does the job. The caller passes the result to the runner, unless it has seen [`Effect::CloseFiles`].
+    #[must_use]
+    pub fn run(self) -> MaintenanceStep {
+        let stage = match self.job {
+            Job::WriteStates(writes) => Stage::StatesWritten(writes.run()),
+            Job::Sync(request) => Stage::Synced(request.run()),
+        };
+        MaintenanceStep { is_checkpoint: self.is_checkpoint, stage }
+    }
+}
+
+impl Standalone {
+    pub(crate) fn new(stream: Box<Stream>) -> Box<Self> {
+        Box::new(Self {
+            stream,
+            offline_consumers: BTreeMap::new(),
+            is_started: false,
+            syncs: Syncs::default(),
+            unreported: None,
+            has_news: false,
+            bytes_since_checkpoint: 0,
+            idle_since: None,
+            rest_at: None,
+            losses: LoggedLosses::default(),
+        })
+    }
+
+    /// Lets its subjects lead to it, and starts its mirror or sources, once.
+    pub(crate) fn start(&mut self, host: &mut impl Host) {
+        if std::mem::replace(&mut self.is_started, true) {
+            return;
+        }
+        let config = Arc::clone(self.stream.shared_config());
+        let has_origins = config.mirror.is_some() || !config.sources.is_empty();
+        host.perform(Effect::Subscribe(config));
+        if has_origins && let Err(error) = self.changing().start_sourcing(&mut host.context()) {
+            log_error(host, error);
+        }
+    }
+
+    /// Returns the stream for a change, which the next round syncs.
+    pub(crate) fn changing(&mut self) -> &mut Stream {
+        self.syncs.has_changes = true;
+        &mut self.stream
+    }
+
+    #[inline]
+    pub(crate) fn count_message(&mut self, input: &Input<'_>) {
+        let len = input.subject.len() + input.reply.len() + input.headers.len() + input.payload.len();
+        self.syncs.unwritten_bytes += len;
+        self.bytes_since_checkpoint += len as u64;
+        self.has_news = true;
+    }
+
+    pub(crate) fn handle_synced(&mut self, target: SyncTarget, outcome: SyncOutcome, host: &mut impl Host) {
+        match target {
+            SyncTarget::Messages => {
+                self.syncs.is_syncing = false;
+                self.stream.handle_synced(outcome, &mut host.context());
+            }
+            SyncTarget::Consumer(id) => {
+                debug_assert!(self.syncs.consumers > 0, "each outcome belongs to a sync of this stream");
+                self.syncs.consumers = self.syncs.consumers.saturating_sub(1);
+                self.stream.handle_consumer_synced(id, outcome, &mut host.context());
+            }
+        }
+    }
+
+    /// Starts no further sync. Returns whether the outcomes of all syncs have arrived. The caller makes the rest durable.
+    ///
+    /// A stream must wait for them before it stops or becomes a replica. A state that is written earlier does not say what a sync
+    /// covers. And a late outcome would reach the next stream of this runner, whose consumers have the same IDs, and confirm
+    /// changes that were never synced.
+    pub(crate) fn drain(&mut self) -> bool {
+        self.syncs.is_draining = true;
+        !self.syncs.is_syncing && self.syncs.consumers == 0 && !self.syncs.is_maintaining
+    }
+
+    /// Makes everything durable on this thread, after [`Self::drain`].
+    pub(crate) fn finish_syncs(&mut self, waiters: &mut Waiters, host: &mut impl Host) {
+        let (stream, context) = (&mut self.stream, &mut host.context());
+        while let Some(request) = stream.start_sync(context) {
+            stream.handle_synced(request.run(), context);
+        }
+        for (consumer, request) in stream.start_consumer_syncs(context) {
+            stream.handle_consumer_synced(consumer, request.run(), context);
+        }
+        self.answer(waiters, host);
+    }
+
+    /// Starts syncs, and lets consumers deliver. Returns also when the next round is due without an input.
+    pub(crate) fn advance(&mut self, waiters: &mut Waiters, host: &mut impl Host) -> (Delivered, Option<Timestamp>) {
+        // A stream without syncs has much to write; that is left to maintenance.
+        if self.syncs.has_synced {
+            self.write_checkpoint_if_due(host);
+        }
+        if !self.syncs.is_draining {
+            self.start_sync(waiters.has_answers(), host);
+        }
+        self.answer(waiters, host);
+        let (stream, now) = (&mut self.stream, host.context().now);
+        let delivered = stream.deliver(DELIVERY_BUDGET, &mut host.context());
+        if !self.syncs.is_draining {
+            let requests = stream.start_consumer_syncs(&mut host.context());
+            for (consumer, request) in requests {
+                self.syncs.consumers += 1;
+                host.perform(Effect::Sync(SyncTarget::Consumer(consumer), request));
+            }
+        }
+        // Maintenance rewrites damaged blocks, so that a start after a kill loses nothing more.
+        let has_damage = self.losses.report(host.names().0, stream);
+        if std::mem::take(&mut self.has_news) || has_damage {
+            host.perform(Effect::MaintainAt(now.wall + MAINTENANCE_DELAY));
+        }
+        host.perform(Effect::Count(stream.config().storage, stream.footprint()));
+        let mut deadline = stream.next_deadline(now).map(|(at, _)| at);
+        if let Some(at) = deadline.as_mut().filter(|_| stream.failure().is_some()) {
+            // What is due cannot be done, now or soon, and each attempt is logged.
+            *at = (*at).max(now.wall + FAILED_PAUSE);
+        }
+        if stream.obstacle().is_some() && (waiters.has_answers() || self.unreported.is_some() || stream.has_waiting()) {
+            // Only another attempt shows that there is space again.
+            deadline = deadline.into_iter().chain([now.wall + FULL_PAUSE]).min();
+        }
+        forward_subscriptions(stream, host);
+        (delivered, deadline)
+    }
+
+    fn start_sync(&mut self, has_answers: bool, host: &mut impl Host) {
+        let syncs = &mut self.syncs;
+        let is_wanted = syncs.has_changes || has_answers || self.unreported.is_some() || self.stream.has_waiting();
+        if syncs.unwritten_bytes > UNWRITTEN_BYTES_MAX || (is_wanted && !syncs.is_syncing) {
+            syncs.has_changes &= syncs.is_syncing;
+            syncs.unwritten_bytes = 0;
+            let request = self.stream.start_sync(&mut host.context());
+            if let Some(request) = request {
+                (syncs.is_syncing, syncs.has_synced) = (true, true);
+                host.perform(Effect::Sync(SyncTarget::Messages, request));
+            }
+        }
+    }
+
+    /// Ends the waiting for changes that are durable, and for all of them if nothing becomes durable any more.
+    pub(crate) fn answer(&mut self, waiters: &mut Waiters, host: &mut impl Host) {
+        let stream = &self.stream;
+        let outcome = |position| {
+            let failed = || Some(Err(ErrorCode::StreamStoreFailed.because(stream.failure()?)));
+            if stream.is_durable(position) { Some(Ok(())) } else { failed() }
+        };
+        if waiters.has_answers() {
+            waiters.answer(host.context().outputs, outcome);
+        }
+        waiters.release(|position| stream.is_settled(position));
+        if let Some(unreported) = self.unreported.take_if(|unreported| outcome(unreported.0).is_some()) {
+            let (_, id, config_version) = *unreported;
+            host.perform(Effect::Event(Event::Report(id, StreamReport::Serving { config_version })));
+        }
+    }
+
+    /// Takes the configuration of the cluster metadata, and reports its version when that is durable.
+    pub(crate) fn follow(
+        &mut self,
+        id: StreamId,
+        (config, config_version): (&StreamConfig, u64),
+        host: &mut impl Host,
+    ) -> Result<(), ApiError> {
+        self.start(host);
+        if self.stream.config() == config {
+            host.perform(Effect::Event(Event::Report(id, StreamReport::Serving { config_version })));
+            return Ok(());
+        }
+        self.update(config, host)?;
+        // Only the removals that lower limits cause are still to be synced; the next start repeats them.
+        self.unreported = Some(Box::new((self.stream.assigned(), id, config_version)));
+        Ok(())
+    }
+
+    /// Writes another configuration and puts it in force. After an error, the old one stays.
+    pub(crate) fn update(&mut self, config: &StreamConfig, host: &mut impl Host) -> Result<(), ApiError> {
+        let (old, created, storage) = (Arc::clone(self.stream.shared_config()), self.stream.created(), host.storage());
+        let (directory, account) = (storage.directory.with_durability(storage.durability), host.names().0.to_owned());
+        let write = |config: &StreamConfig| match config.storage {
+            StorageType::Memory => Ok(()),
+            StorageType::File => directory.update_stream(&account, &old.name, &stream_meta(config, created)),
+        };
+        write(config).map_err(|error| ErrorCode::StreamUpdate.because(error))?;
+        if let Err(error) = self.changing().update(config.clone(), &mut host.context()) {
+            if let Err(error) = write(&old) {
+                tracing::error!("JetStream stream '{account} > {}' has a new configuration on disk: {error}", old.name);
+            }
+            return Err(error);
+        }
+        host.perform(Effect::Configure(Arc::clone(self.stream.shared_config())));
+        host.perform(Effect::Subscribe(Arc::clone(self.stream.shared_config())));
+        Ok(())
+    }
+
+    /// Creates a consumer with its files. They are durable after the next commit of the journal.
+    pub(crate) fn add_consumer(&mut self, config: ConsumerConfig, host: &mut impl Host) -> Result<(), ApiError> {
+        let (storage, name, created) = (host.storage(), config.name.clone(), host.context().now.wall);
+        let of_stream = self.stream.config();
+        let durability = store_config(of_stream, storage.is_encrypted, storage.durability).durability;
+        let of_store = consumer_store_config(&config, durability);
+        // Mirrors and sources create their consumers again after a restart.
+        let store: Box<dyn ConsumerStore> =
+            if config.mem_storage || config.direct || of_stream.storage == StorageType::Memory {
+                Box::new(MemoryConsumerStore::new(of_store))
+            } else {
+                let location = storage.directory.consumer_location(host.names().0, &of_stream.name, &name);
+                let made = storage.directory.create_consumer(location, of_store, &consumer_meta(&config, created));
+                Box::new(made.map_err(|error| ErrorCode::ConsumerStoreFailed.because(error))?)
+            };
+        // It may deliver everything at once, and nothing may follow.
+        host.perform(Effect::MaintainAt(created + MAINTENANCE_DELAY));
+        let (stream, context) = (self.changing(), &mut host.context());
+        stream.add_consumer(ConsumerParts { config, created, store }, context)?;
+        // Its start position must survive a crash.
+        stream.with_consumer(&name, context, |consumer, upstream, context| {
+            if let Some(request) = consumer.start_sync(upstream, context) {
+                consumer.handle_synced(request.run(), upstream, context);
+            }
+        });
+        Ok(())
+    }
+
+    /// Removes the files of a consumer that cannot run, durably. Returns whether there was one.
+    pub(crate) fn delete_offline_consumer(&mut self, name: &str, host: &mut impl Host) -> Result<bool, ApiError> {
+        if !self.offline_consumers.contains_key(name) {
+            return Ok(false);
+        }
+        let (account, stream) = host.names();
+        let location = host.storage().directory.consumer_location(account, stream, name);
+        FileConsumerStore::remove(&location).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
+        self.offline_consumers.remove(name);
+        if self.offline_consumers.is_empty() {
+            self.changing().record_no_absent_consumer(&mut host.context());
+        }
+        Ok(true)
+    }
+
+    /// Takes a step of maintenance: the states of consumers, then a slow part of the store or several quick ones.
+    pub(crate) fn maintain(
+        &mut self,
+        MaintenanceStep { is_checkpoint, stage }: MaintenanceStep,
+        has_time: impl Fn() -> bool,
+        host: &mut impl Host,
+    ) -> Option<MaintenanceJob> {
+        let (now, was_slow) = (host.context().now.wall, matches!(stage, Stage::Synced(_)));
+        let mut job = None;
+        match stage {
+            Stage::First if self.syncs.is_draining => {}
+            Stage::First => {
+                job = Some(self.stream.start_state_writes(now)).filter(|it| !it.is_empty()).map(Job::WriteStates);
+            }
+            Stage::StatesWritten(written) => self.stream.handle_state_writes(written),
+            Stage::Synced(outcome) => self.stream.handle_synced(outcome, &mut host.context()),
+        }
+        if job.is_none() && !was_slow && !self.syncs.is_draining {
+            let has_much = self.bytes_since_checkpoint >= CHECKPOINT_BYTES;
+            job = self.stream.start_maintenance_sync(has_much, &mut host.context()).map(Job::Sync);
+            if has_much && job.is_some() {
+                self.bytes_since_checkpoint = 0;
+            }
+        }
+        self.syncs.is_maintaining = job.is_some();
+        if job.is_some() || self.syncs.is_draining {
+            return job.map(|job| MaintenanceJob { is_checkpoint, job });
+        }
+
+        for (consumer, error) in self.changing().maintain_consumers(now) {
+            let (account, stream) = host.names();
+            tracing::error!("JetStream consumer '{account} > {stream} > {consumer}': {error}");
+        }
+        if let Some(at) = self.stream.next_consumer_maintenance() {
+            host.perform(Effect::MaintainAt(at.max(now + MAINTENANCE_PAUSE)));
+        }
+        // As long as something can be done while the stream takes messages, the rest waits.
+        let has_more = was_slow || self.maintain_store(now, has_time, host);
+        self.write_checkpoint_if_due(host);
+        let interval = host.storage().checkpoint_interval;
+        if let Some(at) = self.rest_if_idle(now, interval.min(REST_DELAY_MAX), is_checkpoint) {
+            host.perform(Effect::MaintainAt(at));
+        }
+        let next =
+            if has_more { Effect::MaintainAt(now + MAINTENANCE_PAUSE) } else { Effect::CheckpointAt(now + interval) };
+        host.perform(next);
+        None
+    }
+
+    /// Returns whether there is more to do.
+    fn maintain_store(&mut self, now: Timestamp, has_time: impl Fn() -> bool, host: &impl Host) -> bool {
+        loop {
+            match self.stream.maintain(now) {
+                Ok(true) if has_time() => {}
+                Ok(has_more) => return has_more,
+                // The log has the reason already.
+                Err(error) if error.is_disk_full() && self.stream.obstacle().is_some() => return false,
+                Err(error) => {
+                    log_error(host, error);
+                    return false;
+                }
+            }
+        }
+    }
+
+    /// Writes the state between two syncs, if much has arrived. The next sync reports what that has made durable.
+    fn write_checkpoint_if_due(&mut self, host: &impl Host) {
+        if self.bytes_since_checkpoint >= CHECKPOINT_BYTES && !self.syncs.is_syncing {
+            self.bytes_since_checkpoint = 0;
+            if let Err(error) = self.stream.checkpoint() {
+                log_error(host, error);
+            }
+        }
+    }
+
+    /// Frees memory that only makes reading faster: when nothing has changed for `delay`, and after that at each checkpoint.
+    /// Returns when to call again.
+    fn rest_if_idle(&mut self, now: Timestamp, delay: Duration, is_checkpoint: bool) -> Option<Timestamp> {
+        let is_due = self.rest_at.map_or(is_checkpoint, |at| at <= now);
+        let position = self.stream.rest_if_idle(self.idle_since.filter(|_| is_due));
+        if self.idle_since.replace(position) != Some(position) {
+            self.rest_at = Some(now + delay);
+        } else if is_due {
+            self.rest_at = None;
+        }
+        self.rest_at
+    }
+}

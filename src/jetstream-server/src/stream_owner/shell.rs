@@ -1,0 +1,413 @@
+//! [`Shell`]: passes the inbox to the runner of a stream and performs its effects, during one claim. It decides nothing.
+
+use std::ops::Deref;
+use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
+
+use clock::{Moment, Timestamp};
+use jetstream::{
+    BatchKind, Delivered, Environment, Footprint, InterestWatch, OutputMessage, Outputs, PublishLimits, StreamContext,
+    TraceResult,
+};
+use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig};
+use jetstream_node::{Availability, Effect, Event, Host, Storage, StreamRunner, Tenure};
+use jetstream_replica::{ReplicaSettings, SyncSettings};
+use monitor_api::message_trace::TraceJetStream;
+use raft_group::{HostEffect, Lane, Liveness, LogTrust, ServerId, StoredLog, StreamId};
+use raft_node::{GroupOwner, LogKind, Node, Registration};
+use server_core::{Batch, Message, publish_all};
+use threads::fault::{self, Fault};
+
+use super::StreamOwner;
+use crate::inbox::Inbox;
+use crate::sync_pool::Job;
+
+/// Room that is kept for messages to clients.
+const KEPT_OUTPUT_BYTES: usize = 1 << 20;
+
+/// A part of a transfer of this size ends the rounds of a thread. A worker continues.
+const BULK_BYTES_MIN: usize = 64 << 10;
+
+/// What the shell keeps between two claims.
+#[derive(Default)]
+pub(super) struct Workspace {
+    /// What was taken from the inbox; `None` while the stream is idle.
+    taken: Option<Box<Inbox>>,
+    outputs: Outputs,
+    /// What is passed on when the claim is released.
+    events: Vec<Event>,
+    registration: Option<Box<Registration>>,
+    /// Whether messages wait in the inbox until the runner accepts them.
+    is_holding: bool,
+    /// The latest time of any thread that has held the claim.
+    now: Moment,
+}
+
+/// Whether a stream has something left to do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Round {
+    Done,
+    More,
+}
+
+/// What the holder of the claim sets and any thread reads.
+#[derive(Debug, Default)]
+pub(super) struct Shown {
+    availability: AtomicU8,
+    tenure: AtomicU32,
+}
+
+/// The server as the runner of a stream sees it.
+pub(crate) struct Shell<'a> {
+    owner: &'a StreamOwner,
+    environment: Surroundings<'a>,
+    workspace: &'a mut Workspace,
+    batch: &'a mut Batch,
+    has_sent_bulk: bool,
+}
+
+/// The account and the server as a stream sees them.
+struct Surroundings<'a>(&'a StreamOwner);
+
+/// What is known of all servers.
+pub(crate) struct Servers(arc_swap::Guard<Arc<Liveness>>);
+
+impl Workspace {
+    pub(super) fn take_events(&mut self) -> Vec<Event> {
+        std::mem::take(&mut self.events)
+    }
+}
+
+impl Shown {
+    /// In the order of their declaration.
+    const AVAILABILITIES: [Availability; 5] = [
+        Availability::Serving,
+        Availability::HandingOver,
+        Availability::Current,
+        Availability::Behind,
+        Availability::Ended,
+    ];
+
+    pub(super) fn availability(&self) -> Availability {
+        Self::AVAILABILITIES[usize::from(self.availability.load(Ordering::Acquire))]
+    }
+
+    pub(super) fn tenure(&self) -> Tenure {
+        Tenure(self.tenure.load(Ordering::Acquire))
+    }
+}
+
+impl<'a> Shell<'a> {
+    pub(super) fn new(owner: &'a StreamOwner, workspace: &'a mut Workspace, batch: &'a mut Batch) -> Self {
+        // Another thread may have run a replica with a later time, and its time must not go back.
+        if workspace.now > batch.now.mono && workspace.registration.is_some() {
+            batch.now.wall = batch.now.wall + workspace.now.since(batch.now.mono);
+            batch.now.mono = workspace.now;
+        }
+        workspace.now = batch.now.mono;
+        Self { owner, environment: Surroundings(owner), workspace, batch, has_sent_bulk: false }
+    }
+
+    /// Runs rounds until nothing is left, or `rounds` are over. `is_due`: the first one runs even if the inbox is empty.
+    pub(super) fn run_rounds(&mut self, runner: &mut StreamRunner, rounds: usize, mut is_due: bool) -> Round {
+        for _ in 0..rounds {
+            if !self.feed(runner) && !is_due {
+                return Round::Done;
+            }
+            is_due = runner.advance(self) == Delivered::More;
+            if self.workspace.is_holding && runner.is_accepting(self) {
+                (self.workspace.is_holding, is_due) = (false, true);
+                self.owner.inbox.lock().hold(false);
+            }
+            // Entries and acknowledgements leave when the batch is flushed, and must not wait for the next parts.
+            if std::mem::take(&mut self.has_sent_bulk) {
+                break;
+            }
+        }
+        if is_due || !self.owner.inbox.lock().is_empty() { Round::More } else { Round::Done }
+    }
+
+    /// Passes the runner what waits in the inbox. Returns whether there was anything.
+    pub(super) fn feed(&mut self, runner: &mut StreamRunner) -> bool {
+        let mut inbox = self.owner.inbox.lock();
+        if inbox.has_nothing() {
+            return false;
+        }
+        let mut taken = self.workspace.taken.take().unwrap_or_default();
+        taken.clear();
+        let has_messages = inbox.take_inputs(&mut taken);
+        drop(inbox);
+        let mut is_fed = !taken.inputs.is_empty();
+        taken.inputs.drain(..).for_each(|input| runner.handle_input(input, self));
+        if has_messages && runner.is_accepting(self) {
+            self.owner.inbox.lock().take_messages(&mut taken);
+            (self.workspace.is_holding, is_fed) = (false, true);
+            if let Err(fault) = fault::catch(|| self.pass_messages(runner, &mut taken)) {
+                // A failed runner rejects each of them.
+                self.fail(runner, &fault);
+                self.pass_messages(runner, &mut taken);
+            }
+        } else if has_messages {
+            // The step that follows ends the hold if the reason is over.
+            self.workspace.is_holding = true;
+            is_fed |= !self.owner.inbox.lock().hold(true);
+        }
+        self.workspace.taken = Some(taken);
+        is_fed
+    }
+
+    fn pass_messages(&mut self, runner: &mut StreamRunner, taken: &mut Inbox) {
+        let (owner, published) = (self.owner, &self.owner.context.published);
+        for reply in &taken.refused {
+            let response = PubAckResponse::refused(&owner.name, ErrorCode::StreamTooManyRequests.error());
+            let body = jetstream_api::json::encode(&response);
+            self.workspace.outputs.send(reply, b"", b"NATS/1.0 429 Too Many Requests\r\n\r\n", &body);
+        }
+        taken.listened_to.iter().for_each(|consumer| runner.handle_interest(consumer, self));
+        let (mut awaited, mut results) = (std::mem::take(&mut taken.traced).into_iter().peekable(), Vec::new());
+        for (place, input) in taken.iter().enumerate() {
+            match awaited.next_if(|awaited| awaited.place == place) {
+                Some(awaited) => results.push((awaited.verdict, runner.handle_traced(&input, awaited.is_only, self))),
+                None => runner.handle_message(&input, self),
+            }
+        }
+        for (verdict, result) in results {
+            let event = traced(&owner.name, self.batch.now.wall, result);
+            verdict.tell(self.batch, published, &published.view(), event);
+        }
+    }
+
+    /// Ends the stream after a panic in it. What it was about to publish is dropped.
+    pub(super) fn fail(&mut self, runner: &mut StreamRunner, fault: &Fault) {
+        let (account, name) = (self.owner.account.name(), &self.owner.name);
+        fault.report(format_args!("the JetStream stream '{account} > {name}' has ended"));
+        if fault::catch(|| runner.fail(self)).is_err() {
+            tracing::error!("What was left of the JetStream stream '{account} > {name}' could not be released");
+        }
+        self.workspace.outputs = Outputs::default();
+        self.workspace.is_holding = false;
+        self.owner.inbox.lock().hold(false);
+        let _ = runner.advance(self);
+    }
+
+    /// Gives back the room of messages that came and went. Many streams that are used in turn would each keep their own.
+    pub(super) fn release_buffers(&mut self) {
+        self.workspace.taken = None;
+        if self.workspace.outputs.is_empty() {
+            self.workspace.outputs = Outputs::default();
+        }
+        self.owner.inbox.lock().release();
+    }
+
+    fn node(&self) -> &'a Arc<Node> {
+        self.owner.context.cluster().expect("only a cluster assigns replicas").node()
+    }
+
+    fn publish(&mut self) {
+        let (outputs, published) = (&mut self.workspace.outputs, &self.owner.context.published);
+        if outputs.is_empty() {
+            return;
+        }
+        let messages = outputs.iter().filter_map(|output| {
+            let header_length = (output.header_length > 0).then_some(output.header_length);
+            let OutputMessage { to, subject, reply, body, is_request, .. } = output;
+            let message = Message::checked(to, reply, header_length, body)?;
+            Some((Message { shown: protocol::Word::required(subject)?, ..message }, is_request))
+        });
+        publish_all(self.batch, &published.counters, &published.view(), self.owner.account.state(), messages);
+        outputs.clear(KEPT_OUTPUT_BYTES);
+    }
+
+    fn configure(&self, config: Arc<StreamConfig>) {
+        let (owner, old) = (self.owner, self.owner.config());
+        if old != config {
+            owner.config.store(Arc::clone(&config));
+            // An owner that is not in the account has no reservation.
+            if let Some(me) = owner.account.stream(&owner.name).filter(|listed| std::ptr::eq(&**listed, owner)) {
+                owner.account.record_updated(&me, &old, &config);
+            }
+        }
+    }
+
+    fn report_slowing(&self, server: Option<ServerId>) {
+        let (account, stream) = self.names();
+        let Some(id) = server else {
+            return tracing::info!("JetStream stream '{account} > {stream}' no longer slows down its publishers");
+        };
+        let name = self.node().server(id).map_or_else(|| id.to_string(), |server| server.name.clone());
+        tracing::warn!(
+            "JetStream stream '{account} > {stream}' slows down its publishers, so that its replica on {name:?} can catch up"
+        );
+    }
+}
+
+impl Host for Shell<'_> {
+    type Servers = Servers;
+
+    #[inline]
+    fn context(&mut self) -> StreamContext<'_> {
+        let (outputs, environment) = (&mut self.workspace.outputs, &self.environment);
+        StreamContext { now: self.batch.now, outputs, rng: &mut self.batch.rng, environment }
+    }
+
+    fn perform(&mut self, effect: Effect) {
+        let (owner, context, registration) = (self.owner, &self.owner.context, self.workspace.registration.as_deref());
+        match effect {
+            Effect::Publish => self.publish(),
+            Effect::Subscribe(config) => owner.subjects.subscribe(owner, &config.subjects),
+            Effect::Unsubscribe => owner.subjects.unsubscribe(owner),
+            Effect::Withdraw(is_withdrawn) => owner.subjects.set_withdrawn(owner, is_withdrawn),
+            Effect::Subscription(change) => owner.listening.apply(owner, change),
+            Effect::StopListening => owner.listening.clear(),
+            Effect::Configure(config) => self.configure(config),
+            Effect::Count(storage, footprint) => owner.account.usage().count(&owner.usage, storage, footprint),
+            Effect::UncountMemory(storage) => owner.account.usage().uncount_memory(&owner.usage, storage),
+            Effect::Show(availability) => owner.shown.availability.store(availability as u8, Ordering::Release),
+            Effect::Tenure(tenure) => owner.shown.tenure.store(tenure.0, Ordering::Release),
+            Effect::Sync(target, request) => {
+                if let Some(me) = owner.me.upgrade() {
+                    context.sync_pool.push(Job::Sync(me, target, request));
+                }
+            }
+            Effect::Work(work) => match owner.me.upgrade() {
+                Some(me) if work.is_transfer() => context.transfer_pool.push(Job::Transfer(me, work)),
+                Some(me) => context.sync_pool.push(Job::Work(me, work)),
+                None => {}
+            },
+            Effect::CloseFiles => owner.files.close(),
+            Effect::WakeAt(at) if owner.deadline.set(at) => context.timers.push(at, Weak::clone(&owner.me)),
+            Effect::CheckpointAt(at) if owner.checkpoint.set(at) => {
+                context.maintenance.push(at, Weak::clone(&owner.me))
+            }
+            Effect::WakeAt(_) | Effect::CheckpointAt(_) => {}
+            Effect::MaintainAt(at) => owner.ask_maintenance(at),
+            Effect::Register(stream, storage) => {
+                let kind = if storage == StorageType::Memory { LogKind::Memory } else { LogKind::Disk };
+                let me: Weak<dyn GroupOwner> = Weak::<StreamOwner>::clone(&owner.me);
+                self.workspace.registration = Some(Box::new(self.node().register(stream, kind, me, self.batch)));
+            }
+            Effect::Unregister => self.workspace.registration = None,
+            Effect::Raft(effect) => {
+                self.has_sent_bulk |=
+                    matches!(&effect, HostEffect::Control(_, Lane::Bulk, bytes) if bytes.len() >= BULK_BYTES_MIN);
+                if let Some(registration) = registration {
+                    registration.perform(effect, self.batch);
+                }
+            }
+            Effect::SendSoon(to, message) => {
+                if let Some(registration) = registration {
+                    registration.send_soon(to, message, self.batch);
+                }
+            }
+            Effect::EraseLog => registration.into_iter().for_each(Registration::erase_compacted),
+            Effect::SlowingFor(server) => self.report_slowing(server),
+            Effect::Event(event) => self.workspace.events.push(event),
+        }
+    }
+
+    fn names(&self) -> (&str, &str) {
+        (self.owner.account.name(), &self.owner.name)
+    }
+
+    fn storage(&self) -> Storage {
+        let (directory, settings) = (self.owner.context.directory.clone(), self.owner.context.settings());
+        let (durability, checkpoint_interval) = (settings.durability, settings.checkpoint_interval);
+        Storage { directory, is_encrypted: settings.keys.is_some(), durability, checkpoint_interval }
+    }
+
+    fn servers(&self) -> Servers {
+        Servers(self.node().liveness())
+    }
+
+    fn replica_settings(&self, stream: StreamId) -> Arc<ReplicaSettings> {
+        let context = &self.owner.context;
+        let settings = context.replica_settings.get_or_init(|| {
+            let server = context.settings();
+            Arc::new(ReplicaSettings {
+                raft: self.node().group_settings(stream),
+                directory: context.directory.clone(),
+                is_encrypted: server.keys.is_some(),
+                domain: server.domain.clone(),
+                block_len: None,
+                snapshot_bytes: None,
+                sync: SyncSettings { bytes_in_transit_max: server.catchup_bytes_max, ..SyncSettings::default() },
+            })
+        });
+        Arc::clone(settings)
+    }
+
+    /// A copy, because threads that read links must not wait for this one's disk.
+    fn log_trust(&self) -> LogTrust {
+        self.node().log_trust().clone()
+    }
+
+    fn take_logs(&mut self, stream: StreamId) -> Vec<StoredLog> {
+        self.node().take_logs(stream)
+    }
+}
+
+impl Deref for Servers {
+    type Target = Liveness;
+
+    fn deref(&self) -> &Liveness {
+        &self.0
+    }
+}
+
+impl Surroundings<'_> {
+    fn open_batches(&self, kind: BatchKind) -> &AtomicU64 {
+        let [atomic, fast] = &self.0.context.batches;
+        match kind {
+            BatchKind::Atomic => atomic,
+            BatchKind::Fast => fast,
+        }
+    }
+}
+
+impl Environment for Surroundings<'_> {
+    fn is_reachable(&self, subject: &[u8]) -> bool {
+        self.has_interest(subject)
+    }
+
+    fn has_interest(&self, subject: &[u8]) -> bool {
+        self.0.account.state().has_receiver(subject)
+    }
+
+    fn has_listener(&self, subject: &[u8], group: &[u8]) -> bool {
+        self.0.account.state().has_listener(subject, group)
+    }
+
+    fn watch_interest(&self, subject: &[u8], stream: &str, consumer: &str) -> Option<InterestWatch> {
+        let (owner, consumer) = (Arc::downgrade(&self.0.account.stream(stream)?), consumer.to_owned());
+        let notice = move || owner.upgrade().into_iter().for_each(|owner| owner.record_listener(&consumer));
+        Some(Box::new(self.0.account.state().interest.watch(subject, notice)))
+    }
+
+    fn pressure(&self, subject: &[u8]) -> u8 {
+        self.0.account.state().pressure(subject)
+    }
+
+    fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
+        self.0.account.admit_bytes(&self.0.usage, storage, (held, more))
+    }
+
+    fn publish_limits(&self) -> PublishLimits {
+        self.0.context.settings().publish
+    }
+
+    fn open_batch(&self, kind: BatchKind) -> bool {
+        let max = self.0.context.queues.batches_max;
+        let add = |open| (open < max).then_some(open + 1);
+        self.open_batches(kind).fetch_update(Ordering::AcqRel, Ordering::Relaxed, add).is_ok()
+    }
+
+    fn close_batch(&self, kind: BatchKind) {
+        let _ = self.open_batches(kind).fetch_update(Ordering::AcqRel, Ordering::Relaxed, |open| open.checked_sub(1));
+    }
+}
+
+/// Returns the event in the trace of a message that has reached a stream.
+pub(super) fn traced(stream: &str, timestamp: Timestamp, result: TraceResult) -> TraceJetStream {
+    let TraceResult { subject, has_no_interest: no_interest, refusal: error } = result;
+    TraceJetStream { timestamp, stream: stream.to_owned(), subject, no_interest, error }
+}

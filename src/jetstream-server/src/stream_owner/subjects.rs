@@ -1,0 +1,230 @@
+//! [`Subjects`]: the subscriptions through which messages reach a stream, in its account and in those that export to it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use ::account::{ImportedStream, ShadowSubscription};
+use arc_swap::ArcSwapOption;
+use clock::Timestamp;
+use jetstream::InputKind;
+use parking_lot::Mutex;
+use server_core::{
+    AccountState, Batch, Fence, InternalDelivery, InternalReceiver, Receiver, Scope, Subscription, SubscriptionRef,
+    Traced,
+};
+
+use super::StreamOwner;
+
+/// The subscriptions of one stream.
+#[derive(Default)]
+pub(crate) struct Subjects {
+    subscriptions: Mutex<Vec<SubscriptionRef>>,
+    /// Locked after `subscriptions`.
+    imported: Mutex<Vec<ImportedSubject>>,
+    /// Whether other servers must not learn of the subscriptions; changed under their lock.
+    is_withdrawn: AtomicBool,
+    is_retired: AtomicBool,
+    /// What it has announced to other servers for its consumers.
+    announced: Mutex<Option<Box<[String; 4]>>>,
+    /// Raised when it began to serve in a cluster.
+    fence: ArcSwapOption<Fence>,
+}
+
+/// One subscription in an exporting account.
+struct ImportedSubject {
+    exporter: Arc<AccountState>,
+    import: Arc<ImportedStream>,
+    subscription: SubscriptionRef,
+}
+
+struct ImportReceiver {
+    owner: Arc<StreamOwner>,
+    import: Arc<ImportedStream>,
+}
+
+impl InternalReceiver for ImportReceiver {
+    fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
+        // A trace ends at the border of the account.
+        if message.trace.is_some_and(|trace| trace.is_only()) {
+            return;
+        }
+        let local = self.import.local_subject(message.subject);
+        let subject = if message.shown == message.subject { &*local } else { message.shown };
+        self.owner.take(InputKind::Publish, batch, &InternalDelivery { subject, trace: None, ..*message });
+    }
+
+    fn is_importer(&self) -> bool {
+        true
+    }
+
+    fn trace(&self, _message: &InternalDelivery<'_>, _now: Timestamp) -> Traced {
+        Traced::Followed
+    }
+}
+
+impl Subjects {
+    /// Ends all subscriptions for good.
+    pub(super) fn retire(&self, owner: &StreamOwner) {
+        self.is_retired.store(true, Ordering::Release);
+        self.unsubscribe(owner);
+    }
+
+    /// Whether the stream has ended, or is about to.
+    pub(crate) fn is_retired(&self) -> bool {
+        self.is_retired.load(Ordering::Acquire)
+    }
+
+    /// Lets the stream's subjects lead here, and no others; none once it has retired.
+    pub(crate) fn subscribe(&self, owner: &StreamOwner, subjects: &[String]) {
+        let mut announced = self.announced.lock();
+        if announced.is_none() && !self.is_retired() {
+            self.raise_fence(owner, subjects);
+            let wanted = crate::receivers::consumer_subjects(&owner.account, &owner.name);
+            wanted.iter().for_each(|subject| owner.account.state().interest.announce(subject, Scope::AllPeers));
+            *announced = Some(Box::new(wanted));
+        }
+        drop(announced);
+        self.set_subjects(owner, subjects);
+    }
+
+    /// Keeps out the copies of messages that other servers have routed before this one served the stream, see [`Fence`].
+    fn raise_fence(&self, owner: &StreamOwner, subjects: &[String]) {
+        if owner.context.cluster().is_none() {
+            return;
+        }
+        let (own, view) = (owner.account.state(), owner.context.published.view());
+        let imported =
+            view.accounts.get(&own.name).into_iter().flat_map(|entry| {
+                subjects.iter().flat_map(|subject| entry.view.shadow_subscriptions(subject.as_bytes()))
+            });
+        let exporters = imported.filter_map(|shadow| Some(&view.accounts.get(&shadow.import.account)?.state));
+        self.fence.store(Fence::raise(exporters.chain([own])).map(Arc::new));
+    }
+
+    /// Whether a published message was meant for an earlier leader, which may have stored it.
+    #[inline]
+    pub(super) fn is_stale(&self, message: &InternalDelivery<'_>) -> bool {
+        let peer = message.from.filter(|from| from.kind.peer_index().is_some());
+        peer.is_some_and(|peer| self.fence.load().as_ref().is_some_and(|fence| fence.stops(peer)))
+    }
+
+    /// Whether its subjects lead here.
+    pub(crate) fn is_subscribed(&self) -> bool {
+        self.announced.lock().is_some()
+    }
+
+    /// Lets nothing lead here any more.
+    pub(super) fn unsubscribe(&self, owner: &StreamOwner) {
+        self.set_subjects(owner, &[]);
+        self.set_withdrawn(owner, false);
+        for subject in self.announced.lock().take().into_iter().flat_map(|subjects| *subjects) {
+            owner.account.state().interest.withdraw(&subject, Scope::AllPeers);
+        }
+    }
+
+    /// Has other servers stop sending to the stream's subjects, or send again. A leader that hands over does this first, so that
+    /// messages under way still find its subscriptions and get a response.
+    pub(super) fn set_withdrawn(&self, owner: &StreamOwner, is_withdrawn: bool) {
+        if self.is_withdrawn.load(Ordering::Relaxed) == is_withdrawn {
+            return;
+        }
+        let installed = self.subscriptions.lock();
+        installed.iter().for_each(|subscription| self.announce_subject(owner, subscription.subject(), false));
+        self.is_withdrawn.store(is_withdrawn, Ordering::Relaxed);
+        installed.iter().for_each(|subscription| self.announce_subject(owner, subscription.subject(), true));
+    }
+
+    /// Adds or removes the announcement of a subscription that has none of its own. The caller holds the lock of the subscriptions.
+    fn announce_subject(&self, owner: &StreamOwner, subject: &str, is_added: bool) {
+        if !owner.is_announced() && !self.is_withdrawn.load(Ordering::Relaxed) {
+            let interest = &owner.account.state().interest;
+            if is_added {
+                interest.announce(subject, Scope::AllPeers)
+            } else {
+                interest.withdraw(subject, Scope::AllPeers)
+            }
+        }
+    }
+
+    fn set_subjects(&self, owner: &StreamOwner, subjects: &[String]) {
+        let Some(me) = owner.me.upgrade() else { return };
+        let interest = &owner.account.state().interest;
+        let mut installed = self.subscriptions.lock();
+        let subjects = if self.is_retired() { &[] } else { subjects };
+        let wanted: BTreeSet<&str> = subjects.iter().map(String::as_str).collect();
+        installed.retain(|subscription| {
+            let is_wanted = wanted.contains(subscription.subject());
+            if !is_wanted && subscription.close() {
+                self.announce_subject(owner, subscription.subject(), false);
+                interest.remove(subscription);
+            }
+            is_wanted
+        });
+        let known: BTreeSet<String> = installed.iter().map(|known| known.subject().to_owned()).collect();
+        for subject in subjects.iter().filter(|subject| !known.contains(*subject)) {
+            let receiver = Receiver::Internal(Arc::<StreamOwner>::clone(&me));
+            let subscription = Arc::new(Subscription::new(receiver, subject, None, owner.name.as_bytes()));
+            if interest.insert(&subscription) {
+                self.announce_subject(owner, subject, true);
+                installed.push(subscription);
+            }
+        }
+        drop(installed);
+        self.renew_imports(owner);
+    }
+
+    /// Brings the subscriptions in exporting accounts in line with the stream's subjects and the account's imports.
+    pub(super) fn renew_imports(&self, owner: &StreamOwner) {
+        let Some(me) = owner.me.upgrade() else { return };
+        // The view is read under the lock, so that the last caller applies the newest one.
+        let own = self.subscriptions.lock();
+        let view = owner.context.published.view();
+        let mut wanted: Vec<ShadowSubscription> = Vec::new();
+        if let Some(entry) = view.accounts.get(&owner.account.state().name) {
+            for subscription in own.iter() {
+                wanted.extend(entry.view.shadow_subscriptions(subscription.subject().as_bytes()));
+            }
+        }
+        let mut installed = self.imported.lock();
+        installed.retain(|old| {
+            let place = wanted.iter().position(|new| {
+                *new.import == *old.import
+                    && *new.subject == *old.subscription.subject().as_bytes()
+                    && view.accounts.get(&new.import.account).is_some_and(|now| Arc::ptr_eq(&now.state, &old.exporter))
+            });
+            if let Some(place) = place {
+                wanted.swap_remove(place);
+            } else if old.subscription.close() {
+                old.exporter.interest.remove(&old.subscription);
+            }
+            place.is_some()
+        });
+        for new in wanted {
+            let Some(entry) = view.accounts.get(&new.import.account) else { continue };
+            let receiver = ImportReceiver { owner: Arc::clone(&me), import: Arc::clone(&new.import) };
+            let (receiver, subject) = (Receiver::Internal(Arc::new(receiver)), String::from_utf8_lossy(&new.subject));
+            let subscription = Arc::new(Subscription::new(receiver, &subject, None, owner.name.as_bytes()));
+            if entry.state.interest.insert(&subscription) {
+                let (exporter, import) = (Arc::clone(&entry.state), Arc::clone(&new.import));
+                installed.push(ImportedSubject { exporter, import, subscription });
+            }
+        }
+    }
+}
+
+impl InternalReceiver for StreamOwner {
+    /// In a cluster, the owner announces its subjects itself, see [`Subjects::set_withdrawn`].
+    fn is_announced(&self) -> bool {
+        self.context.cluster().is_none()
+    }
+
+    fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
+        // A stream stores what clients would see, also of what a consumer of another stream delivers to its subjects.
+        self.take(InputKind::Publish, batch, &InternalDelivery { subject: message.shown, ..*message });
+    }
+
+    fn trace(&self, _message: &InternalDelivery<'_>, _now: Timestamp) -> Traced {
+        Traced::Followed
+    }
+}
