@@ -78,8 +78,10 @@ pub enum MemberState {
 impl fmt::Display for MemberState {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Waiting(missing) if missing.is_empty() => out.write_str("JetStream is beginning a new cluster"),
-            Self::Waiting(missing) => write!(out, "JetStream waits for {} to begin a new cluster", missing.join(", ")),
+            Self::Waiting(missing) if missing.is_empty() => out.write_str("JetStream is bootstrapping a new cluster"),
+            Self::Waiting(missing) => {
+                write!(out, "JetStream waits for {} to bootstrap a new cluster", missing.join(", "))
+            }
             Self::Joining | Self::Leaderless => {
                 out.write_str("JetStream has not established contact with a meta leader")
             }

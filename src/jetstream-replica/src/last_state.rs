@@ -69,14 +69,14 @@ impl LastState {
             if round.last().is_some_and(|last| !last.is_continued) {
                 for entry in round.drain(..) {
                     state.time = state.time.max(entry.time);
-                    entry.changes.iter().for_each(|change| state.control(change, &hasher));
+                    entry.changes.iter().for_each(|change| state.record(change, &hasher));
                 }
             }
         }
         Ok(state)
     }
 
-    fn control(&mut self, change: &Change<'_>, hasher: &Hasher) {
+    fn record(&mut self, change: &Change<'_>, hasher: &Hasher) {
         match change {
             Change::Append { message: NewMessage { subject, headers, payload }, place } => {
                 let (seq, timestamp) = place.unwrap_or((self.last_seq.saturating_add(1), self.time));

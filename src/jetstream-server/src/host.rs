@@ -353,7 +353,7 @@ impl JetStream {
         }
         threads.push(context.workers.start("stream", (WORKERS, 0), WORKER_BATCH, clock)?);
         threads.push(context.timers.start("timers", TIMER_BATCH, clock)?);
-        threads.push(context.maintenance.start("upkeep", MAINTENANCE_BATCH, clock)?);
+        threads.push(context.maintenance.start("maintenance", MAINTENANCE_BATCH, clock)?);
         threads.push(crate::api::start_threads(context, &self.accounts, API_BATCH)?);
         Ok(())
     }

@@ -504,14 +504,17 @@ pub(crate) const ACCOUNT: &[Field<AccountJetStreamOptions>] = &[
             account_limit_to(e, r, &mut o.ack_pending_max);
         },
     ),
-    Field::new(&["cluster_traffic"], FieldKind::Text, "Account of replication traffic: system or owner.", |o, e, r| {
-        match r.text(e).as_deref() {
+    Field::new(
+        &["cluster_traffic"],
+        FieldKind::Text,
+        "Has no effect: replication has its own connections.",
+        |o, e, r| match r.text(e).as_deref() {
             Some("system" | "") => o.replicates_in_account = false,
             Some("owner") => o.replicates_in_account = true,
             Some(_) => r.bad_value(e, "Expected 'system' or 'owner'"),
             None => {}
-        }
-    }),
+        },
+    ),
 ];
 
 fn account_limit_to(entry: &ConfEntry, reader: &mut Reader<'_>, slot: &mut Option<u64>) {

@@ -285,7 +285,7 @@ impl Meta {
                 self.discovery.handle_restarted(server);
             }
             ServerChange::Connected(server) => {
-                self.transfers.propose_now(server);
+                self.transfers.resend(server);
                 self.discovery.handle_connected(server);
                 self.shown.applied = None;
             }
@@ -565,7 +565,7 @@ impl Meta {
             self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
         }
         if self.discovery.may_bootstrap(turn, is_tick, &mut self.rng, &mut controls) {
-            tracing::info!("JetStream cluster begins on this server");
+            tracing::info!("JetStream cluster is bootstrapped on this server");
             self.bootstrap(Vec::new());
         }
         if std::mem::replace(&mut self.shown.cluster, self.discovery.head.as_ref().map(|it| it.cluster))

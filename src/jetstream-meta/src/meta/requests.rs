@@ -146,7 +146,7 @@ impl Meta {
         let names = self.replica.metadata.servers().map(|server| server.info.name.clone());
         let missing: Vec<_> = names.filter(|name| !present.contains(name)).collect();
         let notes = vec![format!(
-            "the meta group begins again from the metadata on {}",
+            "the meta group is bootstrapped again from the metadata on {}",
             name(bootstrap_server).unwrap_or_default()
         )];
         let risks = vec![

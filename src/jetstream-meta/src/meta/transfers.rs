@@ -73,7 +73,7 @@ impl Transfers {
     }
 
     /// Sends the current piece again at once, because a connection has changed.
-    pub(super) fn propose_now(&mut self, server: ServerId) {
+    pub(super) fn resend(&mut self, server: ServerId) {
         self.outgoing.get_mut(&server).into_iter().for_each(|outgoing| outgoing.due = Moment::default());
     }
 
