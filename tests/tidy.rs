@@ -1,6 +1,6 @@
 //! The house rules that no compiler checks: sizes, names, the direction of dependencies, licences, forgotten files.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -75,6 +75,9 @@ const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("jetstream", &["Stream"], 231),
     ("jetstream-server", &["StreamOwner"], 48),
 ];
+
+/// Files of `jetstream-server` that may import each other in a circle.
+const CIRCLE_FILES_MAX: usize = 10;
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package lies in the workspace").to_owned()
@@ -309,4 +312,139 @@ fn large_types_only_lose_methods() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// A path such as `crate::api::call::Api`, by its segments.
+type ItemPath = Vec<String>;
+
+/// The words and punctuation of a source file, without its comment lines and its tests.
+fn tokens(text: &str) -> Vec<&str> {
+    let code = text.split("#[cfg(test)]\nmod ").next().unwrap_or_default();
+    let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
+    let mut found = Vec::new();
+    for mut rest in code.lines().map(str::trim).filter(|line| !line.starts_with("//")) {
+        while let Some(first) = rest.chars().next() {
+            let word = rest.find(|letter| !is_word(letter)).unwrap_or(rest.len());
+            let (token, after) = rest.split_at(if rest.starts_with("::") { 2 } else { word.max(first.len_utf8()) });
+            found.push(token);
+            rest = after.trim_start();
+        }
+    }
+    found
+}
+
+/// Reads a path, or a tree such as `a::{b, c::d as e}`, into paths with the names that they bind. Returns the tokens after it.
+fn read_tree<'a>(tokens: &'a [&'a str], mut path: ItemPath, found: &mut Vec<(String, ItemPath)>) -> &'a [&'a str] {
+    let [first, rest @ ..] = tokens else { return tokens };
+    if *first == "{" {
+        let mut rest = rest;
+        loop {
+            rest = match rest {
+                [] => return rest,
+                ["}", after @ ..] => return after,
+                [",", after @ ..] => after,
+                _ => read_tree(rest, path.clone(), found),
+            };
+        }
+    }
+    if *first != "self" || path.is_empty() {
+        path.push((*first).to_owned());
+    }
+    let (name, rest) = match rest {
+        ["::", after @ ..] => return read_tree(after, path, found),
+        ["as", alias, after @ ..] => ((*alias).to_owned(), after),
+        _ => (path.last().cloned().unwrap_or_default(), rest),
+    };
+    found.push((name, path));
+    rest
+}
+
+/// What a source file takes from elsewhere.
+#[derive(Default)]
+struct Imports {
+    /// The names that its `use` items bind.
+    names: BTreeMap<String, ItemPath>,
+    /// All its paths, also those in expressions.
+    paths: Vec<ItemPath>,
+}
+
+impl Imports {
+    fn of(text: &str) -> Self {
+        let (tokens, mut imports) = (tokens(text), Self::default());
+        let mut rest = tokens.as_slice();
+        while let [first, after @ ..] = rest {
+            let mut found = Vec::new();
+            if *first == "use" {
+                rest = read_tree(after, Vec::new(), &mut found);
+                imports.names.extend(found.iter().cloned());
+            } else if let ["pub", "(", "in", scope @ ..] = rest {
+                // A visibility imports nothing.
+                rest = read_tree(scope, Vec::new(), &mut Vec::new());
+            } else if after.first() == Some(&"::") {
+                rest = read_tree(rest, Vec::new(), &mut found);
+            } else {
+                rest = after;
+            }
+            imports.paths.extend(found.into_iter().map(|(_, path)| path));
+        }
+        imports
+    }
+}
+
+/// The module that defines what `path` names in the module `from`, through all re-exports; `None` if another crate does.
+fn defining_module(modules: &BTreeMap<ItemPath, Imports>, from: &[String], path: &[String]) -> Option<ItemPath> {
+    let mut module = from.to_vec();
+    for (index, segment) in path.iter().enumerate() {
+        let child = [&module[..], &path[index..=index]].concat();
+        let imported = modules.get(&module)?.names.get(segment).filter(|target| target.first() != Some(segment));
+        match (segment.as_str(), imported) {
+            ("crate", _) => module.clear(),
+            ("super", _) => _ = module.pop(),
+            ("self", _) => {}
+            _ if modules.contains_key(&child) => module = child,
+            (_, Some(target)) => return defining_module(modules, &module, &[target, &path[index + 1..]].concat()),
+            (_, None) => return (index > 0).then_some(module),
+        }
+    }
+    Some(module)
+}
+
+/// The modules that `start` imports, directly or not.
+fn reachable<'a>(edges: &'a BTreeMap<&ItemPath, BTreeSet<ItemPath>>, start: &ItemPath) -> BTreeSet<&'a ItemPath> {
+    let (mut found, mut open) = (BTreeSet::new(), Vec::from_iter(&edges[start]));
+    while let Some(module) = open.pop() {
+        if found.insert(module) {
+            open.extend(&edges[module]);
+        }
+    }
+    found
+}
+
+/// It follows paths, so it does not see the call of a method that another file adds to a type.
+#[test]
+fn import_circles_of_the_jetstream_server_stay_small() {
+    let (folder, mut paths) = (root().join("src/jetstream-server/src"), Vec::new());
+    sources(&folder, &mut paths);
+    let mut modules = BTreeMap::new();
+    for path in paths.iter().filter(|path| !is_test(path)) {
+        let name = path.strip_prefix(&folder).expect("it was found there").with_extension("");
+        let segments = name.iter().map(|segment| segment.to_string_lossy().into_owned());
+        let module: ItemPath = segments.filter(|segment| segment != "mod" && segment != "lib").collect();
+        modules.insert(module, Imports::of(&fs::read_to_string(path).expect("sources are UTF-8")));
+    }
+    let mut edges = BTreeMap::new();
+    for (module, imports) in &modules {
+        edges.insert(module, imports.paths.iter().filter_map(|path| defining_module(&modules, module, path)).collect());
+    }
+    let reached: BTreeMap<_, _> = modules.keys().map(|module| (module, reachable(&edges, module))).collect();
+    assert!(reached.values().any(|others| others.len() > CIRCLE_FILES_MAX), "the imports were not understood");
+    let mut large = BTreeSet::new();
+    for (module, others) in &reached {
+        let circle = others.iter().filter(|other| reached[**other].contains(module));
+        let names: Vec<_> = circle.map(|other| other.join("::")).collect();
+        if names.len() > CIRCLE_FILES_MAX {
+            large.insert(format!("{} files import each other: {}", names.len(), names.join(", ")));
+        }
+    }
+    assert!(large.is_empty(), "{CIRCLE_FILES_MAX} are allowed, but\n{}", Vec::from_iter(large).join("\n"));
 }

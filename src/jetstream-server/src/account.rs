@@ -13,11 +13,14 @@ use parking_lot::{Mutex, MutexGuard, RwLock};
 use server_core::{AccountState, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 use subject::overlap::filters_overlap;
 
-use super::JetStreamContext;
+use super::context::JetStreamContext;
 use super::quota::Scalings;
 use super::stored_subjects::StoredSubjects;
 use super::stream_owner::{Mirrors, StreamOwner};
 use super::usage::{AccountUsage, Limits};
+
+/// The accounts with JetStream by name.
+pub(crate) type JsAccounts = BTreeMap<String, Arc<JsAccount>>;
 
 /// A stream that is there and can't be run: its files stay as they are.
 #[derive(Debug, Clone)]
@@ -51,7 +54,7 @@ pub(crate) struct JsAccount {
     api: ApiCounters,
     /// The lock is a leaf: nothing is run while it is held.
     streams: RwLock<BTreeMap<String, Arc<StreamOwner>>>,
-    stored: StoredSubjects,
+    stored: StoredSubjects<Arc<StreamOwner>>,
     offline: RwLock<BTreeMap<String, OfflineStream>>,
     /// Streams whose directories are lost. Their names are free.
     missing: Mutex<Vec<String>>,
@@ -275,7 +278,7 @@ impl JsAccount {
 
     /// Every stream of a single server has one replica, whatever its configuration says.
     fn record_tier(&self, owner: &StreamOwner, config: &StreamConfig) {
-        if self.context.cluster().is_some() {
+        if self.context.is_clustered() {
             self.usage.set_tier(owner.usage(), config);
         }
     }

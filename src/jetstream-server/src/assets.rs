@@ -10,10 +10,13 @@ pub(crate) use jetstream_replica::{consumer_meta, stream_meta};
 use server_core::Batch;
 use store::{Durability, FileStore, MemoryStore, StoreConfig, StoreDirectory, StreamStore};
 
-use super::JetStreamContext;
 use super::account::{JsAccount, OfflineStream};
+use super::context::JetStreamContext;
 use super::settings::Settings;
 use super::stream_owner::StreamOwner;
+
+/// What is said of a new stream's store that can't be made; the log says more.
+pub(crate) const NO_STORE: &str = "error creating store for stream";
 
 /// How a stream's store is to be kept.
 pub(super) fn stream_store_config(config: &StreamConfig, settings: &Settings) -> StoreConfig {

@@ -10,8 +10,8 @@ use server_core::{
     SubscriptionRef,
 };
 
+use super::api::{self, ApiContext};
 use super::receivers::request_queue;
-use super::{JetStreamContext, api};
 
 /// The subscriptions in accounts without JetStream, by account.
 #[derive(Debug, Default)]
@@ -21,7 +21,7 @@ pub(super) struct DisabledResponders(Mutex<BTreeMap<String, Door>>);
 type Door = (Arc<AccountState>, Vec<SubscriptionRef>);
 
 struct DisabledResponder {
-    context: Arc<JetStreamContext>,
+    context: Arc<ApiContext>,
     /// Whether it is that of the system account of a cluster, whose requests other servers relay.
     is_system: bool,
     /// Whether it takes the requests to which every server of a cluster responds, and only those.
@@ -82,12 +82,7 @@ impl DisabledResponders {
     }
 
     /// Answers in all accounts but those that `has_jetstream` names, and in no others any more.
-    pub(super) fn configure(
-        &self,
-        context: &Arc<JetStreamContext>,
-        view: &ServerView,
-        has_jetstream: impl Fn(&str) -> bool,
-    ) {
+    pub(super) fn configure(&self, context: &Arc<ApiContext>, view: &ServerView, has_jetstream: impl Fn(&str) -> bool) {
         let mut doors = self.0.lock();
         let states = view.accounts.values().map(|entry| &entry.state).chain([&view.global_account]);
         let states: BTreeMap<&str, &Arc<AccountState>> = states
@@ -108,12 +103,7 @@ impl DisabledResponders {
     }
 
     /// Responds in one account if there is a `state`, and otherwise no longer.
-    pub(super) fn configure_account(
-        &self,
-        context: &Arc<JetStreamContext>,
-        name: &str,
-        state: Option<&Arc<AccountState>>,
-    ) {
+    pub(super) fn configure_account(&self, context: &Arc<ApiContext>, name: &str, state: Option<&Arc<AccountState>>) {
         let mut doors = self.0.lock();
         if doors.get(name).zip(state).is_some_and(|((old, _), new)| Arc::ptr_eq(old, new)) {
             return;
@@ -125,7 +115,7 @@ impl DisabledResponders {
     }
 }
 
-fn subscribe(context: &Arc<JetStreamContext>, state: &Arc<AccountState>) -> Door {
+fn subscribe(context: &Arc<ApiContext>, state: &Arc<AccountState>) -> Door {
     let is_system = context.cluster().is_some() && context.published.view().is_system_account(state);
     // In a cluster, the system account's mapping covers the domain.
     let of_domain =

@@ -1,10 +1,8 @@
 //! JetStream on this server: opening its directory, its accounts, reloads and the stop.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
 
-use arc_swap::ArcSwap;
 use clock::{Clock, Rng};
 use disk::{DirLock, Disk, RealDisk};
 use jetstream_api::AccountLimits;
@@ -14,50 +12,23 @@ use parking_lot::{Mutex, RwLock};
 use raft_node::{Node, NodeError};
 use server_core::{AccountState, Batch, Published, ServerView};
 use store::{CreationJournal, StoreDirectory};
-
-use crate::account::JsAccount;
-use crate::scrubber::ScrubCounts;
-
 use threads::fault;
 use threads::tasks::Threads;
 
-use crate::api::RequestQueue;
+use crate::account::{JsAccount, JsAccounts};
+use crate::api::ApiContext;
 use crate::cluster::{AccountLoader, Cluster};
+use crate::context::{JetStreamContext, Membership};
 use crate::disabled_responders::DisabledResponders;
-use crate::scrubber::Scrubber;
-use crate::settings::{Queues, Settings};
-use crate::sync_pool::Pool;
-use crate::timers::{Duty, Timers};
-use crate::usage::Usage;
+use crate::scrubber::{ScrubCounts, Scrubber};
+use crate::settings::Settings;
+use crate::thread_plan::{
+    API_BATCH, MAINTENANCE_BATCH, RECOVERY_BATCH, REPORT_BATCH, SCRUB_BATCH, SYNC_BATCH, SYNC_RESERVE, SYNC_THREADS,
+    TIMER_BATCH, TRANSFER_BATCH, TRANSFER_THREADS, WORKER_BATCH, WORKERS,
+};
 
 /// Where an account's folder has the log of a cluster's assignments.
 const META_GROUP: &str = "_js_/_meta_";
-
-/// Syncs at once while few wait.
-const SYNC_THREADS: u16 = 4;
-
-/// Further ones when many streams wait for the device: file systems write what is asked for together in one go.
-const SYNC_RESERVE: u16 = 12;
-
-/// Threads that read and write the blocks of replicas that catch up.
-const TRANSFER_THREADS: u16 = 4;
-
-/// Threads that go on with streams that have much to do.
-const WORKERS: u16 = 2;
-
-/// The numbers of the batches of JetStream's threads, each above the first one of the next kind.
-const SYNC_BATCH: u16 = u16::MAX - 16;
-const WORKER_BATCH: u16 = SYNC_BATCH - SYNC_THREADS - SYNC_RESERVE;
-const TIMER_BATCH: u16 = WORKER_BATCH - WORKERS;
-const MAINTENANCE_BATCH: u16 = TIMER_BATCH - 1;
-const SCRUB_BATCH: u16 = MAINTENANCE_BATCH - 1;
-const API_BATCH: u16 = SCRUB_BATCH - 1;
-const REPORT_BATCH: u16 = API_BATCH - 16;
-const TRANSFER_BATCH: u16 = u16::MAX - 224;
-pub(crate) const META_BATCH: u16 = u16::MAX - 256;
-pub(crate) const RECONCILER_BATCH: u16 = META_BATCH - 1;
-pub(crate) const RECONCILER_HELPER_BATCH: u16 = RECONCILER_BATCH - 1;
-pub(crate) const RECOVERY_BATCH: u16 = u16::MAX - 4096;
 
 /// Why JetStream does not start.
 #[derive(Debug, thiserror::Error)]
@@ -132,71 +103,12 @@ pub enum JetStreamError {
     Thread(#[source] std::io::Error),
 }
 
-/// What streams need of the server.
-pub(crate) struct JetStreamContext {
-    pub(crate) published: Arc<Published>,
-    pub(crate) clock: Clock,
-    pub(crate) directory: StoreDirectory,
-    /// Makes new streams and consumers durable; their responses wait for its commit.
-    pub(crate) journal: Arc<CreationJournal>,
-    /// Exchanged as a whole when the configuration is read again.
-    settings: ArcSwap<Settings>,
-    /// What may wait; the same for as long as the server runs.
-    pub(crate) queues: Queues,
-    /// Use by all accounts.
-    pub(crate) usage: Arc<Usage>,
-    /// Atomic batches and fast ones that are open.
-    pub(crate) batches: [std::sync::atomic::AtomicU64; 2],
-    pub(crate) requests: RequestQueue,
-    /// What the replicas of streams share; set when the first one is opened.
-    pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_replica::ReplicaSettings>>,
-    pub(crate) sync_pool: Arc<Pool>,
-    /// The threads for transfers of replicas. Only a server in a cluster has them.
-    pub(crate) transfer_pool: Arc<Pool>,
-    pub(crate) workers: Arc<Pool>,
-    pub(crate) timers: Arc<Timers>,
-    pub(crate) maintenance: Arc<Timers>,
-    scrubber: Arc<Scrubber>,
-    /// Whether streams were recovered at the start.
-    is_recovered: AtomicBool,
-    cluster: Option<Arc<Cluster>>,
-}
-
-impl JetStreamContext {
-    /// The settings in force.
-    pub(crate) fn settings(&self) -> arc_swap::Guard<Arc<Settings>> {
-        self.settings.load()
-    }
-
-    /// Returns the cluster; `None` on a single server.
-    pub(crate) fn cluster(&self) -> Option<&Arc<Cluster>> {
-        self.cluster.as_ref()
-    }
-
-    /// Whether streams were recovered at the start; until then requests are answered with an error.
-    pub(crate) fn is_recovered(&self) -> bool {
-        self.is_recovered.load(Ordering::Acquire)
-    }
-
-    /// Where streams are made, changed and deleted, as durably as the settings say.
-    pub(crate) fn directory(&self) -> StoreDirectory {
-        self.directory.with_durability(self.settings().durability)
-    }
-}
-
-impl std::fmt::Debug for JetStreamContext {
-    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.debug_struct("JetStreamContext").field("settings", &self.settings).finish_non_exhaustive()
-    }
-}
-
-/// The accounts with JetStream by name.
-pub(crate) type JsAccounts = BTreeMap<String, Arc<JsAccount>>;
-
 /// JetStream of this server.
 #[derive(Debug)]
 pub struct JetStream {
     context: Arc<JetStreamContext>,
+    api: Arc<ApiContext>,
+    scrubber: Arc<Scrubber>,
     accounts: Arc<RwLock<JsAccounts>>,
     disabled_responders: DisabledResponders,
     /// Where streams are run that are asked for a report.
@@ -214,7 +126,7 @@ impl JetStream {
 
     /// Returns the cluster; `None` on a single server.
     pub(crate) fn cluster(&self) -> Option<&Arc<Cluster>> {
-        self.context.cluster()
+        self.api.cluster()
     }
 
     /// Returns why this server of a cluster cannot stand in for another one yet. A single server always can.
@@ -248,7 +160,7 @@ impl JetStream {
 
     /// API requests that have no response yet.
     pub fn requests_pending(&self) -> u64 {
-        self.context.requests.inflight()
+        self.api.requests.inflight()
     }
 
     /// Takes hold of the stores and starts the threads; no account has JetStream yet.
@@ -278,28 +190,19 @@ impl JetStream {
         {
             tracing::error!("Cannot guard the store against nats-server, which would delete its streams: {error}");
         }
-        let context = Arc::new_cyclic(|context| JetStreamContext {
-            cluster: node.map(|node| Cluster::new(node, context.clone(), load_account)),
-            published: Arc::clone(published),
-            clock: clock.clone(),
-            directory,
-            journal,
-            queues: settings.queues,
-            usage: Arc::default(),
-            batches: Default::default(),
-            replica_settings: Default::default(),
-            requests: RequestQueue::new(settings.queues),
-            settings: ArcSwap::from_pointee(settings),
-            sync_pool: Arc::default(),
-            transfer_pool: Arc::new(Pool::background()),
-            workers: Arc::default(),
-            timers: Arc::new(Timers::new(Duty::Deadlines)),
-            maintenance: Arc::new(Timers::new(Duty::Maintenance)),
-            scrubber: Arc::default(),
-            is_recovered: AtomicBool::new(false),
+        let api = Arc::new_cyclic(|api: &Weak<ApiContext>| {
+            let mut cluster = None;
+            let context = Arc::new_cyclic(|context| {
+                cluster = node.map(|node| Cluster::new(node, context.clone(), api.clone(), load_account));
+                let membership = cluster.clone().map(|cluster| cluster as Arc<dyn Membership>);
+                JetStreamContext::new(settings, published, clock, (directory, journal), membership)
+            });
+            ApiContext::new(context, cluster)
         });
         let jetstream = Self {
-            context,
+            context: Arc::clone(api.streams()),
+            api,
+            scrubber: Arc::default(),
             accounts: Arc::default(),
             disabled_responders: DisabledResponders::default(),
             report_batch: Mutex::new(Batch::new(REPORT_BATCH, Rng::from_system())),
@@ -332,7 +235,7 @@ impl JetStream {
         } else if self.context.directory.is_clustered() {
             tracing::warn!("This store belongs to a server of a cluster, but the configuration has no cluster block");
         }
-        self.context.is_recovered.store(true, Ordering::Release);
+        self.context.set_recovered();
         self.start_scrubber().map_err(JetStreamError::Thread)?;
         tracing::info!("Took {} to start JetStream", clock::format_duration(clock.mono().since(began)));
         Ok(())
@@ -340,7 +243,7 @@ impl JetStream {
 
     /// Answers requests in all accounts with an error, until the streams are recovered.
     pub fn answer_unrecovered(&self) {
-        self.disabled_responders.configure(&self.context, &self.context.published.view(), |_| false);
+        self.disabled_responders.configure(&self.api, &self.context.published.view(), |_| false);
     }
 
     fn start_threads(&self) -> std::io::Result<()> {
@@ -348,19 +251,19 @@ impl JetStream {
         let clock = &context.clock;
         let mut threads = self.threads.lock();
         threads.push(context.sync_pool.start("sync", (SYNC_THREADS, SYNC_RESERVE), SYNC_BATCH, clock)?);
-        if context.cluster.is_some() {
+        if context.is_clustered() {
             threads.push(context.transfer_pool.start("transfer", (TRANSFER_THREADS, 0), TRANSFER_BATCH, clock)?);
         }
         threads.push(context.workers.start("stream", (WORKERS, 0), WORKER_BATCH, clock)?);
         threads.push(context.timers.start("timers", TIMER_BATCH, clock)?);
         threads.push(context.maintenance.start("maintenance", MAINTENANCE_BATCH, clock)?);
-        threads.push(crate::api::start_threads(context, &self.accounts, API_BATCH)?);
+        threads.push(crate::api::start_threads(&self.api, &self.accounts, API_BATCH)?);
         Ok(())
     }
 
     /// Begins to verify stores; not before all are open, which needs the disk more.
     fn start_scrubber(&self) -> std::io::Result<()> {
-        let threads = self.context.scrubber.start(&self.context, &self.accounts, SCRUB_BATCH)?;
+        let threads = self.scrubber.start(&self.context, &self.accounts, SCRUB_BATCH)?;
         self.threads.lock().push(threads);
         Ok(())
     }
@@ -374,7 +277,7 @@ impl JetStream {
         let configured = &options.accounts.jetstream;
         self.open_accounts(&view, wanted.iter().map(|(name, limits)| (name, *limits, configured.get(name))));
         let accounts = self.accounts.read();
-        self.disabled_responders.configure(&self.context, &view, |name| accounts.contains_key(name));
+        self.disabled_responders.configure(&self.api, &view, |name| accounts.contains_key(name));
     }
 
     /// As [`Self::configure`], for some accounts only. Those without options have no JetStream.
@@ -387,7 +290,7 @@ impl JetStream {
         self.open_accounts(&view, wanted.map(|(name, options)| (name, account_limits(options), Some(options))));
         for name in changed.keys() {
             let entry = view.accounts.get(name).filter(|_| !self.serves(name.as_str()));
-            self.disabled_responders.configure_account(&self.context, name.as_str(), entry.map(|entry| &entry.state));
+            self.disabled_responders.configure_account(&self.api, name.as_str(), entry.map(|entry| &entry.state));
         }
     }
 
@@ -420,7 +323,7 @@ impl JetStream {
         }
         for account in &new {
             account.find_missing_consumers();
-            account.open_doors();
+            account.open_doors(&self.api);
             self.accounts.write().insert(account.name().to_owned(), Arc::clone(account));
         }
         match self.cluster() {
@@ -470,8 +373,8 @@ impl JetStream {
         if let Err(error) = check_accounts(options, &settings) {
             tracing::error!("{error}");
         }
-        self.context.settings.store(Arc::new(settings));
-        self.context.scrubber.wake(false);
+        self.context.set_settings(settings);
+        self.scrubber.wake(false);
         self.cluster().into_iter().for_each(|cluster| cluster.reload(options, &self.context));
         self.configure(options);
     }
@@ -488,7 +391,7 @@ impl JetStream {
 
     /// What verifying the stores has come to.
     pub fn scrub_counts(&self) -> &ScrubCounts {
-        self.context.scrubber.counts()
+        self.scrubber.counts()
     }
 
     /// Stops all streams, so that nothing is left to be written, and ends the threads. Nobody may publish any more.
@@ -499,10 +402,10 @@ impl JetStream {
             cluster.drain(&context.clock);
             cluster.stop();
         }
-        context.requests.stop();
+        self.api.requests.stop();
         context.timers.stop();
         context.maintenance.stop();
-        context.scrubber.wake(true);
+        self.scrubber.wake(true);
         self.disabled_responders.close();
         self.close(|_| true);
         self.cluster().into_iter().for_each(|cluster| cluster.close());

@@ -2,6 +2,9 @@
 //!
 //! Messages for a stream are handled by whoever brings them (`stream_owner`); requests wait for threads of their own
 //! (`api`). What a stream is and does is decided in the crate `jetstream`, what lies on disk in `store`.
+//!
+//! The layers, from the bottom: `settings` and `usage`; `context`, `account` and `stream_owner` with their pools and timers;
+//! `cluster`; `api`; `receivers`; `host`. Calls go upwards through two traits: `Membership` and `ClusterListener`.
 
 mod account;
 mod admission;
@@ -9,6 +12,8 @@ mod api;
 mod assets;
 mod banner;
 mod cluster;
+mod consumer_subjects;
+mod context;
 mod disabled_responders;
 mod host;
 mod inbox;
@@ -24,11 +29,12 @@ mod stored_subjects;
 mod stream_owner;
 mod switch;
 mod sync_pool;
+mod thread_plan;
 mod timers;
+mod traffic;
 mod usage;
 
 pub use host::{JetStream, JetStreamError};
-use host::{JetStreamContext, JsAccounts, RECOVERY_BATCH};
 pub use raft_node::NodeError;
 pub use scrubber::ScrubCounts;
 pub use switch::{JetStreamSwitch, Recovery};

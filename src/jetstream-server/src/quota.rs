@@ -24,7 +24,7 @@ impl JsAccount {
         (held, more): (Footprint, Footprint),
     ) -> Result<(), ApiError> {
         // The rest of the disk is for the Raft log, which all replicas of this server need.
-        let lacks_space = || self.context().cluster().is_some_and(|cluster| cluster.node().lacks_space());
+        let lacks_space = || self.context().membership().is_some_and(|cluster| cluster.node().lacks_space());
         if storage == StorageType::File && more.message_bytes > 0 && lacks_space() {
             return Err(ErrorCode::StorageResourcesExceeded.error());
         }
@@ -152,7 +152,7 @@ pub(crate) struct RestoreRoom<'a> {
 impl<'a> RestoreRoom<'a> {
     /// No room yet.
     pub(crate) fn new(account: &'a JsAccount, config: &'a StreamConfig) -> Self {
-        let replicas = if account.context().cluster().is_some() { config.num_replicas.max(1) } else { 1 };
+        let replicas = if account.context().is_clustered() { config.num_replicas.max(1) } else { 1 };
         Self { account, config, replicas, usage: StreamUsage::promise(replicas) }
     }
 

@@ -5,16 +5,14 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream::InputKind;
-use jetstream_api::api_subjects::{ACK_PREFIX, API_PREFIX, DIRECT_GET_PREFIX, FLOW_CONTROL_PREFIX, strip_domain};
-use jetstream_api::short_hash;
+use jetstream_api::api_subjects::{ACK_PREFIX, API_PREFIX, FLOW_CONTROL_PREFIX, strip_domain};
 use monitor_api::message_trace::{TraceEvent, TraceServiceImport};
 use server_core::{Batch, InternalDelivery, InternalReceiver, OtherReceivers, SERVER_QUEUE, Traced};
 
 use super::account::JsAccount;
-use super::{JetStreamContext, api};
-
-/// Requests for messages of a consumer begin so.
-const NEXT_PREFIX: &[u8] = b"$JS.API.CONSUMER.MSG.NEXT.";
+use super::api::{self, ApiContext};
+use super::consumer_subjects::route_of;
+use super::traffic::{NEXT_PREFIX, behind_direct_get, first_token};
 
 /// What clients send to JetStream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,19 +31,25 @@ enum Door {
 struct JsReceiver {
     door: Door,
     account: Arc<JsAccount>,
+    context: Arc<ApiContext>,
     /// Domain and account hash with a dot after each: what the long form of acknowledgements has before the stream.
     route: Arc<str>,
 }
 
 impl JsAccount {
     /// Opens the doors of JetStream in the account.
-    pub(super) fn open_doors(self: &Arc<Self>) {
+    pub(super) fn open_doors(self: &Arc<Self>, context: &Arc<ApiContext>) {
         let domain = self.context().settings().domain.clone();
         let route: Arc<str> = route_of(domain.as_deref(), self.name()).into();
         let listen = |subject: &str, door| {
-            let receiver = Arc::new(JsReceiver { door, account: Arc::clone(self), route: Arc::clone(&route) });
+            let receiver = Arc::new(JsReceiver {
+                door,
+                account: Arc::clone(self),
+                context: Arc::clone(context),
+                route: Arc::clone(&route),
+            });
             let is_for_requests = matches!(door, Door::Api | Door::Domain);
-            self.listen(subject, request_queue(self.context()).filter(|_| is_for_requests), receiver);
+            self.listen(subject, request_queue(context).filter(|_| is_for_requests), receiver);
         };
         listen(&format!("{API_PREFIX}.>"), Door::Api);
         listen(&format!("{ACK_PREFIX}>"), Door::Acks);
@@ -54,51 +58,23 @@ impl JsAccount {
             listen(&format!("$JS.{domain}.API.>"), Door::Domain);
         }
     }
-
-    /// Gives a pull request or a direct get to the stream on this server that responds to it. Returns whether there is one.
-    pub(crate) fn take_traffic(&self, batch: &mut Batch, message: &InternalDelivery<'_>) -> bool {
-        traffic(message.subject).is_some_and(|(stream, kind)| self.to_stream(stream, kind, batch, message))
-    }
-
-    fn to_stream(&self, name: &[u8], kind: InputKind, batch: &mut Batch, message: &InternalDelivery<'_>) -> bool {
-        let find = |name: &str| match kind {
-            InputKind::DirectGet => self.direct_getter(name),
-            InputKind::Publish | InputKind::Ack | InputKind::Pull | InputKind::FlowReply | InputKind::Heard(_) => {
-                self.stream(name).filter(|owner| self.context().cluster().is_none() || owner.is_serving())
-            }
-        };
-        let owner = std::str::from_utf8(name).ok().and_then(find);
-        if let Some(owner) = &owner {
-            owner.take(kind, batch, message);
-        }
-        owner.is_some()
-    }
 }
 
 /// The queue group of the subscriptions for requests. In a cluster, it gives each request to one server.
-pub(super) fn request_queue(context: &JetStreamContext) -> Option<&'static str> {
+pub(super) fn request_queue(context: &ApiContext) -> Option<&'static str> {
     context.cluster().map(|_| SERVER_QUEUE)
-}
-
-/// The stream of a pull request or a direct get, and which of them it is.
-fn traffic(subject: &[u8]) -> Option<(&[u8], InputKind)> {
-    let Some(rest) = subject.strip_prefix(NEXT_PREFIX) else {
-        return behind_direct_get(subject).map(|rest| (first_token(rest), InputKind::DirectGet));
-    };
-    // One token for the stream and one for the consumer.
-    (memchr::memchr_iter(b'.', rest).count() == 1).then(|| (first_token(rest), InputKind::Pull))
 }
 
 impl JsReceiver {
     fn take_request(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
-        let (account, context) = (&self.account, self.account.context());
+        let (account, context) = (&self.account, &*self.context);
         if api::route(context, Some(account), batch, message) && !account.take_traffic(batch, message) {
             context.requests.push(Some(account), message);
         }
     }
 
     fn take_from_domain(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
-        let settings = self.account.context().settings();
+        let settings = self.context.settings();
         let subject = std::str::from_utf8(message.subject).ok();
         let plain = subject.and_then(|subject| strip_domain(subject, settings.domain.as_deref()?));
         match plain {
@@ -110,35 +86,9 @@ impl JsReceiver {
     /// Lets whoever waits for an answer be told that nobody is there.
     fn report_no_listener(&self, message: &InternalDelivery<'_>) {
         if !message.reply.is_empty() && message.others == OtherReceivers::None {
-            self.account.context().requests.push(Some(&self.account), message);
+            self.context.requests.push(Some(&self.account), message);
         }
     }
-}
-
-/// The subjects on which other servers reach the consumers of a stream.
-pub(super) fn consumer_subjects(account: &JsAccount, stream: &str) -> [String; 4] {
-    let route = route_of(account.context().settings().domain.as_deref(), account.name());
-    [
-        format!("{ACK_PREFIX}{stream}.>"),
-        format!("{FLOW_CONTROL_PREFIX}{stream}.>"),
-        format!("{ACK_PREFIX}{route}{stream}.>"),
-        format!("{FLOW_CONTROL_PREFIX}{route}{stream}.>"),
-    ]
-}
-
-fn behind_direct_get(subject: &[u8]) -> Option<&[u8]> {
-    subject.strip_prefix(DIRECT_GET_PREFIX.as_bytes())?.strip_prefix(b".")
-}
-
-fn first_token(subject: &[u8]) -> &[u8] {
-    subject.split(|byte| *byte == b'.').next().unwrap_or_default()
-}
-
-/// What acknowledgements in the long form have before the stream.
-///
-/// Observed: nats-server 2.15.1 writes `_` where there is no domain.
-fn route_of(domain: Option<&str>, account: &str) -> String {
-    format!("{}.{}.", domain.unwrap_or("_"), short_hash(account))
 }
 
 /// The stream that an acknowledgement is for, or `None` if it is for another server or account.
@@ -172,7 +122,7 @@ impl InternalReceiver for JsReceiver {
     fn has_stream_of(&self, subject: &[u8]) -> bool {
         let stream = stream_of_ack(subject, &self.route).or_else(|| stream_of_flow_control(subject, &self.route));
         stream.and_then(|stream| std::str::from_utf8(stream).ok()).is_some_and(|stream| {
-            let cluster = self.account.context().cluster();
+            let cluster = self.context.cluster();
             self.account.stream(stream).is_some()
                 || cluster.is_some_and(|cluster| cluster.metadata().find(self.account.name(), stream).is_some())
         })
@@ -183,7 +133,7 @@ impl InternalReceiver for JsReceiver {
         let is_request = self.door == Door::Api
             && !message.subject.starts_with(NEXT_PREFIX)
             && behind_direct_get(message.subject).is_none();
-        let view = self.account.context().published.view();
+        let view = self.context.published.view();
         let Some(system) = view.system_account.as_ref().filter(|_| is_request) else { return Traced::Untold };
         let subject = String::from_utf8_lossy(message.subject).into_owned();
         let account = system.name.as_str().to_owned();
@@ -203,7 +153,7 @@ impl InternalReceiver for JsReceiver {
         };
         let is_taken = stream.is_some_and(|stream| {
             self.account.to_stream(stream, kind, batch, message)
-                || (kind == InputKind::Ack && api::hold_ack(&self.account, stream, message))
+                || (kind == InputKind::Ack && api::hold_ack(&self.context, &self.account, stream, message))
         });
         if !is_taken {
             self.report_no_listener(message);

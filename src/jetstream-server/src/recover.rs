@@ -16,8 +16,9 @@ use store::{FileStore, FoundAsset};
 
 use super::account::{JsAccount, OfflineStream};
 use super::assets::{durability_of_consumer, stream_store_config};
+use super::context::JetStreamContext;
 use super::stream_owner::StreamOwner;
-use super::{JetStreamContext, RECOVERY_BATCH};
+use super::thread_plan::RECOVERY_BATCH;
 use threads::fault;
 
 /// Threads that open or stop streams, at the most, and for each core: they wait for the disk most of the time.

@@ -53,7 +53,7 @@ impl JsAccount {
         let usage = self.usage();
         let [memory, storage] = [StorageType::Memory, StorageType::File].map(|storage| usage.everywhere(storage, tier));
         let mut sum = TierUsage { memory, storage, ..TierUsage::default() };
-        if let Some(metadata) = self.context().cluster().map(|cluster| cluster.metadata()) {
+        if let Some(metadata) = self.context().membership().map(|cluster| cluster.metadata()) {
             for replicas in (1..=5).filter(|replicas| tier.is_none_or(|tier| tier == *replicas)) {
                 let totals = metadata.totals(self.name(), Some(replicas));
                 sum.streams += totals.streams;

@@ -18,8 +18,9 @@ use serde::{Deserialize, Serialize};
 use server_core::Batch;
 use store::{ScrubPace, ScrubStep};
 
+use super::account::JsAccounts;
+use super::context::JetStreamContext;
 use super::stream_owner::StreamOwner;
-use super::{JetStreamContext, JsAccounts};
 use threads::fault;
 use threads::tasks::Threads;
 

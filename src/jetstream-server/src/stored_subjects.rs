@@ -1,12 +1,10 @@
 //! [`StoredSubjects`]: which stream of an account stores what, so that a new one need not be compared with all of them.
 
-use std::sync::Arc;
-
 use parking_lot::Mutex;
 use subject::{Item, MatchResult, Sublist};
 
 /// The subjects that streams store. The lock is a leaf.
-pub(super) struct StoredSubjects<T = Arc<super::stream_owner::StreamOwner>>(Mutex<Sublist<T>>);
+pub(super) struct StoredSubjects<T>(Mutex<Sublist<T>>);
 
 impl<T: Item> Default for StoredSubjects<T> {
     fn default() -> Self {

@@ -13,7 +13,7 @@ use server_core::{AccountState, Batch, Connection, InternalDelivery, InternalMes
 
 use super::call::Api;
 use super::cluster::envelope::Envelope;
-use crate::JetStreamContext;
+use crate::context::JetStreamContext;
 
 /// Letters and digits of an advisory's id.
 pub(super) const ID_LENGTH: usize = 22;
@@ -98,7 +98,7 @@ pub(super) fn is_audited(account: &AccountState) -> bool {
 pub(super) fn describe_client(context: &JetStreamContext, message: &InternalDelivery<'_>) -> Client {
     let server = &context.published.view().info;
     let mut info = client_info(message.from?, message.account.name.as_str(), &server.server_name);
-    if context.cluster().is_some() {
+    if context.is_clustered() {
         info.connection.cluster.clone_from(&server.cluster);
     }
     serde_json::to_string(&info).ok().and_then(|text| RawValue::from_string(text).ok())

@@ -19,24 +19,24 @@ use super::audit::Audit;
 use super::cluster::envelope::{Envelope, Stage};
 use super::cluster::routing::{hold, route_again, unavailable};
 use super::cluster::survey::Surveys;
+use super::context::ApiContext;
 use super::queue::RequestQueue;
 use super::transfer::Transfers;
-use crate::account::JsAccount;
+use crate::account::{JsAccount, JsAccounts};
 use crate::cluster::Cluster;
 use crate::settings::Settings;
-use crate::{JetStreamContext, JsAccounts};
 
 /// Answers requests.
 #[derive(Debug)]
 pub(crate) struct Api {
-    context: Arc<JetStreamContext>,
+    context: Arc<ApiContext>,
     accounts: Arc<RwLock<JsAccounts>>,
     transfers: Transfers,
     surveys: Surveys,
 }
 
 impl Api {
-    pub(super) fn new(context: Arc<JetStreamContext>, accounts: Arc<RwLock<JsAccounts>>) -> Arc<Self> {
+    pub(super) fn new(context: Arc<ApiContext>, accounts: Arc<RwLock<JsAccounts>>) -> Arc<Self> {
         Arc::new(Self { context, accounts, transfers: Transfers::default(), surveys: Surveys::default() })
     }
 
@@ -46,7 +46,7 @@ impl Api {
     }
 
     /// What belongs to JetStream as a whole.
-    pub(super) fn context(&self) -> Arc<JetStreamContext> {
+    pub(super) fn context(&self) -> Arc<ApiContext> {
         Arc::clone(&self.context)
     }
 

@@ -68,7 +68,7 @@ pub(super) fn hold(stream: &mut Stream, name: &str, turn: &mut StreamContext<'_>
 pub(super) fn names(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerNames> {
     let account = call.admit()?;
     let request: PagedRequest = call.decode_optional()?;
-    let owner = find(account, stream)?;
+    let owner = find(call.api.cluster(), account, stream)?;
     let mut names = call.read_stream(&owner, public_names)?;
     names.extend(owner.offline_consumers(call.batch).into_keys());
     names.sort_unstable();
@@ -81,7 +81,7 @@ pub(super) fn names(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerNames>
 pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
     let account = call.admit()?;
     let request: PagedRequest = call.decode_optional()?;
-    let owner = find(account, stream)?;
+    let owner = find(call.api.cluster(), account, stream)?;
     let offline = owner.offline_consumers(call.batch);
     let mut list = call.run(&owner, |stream, turn| {
         let names = public_names(stream);
@@ -99,7 +99,7 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
 pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerInfoGiven> {
     check_empty(call.body())?;
     let account = call.admit()?;
-    let owner = find(account, stream)?;
+    let owner = find(call.api.cluster(), account, stream)?;
     if let Some(reason) = owner.offline_consumers(call.batch).remove(name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
@@ -112,7 +112,7 @@ pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Co
 pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerDeleted> {
     let account = call.admit()?;
     check_empty(call.body())?;
-    let owner = find(account, stream)?;
+    let owner = find(call.api.cluster(), account, stream)?;
     let offline = owner.command(call.batch, |runner, shell| runner.delete_offline_consumer(name, shell));
     if let Some(receipt) = offline.transpose()?.flatten() {
         return Ok(Done {
@@ -135,7 +135,7 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
 pub(super) fn pause(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<ConsumerPaused> {
     let request: ConsumerPauseRequest = call.decode_optional()?;
     let account = call.admit()?;
-    let owner = find(account, stream)?;
+    let owner = find(call.api.cluster(), account, stream)?;
     let paused = call.change(&owner, |stream, turn| {
         stream.with_consumer(name, turn, |consumer, upstream, turn| {
             let mut config = consumer.config().clone();
@@ -164,7 +164,7 @@ pub(super) fn unpin(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<C
         return Err(ErrorCode::ConsumerInvalidGroupName.error());
     }
     let account = call.account()?;
-    let owner = find(account, stream)?;
+    let owner = find(call.api.cluster(), account, stream)?;
     let unpinned = call.run(&owner, |stream, turn| {
         stream.with_consumer(name, turn, |consumer, upstream, turn| consumer.unpin(&request.group, upstream, turn))
     })?;
@@ -193,7 +193,7 @@ fn start_again(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Consum
     let account = call.admit()?;
     let request: ConsumerResetRequest =
         if call.body().is_empty() { ConsumerResetRequest::default() } else { decode_single(call)? };
-    let owner = find(account, stream)?;
+    let owner = find(call.api.cluster(), account, stream)?;
     let wants_identity = call.header(headers::STREAM_IDENTITY).is_some();
     let reset = call.change(&owner, |stream, turn| {
         let start = stream.reset_consumer(name, request.seq, turn)?;

@@ -35,7 +35,7 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     let request: CreateConsumerRequest = call.decode()?;
     let account = call.admit()?;
     let mut request = check_consumer_request(&request, subject, call.api.cluster().is_none())?;
-    let owner = find(account, &request.stream_name)?;
+    let owner = find(call.api.cluster(), account, &request.stream_name)?;
     if let Some(reason) = owner.offline_consumers(call.batch).remove(&request.config.name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }

@@ -8,7 +8,7 @@ use server_core::{Batch, InternalMessage};
 
 use super::answer::{Answer, Noted};
 use super::call::Api;
-use super::{consumer_create, stream};
+use super::consumer_create;
 use crate::account::JsAccount;
 
 /// So many creations share a sync. The first one waits for the work of the others.
@@ -31,7 +31,7 @@ pub(super) struct Creations(Vec<Waiting>);
 /// Returns the error of a request whose files cannot be synced, or `None` if the request creates nothing.
 pub(super) fn failure_of(request: &ApiRequest<'_>) -> Option<fn() -> ApiError> {
     if matches!(request, ApiRequest::Stream(StreamVerb::Create, _)) {
-        Some(|| ErrorCode::StreamCreate.because(stream::NO_STORE))
+        Some(|| ErrorCode::StreamCreate.because(crate::assets::NO_STORE))
     } else if matches!(request, ApiRequest::ConsumerCreate(_)) {
         Some(|| ErrorCode::ConsumerCreate.because(consumer_create::NO_STORE))
     } else {

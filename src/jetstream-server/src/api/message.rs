@@ -24,7 +24,7 @@ fn load(call: &mut Call<'_>, stream: &str) -> Outcome<MsgGot> {
     call.check_not_empty()?;
     let request: MsgGetRequest = call.decode()?;
     request.check_single()?;
-    let owner = find(account, stream)?;
+    let owner = find(call.api.cluster(), account, stream)?;
     let message = call.run(&owner, |stream, _| stream.message(&request))??;
     Ok(MsgGot { message: Some(message) }.into())
 }
@@ -44,7 +44,7 @@ fn remove(call: &mut Call<'_>, stream: &str) -> Outcome<MsgDeleted> {
     let account = call.admit()?;
     call.check_not_empty()?;
     let request: MsgDeleteRequest = call.decode()?;
-    let owner = find(account, stream)?;
+    let owner = find(call.api.cluster(), account, stream)?;
     let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.delete_message(request, turn))?;
     deleted?;
     Ok(Done { waits_for: Some((owner, receipt)), ..MsgDeleted::DONE.into() })

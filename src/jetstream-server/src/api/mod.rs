@@ -12,6 +12,7 @@ mod call;
 mod cluster;
 mod consumer;
 mod consumer_create;
+mod context;
 mod creations;
 mod dispatch;
 mod message;
@@ -28,10 +29,11 @@ mod unknown;
 use std::sync::Arc;
 
 use clock::Rng;
+use jetstream_api::api_subjects::ApiRequest;
 use parking_lot::RwLock;
 use server_core::Batch;
 
-use super::{JetStreamContext, JsAccounts};
+use crate::account::JsAccounts;
 use call::Api;
 use creations::Creations;
 use queue::Next;
@@ -39,14 +41,9 @@ use threads::fault;
 use threads::tasks::Threads;
 
 pub(crate) use cluster::acknowledgements::hold_ack;
-pub(crate) use cluster::advisories::{
-    QuorumWatch, announce_leader, announce_lost_quorum, announce_meta_leader, announce_removal,
-};
 pub(crate) use cluster::info::{cluster_info, meta_peer_infos, of_consumer};
 pub(crate) use cluster::routing::{is_for_all, route};
-pub(crate) use cluster::survey::handle_control;
-pub(crate) use queue::RequestQueue;
-pub(crate) use stream::NO_STORE;
+pub(crate) use context::ApiContext;
 
 /// Threads that answer requests.
 const THREADS: u16 = 2;
@@ -56,7 +53,7 @@ const THREADS: u16 = 2;
 /// # Errors
 /// The system starts no more threads.
 pub(super) fn start_threads(
-    context: &Arc<JetStreamContext>,
+    context: &Arc<ApiContext>,
     accounts: &Arc<RwLock<JsAccounts>>,
     first_batch: u16,
 ) -> std::io::Result<Threads> {
@@ -71,13 +68,18 @@ pub(super) fn start_threads(
         .collect()
 }
 
+/// Whether the response to a request waits for a sync of the journal.
+fn is_creation(request: &ApiRequest<'_>) -> bool {
+    creations::failure_of(request).is_some()
+}
+
 fn run(api: &Arc<Api>, mut batch: Batch) {
     let mut creations = Creations::default();
     loop {
         // Creations that wait in the queue share one sync with those that are done.
         let next = match creations.is_empty() {
             true => api.requests().next(),
-            false => creations.has_room().then(|| api.requests().next_creation()).flatten(),
+            false => creations.has_room().then(|| api.requests().next_creation(is_creation)).flatten(),
         };
         if next.is_none() && creations.is_empty() {
             return;

@@ -203,10 +203,10 @@ impl RequestQueue {
     }
 
     /// Returns the next request if it creates a stream or consumer, without waiting. [`RequestQueue::done`] is due after it.
-    pub(super) fn next_creation(&self) -> Option<Next> {
+    pub(super) fn next_creation(&self, is_creation: fn(&ApiRequest<'_>) -> bool) -> Option<Next> {
         let mut waiting = self.waiting.lock();
         let subject = plain_subject(waiting.changing.requests.front()?.message.subject.as_bytes())?;
-        super::creations::failure_of(&ApiRequest::parse(&subject)?).filter(|_| !waiting.has_stopped)?;
+        ApiRequest::parse(&subject).filter(|request| is_creation(request) && !waiting.has_stopped)?;
         waiting.at_work += 1;
         waiting.changing.pop().map(|request| Next::Request(Box::new(request)))
     }
@@ -246,7 +246,7 @@ impl RequestQueue {
     pub(crate) fn stop(&self) {
         let mut waiting = self.waiting.lock();
         waiting.has_stopped = true;
-        // Tasks hold accounts and streams, which hold this queue.
+        // Tasks hold responses and streams, which may hold this queue.
         let tasks = std::mem::take(&mut waiting.tasks);
         drop((waiting, tasks));
         self.arrived.notify_all();

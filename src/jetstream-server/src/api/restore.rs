@@ -303,7 +303,8 @@ impl Restoring {
         let created = self.record.as_ref().map_or(self.api.clock().wall(), |record| record.created);
         let prepared = account.prepare_restore(&backup, (self.config.clone(), created)).map_err(failed)?;
         drop(backup);
-        let info = if let (Some(cluster), Some(record)) = (account.context().cluster(), &self.record) {
+        let context = self.api.context();
+        let info = if let (Some(cluster), Some(record)) = (context.cluster(), &self.record) {
             let place = |batch: &mut Batch| {
                 let (owner, now) = (account.place_restored(prepared, batch).map_err(failed)?, batch.now);
                 room.pass_to(owner.usage());

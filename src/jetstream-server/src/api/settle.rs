@@ -10,16 +10,16 @@ use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, strip_do
 use server_core::Batch;
 
 use super::call::Api;
+use super::context::ApiContext;
 use super::queue::Queued;
 use super::stream_list;
-use crate::JetStreamContext;
 use crate::account::JsAccount;
 use crate::stream_owner::StreamOwner;
 
 /// A request that waits. It returns to the queue when the last stream drops this, also if that one was deleted.
 struct Parked {
     queued: Option<Box<Queued>>,
-    context: Arc<JetStreamContext>,
+    context: Arc<ApiContext>,
 }
 
 impl Drop for Parked {
@@ -34,7 +34,7 @@ impl Drop for Parked {
 fn concerned(request: Option<ApiRequest<'_>>, account: &JsAccount, body: &[u8]) -> Vec<Arc<StreamOwner>> {
     use {ConsumerVerb as ToConsumer, StreamVerb as ToStream};
     let name = match &request {
-        Some(ApiRequest::StreamList) if account.context().cluster().is_none() => {
+        Some(ApiRequest::StreamList) if !account.context().is_clustered() => {
             return stream_list::described(account, body);
         }
         Some(ApiRequest::Stream(ToStream::Info | ToStream::MsgGet | ToStream::MsgDelete, name)) => name,

@@ -140,7 +140,7 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
 fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>, Backup), ApiError> {
     let account = call.admit()?;
     call.check_not_empty()?;
-    let owner = find(account, name)?;
+    let owner = find(call.api.cluster(), account, name)?;
     let request: SnapshotRequest = call.decode()?;
     if !is_valid_publish_subject(request.deliver_subject.as_bytes()) {
         return Err(ErrorCode::SnapshotDeliverSubjectInvalid.error());

@@ -20,21 +20,20 @@ use super::call::Call;
 use super::cluster::info::{alternates, cluster_info};
 use super::cluster::routing::visible;
 use crate::account::JsAccount;
+use crate::assets::NO_STORE;
+use crate::cluster::Cluster;
 use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
 
 /// The value of the header with which a client asks for an answer in the form of one to a creation.
 const CREATE_RESPONSE: &[u8] = b"create";
 
-/// What is said of a new stream's store that can't be made; the log says more.
-pub(crate) const NO_STORE: &str = "error creating store for stream";
-
 /// A stream that runs; in a cluster, this server's replica of it.
 ///
 /// # Errors
 /// 10059 if there is none of this name, 10194 if it is kept offline, 10008 if it is on other servers.
-pub(super) fn find(account: &JsAccount, name: &str) -> Result<Arc<StreamOwner>, ApiError> {
-    if let Some(cluster) = account.context().cluster() {
+pub(super) fn find(cluster: Option<&Cluster>, account: &JsAccount, name: &str) -> Result<Arc<StreamOwner>, ApiError> {
+    if let Some(cluster) = cluster {
         let stream = visible(&cluster.metadata(), account.name(), name).ok_or_else(not_found)?.id;
         let offline = |reason| ErrorCode::StreamOfflineReason.because(reason);
         let missing = || cluster.local_fault(stream).map_or_else(|| ErrorCode::ClusterNotAvail.error(), offline);
@@ -127,7 +126,7 @@ pub(super) fn create(call: &mut Call<'_>, name: &str) -> Outcome<StreamCreated> 
     let request = StreamConfigRequest::decode(call.body(), call.strictness())?;
     let _creating = account.lock_changes()?;
     let Admitted::New(config) = account.admit(name, |admission| admission.create(&request, name))? else {
-        return Ok(created(call, &find(account, name)?)?.into());
+        return Ok(created(call, &find(call.api.cluster(), account, name)?)?.into());
     };
     let owner = account.create_stream(config, call.batch).map_err(|error| {
         tracing::warn!("Stream create failed for '{} > {name}': {error}", account.name());
@@ -158,7 +157,7 @@ pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> 
     let request = StreamConfigRequest::decode(call.body(), call.strictness())?;
     let _creating = account.lock_changes()?;
     let config = account.admit(name, |admission| admission.update(&request, name))?;
-    let owner = find(account, name)?;
+    let owner = find(call.api.cluster(), account, name)?;
     let _changing = owner.lock_changes();
     check_consumers(call, &owner, &config)?;
     let receipt = owner.command(call.batch, |runner, shell| runner.update(&config, shell)).ok_or_else(not_found)??;
@@ -189,7 +188,7 @@ pub(super) fn info(call: &mut Call<'_>, name: &str) -> Answer {
 fn show(call: &mut Call<'_>, name: &str) -> Outcome<StreamInfoGiven> {
     let account = call.admit()?;
     let request: StreamInfoRequest = call.decode_optional()?;
-    let owner = find(account, name)?;
+    let owner = find(call.api.cluster(), account, name)?;
     let single = ClusterInfo { leader: call.api.server_name(), ..ClusterInfo::default() };
     let cluster = call.cluster_info(&owner).unwrap_or(single);
     let alternates = call.api.cluster().map(|cluster| {
@@ -252,9 +251,8 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
         return Some(Answer::of(Ok(Done { waits_for: Some((owner, receipt)), ..body(purged.msgs) })));
     }
     // A replica knows the count when it has applied the purge.
-    let (deferred, stream) = (call.defer(), Arc::clone(&owner));
+    let (deferred, stream, context) = (call.defer(), Arc::clone(&owner), call.api.context());
     let finish = move |result: Result<(), ApiError>, _: &mut Outputs| {
-        let context = Arc::clone(stream.account().context());
         context.requests.complete(move |_, batch| {
             let count = stream.with_stream(batch, |stream, _| stream.purged_msgs(purged)).unwrap_or(purged.msgs);
             // If its outcome is unknown, a purge is not repeated: it would remove messages that came after it.
@@ -271,7 +269,7 @@ fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jet
     if request.seq > 0 && request.keep > 0 {
         return Err(ErrorCode::BadRequest.error());
     }
-    let owner = find(account, name)?;
+    let owner = find(call.api.cluster(), account, name)?;
     let (purged, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.purge(&request, turn))?;
     let purged = purged?;
     // Blocks that are mostly dead now are written anew at once, since space may be what this is about.

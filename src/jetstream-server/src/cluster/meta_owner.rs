@@ -20,8 +20,8 @@ use server_core::Batch;
 use threads::fault::Fault;
 
 use super::{Cluster, Completion};
-use crate::JetStreamContext;
-use crate::host::META_BATCH;
+use crate::context::JetStreamContext;
+use crate::thread_plan::META_BATCH;
 
 /// Requests that may wait for the thread; more are refused. The API's own queue is shorter by default.
 const REQUESTS_MAX: usize = 100_000;
@@ -321,14 +321,14 @@ impl Driver {
                 cluster.meta.leader.store(leader.map(Arc::new));
                 log_leader(cluster, leader);
                 if cluster.is_meta_leader() {
-                    crate::api::announce_meta_leader(&self.context);
+                    cluster.notify(|listener| listener.handle_meta_leading());
                 }
             }
             MetaOutput::Response(id, response) => self.waiting.remove(&id)?(response, batch),
             MetaOutput::WriteSnapshot(job) => return Some(job),
             MetaOutput::Removed => {
                 tracing::error!("JetStream being DISABLED, our server was removed from the cluster");
-                crate::api::announce_removal(&self.context, batch);
+                cluster.notify(|listener| listener.handle_removal(batch));
                 cluster.is_removed.store(true, std::sync::atomic::Ordering::Relaxed);
             }
         }

@@ -4,7 +4,10 @@
 //! `follower` makes the streams and files of this server follow that metadata.
 
 mod health;
+pub(crate) mod leaders;
+mod listener;
 mod meta_owner;
+mod quorum_watch;
 mod reconciler;
 mod reconciliation;
 mod shared_usage;
@@ -26,14 +29,15 @@ use raft_group::{Report, ServerId, StreamId};
 use raft_node::{Node, NodeListener};
 use server_core::Batch;
 
+use crate::account::JsAccounts;
+use crate::context::JetStreamContext;
 use crate::stream_owner::StreamOwner;
-use crate::{JetStreamContext, JsAccounts};
 use meta_owner::{MetaInput, MetaOwner};
 use reconciler::Reconciler;
 use threads::tasks::Threads;
 
+pub(crate) use listener::ClusterListener;
 pub(crate) use reconciler::Orphan;
-pub(crate) use stream_events::handle_stream_event;
 
 /// How long a stop waits for other servers to take over, in all and without any of them doing so.
 const DRAIN_MAX: Duration = Duration::from_secs(10);
@@ -59,6 +63,8 @@ pub(crate) struct Cluster {
     /// The streams that run here. The lock is a leaf.
     owners: RwLock<BTreeMap<StreamId, Followed>>,
     context: Weak<JetStreamContext>,
+    /// Weak, since the listener holds the cluster.
+    listener: Weak<dyn ClusterListener>,
     is_draining: AtomicBool,
     is_removed: AtomicBool,
     threads: Mutex<Threads>,
@@ -66,7 +72,12 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Returns a cluster that does nothing yet.
-    pub(crate) fn new(node: Arc<Node>, context: Weak<JetStreamContext>, load_account: AccountLoader) -> Arc<Self> {
+    pub(crate) fn new(
+        node: Arc<Node>,
+        context: Weak<JetStreamContext>,
+        listener: Weak<dyn ClusterListener>,
+        load_account: AccountLoader,
+    ) -> Arc<Self> {
         Arc::new(Self {
             node,
             metadata: ArcSwap::default(),
@@ -75,6 +86,7 @@ impl Cluster {
             take_over: Default::default(),
             owners: RwLock::default(),
             context,
+            listener,
             is_draining: AtomicBool::new(false),
             is_removed: AtomicBool::new(false),
             threads: Mutex::default(),
@@ -110,6 +122,13 @@ impl Cluster {
     /// Has an account of operator mode loaded, unless it is. Never waits.
     pub(crate) fn load_account(&self, account: &str) {
         (self.reconciler.load_account)(account);
+    }
+
+    /// Calls the listener, unless JetStream has ended.
+    fn notify(&self, call: impl FnOnce(&dyn ClusterListener)) {
+        if let Some(listener) = self.listener.upgrade() {
+            call(&*listener);
+        }
     }
 
     /// Notes the record that an owner follows.
@@ -260,9 +279,7 @@ impl NodeListener for Cluster {
     }
 
     fn handle_control(&self, from: ServerId, control: Bytes, _: &mut Batch) {
-        if let Some(context) = self.context.upgrade() {
-            crate::api::handle_control(&context, from, control);
-        }
+        self.notify(|listener| listener.handle_control(from, control));
     }
 
     fn handle_leader(&self, _: StreamId, _: &mut Batch) {}

@@ -18,15 +18,15 @@ use server_core::Batch;
 use store::StoreDirectory;
 use threads::fault::{self, Fault};
 
+use super::quorum_watch::QuorumWatch;
 use super::reconciliation::Reconciliation;
 use super::shared_usage::SharedUsage;
 use super::take_over::has_inventory;
 use super::{AccountLoader, Cluster};
-use crate::account::JsAccount;
-use crate::api::QuorumWatch;
-use crate::host::{RECONCILER_BATCH, RECONCILER_HELPER_BATCH};
+use crate::account::{JsAccount, JsAccounts};
+use crate::context::JetStreamContext;
 use crate::stream_owner::StreamOwner;
-use crate::{JetStreamContext, JsAccounts};
+use crate::thread_plan::{RECONCILER_BATCH, RECONCILER_HELPER_BATCH};
 
 /// How often usage is exchanged with the other servers.
 const TICK: Duration = raft_group::HEARTBEAT_INTERVAL;
@@ -429,7 +429,7 @@ impl Driver {
         if !created.is_empty() {
             let committed = self.commit();
             for (stream, config_version) in created {
-                let failed = || StreamReport::Failed(ErrorCode::StreamCreate.because(crate::api::NO_STORE));
+                let failed = || StreamReport::Failed(ErrorCode::StreamCreate.because(crate::assets::NO_STORE));
                 self.cluster
                     .report(stream, if committed { StreamReport::Serving { config_version } } else { failed() });
             }

@@ -19,10 +19,11 @@ use threads::fault;
 use super::Cluster;
 use super::reconciler::{Idle, Name, may_have_data};
 use super::take_over::Step;
-use crate::account::JsAccount;
-use crate::assets::stream_store_config;
+use crate::account::{JsAccount, JsAccounts};
+use crate::assets::{NO_STORE, stream_store_config};
+use crate::context::JetStreamContext;
+use crate::recover;
 use crate::stream_owner::StreamOwner;
-use crate::{JetStreamContext, JsAccounts, recover};
 
 /// How long a replica of a nats-server waits for most of the others, before it is reported as an orphan.
 pub(super) const MAJORITY_WAIT: Duration = Duration::from_secs(15);
@@ -113,8 +114,7 @@ impl Reconciliation<'_> {
                 == BootstrapServer { server: own, incarnation: self.cluster.node.incarnation() };
         self.start(&account, record, stored.as_deref(), batch).inspect_err(|_| {
             if is_new {
-                self.cluster
-                    .report(record.id, StreamReport::Failed(ErrorCode::StreamCreate.because(crate::api::NO_STORE)));
+                self.cluster.report(record.id, StreamReport::Failed(ErrorCode::StreamCreate.because(NO_STORE)));
             }
         })?;
         Ok(None)

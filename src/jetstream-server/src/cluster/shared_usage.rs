@@ -11,8 +11,9 @@ use raft_group::ServerId;
 use serde::{Deserialize, Serialize};
 
 use super::Cluster;
+use crate::account::JsAccounts;
+use crate::context::JetStreamContext;
 use crate::usage::TierBytes;
-use crate::{JetStreamContext, JsAccounts};
 
 /// The bytes that one server holds.
 #[derive(Debug, Default, Serialize, Deserialize)]

@@ -25,7 +25,7 @@ use store_format::inventory::{INVENTORY, Inventory};
 use super::Cluster;
 use super::reconciler::Name;
 use super::reconciliation::{MAJORITY_WAIT, Outcome};
-use crate::JetStreamContext;
+use crate::context::JetStreamContext;
 
 /// How long choices wait for servers of the old cluster that are not connected.
 const TIMEOUT: Duration = Duration::from_secs(5);

@@ -36,7 +36,7 @@ impl JetStream {
             peer: peer.peer,
             pending: peer.pending,
         };
-        let pending = self.context().requests.inflight();
+        let pending = self.requests_pending();
         Some(MetaClusterInfo {
             name: cluster.node().server(cluster.node().id()).map(|own| own.cluster.clone()).unwrap_or_default(),
             leader: leader.map(|leader| leader.info.name.clone()).unwrap_or_default(),

@@ -7,11 +7,12 @@ use server_core::Batch;
 
 use super::cluster::server_name;
 use super::replica::condition;
+use crate::JetStream;
+use crate::account::JsAccounts;
 use crate::account::{CONSUMER_IS_MISSING, JsAccount};
 use crate::cluster::Cluster;
 use crate::recover::IS_MISSING;
 use crate::stream_owner::StreamOwner;
-use crate::{JetStream, JsAccounts};
 
 impl JetStream {
     /// Returns whether everything that is asked for exists and works.

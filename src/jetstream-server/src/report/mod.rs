@@ -17,11 +17,11 @@ use serde::Serialize;
 use server_core::Batch;
 
 use self::replica::{condition, follower_consumers, follower_state};
-use super::account::JsAccount;
+use super::JetStream;
+use super::account::{JsAccount, JsAccounts};
 use super::api::{cluster_info, of_consumer};
 use super::cluster::Cluster;
 use super::stream_owner::StreamOwner;
-use super::{JetStream, JsAccounts};
 
 /// A part of a report whose shape belongs to JetStream.
 fn passed_on(value: &impl Serialize) -> OrderedJson {
@@ -188,7 +188,7 @@ impl JetStream {
     }
 
     fn stats(&self, accounts: &JsAccounts) -> JetStreamStats {
-        let (context, usage) = (self.context(), &self.context().usage);
+        let usage = &self.context().usage;
         let sum = |of: fn(&JsAccount) -> u64| accounts.values().map(|account| of(account)).sum();
         JetStreamStats {
             memory_bytes: usage.bytes(StorageType::Memory),
@@ -201,7 +201,7 @@ impl JetStream {
                 level: API_LEVEL,
                 total: sum(|account| account.api_counters().total.load(Ordering::Relaxed)),
                 errors: sum(|account| account.api_counters().errors.load(Ordering::Relaxed)),
-                inflight: context.requests.inflight(),
+                inflight: self.requests_pending(),
             },
         }
     }

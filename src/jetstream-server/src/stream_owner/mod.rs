@@ -35,8 +35,8 @@ use raft_node::GroupOwner;
 use server_core::{Batch, InternalDelivery, Owner};
 use threads::fault;
 
-use super::JetStreamContext;
 use super::account::JsAccount;
+use super::context::JetStreamContext;
 use super::inbox::Inbox;
 use super::sync_pool::Job;
 use super::timers::Duty;
@@ -320,7 +320,9 @@ impl StreamOwner {
         let events = running.workspace.take_events();
         drop(running);
         if let Some(me) = self.me.upgrade() {
-            events.into_iter().for_each(|event| crate::cluster::handle_stream_event(&me, event));
+            if let Some(cluster) = self.context.membership() {
+                events.into_iter().for_each(|event| cluster.handle_stream_event(&me, event));
+            }
             if self.has_rest.load(Ordering::Relaxed) {
                 self.context.workers.push(Job::Run(me));
             } else if !self.inbox.lock().is_empty() {

@@ -200,7 +200,7 @@ impl<'a> Shell<'a> {
     }
 
     fn node(&self) -> &'a Arc<Node> {
-        self.owner.context.cluster().expect("only a cluster assigns replicas").node()
+        self.owner.context.membership().expect("only a cluster assigns replicas").node()
     }
 
     fn publish(&mut self) {

@@ -15,6 +15,7 @@ use server_core::{
 };
 
 use super::StreamOwner;
+use crate::consumer_subjects::consumer_subjects;
 
 /// The subscriptions of one stream.
 #[derive(Default)]
@@ -80,7 +81,8 @@ impl Subjects {
         let mut announced = self.announced.lock();
         if announced.is_none() && !self.is_retired() {
             self.raise_fence(owner, subjects);
-            let wanted = crate::receivers::consumer_subjects(&owner.account, &owner.name);
+            let wanted =
+                consumer_subjects(owner.context.settings().domain.as_deref(), owner.account.name(), &owner.name);
             wanted.iter().for_each(|subject| owner.account.state().interest.announce(subject, Scope::AllPeers));
             *announced = Some(Box::new(wanted));
         }
@@ -90,7 +92,7 @@ impl Subjects {
 
     /// Keeps out the copies of messages that other servers have routed before this one served the stream, see [`Fence`].
     fn raise_fence(&self, owner: &StreamOwner, subjects: &[String]) {
-        if owner.context.cluster().is_none() {
+        if !owner.context.is_clustered() {
             return;
         }
         let (own, view) = (owner.account.state(), owner.context.published.view());
@@ -216,7 +218,7 @@ impl Subjects {
 impl InternalReceiver for StreamOwner {
     /// In a cluster, the owner announces its subjects itself, see [`Subjects::set_withdrawn`].
     fn is_announced(&self) -> bool {
-        self.context.cluster().is_none()
+        !self.context.is_clustered()
     }
 
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {

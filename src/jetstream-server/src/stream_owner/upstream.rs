@@ -116,7 +116,7 @@ impl JsAccount {
     /// Who answers direct gets for a stream: itself if it does, else a mirror that has caught up, if there is one.
     pub(crate) fn direct_getter(&self, name: &str) -> Option<Arc<StreamOwner>> {
         let itself =
-            self.stream(name).filter(|owner| self.context().cluster().is_none() || owner.availability().is_current());
+            self.stream(name).filter(|owner| !self.context().is_clustered() || owner.availability().is_current());
         let answers = |owner: &Arc<StreamOwner>| owner.config().allow_direct;
         itself.as_ref().filter(|owner| answers(owner)).cloned().or_else(|| self.mirrors().any(name)).or(itself)
     }

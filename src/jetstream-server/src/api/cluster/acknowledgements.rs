@@ -11,19 +11,25 @@ use server_core::{Batch, InternalDelivery, InternalMessage, Matches, Message, Ot
 use super::routing::{TIMEOUT, pause_after, visible};
 use crate::account::JsAccount;
 use crate::api::call::Api;
+use crate::api::context::ApiContext;
 
 /// Holds an acknowledgement that no server has taken, if its stream exists. Returns whether it does. Never waits.
-pub(crate) fn hold_ack(account: &Arc<JsAccount>, stream: &[u8], message: &InternalDelivery<'_>) -> bool {
+pub(crate) fn hold_ack(
+    context: &ApiContext,
+    account: &Arc<JsAccount>,
+    stream: &[u8],
+    message: &InternalDelivery<'_>,
+) -> bool {
     // What this server publishes has no connection, so an acknowledgement is not held twice.
     let is_lost = message.from.is_some() && message.others == OtherReceivers::None;
-    let (Some(cluster), Ok(stream)) = (account.context().cluster().filter(|_| is_lost), str::from_utf8(stream)) else {
+    let (Some(cluster), Ok(stream)) = (context.cluster().filter(|_| is_lost), str::from_utf8(stream)) else {
         return false;
     };
     let held = || HeldAck { account: Arc::clone(account), stream: stream.to_owned(), message: message.to_message() };
     // Requests need the other half.
-    account.context().requests.has_spare_room()
+    context.requests.has_spare_room()
         && visible(&cluster.metadata(), account.name(), stream).is_some()
-        && held().wait(Duration::ZERO)
+        && held().wait(context, Duration::ZERO)
 }
 
 struct HeldAck {
@@ -33,15 +39,15 @@ struct HeldAck {
 }
 
 impl HeldAck {
-    fn wait(self, held: Duration) -> bool {
-        let (context, pause) = (Arc::clone(self.account.context()), pause_after(held));
+    fn wait(self, context: &ApiContext, held: Duration) -> bool {
+        let pause = pause_after(held);
         let bytes = self.message.subject.len() + self.message.headers.len() + self.message.payload.len();
         context.requests.schedule(pause, bytes, move |api, batch| self.retry(api, held + pause, batch)).is_some()
     }
 
     fn retry(self, api: &Api, held: Duration, batch: &mut Batch) {
         if held < TIMEOUT && !self.has_leader() {
-            self.wait(held);
+            self.wait(&api.context(), held);
             return;
         }
         // Without a leader, a client that waits for a confirmation now gets "no responders".

@@ -1,26 +1,24 @@
 //! The advisories about leaders, quorums and servers. The server that an event concerns publishes it, so it appears once.
-//! A lost quorum may appear twice: from the former leader, and from [`QuorumWatch`].
+//! A lost quorum may appear twice: from the former leader, and from the cluster's `QuorumWatch`.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use jetstream::Stream;
 use jetstream_api::advisory::{Advisory, Domain, Event, OfConsumer, OfServer, OfStream};
-use raft_group::{GroupStatus, StreamId};
+use raft_group::GroupStatus;
 use server_core::{Batch, Message, publish_internal};
 
 use super::info::{describe, is_replicated};
-use super::routing::{is_live, leader_of};
-use crate::JetStreamContext;
 use crate::api::audit::ID_LENGTH;
 use crate::api::call::Api;
+use crate::api::context::ApiContext;
 use crate::cluster::Cluster;
 use crate::stream_owner::StreamOwner;
 
 /// Announces that this server has begun to lead a stream and its consumers. Never waits.
-pub(crate) fn announce_leader(owner: &Arc<StreamOwner>) {
-    let (stream, context) = (Arc::clone(owner), owner.account().context());
+pub(super) fn announce_leader(context: &ApiContext, owner: &Arc<StreamOwner>) {
+    let stream = Arc::clone(owner);
     context.requests.schedule(Duration::ZERO, 0, move |api, batch| {
         let Some(consumers) = stream.read_stream(batch, replicated_consumers) else { return };
         api.announce_election(&stream, None, batch);
@@ -28,41 +26,9 @@ pub(crate) fn announce_leader(owner: &Arc<StreamOwner>) {
     });
 }
 
-/// Finds the streams whose leader was lost together with the quorum, so that it could not announce that.
-#[derive(Default)]
-pub(crate) struct QuorumWatch {
-    announced: BTreeSet<StreamId>,
-}
-
-impl QuorumWatch {
-    /// Announces each such stream once, if this server has the lowest ID of its desired servers that are live.
-    pub(crate) fn review(&mut self, cluster: &Cluster) {
-        let (metadata, before) = (cluster.metadata(), std::mem::take(&mut self.announced));
-        if metadata.servers().all(|server| is_live(cluster, server.id)) {
-            return;
-        }
-        for record in metadata.streams().filter(|record| !record.is_standalone) {
-            let (desired, reported) = (&record.assignment.voters, record.assignment.reported_membership());
-            let live = || desired.iter().copied().filter(|server| is_live(cluster, *server));
-            let has_quorum = live().count() * 2 > desired.len()
-                && reported.is_none_or(|reported| reported.has_quorum(|member| is_live(cluster, member.server)));
-            if !has_quorum
-                && live().min() == Some(cluster.node().id())
-                && leader_of(cluster, record).is_none()
-                && let Some(owner) = cluster.owner(record.id)
-            {
-                self.announced.insert(record.id);
-                if !before.contains(&record.id) {
-                    announce_lost_quorum(&owner);
-                }
-            }
-        }
-    }
-}
-
 /// Announces that this server cannot reach a quorum of a stream's replicas. Never waits.
-pub(crate) fn announce_lost_quorum(owner: &Arc<StreamOwner>) {
-    let (stream, context) = (Arc::clone(owner), owner.account().context());
+pub(super) fn announce_lost_quorum(context: &ApiContext, owner: &Arc<StreamOwner>) {
+    let stream = Arc::clone(owner);
     context.requests.schedule(Duration::ZERO, 0, move |api, batch| {
         let (config, domain) = (stream.config(), api.domain());
         let replicas = api.members(&stream, batch);
@@ -85,7 +51,7 @@ pub(crate) fn announce_lost_quorum(owner: &Arc<StreamOwner>) {
 }
 
 /// Announces that this server has begun to lead the meta group. Never waits.
-pub(crate) fn announce_meta_leader(context: &JetStreamContext) {
+pub(super) fn announce_meta_leader(context: &ApiContext) {
     context.requests.schedule(Duration::ZERO, 0, |api, batch| {
         let context = api.context();
         let (Some(cluster), Some(system)) = (context.cluster(), api.system_account()) else { return };
@@ -96,7 +62,7 @@ pub(crate) fn announce_meta_leader(context: &JetStreamContext) {
 }
 
 /// Announces that the cluster has removed this server. It publishes at once, since JetStream stops next.
-pub(crate) fn announce_removal(context: &JetStreamContext, batch: &mut Batch) {
+pub(super) fn announce_removal(context: &ApiContext, batch: &mut Batch) {
     let (view, (of, cluster)) = (context.published.view(), this_server(context));
     let Some(system) = &view.system_account else { return };
     let domain = Domain { name: context.settings().domain.clone().unwrap_or_default() };
@@ -108,7 +74,7 @@ pub(crate) fn announce_removal(context: &JetStreamContext, batch: &mut Batch) {
 }
 
 /// This server and the name of its cluster.
-pub(super) fn this_server(context: &JetStreamContext) -> (OfServer, String) {
+pub(super) fn this_server(context: &ApiContext) -> (OfServer, String) {
     let info = &context.published.view().info;
     (OfServer { server: info.server_name.clone(), server_id: info.server_id.clone() }, info.cluster.clone())
 }

@@ -7,8 +7,8 @@ use jetstream_api::api_subjects::{ApiRequest, StreamVerb};
 use serde::{Deserialize, Serialize};
 use server_core::{Arrival, InternalDelivery, InternalMessage};
 
-use crate::JetStreamContext;
 use crate::api::audit::{describe_client, is_audited};
+use crate::context::JetStreamContext;
 
 /// The header that holds the envelope. The first server replaces what a client has written there.
 const HEADER: &str = "Nats-Relay";

@@ -10,8 +10,8 @@ use jetstream_meta::{ClusterMetadata, StreamRecord};
 use jetstream_replica::ReplicaStatus;
 use raft_group::{GroupStatus, Role, ServerId};
 
-use super::routing::{is_live, leader_of};
 use crate::cluster::Cluster;
+use crate::cluster::leaders::{is_live, leader_of};
 
 /// The leader and the other replicas of a stream. `status` is that of this server's replica, if it has one.
 pub(crate) fn cluster_info(cluster: &Cluster, record: &StreamRecord, status: Option<&ReplicaStatus>) -> ClusterInfo {

@@ -10,12 +10,13 @@ use jetstream_meta::{ClusterMetadata, Phase, StreamRecord};
 use raft_group::ServerId;
 
 use super::info::cluster_info;
-use super::routing::{ELECTION_TIMEOUT, is_live, is_offline, leader_of};
+use super::routing::{ELECTION_TIMEOUT, is_offline};
 use super::survey::{Findings, Question};
 use crate::api::answer::{Answer, Outcome};
 use crate::api::call::Call;
 use crate::api::stream_list::stores_part_of;
 use crate::cluster::Cluster;
+use crate::cluster::leaders::{is_live, leader_of};
 
 /// `INFO`.
 pub(in crate::api) fn account_info(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {

@@ -21,12 +21,13 @@ use server_core::Batch;
 use super::advisories::this_server;
 use super::envelope::Stage;
 use super::info::is_replicated;
-use super::routing::{ELECTION_TIMEOUT, is_live};
+use super::routing::ELECTION_TIMEOUT;
 use super::streams::updated;
 use crate::api::answer::{Answer, Outcome};
 use crate::api::call::Call;
 use crate::api::stream::{find, not_found};
 use crate::cluster::Cluster;
+use crate::cluster::leaders::is_live;
 use crate::stream_owner::StreamOwner;
 
 /// `STREAM.LEADER.STEPDOWN`.
@@ -35,7 +36,7 @@ pub(in crate::api) fn step_down_stream(
     cluster: &Cluster,
     name: &str,
 ) -> Outcome<StreamSteppedDown> {
-    let owner = find(call.admit()?, name)?;
+    let owner = find(call.api.cluster(), call.admit()?, name)?;
     step_down(call, cluster, &owner)?;
     Ok(StreamSteppedDown::DONE.into())
 }
@@ -46,7 +47,7 @@ pub(in crate::api) fn step_down_consumer(
     cluster: &Cluster,
     (stream, name): (&str, &str),
 ) -> Outcome<ConsumerSteppedDown> {
-    let owner = find(call.admit()?, stream)?;
+    let owner = find(call.api.cluster(), call.admit()?, stream)?;
     let found =
         call.read_stream(&owner, |stream| Some(is_replicated(stream.consumer(name)?.config(), stream.config())))?;
     if found.ok_or_else(|| ErrorCode::ConsumerNotFound.error())? {

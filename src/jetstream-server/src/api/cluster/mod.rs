@@ -7,6 +7,7 @@ pub(super) mod advisories;
 pub(super) mod envelope;
 pub(super) mod hash;
 pub(super) mod info;
+mod listener;
 pub(super) mod lists;
 pub(super) mod members;
 pub(super) mod routing;

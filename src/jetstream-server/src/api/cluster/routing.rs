@@ -15,9 +15,10 @@ use raft_group::{ServerId, StreamId};
 use server_core::{Arrival, Batch, InternalDelivery, InternalMessage, relay};
 
 use super::envelope::{Envelope, Stage};
-use crate::JetStreamContext;
 use crate::account::JsAccount;
+use crate::api::context::ApiContext;
 use crate::cluster::Cluster;
+use crate::cluster::leaders::{is_live, leader_of};
 
 /// How long a request waits for a leader. The official clients wait for 5 s.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(2);
@@ -54,7 +55,7 @@ impl From<Option<ServerId>> for Responder {
 ///
 /// `account` is that of the message, if it has JetStream.
 pub(crate) fn route(
-    context: &JetStreamContext,
+    context: &ApiContext,
     account: Option<&Arc<JsAccount>>,
     batch: &mut Batch,
     message: &InternalDelivery<'_>,
@@ -99,7 +100,7 @@ pub(crate) fn route(
 
 /// Routes a request that has reached another stage, or has waited. If this server responds, it joins the queue of requests.
 pub(in crate::api) fn route_again(
-    context: &JetStreamContext,
+    context: &ApiContext,
     account: Option<&Arc<JsAccount>>,
     batch: &mut Batch,
     message: &InternalMessage,
@@ -112,7 +113,7 @@ pub(in crate::api) fn route_again(
 
 /// Routes a request again after a pause. If it has waited too long, or too many wait, it gets an error instead.
 pub(in crate::api) fn hold(
-    context: &JetStreamContext,
+    context: &ApiContext,
     account: Option<&Arc<JsAccount>>,
     message: &InternalDelivery<'_>,
     mut envelope: Envelope,
@@ -177,28 +178,6 @@ fn missing_leader(cluster: &Cluster, metadata: &ClusterMetadata, record: Option<
 /// Whether all servers of a stream are gone.
 pub(in crate::api) fn is_offline(cluster: &Cluster, record: &StreamRecord) -> bool {
     !record.assignment.servers_with_data.iter().any(|server| is_live(cluster, *server))
-}
-
-/// Whether a server is this one, or is connected and responds.
-pub(in crate::api) fn is_live(cluster: &Cluster, server: ServerId) -> bool {
-    server == cluster.node().id() || cluster.node().is_live(server)
-}
-
-/// The server that responds for a stream: its leader, or the only server of a stream without a group.
-pub(in crate::api) fn leader_of(cluster: &Cluster, record: &StreamRecord) -> Option<ServerId> {
-    let own = cluster.node().id();
-    if cluster.owner(record.id).is_some_and(|owner| owner.is_serving()) {
-        return Some(own);
-    }
-    match record.standalone_server() {
-        // It responds with the reason.
-        Some(server) if server == own => cluster.local_fault(record.id).map(|_| own),
-        Some(server) => Some(server).filter(|server| cluster.node().is_live(*server)),
-        // Unless a newer server leads the stream, this one responds that it does not support it.
-        None => {
-            cluster.node().leader_of(record.id).filter(|it| *it != own).or(record.unsupported.as_ref().map(|_| own))
-        }
-    }
 }
 
 /// A stream that clients can use. The name of a stream that is being restored is only reserved.

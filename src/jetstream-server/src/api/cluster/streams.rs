@@ -14,12 +14,12 @@ use raft_group::StreamId;
 use server_core::Batch;
 
 use super::envelope::Stage;
-use super::routing::leader_of;
 use crate::account::JsAccount;
 use crate::api::answer::{Answer, Outcome};
 use crate::api::call::{Call, Deferred};
 use crate::api::stream;
 use crate::cluster::Cluster;
+use crate::cluster::leaders::leader_of;
 use crate::stream_owner::StreamOwner;
 
 impl Call<'_> {
@@ -70,7 +70,8 @@ impl Call<'_> {
 /// `STREAM.CREATE`.
 pub(in crate::api) fn create(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Option<Answer> {
     if let Stage::Done { is_changed } = call.envelope.stage {
-        let created = call.account().and_then(|account| stream::created(call, &stream::find(account, name)?));
+        let created =
+            call.account().and_then(|account| stream::created(call, &stream::find(call.api.cluster(), account, name)?));
         if is_changed && created.is_ok() {
             call.api.announce_stream(call.batch, call.state(), name, Action::Create);
         }
@@ -102,7 +103,7 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
             call.defer().pass_on(call.batch, Stage::ChecksConsumers);
         }
         Stage::ChecksConsumers => {
-            let owner = stream::find(account, name)?;
+            let owner = stream::find(call.api.cluster(), account, name)?;
             stream::check_consumers(call, &owner, &body.config)?;
             let stored_bytes = call.read_stream(&owner, jetstream::Stream::held_bytes)?;
             account.check_scaling(&owner.config(), body.config.num_replicas.max(1), stored_bytes)?;
@@ -154,7 +155,7 @@ fn check_replicable(owner: &StreamOwner, batch: &mut server_core::Batch) -> Resu
 
 /// The response of a stream's leader to a change that the meta group has made.
 pub(super) fn updated(call: &mut Call<'_>, account: &JsAccount, name: &str) -> Outcome<StreamUpdated> {
-    let info = stream::described(call, &stream::find(account, name)?)?;
+    let info = stream::described(call, &stream::find(call.api.cluster(), account, name)?)?;
     call.api.announce_stream(call.batch, account.state(), name, Action::Modify);
     Ok(StreamUpdated { info: Some(StreamInfo { domain: String::new(), ..info }) }.into())
 }

@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use server_core::Batch;
 
 use super::info::cluster_info;
-use crate::JetStreamContext;
 use crate::api::call::Api;
+use crate::api::context::ApiContext;
 use crate::api::tasks::TaskKey;
 use crate::cluster::Cluster;
 
@@ -186,7 +186,7 @@ impl Api {
 }
 
 /// Passes a control message from another server to the API threads. It is dropped if too many tasks wait, and its survey times out.
-pub(crate) fn handle_control(context: &JetStreamContext, from: ServerId, control: bytes::Bytes) {
+pub(super) fn handle_control(context: &ApiContext, from: ServerId, control: bytes::Bytes) {
     let bytes = control.len();
     context
         .requests

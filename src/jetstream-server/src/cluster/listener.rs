@@ -1,0 +1,27 @@
+//! [`ClusterListener`]: how the cluster reaches the API, which lies above it.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use raft_group::ServerId;
+use server_core::Batch;
+
+use crate::stream_owner::StreamOwner;
+
+/// Receives what clients are told of, and what other servers ask. No method may wait.
+pub(crate) trait ClusterListener: Send + Sync {
+    /// This server has begun to lead a stream.
+    fn handle_leading(&self, owner: &Arc<StreamOwner>);
+
+    /// This server cannot reach a quorum of a stream's replicas.
+    fn handle_lost_quorum(&self, owner: &Arc<StreamOwner>);
+
+    /// This server has begun to lead the meta group.
+    fn handle_meta_leading(&self);
+
+    /// The cluster has removed this server. JetStream stops next.
+    fn handle_removal(&self, batch: &mut Batch);
+
+    /// Another server has sent a control message.
+    fn handle_control(&self, from: ServerId, control: Bytes);
+}

@@ -1,0 +1,129 @@
+//! [`JetStreamContext`]: what accounts and streams need of the server. It knows neither the API nor how a cluster works.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use arc_swap::ArcSwap;
+use clock::Clock;
+use jetstream_meta::ClusterMetadata;
+use jetstream_node::Event;
+use raft_node::Node;
+use server_core::Published;
+use store::{CreationJournal, StoreDirectory};
+
+use crate::settings::{Queues, Settings};
+use crate::stream_owner::StreamOwner;
+use crate::sync_pool::Pool;
+use crate::timers::{Duty, Timers};
+use crate::usage::Usage;
+
+/// What accounts and streams need of the cluster that this server belongs to.
+pub(crate) trait Membership: Send + Sync {
+    /// Returns the links and the log.
+    fn node(&self) -> &Arc<Node>;
+
+    /// Returns the metadata as far as this server has applied it.
+    fn metadata(&self) -> Arc<ClusterMetadata>;
+
+    /// Passes an event on. It may run on a network or log thread, so it never waits.
+    fn handle_stream_event(&self, owner: &Arc<StreamOwner>, event: Event);
+}
+
+/// What streams need of the server.
+pub(crate) struct JetStreamContext {
+    pub(crate) published: Arc<Published>,
+    pub(crate) clock: Clock,
+    pub(crate) directory: StoreDirectory,
+    /// Makes new streams and consumers durable; their responses wait for its commit.
+    pub(crate) journal: Arc<CreationJournal>,
+    /// Exchanged as a whole when the configuration is read again.
+    settings: ArcSwap<Settings>,
+    /// What may wait; the same for as long as the server runs.
+    pub(crate) queues: Queues,
+    /// Use by all accounts.
+    pub(crate) usage: Arc<Usage>,
+    /// Atomic batches and fast ones that are open.
+    pub(crate) batches: [std::sync::atomic::AtomicU64; 2],
+    /// What the replicas of streams share; set when the first one is opened.
+    pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_replica::ReplicaSettings>>,
+    pub(crate) sync_pool: Arc<Pool>,
+    /// The threads for transfers of replicas. Only a server in a cluster has them.
+    pub(crate) transfer_pool: Arc<Pool>,
+    pub(crate) workers: Arc<Pool>,
+    pub(crate) timers: Arc<Timers>,
+    pub(crate) maintenance: Arc<Timers>,
+    /// Whether streams were recovered at the start.
+    is_recovered: AtomicBool,
+    membership: Option<Arc<dyn Membership>>,
+}
+
+impl JetStreamContext {
+    /// Returns a context whose threads have not started.
+    pub(crate) fn new(
+        settings: Settings,
+        published: &Arc<Published>,
+        clock: &Clock,
+        (directory, journal): (StoreDirectory, Arc<CreationJournal>),
+        membership: Option<Arc<dyn Membership>>,
+    ) -> Self {
+        Self {
+            published: Arc::clone(published),
+            clock: clock.clone(),
+            directory,
+            journal,
+            queues: settings.queues,
+            usage: Arc::default(),
+            batches: Default::default(),
+            replica_settings: Default::default(),
+            settings: ArcSwap::from_pointee(settings),
+            sync_pool: Arc::default(),
+            transfer_pool: Arc::new(Pool::background()),
+            workers: Arc::default(),
+            timers: Arc::new(Timers::new(Duty::Deadlines)),
+            maintenance: Arc::new(Timers::new(Duty::Maintenance)),
+            is_recovered: AtomicBool::new(false),
+            membership,
+        }
+    }
+
+    /// The settings in force.
+    pub(crate) fn settings(&self) -> arc_swap::Guard<Arc<Settings>> {
+        self.settings.load()
+    }
+
+    /// Returns the cluster; `None` on a single server.
+    pub(crate) fn membership(&self) -> Option<&dyn Membership> {
+        self.membership.as_deref()
+    }
+
+    /// Whether this server belongs to a cluster.
+    pub(crate) fn is_clustered(&self) -> bool {
+        self.membership.is_some()
+    }
+
+    /// Takes over the settings of a configuration that was read again.
+    pub(crate) fn set_settings(&self, settings: Settings) {
+        self.settings.store(Arc::new(settings));
+    }
+
+    /// Notes that the streams were recovered.
+    pub(crate) fn set_recovered(&self) {
+        self.is_recovered.store(true, Ordering::Release);
+    }
+
+    /// Whether streams were recovered at the start; until then requests are answered with an error.
+    pub(crate) fn is_recovered(&self) -> bool {
+        self.is_recovered.load(Ordering::Acquire)
+    }
+
+    /// Where streams are made, changed and deleted, as durably as the settings say.
+    pub(crate) fn directory(&self) -> StoreDirectory {
+        self.directory.with_durability(self.settings().durability)
+    }
+}
+
+impl std::fmt::Debug for JetStreamContext {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        out.debug_struct("JetStreamContext").field("settings", &self.settings).finish_non_exhaustive()
+    }
+}
