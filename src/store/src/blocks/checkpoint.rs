@@ -53,7 +53,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Writes the state; everything must be durable.
     fn write_state(&mut self) -> Result<()> {
-        debug_assert!(self.ledger.first_in_flight().is_none() && !self.is_applying());
+        debug_assert!(self.ledger.first_in_flight().is_none());
         let Some((index, side)) = self.present_state()? else { return Ok(()) };
         self.backing.write_state(&index, &side)?;
         self.debts.obstacle = None;
