@@ -72,7 +72,7 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// gets a struct of its own.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("store", &["BlockStore", "FileStore", "MemoryStore"], 190),
-    ("jetstream", &["Stream"], 231),
+    ("jetstream", &["Stream"], 149),
     ("jetstream-server", &["StreamOwner"], 48),
 ];
 

@@ -15,10 +15,10 @@ use jetstream_api::{API_LEVEL, ApiError, ErrorCode};
 use store::Removal;
 
 use super::Stream;
+use super::checks::{Stage, check_size};
 use super::fast_batch::FastBatches;
 use super::header_block::{self, text};
-use super::ingest::{Message, Refused};
-use super::staging::Stage;
+use super::ingest::{Message, Place, Refused};
 use crate::environment::{BatchKind, Environment, Footprint, StreamContext};
 
 /// A message of a batch that is not complete.
@@ -69,6 +69,136 @@ pub const BATCH_BYTES_MAX: u64 = 256 << 20;
 /// The room of a message whose batch was admitted. Its last message may still get the header that commits it.
 const ADMITTED: Footprint = Footprint { message_bytes: u64::MAX, batch_bytes: 0, id_bytes: u64::MAX };
 
+/// How the advisory of an abandoned batch names its stream.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct StreamNames<'a> {
+    pub(super) stream: &'a str,
+    pub(super) domain: Option<&'a str>,
+}
+
+impl AtomicBatches {
+    /// Finds the batch, or begins it with its first message.
+    fn open(&mut self, id: &[u8], sequence: u64, size: u64, context: &StreamContext<'_>) -> Result<(), ApiError> {
+        let limits = context.environment.publish_limits();
+        if self.open.contains_key(id) {
+            return Ok(());
+        }
+        if sequence != 1 {
+            let is_too_large = size > limits.batch_size_max;
+            return Err(if is_too_large { too_large(limits.batch_size_max) } else { incomplete() });
+        }
+        let is_full = self.len() >= limits.atomic_batches_max;
+        if is_full || !context.environment.open_batch(BatchKind::Atomic) {
+            return Err(ErrorCode::AtomicPublishTooManyInflight.error());
+        }
+        let deadline = context.now.mono + limits.batch_timeout;
+        self.open.insert(id.to_vec(), AtomicBatch { messages: Vec::new(), bytes: 0, last: 0, deadline });
+        Ok(())
+    }
+
+    fn check_level(
+        &mut self,
+        id: &[u8],
+        message: &mut Message<'_>,
+        names: StreamNames<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), ApiError> {
+        if message.fields.required_level.is_empty() {
+            return Ok(());
+        }
+        if !is_api_level_met(Some(text(message.fields.required_level)), API_LEVEL) {
+            self.abandon(id, BatchAbandonReason::Unsupported, names, context);
+            return Err(ErrorCode::RequiredApiLevel.error());
+        }
+        let rest = header_block::without(&message.headers, |name| name == headers::REQUIRED_API_LEVEL.as_bytes());
+        message.headers = Cow::Owned(rest);
+        Ok(())
+    }
+
+    fn check_place(
+        &mut self,
+        id: &[u8],
+        sequence: u64,
+        size: u64,
+        is_end: bool,
+        names: StreamNames<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), ApiError> {
+        let limits = context.environment.publish_limits();
+        let Some(batch) = self.open.get_mut(id) else { return Err(incomplete()) };
+        batch.deadline = context.now.mono + limits.batch_timeout;
+        batch.last += 1;
+        if batch.last != sequence || (sequence == 1 && is_end) {
+            self.abandon(id, BatchAbandonReason::Incomplete, names, context);
+            return Err(incomplete());
+        }
+        if size > limits.batch_size_max {
+            self.abandon(id, BatchAbandonReason::Large, names, context);
+            return Err(too_large(limits.batch_size_max));
+        }
+        Ok(())
+    }
+
+    fn stage(
+        &mut self,
+        id: &[u8],
+        message: &Message<'_>,
+        names: StreamNames<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), ApiError> {
+        let Some(batch) = self.open.get_mut(id) else { return Err(incomplete()) };
+        batch.bytes += message.stored_bytes();
+        self.bytes += message.stored_bytes();
+        if batch.bytes > BATCH_BYTES_MAX {
+            self.abandon(id, BatchAbandonReason::Large, names, context);
+            return Err(too_large(context.environment.publish_limits().batch_size_max));
+        }
+        batch.messages.push(Staged {
+            subject: message.subject.to_vec(),
+            headers: message.headers.to_vec(),
+            payload: message.payload.to_vec(),
+        });
+        Ok(())
+    }
+
+    fn close(&mut self, id: &[u8], context: &StreamContext<'_>) -> Option<AtomicBatch> {
+        let batch = self.open.remove(id)?;
+        self.bytes -= batch.bytes;
+        context.environment.close_batch(BatchKind::Atomic);
+        Some(batch)
+    }
+
+    /// Gives a batch up and says so.
+    fn abandon(
+        &mut self,
+        id: &[u8],
+        reason: BatchAbandonReason,
+        names: StreamNames<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
+        if self.close(id, context).is_none() {
+            return;
+        }
+        let event = Event::StreamBatchAbandoned {
+            of: OfStream { account: String::new(), stream: names.stream.to_owned() },
+            domain: Domain { name: names.domain.unwrap_or_default().to_owned() },
+            batch: String::from_utf8_lossy(id).into_owned(),
+            reason,
+        };
+        let advisory = Advisory::new(context.rng.alphanumeric(ADVISORY_ID_LENGTH), context.now.wall, event);
+        context.outputs.send(advisory.subject().as_bytes(), b"", b"", &advisory.encode());
+    }
+
+    /// Gives up batches that nothing came for.
+    pub(super) fn expire(&mut self, names: StreamNames<'_>, context: &mut StreamContext<'_>) {
+        let is_due = |(_, batch): &(&Vec<u8>, &AtomicBatch)| batch.deadline <= context.now.mono;
+        let due: Vec<Vec<u8>> = self.open.iter().filter(is_due).map(|(id, _)| id.clone()).collect();
+        for id in due {
+            self.abandon(&id, BatchAbandonReason::Timeout, names, context);
+        }
+    }
+}
+
 impl Stream {
     /// Forgets the batches of both kinds that are not complete, because the stream ends.
     pub fn abandon_batches(&mut self, environment: &dyn Environment) {
@@ -81,20 +211,21 @@ impl Stream {
     }
 
     /// Takes a message of an atomic batch.
-    pub(super) fn publish_atomic(&mut self, message: Message<'_>, context: &mut StreamContext<'_>) {
-        let reply = message.reply;
-        if let Err(error) = self.take_atomic(message, context) {
-            self.refuse(reply, error, context);
-        }
-    }
-
-    fn take_atomic(&mut self, mut message: Message<'_>, context: &mut StreamContext<'_>) -> Result<(), ApiError> {
+    pub(super) fn take_atomic(
+        &mut self,
+        mut message: Message<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), ApiError> {
         let id = message.fields.batch.id.to_vec();
         if self.config.sealed {
             return Err(ErrorCode::StreamSealed.error());
         }
-        self.admit_staged(&id, &message, context)?;
-        self.check_size(&message)?;
+        let names = StreamNames { stream: &self.config.name, domain: self.domain.as_deref() };
+        let bytes = message.stored_bytes();
+        // A batch that does not fit ends at once, so that its room is free for others.
+        self.admit(Footprint { message_bytes: bytes, batch_bytes: bytes, id_bytes: 0 }, context)
+            .inspect_err(|_| self.publishing.atomic.abandon(&id, BatchAbandonReason::Large, names, context))?;
+        check_size(&self.config, &message)?;
         if !self.config.allow_atomic {
             return Err(ErrorCode::AtomicPublishDisabled.error());
         }
@@ -107,18 +238,18 @@ impl Stream {
         let is_end = commit == Some(Ok(BatchCommit::EndOfBatch));
         // The message that only ends a batch doesn't count.
         let size = if is_end { sequence.saturating_sub(1) } else { sequence };
-        self.open_atomic(&id, sequence, size, context)?;
+        self.publishing.atomic.open(&id, sequence, size, context)?;
         let commit = match commit.transpose() {
             Ok(commit) => commit,
             Err(error) => {
-                self.close_atomic(&id, context);
+                self.publishing.atomic.close(&id, context);
                 return Err(error);
             }
         };
-        self.check_atomic_level(&id, &mut message, context)?;
-        self.check_atomic_place(&id, sequence, size, is_end, context)?;
+        self.publishing.atomic.check_level(&id, &mut message, names, context)?;
+        self.publishing.atomic.check_place(&id, sequence, size, is_end, names, context)?;
         if !is_end {
-            self.stage(&id, &message, context)?;
+            self.publishing.atomic.stage(&id, &message, names, context)?;
         }
         if let Some(commit) = commit {
             return self.commit_atomic(&id, commit, message.reply, context);
@@ -129,103 +260,6 @@ impl Stream {
         Ok(())
     }
 
-    /// Takes the room for a message that is to wait. A batch that does not fit ends at once, so that its room is free for others.
-    fn admit_staged(
-        &mut self,
-        id: &[u8],
-        message: &Message<'_>,
-        context: &mut StreamContext<'_>,
-    ) -> Result<(), ApiError> {
-        let bytes = message.stored_bytes();
-        let admitted = self.admit(Footprint { message_bytes: bytes, batch_bytes: bytes, id_bytes: 0 }, context);
-        admitted.inspect_err(|_| self.abandon(id, BatchAbandonReason::Large, context))
-    }
-
-    /// Finds the batch, or begins it with its first message.
-    fn open_atomic(
-        &mut self,
-        id: &[u8],
-        sequence: u64,
-        size: u64,
-        context: &StreamContext<'_>,
-    ) -> Result<(), ApiError> {
-        let limits = context.environment.publish_limits();
-        if self.publishing.atomic.open.contains_key(id) {
-            return Ok(());
-        }
-        if sequence != 1 {
-            let is_too_large = size > limits.batch_size_max;
-            return Err(if is_too_large { too_large(limits.batch_size_max) } else { incomplete() });
-        }
-        let is_full = self.publishing.atomic.len() >= limits.atomic_batches_max;
-        if is_full || !context.environment.open_batch(BatchKind::Atomic) {
-            return Err(ErrorCode::AtomicPublishTooManyInflight.error());
-        }
-        let deadline = context.now.mono + limits.batch_timeout;
-        self.publishing
-            .atomic
-            .open
-            .insert(id.to_vec(), AtomicBatch { messages: Vec::new(), bytes: 0, last: 0, deadline });
-        Ok(())
-    }
-
-    fn check_atomic_level(
-        &mut self,
-        id: &[u8],
-        message: &mut Message<'_>,
-        context: &mut StreamContext<'_>,
-    ) -> Result<(), ApiError> {
-        if message.fields.required_level.is_empty() {
-            return Ok(());
-        }
-        if !is_api_level_met(Some(text(message.fields.required_level)), API_LEVEL) {
-            self.abandon(id, BatchAbandonReason::Unsupported, context);
-            return Err(ErrorCode::RequiredApiLevel.error());
-        }
-        let rest = header_block::without(&message.headers, |name| name == headers::REQUIRED_API_LEVEL.as_bytes());
-        message.headers = Cow::Owned(rest);
-        Ok(())
-    }
-
-    fn check_atomic_place(
-        &mut self,
-        id: &[u8],
-        sequence: u64,
-        size: u64,
-        is_end: bool,
-        context: &mut StreamContext<'_>,
-    ) -> Result<(), ApiError> {
-        let limits = context.environment.publish_limits();
-        let Some(batch) = self.publishing.atomic.open.get_mut(id) else { return Err(incomplete()) };
-        batch.deadline = context.now.mono + limits.batch_timeout;
-        batch.last += 1;
-        if batch.last != sequence || (sequence == 1 && is_end) {
-            self.abandon(id, BatchAbandonReason::Incomplete, context);
-            return Err(incomplete());
-        }
-        if size > limits.batch_size_max {
-            self.abandon(id, BatchAbandonReason::Large, context);
-            return Err(too_large(limits.batch_size_max));
-        }
-        Ok(())
-    }
-
-    fn stage(&mut self, id: &[u8], message: &Message<'_>, context: &mut StreamContext<'_>) -> Result<(), ApiError> {
-        let Some(batch) = self.publishing.atomic.open.get_mut(id) else { return Err(incomplete()) };
-        batch.bytes += message.stored_bytes();
-        self.publishing.atomic.bytes += message.stored_bytes();
-        if batch.bytes > BATCH_BYTES_MAX {
-            self.abandon(id, BatchAbandonReason::Large, context);
-            return Err(too_large(context.environment.publish_limits().batch_size_max));
-        }
-        batch.messages.push(Staged {
-            subject: message.subject.to_vec(),
-            headers: message.headers.to_vec(),
-            payload: message.payload.to_vec(),
-        });
-        Ok(())
-    }
-
     fn commit_atomic(
         &mut self,
         id: &[u8],
@@ -233,12 +267,12 @@ impl Stream {
         reply: &[u8],
         context: &mut StreamContext<'_>,
     ) -> Result<(), ApiError> {
-        let staged = self.close_atomic(id, context).map(|batch| batch.messages).unwrap_or_default();
+        let staged = self.publishing.atomic.close(id, context).map(|batch| batch.messages).unwrap_or_default();
         let mut checked = Vec::with_capacity(staged.len());
         let mut stage = Stage::default();
         for staged in &staged {
             let mut message = Message::new(Cow::Borrowed(&staged.subject), &staged.headers, &staged.payload);
-            self.transform_subject(&mut message, context);
+            self.rules.transform_subject(&mut message, context);
             if !message.fields.expected.last_msg_id.is_empty() {
                 let header: &dyn std::fmt::Display = &headers::EXPECTED_LAST_MSG_ID;
                 return Err(ErrorCode::AtomicPublishUnsupportedHeaderBatch.error_with(&[("header", header)]));
@@ -268,7 +302,7 @@ impl Stream {
                     header_block::add(message.headers.to_mut(), headers::BATCH_COMMIT, b"1");
                 }
             }
-            if let Err(error) = self.store_checked(message, extra, context) {
+            if let Err(error) = self.store_as(message, extra, Place::Next, context) {
                 self.take_back(first);
                 return Err(error);
             }
@@ -277,7 +311,8 @@ impl Stream {
         Ok(())
     }
 
-    /// Removes what was stored of a batch that can't be stored as a whole.
+    /// Removes what was stored of a batch that can't be stored as a whole. Its ids go too, or the publisher's next attempt
+    /// would be refused as a duplicate of messages that are not there.
     fn take_back(&mut self, first: u64) {
         self.in_flight.purge(|seq, _| seq >= first);
         self.dedupe.revoke_from(first);
@@ -285,37 +320,6 @@ impl Stream {
         for seq in first..=self.last.seq {
             // A store that fails here refuses everything from now on, and recovery takes the rest away.
             let _ = self.store.remove(seq, Removal::Tombstone);
-        }
-    }
-
-    fn close_atomic(&mut self, id: &[u8], context: &StreamContext<'_>) -> Option<AtomicBatch> {
-        let batch = self.publishing.atomic.open.remove(id)?;
-        self.publishing.atomic.bytes -= batch.bytes;
-        context.environment.close_batch(BatchKind::Atomic);
-        Some(batch)
-    }
-
-    /// Gives a batch up and says so.
-    fn abandon(&mut self, id: &[u8], reason: BatchAbandonReason, context: &mut StreamContext<'_>) {
-        if self.close_atomic(id, context).is_none() {
-            return;
-        }
-        let event = Event::StreamBatchAbandoned {
-            of: OfStream { account: String::new(), stream: self.config.name.clone() },
-            domain: Domain { name: self.domain.clone().unwrap_or_default() },
-            batch: String::from_utf8_lossy(id).into_owned(),
-            reason,
-        };
-        let advisory = Advisory::new(context.rng.alphanumeric(ADVISORY_ID_LENGTH), context.now.wall, event);
-        context.outputs.send(advisory.subject().as_bytes(), b"", b"", &advisory.encode());
-    }
-
-    /// Gives up batches that nothing came for.
-    pub(super) fn expire_atomic(&mut self, context: &mut StreamContext<'_>) {
-        let is_due = |(_, batch): &(&Vec<u8>, &AtomicBatch)| batch.deadline <= context.now.mono;
-        let due: Vec<Vec<u8>> = self.publishing.atomic.open.iter().filter(is_due).map(|(id, _)| id.clone()).collect();
-        for id in due {
-            self.abandon(&id, BatchAbandonReason::Timeout, context);
         }
     }
 }

@@ -3,8 +3,8 @@
 use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};
 use jetstream_api::headers::{self, is_api_level_met};
-use jetstream_api::{API_LEVEL, ApiError, ConsumerConfig, RetentionPolicy};
-use store::{Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
+use jetstream_api::{API_LEVEL, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig};
+use store::{Removal, RemovedMessage, StoredMessage, StreamStore, SyncOutcome, SyncRequest, header_value};
 
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
@@ -65,6 +65,22 @@ impl Consumers {
     /// Tells a message that became durable.
     pub(super) fn handle_stored(&mut self, seq: u64, subject: &[u8]) {
         self.set.handle_stored(seq, subject);
+    }
+
+    /// Removes a message that no consumer needs. While one is absent nothing goes: it might never get its messages.
+    fn release(&self, seq: u64, config: &StreamConfig, store: &mut dyn StreamStore, loaded: &mut StoredMessage) {
+        if config.retention == RetentionPolicy::Limits || self.has_absent {
+            return;
+        }
+        let is_filtered = self.set.has_filters();
+        // Subjects only matter to consumers with filters.
+        if is_filtered && !store.load_seq_into(seq, loaded).unwrap_or(false) {
+            return;
+        }
+        if !self.need(seq, &loaded.subject) {
+            // A store that fails says so to the next who writes; the message stays until then.
+            let _ = store.remove(seq, Removal::Tombstone);
+        }
     }
 
     /// Whether some consumer needs a message.
@@ -384,24 +400,9 @@ impl Stream {
     /// Removes what was released and nobody else needs, and tells consumers what left the stream.
     pub(super) fn handle_released(&mut self, context: &mut StreamContext<'_>) {
         while let Some(seq) = self.consumers.released.pop() {
-            self.release(seq);
+            self.consumers.release(seq, &self.config, self.store.as_mut(), &mut self.loaded);
         }
         self.handle_removed(context);
-    }
-
-    fn release(&mut self, seq: u64) {
-        if self.config.retention == RetentionPolicy::Limits || self.consumers.has_absent {
-            return;
-        }
-        let is_filtered = self.consumers.set.has_filters();
-        // Subjects only matter to consumers with filters.
-        if is_filtered && !self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false) {
-            return;
-        }
-        if !self.consumers.need(seq, &self.loaded.subject) {
-            // A store that fails says so to the next who writes; the message stays until then.
-            let _ = self.store.remove(seq, Removal::Tombstone);
-        }
     }
 
     /// Notes the messages that left the stream since the last call, and notifies consumers.
@@ -486,7 +487,7 @@ impl Stream {
             }
             let subject = &self.loaded.subject;
             if self.consumers.set.any_of(subject, |consumer| consumer.is_done_with(seq, subject)) {
-                self.release(seq);
+                self.consumers.release(seq, &self.config, self.store.as_mut(), &mut self.loaded);
             }
         }
         self.handle_removed(context);

@@ -6,10 +6,9 @@ use std::collections::BTreeMap;
 
 use jetstream_api::headers::{self, SourceHeader, parse_increment};
 use jetstream_api::{ApiError, CounterValue, ErrorCode};
-use store::Filter;
 
-use super::Stream;
-use super::header_block::{self, Fields, text};
+use super::header_block::{self, text};
+use super::in_flight::Extra;
 use super::ingest::Message;
 
 /// A whole number of any length.
@@ -100,73 +99,23 @@ pub(super) struct Running {
 /// Counters that changed lately, by subject.
 pub(super) type RunningCounters = BTreeMap<Vec<u8>, Running>;
 
-impl Stream {
-    /// Checks `Nats-Incr` by itself; returns the increment.
-    pub(super) fn check_increment(&self, fields: &Fields<'_>, payload: &[u8]) -> Result<Option<Decimal>, ApiError> {
-        if fields.increment.is_empty() {
-            return Ok(None);
-        }
-        let increment = Decimal::parse(text(fields.increment)).ok_or_else(|| ErrorCode::MessageIncrInvalid.error())?;
-        if !self.config.allow_msg_counter {
-            return Err(ErrorCode::MessageIncrDisabled.error());
-        }
-        if !payload.is_empty() {
-            return Err(ErrorCode::MessageIncrPayload.error());
-        }
-        if !fields.rollup.is_empty() || !fields.expected.is_empty() {
-            return Err(ErrorCode::MessageIncrInvalid.error());
-        }
-        Ok(Some(increment))
-    }
-
-    /// Replaces an increment by the new value of its counter, and tells what the counter is then.
-    ///
-    /// `staged` are counters that the same batch has changed before.
-    pub(super) fn count(
-        &mut self,
-        message: &mut Message<'_>,
-        increment: &Decimal,
-        staged: Option<&Running>,
-    ) -> Result<Running, ApiError> {
-        let mut counter = match staged.or_else(|| self.counters.get(message.subject.as_ref())) {
-            Some(running) => running.clone(),
-            None => self.load_counter(&message.subject)?,
-        };
-        let mut increment = increment.clone();
-        if !message.fields.source.is_empty() {
-            increment = take_sourced(message, &mut counter.sources)?;
-        }
-        counter.value = counter.value.plus(&increment);
-        let payload = format!("{{\"val\":\"{}\"}}", counter.value);
-        message.payload = payload.into_bytes().into();
-        if !counter.sources.is_empty() {
-            let sources = serde_json::to_vec(&counter.sources).map_err(|_| ErrorCode::MessageCounterBroken.error())?;
-            header_block::set(message.headers.to_mut(), headers::COUNTER_SOURCES, &sources);
-        }
-        Ok(counter)
-    }
-
-    fn load_counter(&mut self, subject: &[u8]) -> Result<Running, ApiError> {
-        let broken = || ErrorCode::MessageCounterBroken.error();
-        let last = self.store.load_last(&Filter::new(subject)).map_err(|_| broken())?;
-        let last = last.filter(|last| !self.rounds.is_purging(last.seq, subject));
-        let Some(last) = last else { return Ok(Running { seq: 0, value: Decimal::ZERO, sources: Sources::new() }) };
-        let sources = match Fields::read(&last.headers).counter_sources {
-            b"" => Sources::new(),
-            json => serde_json::from_slice(json).map_err(|_| broken())?,
-        };
-        Ok(Running { seq: last.seq, value: value_of(&last.payload)?, sources })
+/// Lets the next increment continue from the last message. One that was rejected must not count.
+#[inline]
+pub(super) fn record_counter(counters: &mut RunningCounters, seq: u64, subject: &[u8], extra: &mut Option<Box<Extra>>) {
+    if let Some(counter) = extra.as_deref_mut().and_then(|extra| extra.counter.take()) {
+        counters.insert(subject.to_vec(), Running { seq, ..*counter });
     }
 }
 
-fn value_of(payload: &[u8]) -> Result<Decimal, ApiError> {
+/// The value in the payload of a counter.
+pub(super) fn value_of(payload: &[u8]) -> Result<Decimal, ApiError> {
     let value: Option<CounterValue> = serde_json::from_slice(payload).ok();
     let value = value.ok_or_else(|| ErrorCode::MessageCounterBroken.error())?;
     Ok(Decimal::parse(&value.val).unwrap_or(Decimal::ZERO))
 }
 
 /// A message of another counter brings that one's value; what counts is by how much it differs from the one before.
-fn take_sourced(message: &mut Message<'_>, sources: &mut Sources) -> Result<Decimal, ApiError> {
+pub(super) fn take_sourced(message: &mut Message<'_>, sources: &mut Sources) -> Result<Decimal, ApiError> {
     let value = value_of(&message.payload)?;
     let source = text(message.fields.source);
     let subject = String::from_utf8_lossy(&message.subject).into_owned();

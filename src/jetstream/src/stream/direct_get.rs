@@ -11,7 +11,7 @@ use store::{Filter, StoredMessage, StreamStore};
 
 use super::Stream;
 use super::consumers::send_no_responders;
-use super::durable::FieldWriter;
+use super::header_block::FieldWriter;
 use super::header_block::{Fields, text};
 use super::in_flight::write_decimal;
 use crate::environment::StreamContext;
@@ -66,22 +66,22 @@ impl Stream {
     /// Whether the response to a direct get would miss a message that is not durable yet.
     fn misses_messages(&mut self, input: &Input<'_>) -> bool {
         if let Some(key) = only_key(input) {
-            return self.is_in_flight(&Filter::new(key));
+            return self.checks().is_in_flight(&Filter::new(key));
         }
         let Ok(request) = DirectGets::read_get(input) else { return false };
         if !request.last_by_subj.is_empty() {
-            return self.is_in_flight(&Filter::new(request.last_by_subj.as_bytes()));
+            return self.checks().is_in_flight(&Filter::new(request.last_by_subj.as_bytes()));
         }
         if !request.multi_last.is_empty() {
             let is_past = (1..=self.durable_seq).contains(&request.up_to_seq);
             let mut filters = request.multi_last.iter().map(|subject| Filter::new(subject.as_bytes()));
-            return !is_past && filters.any(|filter| self.is_in_flight(&filter));
+            return !is_past && filters.any(|filter| self.checks().is_in_flight(&filter));
         }
         let filter = Filter::new(request.next_by_subj.as_bytes());
         if filter.is_all() && request.batch == 0 && request.start_time.is_none() {
-            return self.is_seq_in_flight(request.seq);
+            return request.seq > self.durable_seq && request.seq <= self.last.seq;
         }
-        if !self.is_in_flight(&filter) {
+        if !self.checks().is_in_flight(&filter) {
             return false;
         }
         // Those who read on from a sequence mostly find enough that is durable.

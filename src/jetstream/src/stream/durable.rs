@@ -5,14 +5,15 @@
 
 use clock::{Moment, Timestamp};
 use jetstream_api::ApiError;
-use jetstream_api::headers::{self, Rollup};
+use jetstream_api::headers::Rollup;
 use store::{Filter, Position, Purge, SyncOutcome, SyncRequest};
-use subject::subject::is_valid_publish_subject;
 
-use super::in_flight::{Entry, Extra, HeldAck, InFlight, Outcome, write_decimal};
+use super::Stream;
+use super::batch::StreamNames;
+use super::in_flight::{Entry, Extra, HeldAck, InFlight, Outcome};
 use super::ingest::store_error;
+use super::republish::Republisher;
 use super::sourcing::rewind;
-use super::{Stream, header_block};
 use crate::environment::StreamContext;
 
 /// Scheduled messages that are published in one turn.
@@ -24,7 +25,7 @@ impl Stream {
     pub fn start_sync(&mut self, context: &mut StreamContext<'_>) -> Option<SyncRequest> {
         loop {
             // First the ids, then the removals: the other way round, a kill in between would let duplicates in.
-            self.keep_left_ids(context.now.wall, false);
+            self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, false);
             let before = self.store.durable();
             match self.store.start_sync() {
                 Ok(request) => {
@@ -69,7 +70,11 @@ impl Stream {
         // Ids are forgotten by the second, so that they don't wake anybody one by one.
         let ids = self.dedupe.next_deadline().map(|due_at| (due_at + IDS_STEP, "message ids"));
         // What markers replace is gone when they are durable.
-        let expiry = if self.awaits_markers() { None } else { self.store.next_deadline() };
+        let expiry = if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
+            None
+        } else {
+            self.store.next_deadline()
+        };
         let upstream = self.sourcing.next_deadline().map(|due_at| (wall(due_at), "upstream"));
         let consumer = self.consumers.next_deadline().map(|due_at| (wall(due_at), "consumer"));
         [expiry, batch, schedule, ids, upstream, consumer].into_iter().flatten().min()
@@ -81,10 +86,11 @@ impl Stream {
     /// # Errors
     /// A store fails.
     pub fn handle_timer(&mut self, context: &mut StreamContext<'_>) -> Result<Vec<String>, store::Error> {
-        self.expire_atomic(context);
-        self.expire_fast(context);
+        let names = StreamNames { stream: &self.config.name, domain: self.domain.as_deref() };
+        self.publishing.atomic.expire(names, context);
+        self.publishing.fast.expire(context);
         self.dedupe.expire(context.now.wall);
-        self.age_left_ids(context.now.wall);
+        self.left_ids.age(self.store.as_mut(), &self.dedupe, self.created, context.now.wall);
         self.expire_messages(context)?;
         self.run_schedules(SCHEDULED_PER_TURN, context);
         self.run_upstream_timers(context);
@@ -108,7 +114,7 @@ impl Stream {
             self.finish_purge(purge.is_of_all, context);
         }
         self.handle_removed(context);
-        self.keep_left_ids(context.now.wall, false);
+        self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, false);
         self.answer_acks(context);
         self.sourcing.answer_flow(durable, context);
         if self.in_flight.is_empty() {
@@ -141,7 +147,7 @@ impl Stream {
 
     fn acknowledge(&mut self, seq: u64, reply: &[u8], extra: Option<&Extra>, context: &mut StreamContext<'_>) {
         match extra.and_then(|extra| extra.fast_batch.as_ref()) {
-            Some(fast_batch) => self.handle_fast_durable(fast_batch, seq, reply, context),
+            Some(fast_batch) => self.publishing.fast.handle_durable(fast_batch, seq, reply, &self.ack_text, context),
             None => {
                 self.ack_text.send(reply, seq, extra.map_or(b"", |extra| extra.ack_tail.as_slice()), context.outputs)
             }
@@ -163,8 +169,13 @@ impl Stream {
             self.record_left(seq);
         }
         if entry.outcome == Outcome::Stored {
-            if self.rules.republish.is_some() {
-                self.republish(seq, subject, extra.map_or(0, |extra| extra.previous_seq), context);
+            if let Some(transform) = &self.rules.republish {
+                Republisher::new(transform, &self.config, self.store.as_mut(), &mut self.loaded).send(
+                    seq,
+                    subject,
+                    extra.map_or(0, |extra| extra.previous_seq),
+                    context,
+                );
             }
             self.consumers.handle_stored(seq, subject);
         }
@@ -193,39 +204,6 @@ impl Stream {
             self.publishing.schedules.remove_below(seq);
         }
         Ok(())
-    }
-
-    fn republish(&mut self, seq: u64, subject: &[u8], previous_seq: u64, context: &mut StreamContext<'_>) {
-        let Some(transform) = &self.rules.republish else { return };
-        let mut to = Vec::new();
-        let mut random = || context.rng.next_u64();
-        let is_wanted = transform.match_into(subject, &mut to, &mut random).is_ok();
-        if !is_wanted || !is_valid_publish_subject(&to) {
-            return;
-        }
-        if !self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false) {
-            return;
-        }
-        let headers_only = self.config.republish.as_ref().is_some_and(|rule| rule.headers_only);
-        let (loaded, name) = (&self.loaded, self.config.name.as_bytes());
-        context.outputs.send_with(&to, b"", |body| {
-            let start = body.len();
-            let mut fields = FieldWriter::begin(body, &loaded.headers);
-            fields.add_text(headers::STREAM, name);
-            fields.add_text(headers::SUBJECT, subject);
-            fields.add_number(headers::SEQUENCE, seq);
-            fields.add_text(headers::TIME_STAMP, loaded.timestamp.to_text().as_bytes());
-            fields.add_number(headers::LAST_SEQUENCE, previous_seq);
-            if headers_only {
-                fields.add_number(headers::MSG_SIZE, loaded.payload.len() as u64);
-            }
-            fields.end();
-            let length = body.len() - start;
-            if !headers_only {
-                body.extend_from_slice(&loaded.payload);
-            }
-            length
-        });
     }
 
     /// Tells everybody who waits for what was not stored; what the store still holds is durable as before.
@@ -269,35 +247,3 @@ impl Stream {
 
 /// How long ids may be remembered beyond their time on an idle stream.
 const IDS_STEP: std::time::Duration = std::time::Duration::from_secs(1);
-
-/// Appends headers to a copy of a block.
-#[derive(Debug)]
-pub(super) struct FieldWriter<'a>(&'a mut Vec<u8>);
-
-impl<'a> FieldWriter<'a> {
-    /// Begins with the headers of `block`, which may be empty.
-    pub(super) fn begin(body: &'a mut Vec<u8>, block: &[u8]) -> Self {
-        match block.strip_suffix(b"\r\n") {
-            Some(lines) if !lines.is_empty() => body.extend_from_slice(lines),
-            Some(_) | None => body.extend_from_slice(header_block::FIRST_LINE),
-        }
-        Self(body)
-    }
-
-    pub(super) fn add_text(&mut self, name: &str, value: &[u8]) {
-        for part in [name.as_bytes(), b": ", &protocol::one_line(value), b"\r\n"] {
-            self.0.extend_from_slice(part);
-        }
-    }
-
-    pub(super) fn add_number(&mut self, name: &str, value: u64) {
-        self.0.extend_from_slice(name.as_bytes());
-        self.0.extend_from_slice(b": ");
-        write_decimal(self.0, value);
-        self.0.extend_from_slice(b"\r\n");
-    }
-
-    pub(super) fn end(self) {
-        self.0.extend_from_slice(b"\r\n");
-    }
-}

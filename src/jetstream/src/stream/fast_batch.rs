@@ -11,10 +11,10 @@ use jetstream_api::{API_LEVEL, ApiError, BatchFlow, ErrorCode, json};
 
 use super::Stream;
 use super::batch::batch_tail;
+use super::checks::{Stage, check_size};
 use super::header_block::{self, text};
-use super::in_flight::DUPLICATE_TAIL;
-use super::ingest::{Message, Refused};
-use super::staging::Stage;
+use super::in_flight::{AckText, DUPLICATE_TAIL};
+use super::ingest::{Message, Place, Refused};
 use crate::environment::{BatchKind, StreamContext};
 use crate::outputs::Outputs;
 
@@ -171,29 +171,10 @@ fn send_flow(reply: &[u8], flow: &BatchFlow, outputs: &mut Outputs) {
     outputs.send(reply, b"", b"", &json::encode(flow));
 }
 
-impl Stream {
-    /// Takes a message of a fast batch.
-    pub(super) fn publish_fast(
-        &mut self,
-        reply: &FastReply<'_>,
-        mut message: Message<'_>,
-        context: &mut StreamContext<'_>,
-    ) {
-        let to = message.reply;
-        let taken = self.check_fast(reply, &mut message, context).and_then(|fast| {
-            self.open_fast(&fast, context)?;
-            let taken = self.take_fast(&fast, message, context);
-            self.set_aside(fast.id, context);
-            taken
-        });
-        if let Err(error) = taken {
-            self.refuse(to, error, context);
-        }
-    }
-
+impl FastBatches {
     /// Lets a batch that has ended wait for the device aside: whatever follows under its id is none of it.
     fn set_aside(&mut self, id: &[u8], context: &StreamContext<'_>) {
-        let FastBatches { open, ending, .. } = &mut self.publishing.fast;
+        let FastBatches { open, ending, .. } = self;
         if open.get(id).is_some_and(|batch| batch.is_ending)
             && let Some(batch) = open.remove(id)
         {
@@ -202,47 +183,24 @@ impl Stream {
         }
     }
 
-    fn check_fast<'a>(
-        &self,
-        reply: &FastReply<'a>,
-        message: &mut Message<'_>,
-        context: &StreamContext<'_>,
-    ) -> Result<FastMessage<'a>, ApiError> {
-        if self.config.sealed {
-            return Err(ErrorCode::StreamSealed.error());
-        }
-        self.admit_message(message, context)?;
-        self.check_size(message)?;
-        if !self.config.allow_batched {
-            return Err(ErrorCode::BatchPublishDisabled.error());
-        }
-        match reply {
-            FastReply::Unreadable => Err(ErrorCode::BatchPublishInvalidPattern.error()),
-            FastReply::Of(fast) if fast.id.len() > BATCH_ID_LEN_MAX => {
-                Err(ErrorCode::BatchPublishInvalidBatchId.error())
-            }
-            FastReply::Of(fast) => Ok(*fast),
-        }
-    }
-
-    fn open_fast(&mut self, fast: &FastMessage<'_>, context: &StreamContext<'_>) -> Result<(), ApiError> {
+    fn open(&mut self, fast: &FastMessage<'_>, context: &StreamContext<'_>) -> Result<(), ApiError> {
         let limits = context.environment.publish_limits();
         let deadline = context.now.mono + limits.batch_timeout;
-        if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
+        if let Some(batch) = self.open.get_mut(fast.id) {
             batch.deadline = deadline;
             return Ok(());
         }
         if fast.sequence != 1 {
             return Err(ErrorCode::BatchPublishUnknownBatchId.error());
         }
-        let is_full = self.publishing.fast.open.len() >= limits.fast_batches_max;
+        let is_full = self.open.len() >= limits.fast_batches_max;
         if is_full || !context.environment.open_batch(BatchKind::Fast) {
             return Err(ErrorCode::BatchPublishTooManyInflight.error());
         }
         // The only batch goes at the publisher's pace; beside others it begins slowly.
-        let is_alone = self.publishing.fast.open.is_empty();
-        let number = self.publishing.fast.next;
-        self.publishing.fast.next += 1;
+        let is_alone = self.open.is_empty();
+        let number = self.next;
+        self.next += 1;
         let batch = FastBatch {
             number,
             last: 0,
@@ -257,32 +215,35 @@ impl Stream {
             end_reply: Vec::new(),
             deadline,
         };
-        self.publishing.fast.open.insert(fast.id.to_vec(), batch);
+        self.open.insert(fast.id.to_vec(), batch);
         Ok(())
     }
 
-    fn take_fast(
+    /// Moves the batch on by a message; whether that is to be stored.
+    fn take(
         &mut self,
         fast: &FastMessage<'_>,
-        mut message: Message<'_>,
+        message: &mut Message<'_>,
+        no_ack: bool,
+        ack_text: &AckText,
         context: &mut StreamContext<'_>,
-    ) -> Result<(), ApiError> {
+    ) -> Result<bool, ApiError> {
         if !message.fields.required_level.is_empty() {
             if !is_api_level_met(Some(text(message.fields.required_level)), API_LEVEL) {
-                self.close_fast(fast.id, context);
+                self.close(fast.id, context);
                 return Err(ErrorCode::RequiredApiLevel.error());
             }
             let rest = header_block::without(&message.headers, |name| name == headers::REQUIRED_API_LEVEL.as_bytes());
             message.headers = Cow::Owned(rest);
         }
         if fast.is_ping {
-            self.ping_fast(fast, message.reply, context);
-            return Ok(());
+            self.ping(fast, message.reply, ack_text, context);
+            return Ok(false);
         }
-        if !self.check_fast_place(fast, message.reply, context) {
-            return Ok(());
+        if !self.check_place(fast, message.reply, ack_text, context) {
+            return Ok(false);
         }
-        let Some(batch) = self.publishing.fast.open.get_mut(fast.id) else { return Ok(()) };
+        let Some(batch) = self.open.get_mut(fast.id) else { return Ok(false) };
         if fast.commit == Some(BatchCommit::EndOfBatch) {
             // The message that only ends the batch is none of it.
             batch.last -= 1;
@@ -291,24 +252,30 @@ impl Stream {
             }
         }
         if fast.commit.is_some() {
-            self.end_fast(fast.id, message.reply, context);
+            self.end(fast.id, message.reply, ack_text, context);
         }
         if fast.commit == Some(BatchCommit::EndOfBatch) {
-            return Ok(());
+            return Ok(false);
         }
         if fast.sequence == 1
             && fast.commit.is_none()
-            && !self.config.no_ack
-            && let Some(batch) = self.publishing.fast.open.get(fast.id)
+            && !no_ack
+            && let Some(batch) = self.open.get(fast.id)
         {
             send_flow(message.reply, &BatchFlow::Ack { seq: 0, msgs: batch.ack_msgs }, context.outputs);
         }
-        self.store_fast(fast, message, context)
+        Ok(true)
     }
 
     /// Whether a message is the next one of its batch, or a gap before it may be.
-    fn check_fast_place(&mut self, fast: &FastMessage<'_>, reply: &[u8], context: &mut StreamContext<'_>) -> bool {
-        let Some(batch) = self.publishing.fast.open.get_mut(fast.id) else { return false };
+    fn check_place(
+        &mut self,
+        fast: &FastMessage<'_>,
+        reply: &[u8],
+        ack_text: &AckText,
+        context: &mut StreamContext<'_>,
+    ) -> bool {
+        let Some(batch) = self.open.get_mut(fast.id) else { return false };
         let expected = batch.last + 1;
         if fast.sequence != expected {
             send_flow(reply, &BatchFlow::Gap { last_seq: expected, seq: fast.sequence }, context.outputs);
@@ -317,65 +284,39 @@ impl Stream {
             batch.last = fast.sequence;
             return true;
         }
-        self.end_fast(fast.id, reply, context);
+        self.end(fast.id, reply, ack_text, context);
         false
     }
 
-    fn store_fast(
+    /// Takes note of a message that failed its checks. Returns the reason if the stream is to answer.
+    fn refuse(
         &mut self,
         fast: &FastMessage<'_>,
-        mut message: Message<'_>,
+        reply: &[u8],
+        refused: Refused,
+        ack_text: &AckText,
         context: &mut StreamContext<'_>,
-    ) -> Result<(), ApiError> {
-        self.transform_subject(&mut message, context);
-        let mut stage = Stage::default();
-        let mut extra = match self.check_staged(&mut stage, &mut message, context) {
-            Ok(extra) => extra.unwrap_or_default(),
-            Err(refused) => {
-                self.refuse_fast(fast, message.reply, refused, context);
-                return Ok(());
-            }
-        };
-        let number = self.publishing.fast.open.get(fast.id).map_or(0, |batch| batch.number);
-        extra.fast_batch = Some(FastPlace { id: fast.id.to_vec(), number, sequence: fast.sequence });
-        self.store_checked(message, Some(extra), context)?;
-        self.counters.extend(stage.into_counters());
-        if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
-            batch.pending += 1;
-        }
-        Ok(())
-    }
-
-    fn refuse_fast(&mut self, fast: &FastMessage<'_>, reply: &[u8], refused: Refused, context: &mut StreamContext<'_>) {
-        let batches = self.publishing.fast.open.len();
-        let Some(batch) = self.publishing.fast.open.get_mut(fast.id) else { return };
+    ) -> Option<Refused> {
+        let batches = self.open.len();
+        let batch = self.open.get_mut(fast.id)?;
         let is_duplicate = matches!(refused, Refused::Duplicate(_));
-        if is_duplicate {
-            if batch.pending == 0 {
-                batch.durable = fast.sequence;
-                batch.check_flow(batches, reply, context.outputs);
-            }
-            if fast.commit.is_none() {
-                return;
-            }
+        if is_duplicate && batch.pending == 0 {
+            batch.durable = fast.sequence;
+            batch.check_flow(batches, reply, context.outputs);
+        }
+        if is_duplicate && fast.commit.is_none() {
+            return None;
         }
         // A batch that fails at once is answered like a single message.
         if !fast.gap_ok && batch.last == 1 {
-            self.close_fast(fast.id, context);
-            match refused {
-                Refused::Because(error) => self.refuse(reply, error, context),
-                Refused::Duplicate(seq) => {
-                    let tail = [DUPLICATE_TAIL, &batch_tail(fast.id, fast.sequence)].concat();
-                    self.acknowledge_duplicate(reply, seq, &tail, context);
-                }
-            }
-            return;
+            self.close(fast.id, context);
+            return Some(refused);
         }
         if let Refused::Because(error) = refused {
             send_flow(reply, &BatchFlow::Err { seq: fast.sequence, error }, context.outputs);
         }
         if fast.gap_ok && fast.commit.is_none() {
-            return;
+            return None;
         }
         if !is_duplicate {
             batch.last -= 1;
@@ -383,13 +324,14 @@ impl Stream {
                 batch.durable = batch.last;
             }
         }
-        self.end_fast(fast.id, reply, context);
+        self.end(fast.id, reply, ack_text, context);
+        None
     }
 
     /// Says how far a batch is; a gap is told, as with a message.
-    fn ping_fast(&mut self, fast: &FastMessage<'_>, reply: &[u8], context: &mut StreamContext<'_>) {
-        let batches = self.publishing.fast.open.len();
-        let Some(batch) = self.publishing.fast.open.get_mut(fast.id) else { return };
+    fn ping(&mut self, fast: &FastMessage<'_>, reply: &[u8], ack_text: &AckText, context: &mut StreamContext<'_>) {
+        let batches = self.open.len();
+        let Some(batch) = self.open.get_mut(fast.id) else { return };
         let mut wants_ack = true;
         if fast.sequence > batch.last {
             let gap = BatchFlow::Gap { last_seq: batch.last + 1, seq: fast.sequence.saturating_add(1) };
@@ -401,43 +343,44 @@ impl Stream {
                 }
                 wants_ack = !batch.check_flow(batches, reply, context.outputs);
             } else {
-                self.end_fast(fast.id, reply, context);
+                self.end(fast.id, reply, ack_text, context);
                 wants_ack = false;
             }
         }
-        if wants_ack && let Some(batch) = self.publishing.fast.open.get(fast.id) {
+        if wants_ack && let Some(batch) = self.open.get(fast.id) {
             batch.send_ack(reply, context.outputs);
         }
     }
 
     /// Ends a batch: at once if everything is durable, else when its last message is. `reply` gets the acknowledgement.
-    fn end_fast(&mut self, id: &[u8], reply: &[u8], context: &mut StreamContext<'_>) {
-        let Some(batch) = self.publishing.fast.open.get_mut(id) else { return };
+    fn end(&mut self, id: &[u8], reply: &[u8], ack_text: &AckText, context: &mut StreamContext<'_>) {
+        let Some(batch) = self.open.get_mut(id) else { return };
         batch.is_ending = true;
         if batch.last != batch.durable {
             reply.clone_into(&mut batch.end_reply);
             return;
         }
         let (stream_seq, count) = (batch.stream_seq, batch.last);
-        self.close_fast(id, context);
-        self.ack_text.send(reply, stream_seq, &batch_tail(id, count), context.outputs);
+        self.close(id, context);
+        ack_text.send(reply, stream_seq, &batch_tail(id, count), context.outputs);
     }
 
-    fn close_fast(&mut self, id: &[u8], context: &StreamContext<'_>) {
-        if self.publishing.fast.open.remove(id).is_some() {
+    fn close(&mut self, id: &[u8], context: &StreamContext<'_>) {
+        if self.open.remove(id).is_some() {
             context.environment.close_batch(BatchKind::Fast);
         }
     }
 
     /// Takes note that a message of a batch is durable.
-    pub(super) fn handle_fast_durable(
+    pub(super) fn handle_durable(
         &mut self,
         FastPlace { id, number, sequence }: &FastPlace,
         stream_seq: u64,
         reply: &[u8],
+        ack_text: &AckText,
         context: &mut StreamContext<'_>,
     ) {
-        let FastBatches { open, ending, .. } = &mut self.publishing.fast;
+        let FastBatches { open, ending, .. } = self;
         let batches = open.len();
         let of_id = open.get_mut(id).filter(|batch| batch.number == *number);
         let Some(batch) = of_id.or_else(|| ending.get_mut(number)) else { return };
@@ -452,20 +395,99 @@ impl Stream {
         if batch.is_ending && batch.last == batch.durable {
             let (count, reply) = (batch.last, std::mem::take(&mut batch.end_reply));
             if ending.remove(number).is_none() {
-                self.close_fast(id, context);
+                self.close(id, context);
             }
-            self.ack_text.send(&reply, stream_seq, &batch_tail(id, count), context.outputs);
+            ack_text.send(&reply, stream_seq, &batch_tail(id, count), context.outputs);
         }
     }
 
     /// Forgets batches that nothing came for.
-    pub(super) fn expire_fast(&mut self, context: &StreamContext<'_>) {
+    pub(super) fn expire(&mut self, context: &StreamContext<'_>) {
         let is_due = |(_, batch): &(&Vec<u8>, &FastBatch)| batch.deadline <= context.now.mono;
-        let due: Vec<Vec<u8>> = self.publishing.fast.open.iter().filter(is_due).map(|(id, _)| id.clone()).collect();
+        let due: Vec<Vec<u8>> = self.open.iter().filter(is_due).map(|(id, _)| id.clone()).collect();
         for id in due {
-            self.close_fast(&id, context);
+            self.close(&id, context);
         }
-        self.publishing.fast.ending.retain(|_, batch| batch.deadline > context.now.mono);
+        self.ending.retain(|_, batch| batch.deadline > context.now.mono);
+    }
+}
+
+impl Stream {
+    /// Takes a message of a fast batch.
+    pub(super) fn publish_fast(
+        &mut self,
+        reply: &FastReply<'_>,
+        mut message: Message<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
+        let to = message.reply;
+        let taken = self.check_fast(reply, &mut message, context).and_then(|fast| {
+            self.publishing.fast.open(&fast, context)?;
+            let is_to_store =
+                self.publishing.fast.take(&fast, &mut message, self.config.no_ack, &self.ack_text, context);
+            let taken = is_to_store
+                .and_then(|is_to_store| if is_to_store { self.store_fast(&fast, message, context) } else { Ok(()) });
+            self.publishing.fast.set_aside(fast.id, context);
+            taken
+        });
+        if let Err(error) = taken {
+            self.refuse(to, error, context);
+        }
+    }
+
+    fn check_fast<'a>(
+        &self,
+        reply: &FastReply<'a>,
+        message: &mut Message<'_>,
+        context: &StreamContext<'_>,
+    ) -> Result<FastMessage<'a>, ApiError> {
+        if self.config.sealed {
+            return Err(ErrorCode::StreamSealed.error());
+        }
+        self.admit_message(message, context)?;
+        check_size(&self.config, message)?;
+        if !self.config.allow_batched {
+            return Err(ErrorCode::BatchPublishDisabled.error());
+        }
+        match reply {
+            FastReply::Unreadable => Err(ErrorCode::BatchPublishInvalidPattern.error()),
+            FastReply::Of(fast) if fast.id.len() > BATCH_ID_LEN_MAX => {
+                Err(ErrorCode::BatchPublishInvalidBatchId.error())
+            }
+            FastReply::Of(fast) => Ok(*fast),
+        }
+    }
+
+    fn store_fast(
+        &mut self,
+        fast: &FastMessage<'_>,
+        mut message: Message<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), ApiError> {
+        self.rules.transform_subject(&mut message, context);
+        let mut stage = Stage::default();
+        let mut extra = match self.check_staged(&mut stage, &mut message, context) {
+            Ok(extra) => extra.unwrap_or_default(),
+            Err(refused) => {
+                match self.publishing.fast.refuse(fast, message.reply, refused, &self.ack_text, context) {
+                    Some(Refused::Because(error)) => self.refuse(message.reply, error, context),
+                    Some(Refused::Duplicate(seq)) => {
+                        let tail = [DUPLICATE_TAIL, &batch_tail(fast.id, fast.sequence)].concat();
+                        self.acknowledge_duplicate(message.reply, seq, &tail, context);
+                    }
+                    None => {}
+                }
+                return Ok(());
+            }
+        };
+        let number = self.publishing.fast.open.get(fast.id).map_or(0, |batch| batch.number);
+        extra.fast_batch = Some(FastPlace { id: fast.id.to_vec(), number, sequence: fast.sequence });
+        self.store_as(message, Some(extra), Place::Next, context)?;
+        self.counters.extend(stage.into_counters());
+        if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
+            batch.pending += 1;
+        }
+        Ok(())
     }
 }
 

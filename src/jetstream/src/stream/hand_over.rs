@@ -38,9 +38,9 @@ impl Stream {
         while let Some(request) = self.start_sync(context) {
             self.handle_synced(request.run(), context);
         }
-        self.keep_schedules();
+        self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         if self.dedupe.take_unread() {
-            let from = self.first_of_window(context.now.wall)?;
+            let from = self.dedupe.first_of_window(self.store.as_mut(), self.last.seq, context.now.wall)?;
             self.read_from(from, u64::MAX, context.now.wall)?;
         }
         let mut consumers = Vec::new();

@@ -5,6 +5,8 @@ use std::borrow::Cow;
 use jetstream_api::headers;
 use protocol::one_line;
 
+use super::in_flight::write_decimal;
+
 /// The line that every header block begins with.
 const VERSION: &[u8] = b"NATS/1.0";
 const LINE_END: &[u8] = b"\r\n";
@@ -213,6 +215,38 @@ pub(super) fn set(block: &mut Vec<u8>, name: &str, value: &[u8]) {
         start += end + LINE_END.len();
     }
     add(block, name, value);
+}
+
+/// Appends headers to a copy of a block.
+#[derive(Debug)]
+pub(super) struct FieldWriter<'a>(&'a mut Vec<u8>);
+
+impl<'a> FieldWriter<'a> {
+    /// Begins with the headers of `block`, which may be empty.
+    pub(super) fn begin(body: &'a mut Vec<u8>, block: &[u8]) -> Self {
+        match block.strip_suffix(b"\r\n") {
+            Some(lines) if !lines.is_empty() => body.extend_from_slice(lines),
+            Some(_) | None => body.extend_from_slice(FIRST_LINE),
+        }
+        Self(body)
+    }
+
+    pub(super) fn add_text(&mut self, name: &str, value: &[u8]) {
+        for part in [name.as_bytes(), b": ", &protocol::one_line(value), b"\r\n"] {
+            self.0.extend_from_slice(part);
+        }
+    }
+
+    pub(super) fn add_number(&mut self, name: &str, value: u64) {
+        self.0.extend_from_slice(name.as_bytes());
+        self.0.extend_from_slice(b": ");
+        write_decimal(self.0, value);
+        self.0.extend_from_slice(b"\r\n");
+    }
+
+    pub(super) fn end(self) {
+        self.0.extend_from_slice(b"\r\n");
+    }
 }
 
 #[cfg(test)]

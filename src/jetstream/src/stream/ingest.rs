@@ -6,21 +6,19 @@
 use std::borrow::Cow;
 
 use clock::Timestamp;
-use jetstream_api::headers::{self, MessageTtl, Rollup, parse_expected_sequence, parse_ttl};
-use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy};
-use store::{Filter, NewMessage, Refusal};
+use jetstream_api::headers::{self, MessageTtl, Rollup, parse_ttl};
+use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StreamConfig};
+use store::{NewMessage, Refusal};
 
 use super::admission::stored_bytes;
-use super::counter::Decimal;
+use super::checks::{check_sizes, may_roll_up};
+use super::counter::{Decimal, record_counter};
 use super::fast_batch::FastReply;
 use super::header_block::{self, Fields, text};
 use super::in_flight::{Extra, Outcome};
-use super::{Stream, schedule};
+use super::{Rules, Stream};
 use crate::environment::{Footprint, StreamContext};
 use crate::input::Input;
-
-/// The longest header block that a record holds.
-const HEADERS_LENGTH_MAX: usize = u16::MAX as usize;
 
 /// A message on its way in; what changes on the way is owned.
 #[derive(Debug, Clone)]
@@ -105,25 +103,35 @@ impl From<ApiError> for Refused {
     }
 }
 
+impl Rules {
+    /// Applies the stream's transform; a subject that it doesn't match stays.
+    #[inline]
+    pub(super) fn transform_subject(&self, message: &mut Message<'_>, context: &mut StreamContext<'_>) {
+        let Some(transform) = &self.transform else { return };
+        let mut subject = Vec::new();
+        let mut random = || context.rng.next_u64();
+        if transform.match_into(&message.subject, &mut subject, &mut random).is_ok() {
+            message.subject = Cow::Owned(subject);
+        }
+    }
+}
+
 impl Stream {
     /// Takes a message. It is acknowledged once it is durable; see [`Stream::start_sync`].
     pub(super) fn publish(&mut self, input: &Input<'_>, context: &mut StreamContext<'_>) {
         let block = stored_headers(input.headers);
-        let message = Message::published(input, &block);
+        let mut message = Message::published(input, &block);
         if let Some(fast) = FastReply::read(input.reply) {
             self.publish_fast(&fast, message, context);
         } else if !message.fields.batch.id.is_empty() {
-            self.publish_atomic(message, context);
+            if let Err(error) = self.take_atomic(message, context) {
+                self.refuse(input.reply, error, context);
+            }
         } else {
-            self.publish_single(message, context);
+            self.rules.transform_subject(&mut message, context);
+            let taken = self.take_single(message, context);
+            self.answer_refused(input.reply, taken, context);
         }
-    }
-
-    fn publish_single(&mut self, mut message: Message<'_>, context: &mut StreamContext<'_>) {
-        self.transform_subject(&mut message, context);
-        let reply = message.reply;
-        let taken = self.take_single(message, context);
-        self.answer_refused(reply, taken, context);
     }
 
     /// Checks and stores a message that belongs to no batch, under the subject that it has.
@@ -133,7 +141,7 @@ impl Stream {
         context: &mut StreamContext<'_>,
     ) -> Result<(), Refused> {
         let extra = self.check_single(&mut message, context)?;
-        self.store_checked(message, extra, context)?;
+        self.store_as(message, extra, Place::Next, context)?;
         Ok(())
     }
 
@@ -146,7 +154,12 @@ impl Stream {
         context: &mut StreamContext<'_>,
     ) -> Result<u64, ApiError> {
         let message = Message::new(Cow::Borrowed(subject), headers, payload);
-        self.store_checked(Message { covered: Footprint::of_messages(replaced_bytes), ..message }, None, context)
+        self.store_as(
+            Message { covered: Footprint::of_messages(replaced_bytes), ..message },
+            None,
+            Place::Next,
+            context,
+        )
     }
 
     /// Answers a message that is not stored.
@@ -178,16 +191,6 @@ impl Stream {
         }
     }
 
-    /// Applies the stream's transform; a subject that it doesn't match stays.
-    pub(super) fn transform_subject(&self, message: &mut Message<'_>, context: &mut StreamContext<'_>) {
-        let Some(transform) = &self.rules.transform else { return };
-        let mut subject = Vec::new();
-        let mut random = || context.rng.next_u64();
-        if transform.match_into(&message.subject, &mut subject, &mut random).is_ok() {
-            message.subject = Cow::Owned(subject);
-        }
-    }
-
     /// Checks a message that belongs to no batch, and changes what has to be changed.
     pub(super) fn check_single(
         &mut self,
@@ -197,28 +200,21 @@ impl Stream {
         if self.config.sealed {
             return Err(ErrorCode::StreamSealed.error().into());
         }
-        self.check_sizes(message)?;
+        check_sizes(&self.config, message)?;
         let mut increment = None;
         if !message.headers.is_empty() {
+            // As they came: the rollup that a schedule is given on the way needs no permission.
             let fields = message.fields;
-            increment = self.check_increment(&fields, &message.payload)?;
-            self.check_expected_stream(&fields)?;
-            self.check_ttl_allowed(&fields)?;
-            self.check_expected_subject_seq(&message.subject, &fields)?;
-            self.check_expected_seq(&fields)?;
-            schedule::check(&self.config, message, context.now.wall)?;
-            self.check_scheduler(&message.subject, &fields)?;
-            check_source(&fields)?;
+            increment = self.checks().before_id(message, context.now.wall)?;
             self.check_duplicate(&fields, context)?;
-            self.check_expected_msg_id(&fields)?;
-            self.check_rollup(&fields)?;
+            self.checks().after_id(&fields)?;
         }
         let mut extra = None;
         if self.config.allow_msg_counter {
             let increment = increment.ok_or_else(|| ErrorCode::MessageIncrMissing.error())?;
-            extra = Some(self.apply_increment(message, &increment, context)?);
+            extra = Some(self.checks().apply_increment(message, &increment, context)?);
         }
-        self.check_sizes(message)?;
+        check_sizes(&self.config, message)?;
         Ok(extra)
     }
 
@@ -231,85 +227,15 @@ impl Stream {
         if self.config.sealed {
             return Err(ErrorCode::StreamSealed.error().into());
         }
-        self.check_sizes(message)?;
+        check_sizes(&self.config, message)?;
         self.check_duplicate(&message.fields, context)?;
         parse_rollup(message.fields.rollup)?;
         let mut extra = None;
         if self.config.allow_msg_counter {
             let increment = parse_counted(&message.fields)?;
-            extra = Some(self.apply_increment(message, &increment, context)?);
+            extra = Some(self.checks().apply_increment(message, &increment, context)?);
         }
         Ok(extra)
-    }
-
-    /// Turns an increment into the next value of its counter.
-    fn apply_increment(
-        &mut self,
-        message: &mut Message<'_>,
-        increment: &Decimal,
-        context: &StreamContext<'_>,
-    ) -> Result<Box<Extra>, ApiError> {
-        let counter = self.count(message, increment, None)?;
-        check_length(message, context.environment.publish_limits().payload_max)?;
-        let ack_tail = format!(",\"val\":\"{}\"", counter.value).into_bytes();
-        Ok(Box::new(Extra { ack_tail, counter: Some(Box::new(counter)), ..Extra::default() }))
-    }
-
-    pub(super) fn check_expected_stream(&self, fields: &Fields<'_>) -> Result<(), ApiError> {
-        let expected = fields.expected.stream;
-        let is_right = expected.is_empty() || expected == self.config.name.as_bytes();
-        if is_right { Ok(()) } else { Err(ErrorCode::StreamNotMatch.error()) }
-    }
-
-    /// A time to live that can't be understood is refused later, as the last thing.
-    fn check_ttl_allowed(&self, fields: &Fields<'_>) -> Result<(), ApiError> {
-        let is_set = !fields.ttl.is_empty() && parse_ttl(text(fields.ttl)).is_ok_and(|ttl| ttl != MessageTtl::Unset);
-        if is_set && !self.config.allow_msg_ttl { Err(ErrorCode::MessageTtlDisabled.error()) } else { Ok(()) }
-    }
-
-    fn check_expected_subject_seq(&mut self, subject: &[u8], fields: &Fields<'_>) -> Result<(), ApiError> {
-        let expected = fields.expected;
-        let Some(wanted) = parse_expected_sequence(text(expected.last_subject_seq)) else {
-            let is_missing = !expected.last_subject_seq_subject.is_empty();
-            let error = || ErrorCode::StreamExpectedLastSeqPerSubjectInvalid.error();
-            return if is_missing { Err(error()) } else { Ok(()) };
-        };
-        let about = expected.last_subject_seq_subject;
-        let last = self.settled_seq_on(if about.is_empty() { subject } else { about })?;
-        if last == wanted { Ok(()) } else { Err(wrong_last_sequence(last)) }
-    }
-
-    /// As [`Stream::last_seq_on`], for a condition. It cannot be decided while that message is about to be removed.
-    pub(super) fn settled_seq_on(&mut self, pattern: &[u8]) -> Result<u64, ApiError> {
-        let last = self.last_seq_on(pattern)?;
-        if self.rounds.are_held() && last > 0 && self.store.is_removing(last, &Filter::new(pattern)) {
-            return Err(ErrorCode::StreamExpectedLastSeqPerSubjectNotReady.error());
-        }
-        Ok(last)
-    }
-
-    /// The last sequence on the subjects of a filter, in flight or durable; 0 if there is none.
-    pub(super) fn last_seq_on(&mut self, pattern: &[u8]) -> Result<u64, ApiError> {
-        let filter = Filter::new(pattern);
-        if let Some(seq) = filter.literal().and_then(|subject| self.store.newest_on(subject)) {
-            return Ok(seq);
-        }
-        if let Some(seq) = self.in_flight.last_matching(&filter) {
-            return Ok(seq);
-        }
-        if filter.literal().is_some() {
-            let found = self.store.multi_last(std::slice::from_ref(&filter), u64::MAX, 1);
-            return found.map(|seqs| seqs.last().copied().unwrap_or(0)).map_err(|error| store_error(&error));
-        }
-        let last = self.store.load_last(&filter).map_err(|error| store_error(&error))?;
-        Ok(last.map_or(0, |last| last.seq))
-    }
-
-    fn check_expected_seq(&self, fields: &Fields<'_>) -> Result<(), ApiError> {
-        match parse_expected_sequence(text(fields.expected.last_seq)) {
-            Some(wanted) if wanted != self.last.seq => Err(wrong_last_sequence(self.last.seq)),
-            Some(_) | None => Ok(()),
-        }
     }
 
     fn check_duplicate(&mut self, fields: &Fields<'_>, context: &StreamContext<'_>) -> Result<(), Refused> {
@@ -320,58 +246,13 @@ impl Stream {
         self.dedupe.find(fields.msg_id, context.now.wall).map_or(Ok(()), |seq| Err(Refused::Duplicate(seq)))
     }
 
-    fn check_expected_msg_id(&self, fields: &Fields<'_>) -> Result<(), ApiError> {
-        let wanted = fields.expected.last_msg_id;
-        if wanted.is_empty() || wanted == self.last.msg_id {
-            return Ok(());
-        }
-        Err(ErrorCode::StreamWrongLastMsgId.error_with(&[("id", &String::from_utf8_lossy(&self.last.msg_id))]))
-    }
-
-    fn check_rollup(&self, fields: &Fields<'_>) -> Result<(), ApiError> {
-        if fields.rollup.is_empty() {
-            return Ok(());
-        }
-        if !self.may_roll_up() {
-            return Err(ErrorCode::StreamRollupFailed.because("rollup not permitted"));
-        }
-        parse_rollup(fields.rollup).map(|_| ())
-    }
-
-    /// Whether messages may replace others.
-    pub(super) fn may_roll_up(&self) -> bool {
-        self.config.allow_rollup_hdrs && !self.config.deny_purge
-    }
-
-    /// Whether the stream takes a message as long as this.
-    pub(super) fn check_size(&self, message: &Message<'_>) -> Result<(), ApiError> {
-        check_length(message, self.config.msg_len_max().unwrap_or(usize::MAX))
-    }
-
-    /// As [`Stream::check_size`], and whether the headers alone fit into what is stored.
-    pub(super) fn check_sizes(&self, message: &Message<'_>) -> Result<(), ApiError> {
-        self.check_size(message)?;
-        let is_too_long = message.headers.len() > HEADERS_LENGTH_MAX;
-        if is_too_long { Err(ErrorCode::StreamHeaderExceedsMaximum.error()) } else { Ok(()) }
-    }
-
     /// Whether messages on a subject are stored at all: with interest retention only if a consumer wants them.
     pub(super) fn wants(&self, subject: &[u8]) -> bool {
         self.config.retention != RetentionPolicy::Interest || self.consumers.need(self.last.seq + 1, subject)
     }
 
-    /// Stores a message that passed its checks; returns its sequence.
-    pub(super) fn store_checked(
-        &mut self,
-        message: Message<'_>,
-        extra: Option<Box<Extra>>,
-        context: &mut StreamContext<'_>,
-    ) -> Result<u64, ApiError> {
-        self.store_as(message, extra, Place::Next, context)
-    }
-
-    /// As [`Stream::store_checked`], under a sequence that may be given. Every message is stored here, and only if account and
-    /// server have room for it.
+    /// Stores a message that passed its checks; returns its sequence. Every message is stored here, and only if account and
+    /// server have room for it: one that came another way could fill the disk beyond their limits.
     pub(super) fn store_as(
         &mut self,
         mut message: Message<'_>,
@@ -380,22 +261,22 @@ impl Stream {
         context: &mut StreamContext<'_>,
     ) -> Result<u64, ApiError> {
         self.admit_message(&mut message, context)?;
-        self.record_follow_ups(&message.fields, &mut extra);
+        record_follow_ups(&self.config, &message.fields, &mut extra);
         let reply = if self.config.no_ack { b"".as_slice() } else { message.reply };
         if !self.wants(&message.subject) {
             let position = self.store.skip(1, context.now.wall).map_err(|error| store_error(&error))?;
             self.last.advance(self.last.seq + 1, message.fields.msg_id);
             self.remember_id(message.fields.msg_id, context);
-            self.record_counter(&message.subject, &mut extra);
+            record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
             self.replace_in_round(&message.subject, &mut extra)?;
             self.in_flight.push((self.last.seq, position), (&message.subject, reply), Outcome::Skipped, extra);
             return Ok(self.last.seq);
         }
         if self.rules.republish.is_some() {
-            let previous_seq = self.last_seq_on(&message.subject)?;
+            let previous_seq = self.checks().last_seq_on(&message.subject)?;
             extra.get_or_insert_default().previous_seq = previous_seq;
         }
-        self.settle_ttl(&mut message)?;
+        settle_ttl(&self.config, &mut message)?;
         let new = NewMessage { subject: &message.subject, headers: &message.headers, payload: &message.payload };
         let appended = match place {
             Place::Next => self.store.append(new, context.now.wall),
@@ -404,8 +285,17 @@ impl Stream {
         let appended = appended.map_err(|error| store_error(&error))?;
         self.last.advance(appended.seq, message.fields.msg_id);
         self.remember_id(message.fields.msg_id, context);
-        self.record_counter(&message.subject, &mut extra);
-        self.record_schedule(appended.seq, appended.timestamp, &message, context.now.wall);
+        record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
+        if self.config.allow_msg_schedules {
+            let fields = &message.fields.schedule;
+            self.publishing.schedules.record(
+                appended.seq,
+                appended.timestamp,
+                &message.subject,
+                fields,
+                context.now.wall,
+            );
+        }
         self.replace_in_round(&message.subject, &mut extra)?;
         let texts = (message.subject.as_ref(), reply);
         self.in_flight.push((appended.seq, appended.position), texts, Outcome::Stored, extra);
@@ -421,14 +311,6 @@ impl Stream {
         Ok(())
     }
 
-    /// Lets the next increment continue from the last message. One that was rejected must not count.
-    #[inline]
-    fn record_counter(&mut self, subject: &[u8], extra: &mut Option<Box<Extra>>) {
-        if let Some(counter) = extra.as_deref_mut().and_then(|extra| extra.counter.take()) {
-            self.counters.insert(subject.to_vec(), super::Running { seq: self.last.seq, ..*counter });
-        }
-    }
-
     fn remember_id(&mut self, id: &[u8], context: &StreamContext<'_>) {
         if !id.is_empty() {
             self.dedupe.insert(id, self.last.seq, context.now.wall);
@@ -439,37 +321,39 @@ impl Stream {
             }
         }
     }
+}
 
-    fn record_follow_ups(&self, fields: &Fields<'_>, extra: &mut Option<Box<Extra>>) {
-        if !self.may_roll_up() {
-            return;
-        }
-        if let Ok(Some(rollup)) = parse_rollup(fields.rollup) {
-            extra.get_or_insert_default().rollup = Some(rollup);
-        }
-        let schedule = fields.schedule;
-        if schedule.next == headers::SCHEDULE_NEXT_PURGE.as_bytes() && !schedule.scheduler.is_empty() {
-            extra.get_or_insert_default().ended_schedule = schedule.scheduler.to_vec();
-        }
+#[inline]
+fn record_follow_ups(config: &StreamConfig, fields: &Fields<'_>, extra: &mut Option<Box<Extra>>) {
+    if !may_roll_up(config) {
+        return;
     }
+    if let Ok(Some(rollup)) = parse_rollup(fields.rollup) {
+        extra.get_or_insert_default().rollup = Some(rollup);
+    }
+    let schedule = fields.schedule;
+    if schedule.next == headers::SCHEDULE_NEXT_PURGE.as_bytes() && !schedule.scheduler.is_empty() {
+        extra.get_or_insert_default().ended_schedule = schedule.scheduler.to_vec();
+    }
+}
 
-    /// Understands the time to live. Where subjects get delete markers, it is at least as long as theirs, so that no
-    /// message outlives the marker that stands for its end; a subject with one message at most can't have that.
-    fn settle_ttl(&self, message: &mut Message<'_>) -> Result<(), ApiError> {
-        if message.fields.ttl.is_empty() {
-            return Ok(());
-        }
-        let least = self.config.subject_delete_marker_ttl.to_duration().as_secs();
-        match parse_ttl(text(message.fields.ttl))? {
-            MessageTtl::After(span) if span.as_secs() < least && self.config.max_msgs_per_subject != 1 => {
-                let mut block = header_block::without(&message.headers, |name| name == headers::TTL.as_bytes());
-                header_block::add(&mut block, headers::TTL, least.to_string().as_bytes());
-                message.headers = block.into();
-            }
-            MessageTtl::After(_) | MessageTtl::Unset | MessageTtl::Never => {}
-        }
-        Ok(())
+/// Understands the time to live. Where subjects get delete markers, it is at least as long as theirs, so that no
+/// message outlives the marker that stands for its end; a subject with one message at most can't have that.
+#[inline]
+fn settle_ttl(config: &StreamConfig, message: &mut Message<'_>) -> Result<(), ApiError> {
+    if message.fields.ttl.is_empty() {
+        return Ok(());
     }
+    let least = config.subject_delete_marker_ttl.to_duration().as_secs();
+    match parse_ttl(text(message.fields.ttl))? {
+        MessageTtl::After(span) if span.as_secs() < least && config.max_msgs_per_subject != 1 => {
+            let mut block = header_block::without(&message.headers, |name| name == headers::TTL.as_bytes());
+            header_block::add(&mut block, headers::TTL, least.to_string().as_bytes());
+            message.headers = block.into();
+        }
+        MessageTtl::After(_) | MessageTtl::Unset | MessageTtl::Never => {}
+    }
+    Ok(())
 }
 
 /// What is stored of a header block: not a status, nor what servers have noted of the client.
@@ -481,21 +365,12 @@ pub(super) fn stored_headers(block: &[u8]) -> Cow<'_, [u8]> {
     block
 }
 
-/// Clients may not say that their message comes from another stream.
-pub(super) fn check_source(fields: &Fields<'_>) -> Result<(), ApiError> {
-    if fields.source.is_empty() { Ok(()) } else { Err(ErrorCode::MessageSourceHdrNotAllowed.error()) }
-}
-
 /// The increment of a counter that another stream sent.
 fn parse_counted(fields: &Fields<'_>) -> Result<Decimal, ApiError> {
     if fields.increment.is_empty() {
         return Err(ErrorCode::MessageIncrMissing.error());
     }
     Decimal::parse(text(fields.increment)).ok_or_else(|| ErrorCode::MessageIncrInvalid.error())
-}
-
-fn check_length(message: &Message<'_>, length_max: usize) -> Result<(), ApiError> {
-    if message.len() > length_max { Err(ErrorCode::StreamMessageExceedsMaximum.error()) } else { Ok(()) }
 }
 
 pub(super) fn parse_rollup(value: &[u8]) -> Result<Option<Rollup>, ApiError> {
@@ -505,10 +380,6 @@ pub(super) fn parse_rollup(value: &[u8]) -> Result<Option<Rollup>, ApiError> {
     let value = String::from_utf8_lossy(value).to_ascii_lowercase();
     let invalid = || ErrorCode::StreamRollupFailed.because(format!("rollup value invalid: {value:?}"));
     Rollup::parse(&value).map(Some).ok_or_else(invalid)
-}
-
-pub(super) fn wrong_last_sequence(seq: u64) -> ApiError {
-    ErrorCode::StreamWrongLastSequence.error_with(&[("seq", &seq)])
 }
 
 /// What a publisher is told when the store doesn't take a message.

@@ -5,9 +5,11 @@
 
 use clock::Timestamp;
 use jetstream_api::StorageType;
+use store::StreamStore;
 use store_format::message_ids::{KeptMessageIds, MessageId};
 
 use super::Stream;
+use super::dedupe::Dedupe;
 
 /// What the store keeps, and what it is still to be given.
 #[derive(Debug, Default)]
@@ -17,6 +19,49 @@ pub(super) struct LeftIds {
     aged: Option<Timestamp>,
     /// The store has refused some: it is given all of them again, which waits for the next timer.
     has_failed: bool,
+}
+
+impl LeftIds {
+    /// The ids that the store keeps, in the order of their sequences.
+    pub(super) fn kept(&mut self, store: &mut dyn StreamStore, last_seq: u64, created: Timestamp) -> Vec<MessageId> {
+        let KeptMessageIds { mut ids, since } = store.message_ids();
+        self.aged = since;
+        // Another server may have deleted the stream and created one of the same name.
+        ids.retain(|id| id.seq <= last_seq && id.time >= created);
+        ids.sort_unstable_by_key(|id| id.seq);
+        ids
+    }
+
+    /// Gives the store the new ids, before it writes the removals: the other way round, a kill in between would let duplicates
+    /// in. Durable on return if `is_synced`. A failure fails nothing else.
+    pub(super) fn keep(&mut self, store: &mut dyn StreamStore, created: Timestamp, now: Timestamp, is_synced: bool) {
+        let Self { new, aged, has_failed } = self;
+        if new.is_empty() {
+            return;
+        }
+        aged.get_or_insert(now);
+        // In a cluster, another server's clock has dated the stream. Earlier ids count as those of an earlier stream.
+        new.iter_mut().for_each(|id| id.time = id.time.max(created));
+        *has_failed = *has_failed || store.append_message_ids(new, now, is_synced).is_err();
+        new.clear();
+    }
+
+    /// Lets the store forget ids that no longer count, and gives it again what it has refused.
+    pub(super) fn age(&mut self, store: &mut dyn StreamStore, dedupe: &Dedupe, created: Timestamp, now: Timestamp) {
+        let Self { new, aged, has_failed } = self;
+        if std::mem::take(has_failed) {
+            *new = dedupe.left();
+        }
+        let has_none = dedupe.left_len() == 0;
+        let is_due = aged.is_some_and(|aged| has_none || aged + dedupe.window() <= now);
+        if is_due && !dedupe.is_unread() && store.age_message_ids().is_ok() {
+            *aged = Some(now).filter(|_| !has_none);
+            if has_none {
+                let _ = store.age_message_ids();
+            }
+        }
+        self.keep(store, created, now, false);
+    }
 }
 
 impl Stream {
@@ -47,45 +92,5 @@ impl Stream {
         if self.keeps_ids() {
             self.left_ids.new.extend(self.dedupe.leave_below(seq));
         }
-    }
-
-    /// The ids that the store keeps, in the order of their sequences.
-    pub(super) fn kept_ids(&mut self) -> Vec<MessageId> {
-        let KeptMessageIds { mut ids, since } = self.store.message_ids();
-        self.left_ids.aged = since;
-        // Another server may have deleted the stream and created one of the same name.
-        ids.retain(|id| id.seq <= self.last.seq && id.time >= self.created);
-        ids.sort_unstable_by_key(|id| id.seq);
-        ids
-    }
-
-    /// Gives the store the new ids, before it writes the removals; durable on return if `is_synced`. A failure fails nothing else.
-    pub(super) fn keep_left_ids(&mut self, now: Timestamp, is_synced: bool) {
-        let LeftIds { new, aged, has_failed } = &mut self.left_ids;
-        if new.is_empty() {
-            return;
-        }
-        aged.get_or_insert(now);
-        // In a cluster, another server's clock has dated the stream. Earlier ids count as those of an earlier stream.
-        new.iter_mut().for_each(|id| id.time = id.time.max(self.created));
-        *has_failed = *has_failed || self.store.append_message_ids(new, now, is_synced).is_err();
-        new.clear();
-    }
-
-    /// Lets the store forget ids that no longer count, and gives it again what it has refused.
-    pub(super) fn age_left_ids(&mut self, now: Timestamp) {
-        let LeftIds { new, aged, has_failed } = &mut self.left_ids;
-        if std::mem::take(has_failed) {
-            *new = self.dedupe.left();
-        }
-        let has_none = self.dedupe.left_len() == 0;
-        let is_due = aged.is_some_and(|aged| has_none || aged + self.dedupe.window() <= now);
-        if is_due && !self.dedupe.is_unread() && self.store.age_message_ids().is_ok() {
-            *aged = Some(now).filter(|_| !has_none);
-            if has_none {
-                let _ = self.store.age_message_ids();
-            }
-        }
-        self.keep_left_ids(now, false);
     }
 }

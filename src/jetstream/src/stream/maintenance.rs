@@ -13,9 +13,9 @@ impl Stream {
     /// # Errors
     /// The disk fails or is full.
     pub fn maintain(&mut self, now: Timestamp) -> Result<bool, store::Error> {
-        self.keep_schedules();
-        self.keep_left_ids(now, false);
-        self.save_origin()?;
+        self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
+        self.left_ids.keep(self.store.as_mut(), self.created, now, false);
+        self.sourcing.save_origin(self.store.as_mut())?;
         self.store.maintain(now)
     }
 
@@ -25,7 +25,7 @@ impl Stream {
         wants_state: bool,
         context: &mut StreamContext<'_>,
     ) -> Option<SyncRequest> {
-        self.keep_left_ids(context.now.wall, false);
+        self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, false);
         match self.store.start_maintenance_sync(context.now.wall, wants_state) {
             Ok(request) => request,
             Err(error) => {
@@ -95,7 +95,7 @@ impl Stream {
     /// # Errors
     /// The disk fails or is full.
     pub fn checkpoint(&mut self) -> Result<bool, store::Error> {
-        self.keep_schedules();
+        self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         self.store.checkpoint()
     }
 

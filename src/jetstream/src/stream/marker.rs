@@ -8,12 +8,14 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use jetstream_api::StreamConfig;
 use jetstream_api::headers::{self, MarkerReason, Rollup};
-use store::{Filter, header_value};
+use store::{Filter, StoredMessage, StreamStore, header_value};
 
 use super::Stream;
 use super::admission::stored_bytes;
 use super::header_block;
+use super::in_flight::InFlight;
 use crate::environment::StreamContext;
 
 /// Where buckets say what happened to a key.
@@ -36,27 +38,43 @@ struct Expiring {
     ends_with_marker: bool,
 }
 
-impl Stream {
-    /// Whether subjects get markers.
-    pub(super) fn has_markers(&self) -> bool {
-        !self.config.subject_delete_marker_ttl.is_zero()
-    }
-
+impl Markers {
     /// Whether messages that have expired wait for their markers to become durable.
-    pub(super) fn awaits_markers(&self) -> bool {
-        self.publishing.markers.last_seq > self.durable_seq && !self.in_flight.is_empty()
+    pub(super) fn are_awaited(&self, durable_seq: u64, in_flight: &InFlight) -> bool {
+        self.last_seq > durable_seq && !in_flight.is_empty()
     }
+}
 
+/// What expires by `now`, by subject.
+fn expiring(
+    store: &mut dyn StreamStore,
+    loaded: &mut StoredMessage,
+    now: Timestamp,
+) -> Result<BTreeMap<Vec<u8>, Expiring>, store::Error> {
+    let mut subjects = BTreeMap::<Vec<u8>, Expiring>::new();
+    for seq in store.expired(now)? {
+        if !store.load_seq_into(seq, loaded)? {
+            continue;
+        }
+        let expiring = subjects.entry(loaded.subject.clone()).or_default();
+        expiring.msgs += 1;
+        expiring.bytes += stored_bytes(&loaded.subject, &loaded.headers, &loaded.payload);
+        expiring.ends_with_marker = is_marker(&loaded.headers);
+    }
+    Ok(subjects)
+}
+
+impl Stream {
     /// Lets messages expire. The last one of a subject is replaced by a marker, where subjects get them.
     pub(super) fn expire_messages(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
-        if self.awaits_markers() {
+        if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
             return Ok(());
         }
         if let Some(put_at) = self.publishing.markers.put_at.take() {
             // Whatever had expired by then has its marker, or needs none.
             self.store.expire(put_at)?;
         }
-        if !self.has_markers() || !self.put_markers(context)? || self.rounds.are_held() {
+        if self.config.subject_delete_marker_ttl.is_zero() || !self.put_markers(context)? || self.rounds.are_held() {
             self.store.expire(context.now.wall)?;
         }
         self.handle_removed(context);
@@ -70,11 +88,12 @@ impl Stream {
             return Ok(false);
         }
         let before = self.last.seq;
-        for (subject, expiring) in self.expiring(context.now.wall)? {
+        for (subject, expiring) in expiring(self.store.as_mut(), &mut self.loaded, context.now.wall)? {
             let is_left =
                 self.store.subject_totals(&Filter::new(&subject)).iter().any(|(_, msgs)| *msgs > expiring.msgs);
             if !expiring.ends_with_marker && !is_left && self.in_flight.count_on(&subject) == 0 {
-                self.put_marker(&subject, expiring.bytes, context);
+                // Without room, the messages go without a marker: expiry is how a full account gets room again.
+                let _ = self.publish_internal((&subject, &marker_headers(&self.config), b""), expiring.bytes, context);
             }
         }
         let has_put = self.last.seq > before;
@@ -84,31 +103,16 @@ impl Stream {
         }
         Ok(has_put)
     }
+}
 
-    /// What expires by `now`, by subject.
-    fn expiring(&mut self, now: Timestamp) -> Result<BTreeMap<Vec<u8>, Expiring>, store::Error> {
-        let mut subjects = BTreeMap::<Vec<u8>, Expiring>::new();
-        for seq in self.store.expired(now)? {
-            if !self.store.load_seq_into(seq, &mut self.loaded)? {
-                continue;
-            }
-            let expiring = subjects.entry(self.loaded.subject.clone()).or_default();
-            expiring.msgs += 1;
-            expiring.bytes += stored_bytes(&self.loaded.subject, &self.loaded.headers, &self.loaded.payload);
-            expiring.ends_with_marker = is_marker(&self.loaded.headers);
-        }
-        Ok(subjects)
-    }
-
-    fn put_marker(&mut self, subject: &[u8], replaced_bytes: u64, context: &mut StreamContext<'_>) {
-        let ttl = clock::format_duration(self.config.subject_delete_marker_ttl.to_duration());
-        let mut block = Vec::new();
-        header_block::add(&mut block, headers::MARKER_REASON, MarkerReason::MaxAge.as_str().as_bytes());
-        header_block::add(&mut block, headers::TTL, ttl.as_bytes());
-        header_block::add(&mut block, headers::ROLLUP, Rollup::Subject.as_str().as_bytes());
-        // Without room, the messages go without a marker: expiry is how a full account gets room again.
-        let _ = self.publish_internal((subject, &block, b""), replaced_bytes, context);
-    }
+/// The header block of a marker.
+fn marker_headers(config: &StreamConfig) -> Vec<u8> {
+    let ttl = clock::format_duration(config.subject_delete_marker_ttl.to_duration());
+    let mut block = Vec::new();
+    header_block::add(&mut block, headers::MARKER_REASON, MarkerReason::MaxAge.as_str().as_bytes());
+    header_block::add(&mut block, headers::TTL, ttl.as_bytes());
+    header_block::add(&mut block, headers::ROLLUP, Rollup::Subject.as_str().as_bytes());
+    block
 }
 
 /// Whether a message stands for the end of others: a marker, or what a bucket leaves of a purged key.

@@ -3,6 +3,7 @@
 mod admission;
 mod backup;
 mod batch;
+mod checks;
 mod consumer_set;
 mod consumers;
 mod counter;
@@ -23,11 +24,11 @@ mod marker;
 mod postponed;
 mod recover;
 mod remove;
+mod republish;
 mod rounds;
 mod schedule;
 mod schedule_scan;
 mod sourcing;
-mod staging;
 mod state_writes;
 #[cfg(test)]
 mod tests;

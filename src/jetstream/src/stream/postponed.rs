@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use store::{Filter, Position};
+use store::Position;
 
 use super::Stream;
 use crate::environment::StreamContext;
@@ -112,17 +112,5 @@ impl Stream {
                 self.take_consumer_input(&request.input(), context);
             }
         }
-    }
-
-    /// Whether a message that is not durable yet has this sequence.
-    pub(super) fn is_seq_in_flight(&self, seq: u64) -> bool {
-        seq > self.durable_seq && seq <= self.last.seq
-    }
-
-    /// Whether a message that is not durable yet matches a filter.
-    pub(super) fn is_in_flight(&self, filter: &Filter) -> bool {
-        // The index of subjects mostly knows, and spares the search.
-        let newest = filter.literal().and_then(|subject| self.store.newest_on(subject));
-        newest.map_or_else(|| self.in_flight.last_matching(filter).is_some(), |seq| seq > self.durable_seq)
     }
 }

@@ -2,9 +2,10 @@
 
 use clock::Timestamp;
 use jetstream_api::ApiError;
-use store::Removal;
+use store::{Removal, StoredMessage, StreamStore};
 
 use super::Stream;
+use super::dedupe::Dedupe;
 use super::header_block::{Fields, text};
 use super::ingest::store_error;
 use jetstream_api::headers::parse_number;
@@ -13,18 +14,35 @@ use jetstream_api::headers::parse_number;
 /// an id comes, since most streams get none.
 const READ_MAX: u64 = 10_000;
 
+impl Dedupe {
+    /// The first sequence that may have an id within the window; one behind the last if ids aren't remembered.
+    pub(super) fn first_of_window(
+        &self,
+        store: &mut dyn StreamStore,
+        last_seq: u64,
+        now: Timestamp,
+    ) -> Result<u64, store::Error> {
+        let window = self.window();
+        if window.is_zero() { Ok(last_seq + 1) } else { store.seq_from_time(now - window) }
+    }
+}
+
 impl Stream {
     /// Reads message ids of the window, and schedules that the store doesn't know. Takes away what a crash has left of an atomic batch.
     pub(super) fn recover(&mut self, now: Timestamp) -> Result<(), store::Error> {
         // A log never has a part of a batch.
         if self.config.allow_atomic && !self.rounds.are_held() {
-            self.remove_cut_batch()?;
+            remove_cut_batch(self.store.as_mut(), self.last.seq, &mut self.loaded)?;
         }
-        let schedules_from = if self.config.allow_msg_schedules { self.take_kept_schedules() } else { u64::MAX };
+        let schedules_from = if self.config.allow_msg_schedules {
+            self.publishing.schedules.take_kept(self.store.as_mut(), &self.rounds, self.last.seq)
+        } else {
+            u64::MAX
+        };
         if self.rounds.are_held() {
             self.recover_from_replica(schedules_from, now)?;
         } else {
-            let window = self.first_of_window(now)?;
+            let window = self.dedupe.first_of_window(self.store.as_mut(), self.last.seq, now)?;
             let from = schedules_from.min(window);
             if from < window || self.last.seq.saturating_sub(window) < READ_MAX {
                 self.read_from(from, schedules_from, now)?;
@@ -53,7 +71,7 @@ impl Stream {
         {
             next = message.seq + 1;
             let fields = Fields::read(&message.headers).schedule;
-            self.record_schedule_fields(message.seq, message.timestamp, &message.subject, &fields, now);
+            self.publishing.schedules.record(message.seq, message.timestamp, &message.subject, &fields, now);
         }
         Ok(())
     }
@@ -71,22 +89,19 @@ impl Stream {
         if !self.dedupe.take_unread() {
             return Ok(());
         }
-        let read = self.first_of_window(now).and_then(|from| self.read_from(from, u64::MAX, now));
+        let read = self
+            .dedupe
+            .first_of_window(self.store.as_mut(), self.last.seq, now)
+            .and_then(|from| self.read_from(from, u64::MAX, now));
         read.map_err(|error| {
             self.dedupe.set_unread();
             store_error(&error)
         })
     }
 
-    /// The first sequence that may have an id within the window; one behind the last if ids aren't remembered.
-    pub(super) fn first_of_window(&mut self, now: Timestamp) -> Result<u64, store::Error> {
-        let window = self.dedupe.window();
-        if window.is_zero() { Ok(self.last.seq + 1) } else { self.store.seq_from_time(now - window) }
-    }
-
     /// Reads what messages tell, from a sequence on; schedules from another one on.
     pub(super) fn read_from(&mut self, from: u64, schedules_from: u64, now: Timestamp) -> Result<(), store::Error> {
-        let mut left = self.kept_ids().into_iter().peekable();
+        let mut left = self.left_ids.kept(self.store.as_mut(), self.last.seq, self.created).into_iter().peekable();
         let mut loaded = std::mem::take(&mut self.loaded);
         let mut next = from.max(1);
         while self.store.load_next_into(&[], next, &mut loaded)? {
@@ -103,7 +118,7 @@ impl Stream {
                 self.dedupe.insert(fields.msg_id, loaded.seq, loaded.timestamp);
             }
             if self.config.allow_msg_schedules && loaded.seq >= schedules_from {
-                self.record_schedule_fields(loaded.seq, loaded.timestamp, &loaded.subject, &fields.schedule, now);
+                self.publishing.schedules.record(loaded.seq, loaded.timestamp, &loaded.subject, &fields.schedule, now);
             }
         }
         left.for_each(|id| self.dedupe.insert_left(&id));
@@ -111,28 +126,33 @@ impl Stream {
         self.follow_removals();
         Ok(())
     }
+}
 
-    /// Removes the messages of a batch at the end of the stream whose last message is missing. Nobody has seen them.
-    fn remove_cut_batch(&mut self) -> Result<(), store::Error> {
-        let mut seq = self.last.seq;
-        let mut wanted: Option<(Vec<u8>, u64)> = None;
-        while seq > 0 && self.store.load_seq_into(seq, &mut self.loaded)? {
-            let batch = Fields::read(&self.loaded.headers).batch;
-            let place = parse_number(text(batch.sequence)).unwrap_or(0);
-            let is_part = match &wanted {
-                None => !batch.id.is_empty() && batch.commit.is_none() && place > 0,
-                Some((id, before)) => batch.id == id && place == *before,
-            };
-            if !is_part {
-                break;
-            }
-            wanted = Some((batch.id.to_vec(), place - 1));
-            self.store.remove(seq, Removal::Tombstone)?;
-            seq -= 1;
-            if place == 1 {
-                break;
-            }
+/// Removes the messages of a batch at the end of the stream whose last message is missing. Nobody has seen them, and
+/// if they stayed, consumers would get a part of a batch that was to be stored as a whole or not at all.
+fn remove_cut_batch(
+    store: &mut dyn StreamStore,
+    last_seq: u64,
+    loaded: &mut StoredMessage,
+) -> Result<(), store::Error> {
+    let mut seq = last_seq;
+    let mut wanted: Option<(Vec<u8>, u64)> = None;
+    while seq > 0 && store.load_seq_into(seq, loaded)? {
+        let batch = Fields::read(&loaded.headers).batch;
+        let place = parse_number(text(batch.sequence)).unwrap_or(0);
+        let is_part = match &wanted {
+            None => !batch.id.is_empty() && batch.commit.is_none() && place > 0,
+            Some((id, before)) => batch.id == id && place == *before,
+        };
+        if !is_part {
+            break;
         }
-        Ok(())
+        wanted = Some((batch.id.to_vec(), place - 1));
+        store.remove(seq, Removal::Tombstone)?;
+        seq -= 1;
+        if place == 1 {
+            break;
+        }
     }
+    Ok(())
 }

@@ -2,9 +2,10 @@
 
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use jetstream_api::{
-    ApiError, ErrorCode, StorageType, StoredMessage, StreamState, check_message_delete, check_purge, missing_message,
+    ApiError, ErrorCode, StorageType, StoredMessage, StreamConfig, StreamState, check_message_delete, check_purge,
+    missing_message,
 };
-use store::{Filter, Position, Purge, Removal};
+use store::{Filter, Position, Purge, Removal, StreamStore};
 
 use super::Stream;
 use super::rounds::PendingPurge;
@@ -17,6 +18,14 @@ pub struct Purged {
     pub msgs: u64,
     /// The answer follows once this is durable; see [`Stream::is_durable`].
     pub position: Position,
+}
+
+/// The error for a message that the stream does not have.
+fn missing(config: &StreamConfig, store: &dyn StreamStore, seq: u64) -> ApiError {
+    let state = store.state();
+    let (messages, first_seq, last_seq) = (state.msgs, state.first_seq, state.last_seq);
+    let state = StreamState { messages, first_seq, last_seq, ..StreamState::default() };
+    missing_message(config.storage, &state, seq)
 }
 
 impl Stream {
@@ -46,7 +55,7 @@ impl Stream {
         if let Some(seq) = all_below {
             // Whole blocks go at once: the ids come first.
             self.record_left_below(seq);
-            self.keep_left_ids(context.now.wall, true);
+            self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
         }
         let purged = self.store.purge_on_request(&what).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
         self.publishing.schedules.remove_below(all_below.unwrap_or(0));
@@ -70,7 +79,7 @@ impl Stream {
         if purged.msgs > 0 {
             self.removed = purged.position;
         }
-        self.keep_left_ids(context.now.wall, true);
+        self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
         Ok(Purged { msgs: purged.msgs, position: purged.position })
     }
 
@@ -97,27 +106,20 @@ impl Stream {
     ) -> Result<Position, ApiError> {
         check_message_delete(&self.config)?;
         if request.seq > self.store.state().last_seq && self.config.storage == StorageType::File {
-            return Err(self.missing(request.seq));
+            return Err(missing(&self.config, self.store.as_ref(), request.seq));
         }
         self.read_ids_if_used(context.now.wall);
         let how = if request.no_erase { Removal::Tombstone } else { Removal::Erase };
         let removed = self.store.remove(request.seq, how);
         self.handle_removed(context);
-        self.keep_left_ids(context.now.wall, true);
+        self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
         let removed = removed.map_err(|error| {
             let is_gone = matches!(self.store.load_seq(request.seq), Ok(None));
             let effect = if is_gone { "the message is deleted, but its bytes are not erased: " } else { "" };
             ErrorCode::StreamMsgDeleteFailed.because(format_args!("{effect}{error}"))
         })?;
         self.removed = self.removed.max(removed.unwrap_or_default());
-        removed.ok_or_else(|| self.missing(request.seq))
-    }
-
-    fn missing(&self, seq: u64) -> ApiError {
-        let state = self.store.state();
-        let (messages, first_seq, last_seq) = (state.msgs, state.first_seq, state.last_seq);
-        let state = StreamState { messages, first_seq, last_seq, ..StreamState::default() };
-        missing_message(self.config.storage, &state, seq)
+        removed.ok_or_else(|| missing(&self.config, self.store.as_ref(), request.seq))
     }
 
     /// The message that a request of `STREAM.MSG.GET` names.
@@ -163,7 +165,7 @@ impl Stream {
         self.stop_sourcing();
         self.abandon_batches(context.environment);
         let consumers = self.stop_consumers(context);
-        self.keep_schedules();
+        self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         // What follows from the last messages, such as what they replace, has to be written as well.
         while self.has_unfinished()
             && let Some(request) = self.start_sync(context)

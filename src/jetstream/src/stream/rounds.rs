@@ -67,7 +67,7 @@ impl Stream {
 
     /// Hands the store what it still lacks of this round. Due before its changes are taken for a log.
     pub fn end_round(&mut self) {
-        self.keep_schedules();
+        self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
     }
 
     /// Does what follows from the changes that were applied to the store: acknowledgements, republishing, consumers.

@@ -10,15 +10,17 @@ use jetstream_api::headers::{self, Rollup, parse_ttl};
 use jetstream_api::schedule::Schedule;
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jiff::tz::TimeZone;
-use store::{Filter, StoredMessage};
+use store::{Filter, StoredMessage, StreamStore};
 use store_format::schedule::ScheduleEntry;
 use subject::overlap::filters_overlap;
 use subject::subject::is_valid_publish_subject;
 
 use super::Stream;
 use super::admission::stored_bytes;
+use super::checks::may_roll_up;
 use super::header_block::{self, Fields, ScheduleFields, text};
 use super::ingest::{Message, parse_rollup};
+use super::rounds::Rounds;
 use super::schedule_scan::ScheduleScan;
 use crate::environment::StreamContext;
 
@@ -165,71 +167,43 @@ fn check_subjects(config: &StreamConfig, subject: &[u8], fields: &ScheduleFields
     if !source.is_empty() && !is_of_stream(source) { bad_source() } else { Ok(()) }
 }
 
-impl Stream {
-    /// Checks the headers by which a message ends a schedule, which is all that clients may use them for.
-    pub(super) fn check_scheduler(&mut self, subject: &[u8], fields: &Fields<'_>) -> Result<(), ApiError> {
-        let ScheduleFields { scheduler, next, .. } = fields.schedule;
-        if next.is_empty() && scheduler.is_empty() {
-            return Ok(());
-        }
-        let invalid = || ErrorCode::MessageSchedulesSchedulerInvalid.error();
-        let is_end = next == headers::SCHEDULE_NEXT_PURGE.as_bytes();
-        if !is_end || scheduler.is_empty() || scheduler == subject || !is_valid_publish_subject(scheduler) {
-            return Err(invalid());
-        }
-        if !self.config.allow_msg_schedules {
-            return Err(ErrorCode::MessageSchedulesDisabled.error());
-        }
-        // A subject without messages passes: the schedule may have ended by itself.
-        let last = self.store.load_last(&Filter::new(scheduler)).ok().flatten();
-        let is_schedule = last.is_none_or(|last| !Fields::read(&last.headers).schedule.pattern.is_empty());
-        if is_schedule { Ok(()) } else { Err(invalid()) }
-    }
-
-    /// Tells the store of the schedules if they have changed, before it writes its state or a round ends.
-    pub(super) fn keep_schedules(&mut self) {
-        let Self { config, publishing, store, rounds, .. } = self;
-        let schedules = &mut publishing.schedules;
-        if let Some(changed) = &mut schedules.changed {
+impl Schedules {
+    /// Tells the store of the schedules if they have changed, before it writes its state or a round ends. Otherwise a
+    /// restart or a new leader would miss schedules, or fire them twice.
+    pub(super) fn keep(&mut self, config: &StreamConfig, store: &mut dyn StreamStore, rounds: &Rounds) {
+        if let Some(changed) = &mut self.changed {
             for subject in std::mem::take(changed) {
-                match schedules.by_subject.get(&subject) {
+                match self.by_subject.get(&subject) {
                     Some((due_at, seq)) => store.set_schedule(&subject, *seq, *due_at),
                     None => store.remove_schedule(&subject),
                 }
             }
-        } else if config.allow_msg_schedules && !schedules.is_kept && schedules.scan.is_none() {
+        } else if config.allow_msg_schedules && !self.is_kept && self.scan.is_none() {
             let entry = |(subject, (due_at, seq)): (&Vec<u8>, &(Timestamp, u64))| ScheduleEntry {
                 subject: subject.clone(),
                 due_at: *due_at,
                 seq: *seq,
             };
-            store.set_schedules(schedules.by_subject.iter().map(entry).collect());
-            schedules.is_kept = true;
-            schedules.changed = rounds.are_held().then(BTreeSet::new);
+            store.set_schedules(self.by_subject.iter().map(entry).collect());
+            self.is_kept = true;
+            self.changed = rounds.are_held().then(BTreeSet::new);
         }
     }
 
     /// Takes the schedules that the store knows. Returns the sequence from which on messages may tell of others.
-    pub(super) fn take_kept_schedules(&mut self) -> u64 {
-        let known = self.store.schedules();
+    pub(super) fn take_kept(&mut self, store: &mut dyn StreamStore, rounds: &Rounds, last_seq: u64) -> u64 {
+        let known = store.schedules();
         for entry in known.entries {
-            self.publishing.schedules.set(&entry.subject, entry.seq, entry.due_at);
+            self.set(&entry.subject, entry.seq, entry.due_at);
         }
-        if self.rounds.are_held() && known.stamp > self.last.seq {
-            self.publishing.schedules.changed = Some(BTreeSet::new());
+        if rounds.are_held() && known.stamp > last_seq {
+            self.changed = Some(BTreeSet::new());
         }
         known.stamp
     }
 
     /// Notes the schedule that a stored message is, and what a published one says of its schedule.
-    pub(super) fn record_schedule(&mut self, seq: u64, stored: Timestamp, message: &Message<'_>, now: Timestamp) {
-        if self.config.allow_msg_schedules {
-            self.record_schedule_fields(seq, stored, &message.subject, &message.fields.schedule, now);
-        }
-    }
-
-    /// As [`Stream::record_schedule`], for a message of which only headers are known.
-    pub(super) fn record_schedule_fields(
+    pub(super) fn record(
         &mut self,
         seq: u64,
         stored: Timestamp,
@@ -239,20 +213,22 @@ impl Stream {
     ) {
         if let Ok(Some((schedule, zone))) = read_schedule(fields) {
             if let Ok(due_at) = schedule.next(stored, now, &zone) {
-                self.publishing.schedules.set(subject, seq, due_at);
+                self.set(subject, seq, due_at);
             }
-        } else if fields.scheduler.is_empty() && self.publishing.schedules.has_before(subject, seq) {
+        } else if fields.scheduler.is_empty() && self.has_before(subject, seq) {
             // A client's message takes the schedule's place. That of another schedule does not.
-            self.publishing.schedules.remove_subject(subject);
+            self.remove_subject(subject);
         }
-        if self.publishing.schedules.has_before(fields.scheduler, seq) {
+        if self.has_before(fields.scheduler, seq) {
             match Timestamp::parse(text(fields.next)) {
-                Some(next) => self.publishing.schedules.put_off(fields.scheduler, next),
-                None => self.publishing.schedules.remove_subject(fields.scheduler),
+                Some(next) => self.put_off(fields.scheduler, next),
+                None => self.remove_subject(fields.scheduler),
             }
         }
     }
+}
 
+impl Stream {
     /// Publishes what is due, at most `budget` messages; the rest is due again at once.
     pub(super) fn run_schedules(&mut self, budget: usize, context: &mut StreamContext<'_>) {
         if self.publishing.schedules.scan.is_some() {
@@ -314,7 +290,7 @@ impl Stream {
             }
         }
         // A schedule that is over goes with its message. So delayed messages also reach their consumers in a full account.
-        let is_replaced = !schedule.repeats() && self.may_roll_up();
+        let is_replaced = !schedule.repeats() && may_roll_up(&self.config);
         let freed = if is_replaced { stored_bytes(&message.subject, &message.headers, &message.payload) } else { 0 };
         let is_stored = self.publish_internal((fields.target, &block, &content.payload), freed, context).is_ok();
         match (schedule.repeats(), is_stored) {

@@ -26,6 +26,11 @@ pub(super) struct ScheduleScan {
 }
 
 impl ScheduleScan {
+    /// Begins the search, when an update allows schedules; `None` if the stream never had a message.
+    pub(super) fn up_to(last_seq: u64) -> Option<Self> {
+        (last_seq > 0).then_some(Self { next_seq: 1, last_seq, not_before: Timestamp::EPOCH })
+    }
+
     /// When it continues; `None` while the next message is not durable, and so cannot be read.
     pub(super) fn next_deadline(&self, durable_seq: u64, now: Timestamp) -> Option<Timestamp> {
         (self.next_seq <= durable_seq).then_some(self.not_before.max(now))
@@ -33,12 +38,6 @@ impl ScheduleScan {
 }
 
 impl Stream {
-    /// Begins the search, when an update allows schedules.
-    pub(super) fn start_schedule_scan(&mut self) {
-        let scan = ScheduleScan { next_seq: 1, last_seq: self.last.seq, not_before: Timestamp::EPOCH };
-        self.publishing.schedules.scan = Some(scan).filter(|scan| scan.last_seq > 0);
-    }
-
     /// Reads the next messages.
     pub(super) fn scan_schedules(&mut self, now: Timestamp) {
         let Some(mut scan) = self.publishing.schedules.scan.filter(|scan| scan.not_before <= now) else { return };
@@ -56,8 +55,10 @@ impl Stream {
             bytes += MESSAGE_BYTES + loaded.headers.len() + loaded.payload.len();
             let fields = Fields::read(&loaded.headers).schedule;
             // A message that came after the update has replaced or cancelled this schedule.
-            if fields.pattern.is_empty() || !self.last_seq_on(&loaded.subject).is_ok_and(|last| last > scan.last_seq) {
-                self.record_schedule_fields(loaded.seq, loaded.timestamp, &loaded.subject, &fields, now);
+            if fields.pattern.is_empty()
+                || !self.checks().last_seq_on(&loaded.subject).is_ok_and(|last| last > scan.last_seq)
+            {
+                self.publishing.schedules.record(loaded.seq, loaded.timestamp, &loaded.subject, &fields, now);
             }
         }
         self.loaded = loaded;

@@ -35,10 +35,14 @@ impl Stream {
             }
             return TraceResult { subject: text(input.subject), ..TraceResult::default() };
         }
-        self.transform_subject(&mut message, context);
+        self.rules.transform_subject(&mut message, context);
         let (subject, reply) = (text(&message.subject), message.reply);
         let has_no_interest = !self.wants(&message.subject);
-        let taken = if is_only { self.try_single(message, context) } else { self.take_single(message, context) };
+        let taken = if is_only {
+            self.check_single(&mut message, context).and_then(|_| Ok(self.admit_message(&mut message, context)?))
+        } else {
+            self.take_single(message, context)
+        };
         let refusal = match &taken {
             Ok(()) => return TraceResult { subject, has_no_interest, refusal: String::new() },
             Err(Refused::Because(error)) => error.to_string(),
@@ -46,12 +50,6 @@ impl Stream {
         };
         self.answer_refused(reply, taken, context);
         TraceResult { refusal, ..TraceResult::default() }
-    }
-
-    /// Checks a message and leaves the stream as it was.
-    fn try_single(&mut self, mut message: Message<'_>, context: &StreamContext<'_>) -> Result<(), Refused> {
-        self.check_single(&mut message, context)?;
-        Ok(self.admit_message(&mut message, context)?)
     }
 
     /// Tells the publisher of a message that was not stored.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use jetstream_api::{ApiError, DiscardPolicy, ErrorCode, PersistMode, RetentionPolicy, StoreCompression, StreamConfig};
 use store::{Durability, Limits, Position, StoreConfig};
 
+use super::schedule_scan::ScheduleScan;
 use super::{Rules, Stream};
 use crate::environment::StreamContext;
 
@@ -60,7 +61,7 @@ impl Stream {
         let old = std::mem::replace(&mut self.config, Arc::new(config));
         self.update_sourcing(&old, context);
         if self.config.allow_msg_schedules && !old.allow_msg_schedules {
-            self.start_schedule_scan();
+            self.publishing.schedules.scan = ScheduleScan::up_to(self.last.seq);
         }
         self.follow_removals();
         self.handle_removed(context);

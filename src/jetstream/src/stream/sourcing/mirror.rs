@@ -5,22 +5,45 @@ use std::borrow::Cow;
 use clock::Timestamp;
 use jetstream_api::ApiError;
 use jetstream_api::api_subjects::AckSubject;
-use store::Purge;
+use store::{Purge, StreamStore};
 
 use super::request::Start;
 use super::upstream::Upstream;
-use super::{Stream, is_of_origin, rewind, start_at, stored_block};
+use super::{LastMessage, Sourcing, Stream, is_of_origin, rewind, start_at, stored_block};
 use crate::environment::StreamContext;
 use crate::input::Input;
-use crate::stream::in_flight::Outcome;
+use crate::stream::in_flight::{InFlight, Outcome};
 use crate::stream::ingest::{Message, Place, Refused, store_error};
 
 /// How far before its end a mirror looks for the message that it requests again. The origin also sends all messages after it.
 const REPEATED_MAX: u64 = 1024;
 
-impl Stream {
+impl Upstream {
+    /// Where the origin's consumer is to start. What the configuration says of it is for a mirror that never held anything.
+    pub(super) fn mirror_start(&self, last_seq: u64) -> Start {
+        match (last_seq, self.origin.awaited) {
+            (0, _) => start_at(self.config.opt_start_seq, self.config.opt_start_time),
+            (_, Some((seq, _))) => Start::Seq(seq),
+            (last, None) => Start::Seq(last + 1),
+        }
+    }
+}
+
+/// The end of a mirror, which has to move with its origin's: a message under any other sequence than there could not be told
+/// from the one that belongs there.
+pub(super) struct MirrorEnd<'a> {
+    store: &'a mut dyn StreamStore,
+    last: &'a mut LastMessage,
+    in_flight: &'a mut InFlight,
+}
+
+impl<'a> MirrorEnd<'a> {
+    pub(super) fn new(store: &'a mut dyn StreamStore, last: &'a mut LastMessage, in_flight: &'a mut InFlight) -> Self {
+        Self { store, last, in_flight }
+    }
+
     /// Gets a mirror ready for a request, and chooses the message by which it recognises its origin.
-    pub(super) fn prepare_mirror(
+    pub(super) fn prepare(
         &mut self,
         upstream: &mut Upstream,
         revoked_from: &mut Option<u64>,
@@ -33,35 +56,8 @@ impl Stream {
         Ok(())
     }
 
-    /// Tells the store the identity of the origin; whether it had another one.
-    pub(super) fn keep_origin(&mut self, upstream: &Upstream) -> bool {
-        let entries = Vec::from_iter(upstream.origin.entry());
-        let is_new = self.store.sources().entries != entries;
-        if is_new {
-            self.store.set_sources(entries);
-        }
-        is_new
-    }
-
-    /// Writes the store's state if it has a new identity of the origin, so that a kill does not lose that.
-    pub(in crate::stream) fn save_origin(&mut self) -> Result<(), store::Error> {
-        if self.sourcing.has_unsaved_origin && self.store.checkpoint()? {
-            self.sourcing.has_unsaved_origin = false;
-        }
-        Ok(())
-    }
-
-    /// Where the origin's consumer is to start. What the configuration says of it is for a mirror that never held anything.
-    pub(super) fn mirror_start(&self, upstream: &Upstream) -> Start {
-        match (self.last.seq, upstream.origin.awaited) {
-            (0, _) => start_at(upstream.config.opt_start_seq, upstream.config.opt_start_time),
-            (_, Some((seq, _))) => Start::Seq(seq),
-            (last, None) => Start::Seq(last + 1),
-        }
-    }
-
     /// Skips what the origin's consumer will not send because it is before its start. Returns where the mirror is.
-    pub(super) fn begin_mirror(
+    pub(super) fn begin(
         &mut self,
         upstream: &mut Upstream,
         delivered_seq: u64,
@@ -92,6 +88,28 @@ impl Stream {
         Ok(())
     }
 
+    /// Gives the sequences of messages that a full disk has taken back to the messages that they belong to.
+    fn take_back_revoked(&mut self, revoked_from: &mut Option<u64>) -> Result<(), store::Error> {
+        if let Some(first) = *revoked_from {
+            self.store.truncate(first.saturating_sub(1))?;
+            rewind(self.last, self.store.state().last_seq);
+            *revoked_from = None;
+        }
+        Ok(())
+    }
+}
+
+impl Sourcing {
+    /// Writes the store's state if it has a new identity of the origin, so that a kill does not lose that.
+    pub(in crate::stream) fn save_origin(&mut self, store: &mut dyn StreamStore) -> Result<(), store::Error> {
+        if self.has_unsaved_origin && store.checkpoint()? {
+            self.has_unsaved_origin = false;
+        }
+        Ok(())
+    }
+}
+
+impl Stream {
     /// Stores a message of the origin under its sequence there.
     pub(super) fn take_mirrored(
         &mut self,
@@ -103,20 +121,11 @@ impl Stream {
         let block = stored_block(input.headers, is_of_origin);
         let subject = upstream.transformed(input.subject, context).map_or(Cow::Borrowed(input.subject), Cow::Owned);
         let mut message = Message::new(subject, &block, input.payload);
-        self.transform_subject(&mut message, context);
+        self.rules.transform_subject(&mut message, context);
         let extra = self.check_fed(&mut message, context)?;
         let timestamp = Timestamp::from_nanos(ack.timestamp_ns);
-        self.skip_to(ack.stream_seq - 1, timestamp)?;
+        MirrorEnd::new(self.store.as_mut(), &mut self.last, &mut self.in_flight)
+            .skip_to(ack.stream_seq - 1, timestamp)?;
         Ok(self.store_as(message, extra, Place::At { seq: ack.stream_seq, timestamp }, context)?)
-    }
-
-    /// Gives the sequences of messages that a full disk has taken back to the messages that they belong to.
-    fn take_back_revoked(&mut self, revoked_from: &mut Option<u64>) -> Result<(), store::Error> {
-        if let Some(first) = *revoked_from {
-            self.store.truncate(first.saturating_sub(1))?;
-            rewind(&mut self.last, self.store.state().last_seq);
-            *revoked_from = None;
-        }
-        Ok(())
     }
 }

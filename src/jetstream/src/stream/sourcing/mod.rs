@@ -24,9 +24,11 @@ use clock::Moment;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, BATCH_PREFIX, EXPECTED_PREFIX};
 use jetstream_api::{ApiError, StreamConfig, StreamSource, StreamSourceInfo, short_hash};
+use mirror::MirrorEnd;
+use positions::Positions;
 use request::{Asker, Role, Start};
 use store_format::sources::Sources;
-use upstream::{Accepted, Ask, Upstream, Verdict};
+use upstream::{Ask, Upstream, Verdict};
 
 use super::header_block::{self, text};
 use super::ingest::Refused;
@@ -154,6 +156,32 @@ fn needs_index(config: &StreamConfig, source: &StreamSource) -> bool {
     config.sources.iter().filter(|other| other.name == source.name).count() > 1
 }
 
+impl Asker<'_> {
+    /// Deletes the consumer that feeds the stream from a source, unless a user has made it.
+    fn leave_origin(self, role: Role, source: &StreamSource, config: &StreamConfig, context: &mut StreamContext<'_>) {
+        if source.consumer.is_none() {
+            let consumer = request::consumer_name(role, self, source, needs_index(config, source));
+            let subject = request::delete_subject(source, &consumer);
+            let reply = request::reply_subject(context.rng);
+            context.outputs.request(subject.as_bytes(), reply.as_bytes(), b"", b"");
+        }
+    }
+
+    /// Deletes the consumers that fed the stream under its old configuration and don't under the new one.
+    fn leave_unused(self, old: &StreamConfig, new: &StreamConfig, context: &mut StreamContext<'_>) {
+        let subject = |config: &StreamConfig, (role, source): (Role, &StreamSource)| {
+            let name = request::consumer_name(role, self, source, needs_index(config, source));
+            request::delete_subject(source, &name)
+        };
+        let used: BTreeSet<String> = configured(new).map(|feeding| subject(new, feeding)).collect();
+        for (role, source) in configured(old) {
+            if !used.contains(&subject(old, (role, source))) {
+                self.leave_origin(role, source, old, context);
+            }
+        }
+    }
+}
+
 impl Stream {
     /// Begins to take messages of the mirror's origin or of the sources, from where the stream is. To be called once the
     /// stream can be reached; [`Stream::next_subscription_change`] and [`Stream::next_deadline`] are due afterwards.
@@ -167,11 +195,11 @@ impl Stream {
         let mut sources: Vec<&mut Upstream> =
             sourcing.iter_mut().filter(|upstream| upstream.role == Role::Source).collect();
         let known = self.store.sources();
-        self.recover_positions(&mut sources, &known)?;
+        Positions::new(&self.config, self.store.as_mut()).recover(&mut sources, &known)?;
         if let Some(mirror) = sourcing.iter_mut().find(|upstream| upstream.role == Role::Mirror) {
             mirror.origin = origin::Origin::read(&known);
         }
-        self.keep_positions(&sourcing);
+        Positions::new(&self.config, self.store.as_mut()).keep_all(&sourcing);
         self.sourcing.sourcing = sourcing;
         self.sourcing.settle(self.durable_seq);
         self.sourcing.is_running = true;
@@ -193,16 +221,7 @@ impl Stream {
     /// users have made stay.
     pub fn leave_origins(&mut self, context: &mut StreamContext<'_>) {
         for (role, source) in configured(&self.config) {
-            self.leave_origin(role, source, &self.config, context);
-        }
-    }
-
-    fn leave_origin(&self, role: Role, source: &StreamSource, config: &StreamConfig, context: &mut StreamContext<'_>) {
-        if source.consumer.is_none() {
-            let consumer = request::consumer_name(role, self.asker(), source, needs_index(config, source));
-            let subject = request::delete_subject(source, &consumer);
-            let reply = request::reply_subject(context.rng);
-            context.outputs.request(subject.as_bytes(), reply.as_bytes(), b"", b"");
+            self.asker().leave_origin(role, source, &self.config, context);
         }
     }
 
@@ -218,8 +237,8 @@ impl Stream {
 
     fn ask_for(&self, upstream: &Upstream) -> Ask<'_> {
         let start = match upstream.role {
-            Role::Mirror => self.mirror_start(upstream),
-            Role::Source => self.source_start(upstream),
+            Role::Mirror => upstream.mirror_start(self.last.seq),
+            Role::Source => upstream.source_start(self.store.as_ref()),
         };
         Ask { asker: self.asker(), needs_index: needs_index(&self.config, &upstream.config), start }
     }
@@ -238,7 +257,13 @@ impl Stream {
                 let ask = self.ask_for(upstream);
                 let answer = upstream.take_answer(input, &ask, subscription_changes, context);
                 if let Some((accepted, info)) = answer {
-                    match self.begin(upstream, &accepted, context) {
+                    let begun =
+                        match upstream.role {
+                            Role::Mirror => MirrorEnd::new(self.store.as_mut(), &mut self.last, &mut self.in_flight)
+                                .begin(upstream, accepted.delivered_seq, context),
+                            Role::Source => Ok(upstream.progress.stream_seq.max(accepted.delivered_seq)),
+                        };
+                    match begun {
                         Ok(seq) => upstream.follow(info, seq, subscription_changes, context),
                         Err(error) if upstream.origin.is_in_doubt() => {
                             upstream.back_off(error, subscription_changes, context)
@@ -251,7 +276,8 @@ impl Stream {
                 upstream.record_heard(context.now.mono);
                 is_caught_up = self.take_fed(upstream, input, subscription_changes, context);
             }
-            *has_unsaved_origin |= checks_origin && self.keep_origin(upstream);
+            *has_unsaved_origin |=
+                checks_origin && Positions::new(&self.config, self.store.as_mut()).keep_origin(upstream);
             is_in_doubt = upstream.origin.is_in_doubt();
         }
         if is_in_doubt {
@@ -260,27 +286,6 @@ impl Stream {
             sourcing.answer_for(self.config.mirror.as_ref().map(|mirror| mirror.name.clone()));
         }
         self.sourcing = sourcing;
-    }
-
-    /// Tells the store how far a source was taken.
-    fn keep_position(&mut self, upstream: &Upstream) {
-        let upstream::Progress { stream_seq, identity, .. } = &upstream.progress;
-        if upstream.role == Role::Source {
-            self.store.set_source(upstream.index_name.as_bytes(), *stream_seq, identity.as_bytes());
-        }
-    }
-
-    /// Where the stream is when a consumer begins to send.
-    fn begin(
-        &mut self,
-        upstream: &mut Upstream,
-        accepted: &Accepted,
-        context: &mut StreamContext<'_>,
-    ) -> Result<u64, ApiError> {
-        match upstream.role {
-            Role::Mirror => self.begin_mirror(upstream, accepted.delivered_seq, context),
-            Role::Source => Ok(upstream.progress.stream_seq.max(accepted.delivered_seq)),
-        }
     }
 
     /// Takes a message of a consumer; whether a mirror has caught up.
@@ -324,7 +329,7 @@ impl Stream {
             // What was there already under its message id needs no storing.
             Ok(_) | Err(Refused::Duplicate(_)) => {
                 upstream.advance(&ack);
-                self.keep_position(upstream);
+                Positions::new(&self.config, self.store.as_mut()).keep(upstream);
             }
             Err(Refused::Because(error)) => upstream.refuse(error, subscription_changes, context),
         }
@@ -346,7 +351,8 @@ impl Stream {
                 continue;
             }
             if upstream.role == Role::Mirror
-                && let Err(error) = self.prepare_mirror(upstream, &mut sourcing.revoked_from)
+                && let Err(error) = MirrorEnd::new(self.store.as_mut(), &mut self.last, &mut self.in_flight)
+                    .prepare(upstream, &mut sourcing.revoked_from)
             {
                 upstream.refuse(super::ingest::store_error(&error), &mut sourcing.subscription_changes, context);
                 continue;
@@ -371,8 +377,8 @@ impl Stream {
         let mut sources: Vec<&mut Upstream> =
             sourcing.sourcing.iter_mut().filter(|upstream| upstream.role == Role::Source).collect();
         // A store that can't be read can't be written, either: nothing is taken before it is opened anew.
-        let _ = self.recover_positions(&mut sources, &settled);
-        self.keep_positions(&sourcing.sourcing);
+        let _ = Positions::new(&self.config, self.store.as_mut()).recover(&mut sources, &settled);
+        Positions::new(&self.config, self.store.as_mut()).keep_all(&sourcing.sourcing);
         for upstream in &mut sourcing.sourcing {
             upstream.refuse(error.clone(), &mut sourcing.subscription_changes, context);
         }
@@ -388,7 +394,7 @@ impl Stream {
             }
             return;
         }
-        self.leave_unused(old, context);
+        self.asker().leave_unused(old, &self.config, context);
         let mut sourcing = std::mem::take(&mut self.sourcing);
         let mut before = std::mem::take(&mut sourcing.sourcing);
         let mut added = BTreeSet::new();
@@ -414,28 +420,14 @@ impl Stream {
         let mut sources: Vec<&mut Upstream> = sourcing.sourcing.iter_mut().filter(is_new).collect();
         // What can't be read now is taken from the start, and found to be there by its message ids at best.
         let known = self.store.sources();
-        let _ = self.recover_positions(&mut sources, &known);
-        self.keep_positions(&sourcing.sourcing);
+        let _ = Positions::new(&self.config, self.store.as_mut()).recover(&mut sources, &known);
+        Positions::new(&self.config, self.store.as_mut()).keep_all(&sourcing.sourcing);
         if self.config.mirror.is_none() || !self.config.mirror_direct {
             sourcing.answer_for(None);
         } else if !old.mirror_direct {
             sourcing.answer_for(self.config.mirror.as_ref().map(|mirror| mirror.name.clone()));
         }
         self.sourcing = sourcing;
-    }
-
-    /// Deletes the consumers that fed the stream under its old configuration and don't under the new one.
-    fn leave_unused(&self, old: &StreamConfig, context: &mut StreamContext<'_>) {
-        let subject = |config: &StreamConfig, (role, source): (Role, &StreamSource)| {
-            let name = request::consumer_name(role, self.asker(), source, needs_index(config, source));
-            request::delete_subject(source, &name)
-        };
-        let used: BTreeSet<String> = configured(&self.config).map(|feeding| subject(&self.config, feeding)).collect();
-        for (role, source) in configured(old) {
-            if !used.contains(&subject(old, (role, source))) {
-                self.leave_origin(role, source, old, context);
-            }
-        }
     }
 }
 

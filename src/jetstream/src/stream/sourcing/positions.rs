@@ -1,13 +1,13 @@
 //! How far each source was taken: as the store has noted, and as the headers of newer messages say.
 
+use jetstream_api::StreamConfig;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, SourceHeader};
-use store::{Filter, header_value};
+use store::{Filter, StreamStore, header_value};
 use store_format::sources::{SourceEntry, Sources};
 
-use super::Stream;
 use super::request::Role;
-use super::upstream::Upstream;
+use super::upstream::{Progress, Upstream};
 use crate::stream::header_block::text;
 
 /// What the header of a stored message says.
@@ -41,17 +41,23 @@ impl<'a> Origin<'a> {
     }
 }
 
-impl Stream {
+/// The positions of sources in a store. Without them, a restart would take messages of a source twice, or leave some out.
+pub(super) struct Positions<'a> {
+    config: &'a StreamConfig,
+    store: &'a mut dyn StreamStore,
+}
+
+impl<'a> Positions<'a> {
+    pub(super) fn new(config: &'a StreamConfig, store: &'a mut dyn StreamStore) -> Self {
+        Self { config, store }
+    }
+
     /// Finds out how far each of these sources was taken: as is `known`, or as newer messages say. For a source that is not
     /// known all messages are looked at, the newest first; one that nothing is found of stays where it is.
     ///
     /// # Errors
     /// The store can't be read.
-    pub(super) fn recover_positions(
-        &mut self,
-        sources: &mut [&mut Upstream],
-        known: &Sources,
-    ) -> Result<(), store::Error> {
+    pub(super) fn recover(&mut self, sources: &mut [&mut Upstream], known: &Sources) -> Result<(), store::Error> {
         let mut is_known = vec![false; sources.len()];
         for (upstream, is_known) in sources.iter_mut().zip(&mut is_known) {
             let entry = known.entries.iter().find(|entry| entry.name == upstream.index_name.as_bytes());
@@ -91,7 +97,7 @@ impl Stream {
     }
 
     /// Tells the store how far all sources were taken, or which stream a mirror's origin is.
-    pub(super) fn keep_positions(&mut self, sourcing: &[Upstream]) {
+    pub(super) fn keep_all(&mut self, sourcing: &[Upstream]) {
         let entry = |upstream: &Upstream| match upstream.role {
             Role::Mirror => upstream.origin.entry(),
             Role::Source => Some(upstream.position(upstream.progress.stream_seq)),
@@ -100,6 +106,24 @@ impl Stream {
         if !entries.is_empty() || !self.store.sources().entries.is_empty() {
             self.store.set_sources(entries);
         }
+    }
+
+    /// Tells the store how far a source was taken.
+    pub(super) fn keep(&mut self, upstream: &Upstream) {
+        let Progress { stream_seq, identity, .. } = &upstream.progress;
+        if upstream.role == Role::Source {
+            self.store.set_source(upstream.index_name.as_bytes(), *stream_seq, identity.as_bytes());
+        }
+    }
+
+    /// Tells the store the identity of the origin; whether it had another one.
+    pub(super) fn keep_origin(&mut self, upstream: &Upstream) -> bool {
+        let entries = Vec::from_iter(upstream.origin.entry());
+        let is_new = self.store.sources().entries != entries;
+        if is_new {
+            self.store.set_sources(entries);
+        }
+        is_new
     }
 
     /// The subjects under which messages of these sources are stored; none stands for all.

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, SourceHeader};
+use store::StreamStore;
 
 use super::request::Start;
 use super::upstream::Upstream;
@@ -13,26 +14,28 @@ use crate::input::Input;
 use crate::stream::header_block::{self, text};
 use crate::stream::ingest::{Message, Place, Refused};
 
-impl Stream {
+impl Upstream {
     /// Where the consumer of a source is to start: behind what was taken, else where the configuration says.
     ///
     /// A stream that has been emptied can't know how far it was; nothing is then taken that is older than its last message.
-    pub(super) fn source_start(&self, upstream: &Upstream) -> Start {
-        if upstream.progress.stream_seq > 0 {
-            return Start::Seq(upstream.progress.stream_seq + 1);
+    pub(super) fn source_start(&self, store: &dyn StreamStore) -> Start {
+        if self.progress.stream_seq > 0 {
+            return Start::Seq(self.progress.stream_seq + 1);
         }
-        let state = self.store.state();
+        let state = store.state();
         let last_time = Some(state.last_time).filter(|_| state.last_seq > 0);
-        let source = &upstream.config;
+        let source = &self.config;
         match start_at(source.opt_start_seq, source.opt_start_time) {
             Start::Time(time) => Start::Time(last_time.map_or(time, |last| time.max(last))),
-            Start::Beginning if state.first_seq > 1 && upstream.progress.replaced.is_none() => {
+            Start::Beginning if state.first_seq > 1 && self.progress.replaced.is_none() => {
                 last_time.map_or(Start::Beginning, Start::Time)
             }
             start @ (Start::Beginning | Start::Seq(_)) => start,
         }
     }
+}
 
+impl Stream {
     /// Stores a message of another stream under the next sequence.
     pub(super) fn take_sourced(
         &mut self,
@@ -46,7 +49,7 @@ impl Stream {
         header_block::add(&mut block, headers::STREAM_SOURCE, source_header(upstream, input, ack).as_bytes());
         let subject = upstream.transformed(input.subject, context).map_or(Cow::Borrowed(input.subject), Cow::Owned);
         let mut message = Message::new(subject, &block, input.payload);
-        self.transform_subject(&mut message, context);
+        self.rules.transform_subject(&mut message, context);
         let extra = self.check_fed(&mut message, context)?;
         Ok(self.store_as(message, extra, Place::Next, context)?)
     }

@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clock::Timestamp;
 use jetstream_api::headers::{MessageTtl, Rollup, parse_expected_sequence, parse_ttl};
 use jetstream_api::{ApiError, DiscardPolicy, ErrorCode};
 use store::{Filter, Refusal};
 
-use super::counter::Running;
-use super::header_block::{Fields, text};
-use super::in_flight::Extra;
-use super::ingest::{Message, Refused, check_source, parse_rollup, wrong_last_sequence};
-use super::{Stream, schedule};
+use super::{Checks, check_sizes, check_source, may_roll_up, wrong_last_sequence};
 use crate::environment::StreamContext;
+use crate::stream::counter::{Decimal, Running};
+use crate::stream::header_block::{Fields, text};
+use crate::stream::in_flight::Extra;
+use crate::stream::ingest::{Message, Refused, parse_rollup};
+use crate::stream::{Stream, schedule};
 
 /// What a batch has on one subject.
 #[derive(Debug, Clone, Copy, Default)]
@@ -23,7 +23,7 @@ struct OnSubject {
 
 /// What the messages of a batch would change if they were stored.
 #[derive(Debug, Default)]
-pub(super) struct Stage {
+pub(in crate::stream) struct Stage {
     ids: BTreeSet<Vec<u8>>,
     counters: BTreeMap<Vec<u8>, Running>,
     subjects: BTreeMap<Vec<u8>, OnSubject>,
@@ -35,14 +35,14 @@ pub(super) struct Stage {
 
 impl Stage {
     /// The counters as they are after the batch.
-    pub(super) fn into_counters(self) -> BTreeMap<Vec<u8>, Running> {
+    pub(in crate::stream) fn into_counters(self) -> BTreeMap<Vec<u8>, Running> {
         self.counters
     }
 }
 
 impl Stream {
     /// Checks a message of a batch in the order in which nats-server does, which is another one than for single messages.
-    pub(super) fn check_staged(
+    pub(in crate::stream) fn check_staged(
         &mut self,
         stage: &mut Stage,
         message: &mut Message<'_>,
@@ -51,21 +51,48 @@ impl Stream {
         let fields = message.fields;
         let mut increment = None;
         if !message.headers.is_empty() {
-            self.check_sizes(message)?;
-            increment = self.check_increment(&fields, &message.payload)?;
-            self.check_expected_stream(&fields)?;
-            self.check_staged_ttl(&fields)?;
-            self.check_staged_id(stage, &fields, context.now.wall)?;
+            increment = self.checks().staged_before_id(message)?;
+            if !fields.msg_id.is_empty() {
+                stage.add_id(fields.msg_id)?;
+                self.read_ids(context.now.wall)?;
+                if let Some(seq) = self.dedupe.find(fields.msg_id, context.now.wall) {
+                    return Err(Refused::Duplicate(seq));
+                }
+            }
             check_source(&fields)?;
         }
+        Ok(self.checks().staged_after_id(stage, message, increment, context)?)
+    }
+}
+
+impl Checks<'_> {
+    /// The checks that come before the message id; returns the increment.
+    fn staged_before_id(&self, message: &Message<'_>) -> Result<Option<Decimal>, ApiError> {
+        let fields = message.fields;
+        check_sizes(self.config, message)?;
+        let increment = self.check_increment(&fields, &message.payload)?;
+        self.check_expected_stream(&fields)?;
+        self.check_staged_ttl(&fields)?;
+        Ok(increment)
+    }
+
+    /// The checks that come after the message id. The message then counts as staged.
+    fn staged_after_id(
+        &mut self,
+        stage: &mut Stage,
+        message: &mut Message<'_>,
+        increment: Option<Decimal>,
+        context: &StreamContext<'_>,
+    ) -> Result<Option<Box<Extra>>, ApiError> {
+        let fields = message.fields;
         let mut extra = None;
         if self.config.allow_msg_counter {
             let increment = increment.ok_or_else(|| ErrorCode::MessageIncrMissing.error())?;
             let counter = self.count(message, &increment, stage.counters.get(message.subject.as_ref()))?;
             if message.len() > context.environment.publish_limits().payload_max {
-                return Err(ErrorCode::StreamMessageExceedsMaximum.error().into());
+                return Err(ErrorCode::StreamMessageExceedsMaximum.error());
             }
-            self.check_sizes(message)?;
+            check_sizes(self.config, message)?;
             let ack_tail = format!(",\"val\":\"{}\"", counter.value).into_bytes();
             extra = Some(Box::new(Extra { ack_tail, ..Extra::default() }));
             let seq = self.last.seq + stage.msgs + 1;
@@ -75,7 +102,7 @@ impl Stream {
         if !message.headers.is_empty() {
             self.check_staged_seq(stage, &fields)?;
             self.check_staged_subject_seq(stage, &message.subject, &fields)?;
-            schedule::check(&self.config, message, context.now.wall)?;
+            schedule::check(self.config, message, context.now.wall)?;
             is_schedule = !fields.schedule.pattern.is_empty();
             self.check_staged_scheduler(stage, &message.subject, &fields)?;
             self.check_staged_rollup(stage, message)?;
@@ -94,17 +121,6 @@ impl Stream {
             Ok(MessageTtl::After(_) | MessageTtl::Never) => Ok(()),
             Err(error) => Err(error),
         }
-    }
-
-    fn check_staged_id(&mut self, stage: &mut Stage, fields: &Fields<'_>, now: Timestamp) -> Result<(), Refused> {
-        if fields.msg_id.is_empty() {
-            return Ok(());
-        }
-        if !stage.ids.insert(fields.msg_id.to_vec()) {
-            return Err(ErrorCode::AtomicPublishContainsDuplicateMessage.error().into());
-        }
-        self.read_ids(now)?;
-        self.dedupe.find(fields.msg_id, now).map_or(Ok(()), |seq| Err(Refused::Duplicate(seq)))
     }
 
     fn check_staged_seq(&self, stage: &Stage, fields: &Fields<'_>) -> Result<(), ApiError> {
@@ -156,7 +172,7 @@ impl Stream {
             return Ok(());
         }
         let refuse = |reason: &str| Err(ErrorCode::StreamRollupFailed.because(reason));
-        if !self.may_roll_up() {
+        if !may_roll_up(self.config) {
             return refuse("rollup not permitted");
         }
         match parse_rollup(message.fields.rollup)? {
@@ -194,6 +210,15 @@ impl Stream {
 }
 
 impl Stage {
+    /// Refuses an id that the batch has already. The stream does not know these ids yet, and would store both messages.
+    fn add_id(&mut self, id: &[u8]) -> Result<(), ApiError> {
+        if self.ids.insert(id.to_vec()) {
+            Ok(())
+        } else {
+            Err(ErrorCode::AtomicPublishContainsDuplicateMessage.error())
+        }
+    }
+
     fn note(&mut self, message: &Message<'_>, is_schedule: bool) {
         let on = self.subjects.entry(message.subject.to_vec()).or_default();
         on.msgs += 1;
