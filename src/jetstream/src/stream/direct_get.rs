@@ -11,8 +11,7 @@ use store::{Filter, StoredMessage, StreamStore};
 
 use super::Stream;
 use super::consumers::send_no_responders;
-use super::header_block::FieldWriter;
-use super::header_block::{Fields, text};
+use super::header_block::{FieldWriter, Fields, text};
 use super::in_flight::write_decimal;
 use crate::environment::StreamContext;
 use crate::input::Input;

@@ -34,6 +34,7 @@ impl LeftIds {
 
     /// Gives the store the new ids, before it writes the removals: the other way round, a kill in between would let duplicates
     /// in. Durable on return if `is_synced`. A failure fails nothing else.
+    #[inline]
     pub(super) fn keep(&mut self, store: &mut dyn StreamStore, created: Timestamp, now: Timestamp, is_synced: bool) {
         let Self { new, aged, has_failed } = self;
         if new.is_empty() {

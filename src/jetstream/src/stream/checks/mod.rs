@@ -132,6 +132,7 @@ impl Checks<'_> {
     }
 
     /// Whether a message that is not durable yet matches a filter.
+    #[inline]
     pub(super) fn is_in_flight(&self, filter: &Filter) -> bool {
         // The index of subjects mostly knows, and spares the search.
         let newest = filter.literal().and_then(|subject| self.store.newest_on(subject));
