@@ -355,6 +355,9 @@ fn trusted_proxies_sign_for_their_connections() {
         unsigned.info().expect("INFO");
         unsigned.send("CONNECT {\"user\":\"a\",\"pass\":\"a\",\"verbose\":false}\r\n").expect("sent");
         unsigned.expect_closed("-ERR 'Authorization Violation'\r\n").expect("refused");
-        assert_eq!(connection(&server, "state=closed&sort=stop")["reason"], "Proxy Required", "{implementation}");
+        // nats-server lists a connection a moment after it has closed it.
+        let listed = || Ok(Some(connection(&server, "state=closed&sort=stop")).filter(|closed| !closed.is_null()));
+        let closed = wait_until("the closed connection", Duration::from_secs(10), listed).expect("it is listed");
+        assert_eq!(closed["reason"], "Proxy Required", "{implementation}");
     }
 }
