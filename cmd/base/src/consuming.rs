@@ -6,7 +6,7 @@ use jetstream_api::api_subjects::AckSubject;
 
 use crate::error::{CommandError, CommandErrorKind};
 
-/// Nobody hears the request of an unknown consumer.
+/// The request of an unknown consumer has no subscriber.
 pub fn unheard(stream: &str, consumer: &str, error: client::Error) -> CommandError {
     if matches!(error, client::Error::NoResponders { .. }) {
         let text = format!("the stream {stream} has no pull consumer {consumer}");

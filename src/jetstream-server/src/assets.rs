@@ -46,7 +46,7 @@ impl JetStreamContext {
     }
 }
 
-/// The files of a stream that is being made. Unless they are kept they go, also after a fault: nobody was told of them yet,
+/// The files of a stream that is being made. Unless they are kept they go, also after a fault: no client knows of them yet,
 /// and they would take the name.
 struct Unfinished<'a> {
     directory: &'a StoreDirectory,

@@ -9,7 +9,7 @@ pub(crate) const SYNC_RESERVE: u16 = 12;
 /// Threads that read and write the blocks of replicas that catch up.
 pub(crate) const TRANSFER_THREADS: u16 = 4;
 
-/// Threads that go on with streams that have much to do.
+/// Threads that continue streams that have much to do.
 pub(crate) const WORKERS: u16 = 2;
 
 /// The numbers of the batches of JetStream's threads, each above the first one of the next kind.

@@ -8,7 +8,7 @@ use server_core::Batch;
 
 use crate::stream_owner::StreamOwner;
 
-/// Receives what clients are told of, and what other servers ask. No method may wait.
+/// Receives the events for advisories, and the requests of other servers. No method may wait.
 pub(crate) trait ClusterListener: Send + Sync {
     /// This server has begun to lead a stream.
     fn handle_leading(&self, owner: &Arc<StreamOwner>);

@@ -15,7 +15,7 @@ use jetstream_api::headers::parse_number;
 const READ_MAX: u64 = 10_000;
 
 impl Dedupe {
-    /// The first sequence that may have an id within the window; one behind the last if ids aren't remembered.
+    /// The first sequence that may have an id within the window; one after the last if ids aren't remembered.
     pub(super) fn first_of_window(
         &self,
         store: &mut dyn StreamStore,
@@ -128,7 +128,7 @@ impl Stream {
     }
 }
 
-/// Removes the messages of a batch at the end of the stream whose last message is missing. Nobody has seen them, and
+/// Removes the messages of a batch at the end of the stream whose last message is missing. No client has seen them, and
 /// if they stayed, consumers would get a part of a batch that was to be stored as a whole or not at all.
 fn remove_cut_batch(
     store: &mut dyn StreamStore,

@@ -60,7 +60,7 @@ impl Checks<'_> {
         Ok(increment)
     }
 
-    /// Checks the headers that come after the id. A publisher that repeats a stored message would otherwise be told that its
+    /// Checks the headers that come after the id. A publisher that repeats a stored message would otherwise get the error that its
     /// condition fails, and take the message for lost.
     pub(super) fn after_id(&self, fields: &Fields<'_>) -> Result<(), ApiError> {
         self.check_expected_msg_id(fields)?;
