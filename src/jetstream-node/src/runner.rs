@@ -15,11 +15,15 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use jetstream::{Delivered, Footprint, Input, InputKind, Stream, StreamContext, TraceResult};
+use clock::Timestamp;
+use jetstream::{
+    Delivered, Footprint, Input, InputKind, OpenedStream, Stream, StreamContext, StreamOnDisk, TraceResult,
+    store_config,
+};
 use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
-use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec, WorkDone};
+use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec, WorkDone, log_problems};
 use raft_group::{HostInput, Refusal, ServerId, StreamId};
-use store::{Position, ScrubStep, StoreDirectory, SyncOutcome};
+use store::{Position, ScrubStep, StoreConfig, StoreDirectory, SyncOutcome};
 
 use crate::host::{Availability, Effect, Event, Host, SyncTarget};
 use crate::replicated::Replicated;
@@ -84,8 +88,6 @@ pub struct Receipt {
 pub enum Fate {
     /// Everything is made durable, and written so that a start need not read it all.
     Stop,
-    /// Its files stay as they are. For a stream that could not be opened as a whole.
-    Abandon,
     /// Its consumers are dismissed, and its files and logs are removed.
     Delete,
 }
@@ -159,11 +161,46 @@ impl StreamRunner {
         Self { role: Role::Standalone(Standalone::new(Box::new(stream))), ..unopened }
     }
 
-    /// Returns a runner for [`Self::open_replica`].
+    /// Returns a runner for [`Self::open_standalone`] or [`Self::open_replica`].
     #[must_use]
     pub fn unopened(storage: StorageType) -> Self {
         let (tenure, waiters) = Default::default();
         Self { role: Role::Ended(Reason::Closed), storage, logged_as: None, tenure, waiters }
+    }
+
+    /// Opens a standalone stream from its files, with its consumers. Nothing leads to it before [`Self::start`]. A round must follow.
+    ///
+    /// # Errors
+    /// As [`OpenedStream::from_disk`].
+    pub fn open_standalone(
+        &mut self,
+        (config, created): (StreamConfig, Timestamp),
+        domain: Option<String>,
+        host: &mut impl Host,
+    ) -> Result<(), store::Error> {
+        debug_assert!(matches!(self.role, Role::Ended(Reason::Closed)), "a runner opens one stream");
+        let (storage, account) = (host.storage(), &host.names().0.to_owned());
+        let store = StoreConfig {
+            checkpoint_interval: Some(storage.checkpoint_interval),
+            ..store_config(&config, storage.is_encrypted, storage.durability)
+        };
+        let directory = &storage.directory;
+        let on_disk = StreamOnDisk { directory, account, config, created, domain, store, drops_expired: true };
+        let opened = OpenedStream::from_disk(on_disk, &mut host.context())?;
+        let consumers = opened.stream.consumers().count() + opened.offline_consumers.len();
+        if consumers > 0 {
+            tracing::info!("  Recovering {consumers} consumers for stream - '{account} > {}'", host.names().1);
+        }
+        log_problems(account, &opened);
+        let mut standalone = Standalone::new(Box::new(opened.stream));
+        standalone.offline_consumers = opened.offline_consumers;
+        // What is not encrypted as configured is rewritten, also where no client publishes.
+        if standalone.changing().next_consumer_maintenance().is_some() || storage.is_encrypted {
+            let now = host.context().now.wall;
+            host.perform(Effect::MaintainAt(now));
+        }
+        self.role = Role::Standalone(standalone);
+        Ok(())
     }
 
     /// Opens or creates the replica of a stream. It takes part in its group after [`Self::start`].
@@ -397,14 +434,6 @@ impl StreamRunner {
         standalone.offline_consumers.keys().cloned().collect()
     }
 
-    /// Keeps a consumer whose files were found when the stream was opened, and that cannot run.
-    pub fn add_offline_consumer(&mut self, name: &str, reason: String) {
-        if let Role::Standalone(standalone) = &mut self.role {
-            standalone.offline_consumers.insert(name.to_owned(), reason);
-            standalone.changing().record_absent_consumer();
-        }
-    }
-
     /// Deletes a consumer that cannot run; `None` if there is none of this name.
     ///
     /// # Errors
@@ -625,9 +654,7 @@ impl StreamRunner {
             // Without consumers, nothing is left to deliver.
             let _ = standalone.advance(&mut self.waiters, host);
             host.perform(Effect::Publish);
-        } else if fate == Fate::Stop
-            && let Err(error) = stream.stop(&mut host.context())
-        {
+        } else if let Err(error) = stream.stop(&mut host.context()) {
             let (account, name) = host.names();
             tracing::error!("JetStream stream '{account} > {name}' stopped with an error: {error}");
         }

@@ -6,11 +6,14 @@
 use std::any::Any;
 
 use clock::Timestamp;
-use jetstream::{ConsumerParts, Stream, StreamContext, StreamParts, SubscriptionChange, consumer_store_config};
+use jetstream::{
+    ConsumerParts, OpenedStream, Stream, StreamContext, StreamOnDisk, StreamParts, SubscriptionChange,
+    consumer_store_config,
+};
 use jetstream_api::{ConsumerConfig, StorageType, StreamConfig, read_stored_consumer};
 use store::{
     ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, FoundAsset, MemoryStore, Purge,
-    ReplicaStore, StoreConfig, StoreDirectory, StoreLocation, StreamStore,
+    ReplicaStore, StoreConfig, StoreDirectory, StoreLocation,
 };
 
 use crate::applied::{Applied, AppliedConsumer, FoundSnapshot, Group, configured};
@@ -338,29 +341,23 @@ impl ReplicaFiles {
         domain: Option<String>,
         context: &mut StreamContext<'_>,
     ) -> Result<Stream, LocalFault> {
-        let location = self.directory.stream_location(&self.account, self.name());
-        let local = configured(&self.local, &config);
-        let durability = local.durability;
-        // The stream expires messages itself, with their delete markers.
-        let store: Box<dyn StreamStore> = Box::new(FileStore::open(location, local, Timestamp::EPOCH)?);
-        let (created, account) = (self.created, self.account.clone());
-        let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, context.now.wall)?;
-        for found in self.directory.consumers(&self.account, self.name())? {
-            let location = self.directory.consumer_location(&self.account, self.name(), &found.name);
-            let added = ConsumerParts::open(&found, location, durability)
-                .and_then(|parts| stream.add_consumer(parts, context).map_err(|error| error.description));
-            if let Err(reason) = added {
-                tracing::warn!(
-                    "Consumer '{} > {} > {}' cannot be opened: {reason}",
-                    self.account,
-                    self.name(),
-                    found.name
-                );
-                stream.record_absent_consumer();
-            }
-        }
-        stream.remove_settled(context);
-        Ok(stream)
+        let (directory, account, created) = (&self.directory, &self.account, self.created);
+        let store = configured(&self.local, &config);
+        let on_disk = StreamOnDisk { directory, account, config, created, domain, store, drops_expired: false };
+        let opened = OpenedStream::from_disk(on_disk, context)?;
+        log_problems(account, &opened);
+        Ok(opened.stream)
+    }
+}
+
+/// Logs what could not be read or repaired when a stream of `account` was opened.
+pub fn log_problems(account: &str, opened: &OpenedStream) {
+    let name = &opened.stream.config().name;
+    if let Some(error) = &opened.metadata_error {
+        tracing::warn!("  Metadata of stream '{account} > {name}' was not restored: {error}");
+    }
+    for (consumer, reason) in &opened.offline_consumers {
+        tracing::warn!("    Consumer '{account} > {name} > {consumer}' stays offline: {reason}");
     }
 }
 

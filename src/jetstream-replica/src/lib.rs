@@ -29,7 +29,7 @@ mod store_sync;
 pub use applied::{Applied, AppliedConsumer, Digest, EntryId, FoundSnapshot, Group};
 pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, StreamEntry};
 pub use error::LocalFault;
-pub use files::{FoundFiles, ReplicaFiles, can_replicate};
+pub use files::{FoundFiles, ReplicaFiles, can_replicate, log_problems};
 pub use last_state::LastState;
 pub use leader::{LeaderParts, StreamLeader};
 pub use leader_store::LeaderStore;

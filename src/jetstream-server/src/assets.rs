@@ -5,6 +5,7 @@ use std::sync::Arc;
 use clock::Timestamp;
 use jetstream::{Stream, StreamParts, store_config};
 use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
+pub(crate) use jetstream_node::NO_STORE;
 use jetstream_node::{Fate, MAINTENANCE_DELAY};
 pub(crate) use jetstream_replica::{consumer_meta, stream_meta};
 use server_core::Batch;
@@ -14,9 +15,6 @@ use super::account::{JsAccount, OfflineStream};
 use super::context::JetStreamContext;
 use super::settings::Settings;
 use super::stream_owner::StreamOwner;
-
-/// What is said of a new stream's store that can't be made; the log says more.
-pub(crate) const NO_STORE: &str = "error creating store for stream";
 
 /// How a stream's store is to be kept.
 pub(super) fn stream_store_config(config: &StreamConfig, settings: &Settings) -> StoreConfig {

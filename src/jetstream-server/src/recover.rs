@@ -7,15 +7,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clock::{Rng, Timestamp};
-use jetstream::ConsumerParts;
 use jetstream_api::{StoredConfig, StreamConfig, read_stored_stream};
 use jetstream_meta::StoredStream;
-use jetstream_node::Fate;
 use server_core::Batch;
-use store::{FileStore, FoundAsset};
+use store::FoundAsset;
 
 use super::account::{JsAccount, OfflineStream};
-use super::assets::{durability_of_consumer, stream_store_config};
 use super::context::JetStreamContext;
 use super::stream_owner::StreamOwner;
 use super::thread_plan::RECOVERY_BATCH;
@@ -161,92 +158,13 @@ pub(super) fn open_unlisted(
     let name = config.name.clone();
     let began = context.clock.mono();
     tracing::info!("  Starting restore for stream '{} > {name}'", account.name());
-    let directory = &context.directory;
-    // What has expired meanwhile waits for its delete markers, where there are any.
-    let now = if config.subject_delete_marker_ttl.is_zero() { batch.now.wall } else { Timestamp::EPOCH };
-    let open_store = || {
-        let location = directory.stream_location(account.name(), &name);
-        FileStore::open(location, stream_store_config(&config, &context.settings()), now)
-    };
-    let mut store = open_store()?;
-    match directory.secure_stream(account.name(), &name) {
-        Ok(false) => {}
-        Ok(true) => {
-            drop(store);
-            store = open_store()?;
-        }
-        Err(error) => tracing::warn!("  Metadata of stream '{} > {name}' was not restored: {error}", account.name()),
-    }
-    let first_seq = config.first_seq;
-    let mut stream = context.open_stream(account.name(), (config, created), Box::new(store))?;
-    if stream.last_seq() == 0 {
-        // A crash may have come before a new stream was told where it begins.
-        stream.begin_at(first_seq)?;
-    }
-    let state = stream.state(false);
-    let owner = StreamOwner::new(stream, Arc::clone(account));
-    // Counts its bytes, and tells what is lost.
-    owner.with_stream(batch, |_, _| ());
-    if let Err(error) = recover_consumers(context, account, &owner, batch) {
-        // It stays offline, and counts for nothing then.
-        let _ = owner.end(Fate::Abandon, batch);
-        return Err(error);
-    }
-    if context.settings().keys.is_some() {
-        // What is not encrypted as configured is, also where nobody publishes.
-        owner.ask_maintenance(batch.now.wall);
-    }
+    let (identity, domain) = ((Arc::new(config.clone()), created), context.settings().domain.clone());
+    let owner = StreamOwner::open(identity, Arc::clone(account), batch, |runner, shell| {
+        runner.open_standalone((config, created), domain, shell)
+    })?;
+    // The round counts its bytes, and logs what is lost.
+    let messages = owner.with_stream(batch, |stream, _| stream.state(false).messages).unwrap_or_default();
     let took = clock::format_duration(context.clock.mono().since(began));
-    tracing::info!("  Restored {} messages for stream '{} > {name}' in {took}", state.messages, account.name());
+    tracing::info!("  Restored {messages} messages for stream '{} > {name}' in {took}", account.name());
     Ok(owner)
-}
-
-fn recover_consumers(
-    context: &JetStreamContext,
-    account: &JsAccount,
-    owner: &StreamOwner,
-    batch: &mut Batch,
-) -> Result<(), store::Error> {
-    let consumers = context.directory.consumers(account.name(), owner.name())?;
-    if !consumers.is_empty() {
-        tracing::info!(
-            "  Recovering {} consumers for stream - '{} > {}'",
-            consumers.len(),
-            account.name(),
-            owner.name()
-        );
-    }
-    for found in consumers {
-        if let Err(reason) = recover_consumer(context, account, owner, &found, batch) {
-            tracing::warn!(
-                "    Consumer '{} > {} > {}' stays offline: {reason}",
-                account.name(),
-                owner.name(),
-                found.name
-            );
-            owner.command(batch, |runner, _| runner.add_offline_consumer(&found.name, reason));
-        }
-    }
-    let has_maintenance = owner.with_stream(batch, |stream, turn| {
-        stream.remove_settled(turn);
-        stream.next_consumer_maintenance().is_some()
-    });
-    if has_maintenance == Some(true) {
-        owner.ask_maintenance(batch.now.wall);
-    }
-    Ok(())
-}
-
-fn recover_consumer(
-    context: &JetStreamContext,
-    account: &JsAccount,
-    owner: &StreamOwner,
-    found: &FoundAsset,
-    batch: &mut Batch,
-) -> Result<(), String> {
-    let location = context.directory.consumer_location(account.name(), owner.name(), &found.name);
-    let durability = durability_of_consumer(&owner.config(), &context.settings());
-    let parts = ConsumerParts::open(found, location, durability)?;
-    let added = owner.with_stream(batch, |stream, turn| stream.add_consumer(parts, turn));
-    added.unwrap_or(Ok(())).map_err(|error| error.description)
 }

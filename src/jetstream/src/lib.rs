@@ -22,6 +22,7 @@ pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishL
 pub use input::{Input, InputKind};
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
-    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, HandedOver, Listener, Purged, StateWrites,
-    Stream, StreamParts, SubscriptionChange, TraceResult, WrittenStates, store_config, store_state,
+    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, HandedOver, Listener, OpenedStream,
+    Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange, TraceResult, WrittenStates,
+    store_config, store_state,
 };

@@ -30,6 +30,8 @@ pub enum Bug {
     ConsumersNotInSnapshot,
     AcknowledgementsNotApplied,
     ExpiresByOwnClock,
+    UnknownFilesDeleted,
+    LeavingReplicaDeleted,
 }
 
 impl Bug {

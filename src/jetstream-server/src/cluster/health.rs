@@ -1,11 +1,10 @@
 //! Whether this server does all that the cluster expects of it.
 
 use jetstream_meta::{MemberState, Phase};
-use jetstream_node::Availability;
+use jetstream_node::{Availability, Idle};
 use raft_group::{GroupStatus, ServerId, StreamId};
 use server_core::Batch;
 
-use super::reconciler::Idle;
 use super::{Cluster, Orphan};
 
 impl Cluster {
@@ -17,8 +16,8 @@ impl Cluster {
             name,
             reason: format!("its files were moved to {}", dir.display()),
         });
-        let idle = self.reconciler.idle.lock();
-        let orphans = idle.iter().filter_map(|((account, name), idle)| {
+        let reconciler = self.reconciler.core();
+        let orphans = reconciler.idle().iter().filter_map(|((account, name), idle)| {
             let Idle::Orphan(reason) = idle else { return None };
             Some(Orphan { account: account.to_string(), name: name.clone(), reason: reason.clone() })
         });
@@ -29,15 +28,7 @@ impl Cluster {
     /// cannot run a stream of other servers.
     pub(crate) fn local_fault(&self, stream: StreamId) -> Option<String> {
         let metadata = self.metadata();
-        let record = metadata.stream(stream)?;
-        if let Some(unsupported) = &record.unsupported {
-            return Some(unsupported.reason.clone());
-        }
-        match self.reconciler.idle.lock().get(&(record.account.clone(), record.name().to_owned()))? {
-            Idle::Faulty(reason) => Some(reason.clone()),
-            Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),
-            Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::Orphan(_) => None,
-        }
+        self.reconciler.core().fault_of(metadata.stream(stream)?)
     }
 
     /// Returns why the meta replica does not run, if it has failed.
@@ -59,7 +50,7 @@ impl Cluster {
         if status.member_state != MemberState::Current {
             return Err(status.member_state.to_string());
         }
-        if !self.reconciler.has_settled() {
+        if !self.reconciler.core().has_settled() {
             return Err("JetStream is starting its streams".to_owned());
         }
         let (own, metadata) = (self.node.id(), self.metadata());

@@ -350,7 +350,7 @@ impl Driver {
         }
         // The response to a deletion waits until the live servers have this metadata, so none of them acknowledges a later message.
         changed.iter().for_each(|stream| cluster.retire_if_dropped(*stream));
-        cluster.reconciler.handle_metadata(changed);
+        cluster.reconciler.input(|core| core.handle_metadata(changed));
     }
 }
 

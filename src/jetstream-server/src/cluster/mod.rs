@@ -1,18 +1,17 @@
 //! [`Cluster`]: this server as a member of a JetStream cluster.
 //!
 //! [`Node`] has the links and the log. `meta_owner` runs this server's replica of the meta group and publishes its metadata.
-//! `follower` makes the streams and files of this server follow that metadata.
+//! `reconciler` makes the streams and files of this server match that metadata.
 
 mod health;
-pub(crate) mod leaders;
 mod listener;
 mod meta_owner;
-mod quorum_watch;
 mod reconciler;
 mod reconciliation;
 mod shared_usage;
 mod stream_events;
 mod take_over;
+mod view;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,6 +22,7 @@ use arc_swap::ArcSwap;
 use bytes::Bytes;
 use jetstream_api::ApiError;
 use jetstream_meta::{ClusterMetadata, Done, MetaStatus, Request, StreamRecord, StreamReport};
+use jetstream_node::TakeOver;
 use options::Options;
 use parking_lot::{Mutex, RwLock};
 use raft_group::{Report, ServerId, StreamId};
@@ -33,7 +33,7 @@ use crate::account::JsAccounts;
 use crate::context::JetStreamContext;
 use crate::stream_owner::StreamOwner;
 use meta_owner::{MetaInput, MetaOwner};
-use reconciler::Reconciler;
+use reconciler::ReconcilerOwner;
 use threads::tasks::Threads;
 
 pub(crate) use listener::ClusterListener;
@@ -58,8 +58,9 @@ pub(crate) struct Cluster {
     node: Arc<Node>,
     metadata: ArcSwap<ClusterMetadata>,
     meta: Arc<MetaOwner>,
-    reconciler: Reconciler,
-    take_over: take_over::TakeOver,
+    reconciler: ReconcilerOwner,
+    /// The lock is taken before that of the reconciler's core, and not by network threads.
+    take_over: Mutex<TakeOver>,
     /// The streams that run here. The lock is a leaf.
     owners: RwLock<BTreeMap<StreamId, Followed>>,
     context: Weak<JetStreamContext>,
@@ -82,7 +83,7 @@ impl Cluster {
             node,
             metadata: ArcSwap::default(),
             meta: Arc::default(),
-            reconciler: Reconciler::new(load_account),
+            reconciler: ReconcilerOwner::new(load_account),
             take_over: Default::default(),
             owners: RwLock::default(),
             context,

@@ -67,10 +67,9 @@ impl Cluster {
         self.reconciler.usage.0.store(Arc::new(servers));
     }
 
-    /// Whether another server is known to have newer metadata.
-    pub(super) fn is_behind(&self) -> bool {
-        let own = self.metadata().revision();
-        self.reconciler.usage.0.load().values().any(|(_, held)| held.revision > own)
+    /// Returns the highest revision of the metadata that a live server has announced.
+    pub(super) fn newest_revision(&self) -> u64 {
+        self.reconciler.usage.0.load().values().map(|(_, held)| held.revision).max().unwrap_or(0)
     }
 
     /// Whether the other servers of a stream have room for a replica of `bytes`.

@@ -7,7 +7,6 @@ use jetstream_node::Event;
 use raft_node::Node;
 
 use super::Cluster;
-use super::reconciler::Idle;
 use crate::context::Membership;
 use crate::stream_owner::StreamOwner;
 
@@ -26,13 +25,10 @@ impl Membership for Cluster {
             Event::Leading => self.notify(|listener| listener.handle_leading(owner)),
             Event::LostQuorum => self.notify(|listener| listener.handle_lost_quorum(owner)),
             Event::Report(stream, report) => self.report(stream, report),
-            Event::LeftGroup => self.reconciler.revisit(name()),
+            Event::LeftGroup => self.reconciler.input(|core| core.revisit(name())),
             // The name may belong to another stream by now.
             Event::Failed if owner.subjects().is_retired() => {}
-            Event::Failed => {
-                let idle = Idle::Faulty("its replica has stopped after a fault".to_owned());
-                self.reconciler.idle.lock().insert(name(), idle);
-            }
+            Event::Failed => self.reconciler.core().handle_stream_failure(name()),
         }
     }
 }

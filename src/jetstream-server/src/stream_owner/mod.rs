@@ -109,20 +109,20 @@ impl StreamOwner {
         Self::with(StreamRunner::new(stream), identity, account)
     }
 
-    /// Opens or creates the replica of a stream. The caller enters the owner in the account, then calls [`StreamOwner::start`].
+    /// Returns the owner of a stream that `open` opens. The caller enters it in the account, then calls [`StreamOwner::start`].
     ///
     /// # Errors
-    /// As [`StreamRunner::open_replica`].
-    pub(crate) fn open_replica(
-        spec: StreamSpec,
+    /// Those of `open`, which calls [`StreamRunner::open_standalone`] or [`StreamRunner::open_replica`].
+    pub(crate) fn open<E>(
+        (config, created): (Arc<StreamConfig>, Timestamp),
         account: Arc<JsAccount>,
         batch: &mut Batch,
-    ) -> Result<Arc<Self>, LocalFault> {
-        let runner = StreamRunner::unopened(spec.config.storage);
-        let owner = Self::with(runner, (Arc::clone(&spec.config), spec.created), account);
+        open: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> Result<(), E>,
+    ) -> Result<Arc<Self>, E> {
+        let owner = Self::with(StreamRunner::unopened(config.storage), (config, created), account);
         let mut running = owner.running.lock();
         let Running { runner, workspace } = &mut *running;
-        runner.open_replica(spec, &mut Shell::new(&owner, workspace, batch))?;
+        open(runner, &mut Shell::new(&owner, workspace, batch))?;
         drop(running);
         Ok(owner)
     }

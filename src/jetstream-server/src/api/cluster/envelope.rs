@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use jetstream_api::advisory::Client;
 use jetstream_api::api_subjects::{ApiRequest, StreamVerb};
+pub(in crate::api) use jetstream_node::Stage;
 use serde::{Deserialize, Serialize};
 use server_core::{Arrival, InternalDelivery, InternalMessage};
 
@@ -12,26 +13,6 @@ use crate::context::JetStreamContext;
 
 /// The header that holds the envelope. The first server replaces what a client has written there.
 const HEADER: &str = "Nats-Relay";
-
-/// How far a request has come. Servers and streams are named by their IDs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::api) enum Stage {
-    /// Nothing has been done.
-    #[default]
-    New,
-    /// An update changes the limits of consumers or the servers of the stream. Only its leader knows the consumers and the size.
-    ChecksConsumers,
-    /// The stream's leader has checked them.
-    Checked,
-    /// The meta group has created or changed the stream. Its leader responds, so that the response follows its interest.
-    Done { is_changed: bool },
-    /// The meta group has deleted the stream. Its last leader responds when it has withdrawn its interest.
-    Deleted { stream: u64, leader: Option<u64> },
-    /// The meta group has reserved the name, and this server receives the backup.
-    Restoring { server: u64 },
-    /// No server was responsible in time.
-    Overdue,
-}
 
 /// The state of a request between servers.
 #[derive(Debug, Default, Serialize, Deserialize)]

@@ -1,0 +1,122 @@
+//! [`Action`]: what a [`Reconciliation`](super::Reconciliation) asks its server to do, and [`LocalState`]: what it asks about it.
+
+use std::ops::DerefMut;
+use std::sync::Arc;
+
+use clock::{Moment, Timestamp};
+use jetstream_api::{ErrorCode, StreamConfig};
+use jetstream_meta::take_over::Inventories;
+use jetstream_meta::{Offer, StoredStream, StreamRecord, StreamReport};
+use jetstream_replica::StreamSpec;
+use raft_group::{Assignment, Incarnation, ServerId, StreamId};
+use store::Label;
+
+use super::take_over::{ChosenConsumers, TakeOver};
+
+/// What a client is told of a new stream whose store cannot be made; the log says more.
+pub const NO_STORE: &str = "error creating store for stream";
+
+/// One step for the name that is being reconciled.
+#[derive(Debug)]
+pub enum Action {
+    /// Run [`StreamRunner::open_replica`](crate::StreamRunner::open_replica), and start the runner.
+    OpenReplica(Arc<StreamRecord>, StreamSpec),
+    /// Run [`StreamRunner::open_standalone`](crate::StreamRunner::open_standalone) with the configuration on disk. `Update` follows.
+    Open(Arc<StreamRecord>),
+    /// Create an empty standalone stream, and start it. After the commit of the journal, send its [`creation_report`].
+    Create(Arc<StreamRecord>),
+    /// Pass this to [`StreamRunner::follow`](crate::StreamRunner::follow) of the running stream, until that is done.
+    Update(Arc<StreamRecord>, StreamSpec),
+    /// End the running stream with [`Fate::Stop`](crate::Fate::Stop), and let its logs be found again. It has this ID, if the
+    /// metadata knows it.
+    Stop(Option<StreamId>),
+    /// The same with [`Fate::Delete`](crate::Fate::Delete).
+    Delete(Option<StreamId>),
+    /// Delete the files. No stream runs on them.
+    DeleteFiles,
+    /// Move the files out of the way, and log where they are.
+    SetAside,
+    /// Write a label of the files, or remove it.
+    Label(Label, Option<String>),
+    /// Remove the Raft logs of this stream that no runner has taken.
+    RemoveLogs(StreamId),
+    /// Have the account loaded. Do not wait for it.
+    LoadAccount,
+    /// Run [`ChosenConsumers::write`].
+    WriteConsumers(ChosenConsumers),
+    /// Submit [`Request::Adopt`](jetstream_meta::Request::Adopt), and pass its response to
+    /// [`Reconciler::handle_offer_response`](super::Reconciler::handle_offer_response).
+    Offer(Box<Offer>),
+    /// Send a report to the meta leader.
+    Report(StreamId, StreamReport),
+}
+
+/// A stream that runs on this server.
+#[derive(Clone, Copy, Debug)]
+pub struct RunningStream {
+    /// When it was created.
+    pub created: Timestamp,
+    /// See [`StreamRunner::logged_as`](crate::StreamRunner::logged_as).
+    pub logged_as: Option<StreamId>,
+    /// Whether it turns clients away for good, because some metadata did not have it.
+    pub is_retired: bool,
+    /// Whether it shows [`Availability::Ended`](crate::Availability::Ended).
+    pub has_ended: bool,
+}
+
+/// What a server has under the name that is being reconciled. Each answer holds at the time of the call.
+pub trait LocalState {
+    /// Returns this server.
+    fn id(&self) -> ServerId;
+
+    /// Returns its present run.
+    fn incarnation(&self) -> Incarnation;
+
+    /// Returns the time.
+    fn now(&self) -> Moment;
+
+    /// Whether the account has JetStream here.
+    fn has_account(&self) -> bool;
+
+    /// Returns the stream that runs under the name.
+    fn running(&mut self) -> Option<RunningStream>;
+
+    /// Reads the files, as [`StoredStream::read`].
+    ///
+    /// # Errors
+    /// The disk fails.
+    fn files(&self) -> Result<Option<StoredStream>, store::Error>;
+
+    /// Reads the last sequence in the files.
+    ///
+    /// # Errors
+    /// The disk fails.
+    fn last_sequence(&self, config: &StreamConfig) -> Result<u64, store::Error>;
+
+    /// Whether a stream has Raft logs that no runner has taken.
+    fn has_logs(&self, stream: StreamId) -> bool;
+
+    /// Whether one of those logs was created under this server's present ID, and satisfies [`Assignment::supersedes_log`].
+    fn has_own_logs(&self, assignment: &Assignment) -> bool;
+
+    /// Whether the Raft log of this server can no longer be written.
+    fn has_log_failed(&self) -> bool;
+
+    /// Returns the take-over of this server, which all names share.
+    fn take_over(&self) -> impl DerefMut<Target = TakeOver>;
+
+    /// Reads the inventory that this server has from its time as a nats-server; `None` without a readable one.
+    fn read_inventory(&self) -> Option<Inventories>;
+}
+
+/// Returns the report that follows [`Action::Create`].
+///
+/// The report lets the meta leader confirm the creation. Before the commit, a power failure could still take the files away.
+#[must_use]
+pub fn creation_report(record: &StreamRecord, is_committed: bool) -> StreamReport {
+    if is_committed {
+        StreamReport::Serving { config_version: record.config_version }
+    } else {
+        StreamReport::Failed(ErrorCode::StreamCreate.because(NO_STORE))
+    }
+}

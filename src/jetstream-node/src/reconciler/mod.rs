@@ -1,0 +1,358 @@
+//! [`Reconciler`]: decides how the streams of this server start, change and end, so that they match the cluster metadata.
+//!
+//! It works by name, since a deleted stream and its successor share a directory. The caller runs rounds:
+//!
+//! 1. [`Reconciler::plan`] returns the names that need attention.
+//! 2. For each name, [`Reconciler::begin`] returns a [`Reconciliation`]. The caller performs its [`Action`]s in order, and passes it
+//!    to [`Reconciler::finish`]. Names are independent, so it may handle many side by side, and take any time for an action.
+//! 3. [`Reconciler::finish_round`].
+//!
+//! A name under which no stream runs, although one should or has files, is [`Idle`]:
+//!
+//! | state | entered when | reconciled again |
+//! |---|---|---|
+//! | `Faulty` | an action fails, or a fault ends the replica | every 5 s |
+//! | `WithoutAccount` | its account has no JetStream here | every 5 s, and when the account opens |
+//! | `Undecided` | the inventories of nats-servers have not chosen a replica | every 5 s, and when one arrives |
+//! | `Offered` | the files are offered for adoption | every 5 s, and on the response |
+//! | `OfferFailed` | `Offered`, and the cluster was not available | within 5 s, with a new offer |
+//! | `Refused` | `Offered`, and the cluster has refused | at once; it becomes an `Orphan` |
+//! | `Orphan` | the metadata neither assigns nor deletes the files | only when the metadata changes |
+//!
+//! Each of them is also reconciled when the metadata changes under its name, and ends when a stream runs or the files are gone.
+
+mod action;
+mod reconciliation;
+mod take_over;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Moment;
+use jetstream_api::{ApiError, ErrorCode};
+use jetstream_meta::{ClusterMetadata, Phase, StreamRecord};
+use raft_group::{ServerId, StreamId};
+
+pub use action::{Action, LocalState, NO_STORE, RunningStream, creation_report};
+pub use reconciliation::Reconciliation;
+pub use take_over::{ChosenConsumers, MemoryStream, TakeOver};
+
+/// How often streams that could not start are tried again, and lost quorums are looked for.
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How long a server that was away waits for the latest metadata.
+const CATCH_UP_WAIT_MAX: Duration = Duration::from_secs(5);
+
+/// An account and a stream.
+pub type StreamName = (Arc<str>, String);
+
+/// Why no stream runs under a name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Idle {
+    /// The metadata assigns a stream to this server, and it cannot run for this reason.
+    Faulty(String),
+    /// The same while its account has no JetStream here.
+    WithoutAccount,
+    /// It is a stream of a nats-server, and the servers have not chosen the replica from which it continues.
+    Undecided,
+    /// The files were offered to the cluster, which has not responded since this time.
+    Offered(Moment),
+    /// The cluster was not available for the offer, which is repeated.
+    OfferFailed,
+    /// The cluster has refused the offer for this reason.
+    Refused(String),
+    /// The files stay and do not run, for this reason.
+    Orphan(String),
+}
+
+/// Decides about the streams of one server.
+#[derive(Debug, Default)]
+pub struct Reconciler {
+    has_metadata: bool,
+    /// Whether every stream of the first metadata was started or has its reason in `idle`.
+    has_started: bool,
+    /// Whether this server is new in the cluster, and the streams on its disk are not adopted or refused yet.
+    is_adopting: bool,
+    work: Work,
+    /// The metadata of the last round.
+    metadata: Arc<ClusterMetadata>,
+    idle: BTreeMap<StreamName, Idle>,
+    /// The names that are being reconciled, each with the response to its offer if that has come meanwhile.
+    in_progress: BTreeMap<StreamName, Option<Result<(), ApiError>>>,
+    waits_until: Option<Moment>,
+    retry_at: Moment,
+}
+
+/// Each set has an element at most once, so the streams and accounts bound it.
+#[derive(Debug, Default)]
+struct Work {
+    streams: BTreeSet<StreamId>,
+    names: BTreeSet<StreamName>,
+    accounts: BTreeSet<String>,
+}
+
+/// What the caller does in one round.
+#[derive(Debug)]
+pub struct ReconcileRound {
+    /// The logs to remove first; `None` if this round does not look for any.
+    pub stale_logs: Option<StaleLogs>,
+    /// Whether to call [`QuorumWatch::review`](crate::QuorumWatch::review).
+    pub reviews_quorums: bool,
+    /// The names to reconcile.
+    pub names: Vec<StreamName>,
+}
+
+/// The streams that were dropped, perhaps while this server was away. No name leads to their Raft logs and closed groups.
+#[derive(Debug)]
+pub struct StaleLogs {
+    metadata: Arc<ClusterMetadata>,
+    own: ServerId,
+}
+
+impl Idle {
+    fn is_being_adopted(&self) -> bool {
+        matches!(self, Self::Undecided | Self::Offered(_) | Self::OfferFailed)
+    }
+}
+
+impl StaleLogs {
+    /// Whether the logs of this stream that no runner has taken are removed.
+    #[must_use]
+    pub fn contains(&self, stream: StreamId) -> bool {
+        self.metadata.dropped(stream).is_some_and(|dropped| dropped.releases(self.own))
+    }
+}
+
+/// Inputs.
+impl Reconciler {
+    /// Decides whether this server offers its streams to the cluster. `brings_streams`: it has no cluster yet, and has streams or an
+    /// inventory on disk. `was_adopting`: the store directory records an adoption that a restart has interrupted.
+    pub fn handle_start(&mut self, brings_streams: bool, was_adopting: bool) {
+        debug_assert!(!self.has_started, "the first round depends on it");
+        self.is_adopting = brings_streams || was_adopting;
+    }
+
+    /// Notes that metadata was published in which these streams have changed.
+    pub fn handle_metadata(&mut self, changed: impl IntoIterator<Item = StreamId>) {
+        self.has_metadata = true;
+        self.work.streams.extend(changed);
+    }
+
+    /// Notes that an account has got or lost JetStream.
+    pub fn handle_account(&mut self, account: &str) {
+        self.work.accounts.insert(account.to_owned());
+    }
+
+    /// Queues a name for the next round, as after [`Event::LeftGroup`](crate::Event::LeftGroup) and after a restore.
+    pub fn revisit(&mut self, name: StreamName) {
+        self.work.names.insert(name);
+    }
+
+    /// Takes [`Event::Failed`](crate::Event::Failed) of a stream that is not retired. The next retry opens it again.
+    pub fn handle_stream_failure(&mut self, name: StreamName) {
+        self.idle.insert(name, Idle::Faulty("its replica has stopped after a fault".to_owned()));
+    }
+
+    /// Takes the response to an [`Action::Offer`].
+    pub fn handle_offer_response(&mut self, name: StreamName, response: Result<(), ApiError>) {
+        if let Some(early) = self.in_progress.get_mut(&name) {
+            *early = Some(response);
+            return;
+        }
+        if let (Err(error), Some(idle @ Idle::Offered(_))) = (response, self.idle.get_mut(&name)) {
+            if error.is(ErrorCode::ClusterNotAvail) {
+                *idle = Idle::OfferFailed;
+                return;
+            }
+            *idle = Idle::Refused(error.description);
+        }
+        self.revisit(name);
+    }
+}
+
+/// Rounds.
+impl Reconciler {
+    /// Whether any metadata was published. No round runs before that.
+    #[must_use]
+    pub fn has_metadata(&self) -> bool {
+        self.has_metadata
+    }
+
+    /// Whether a round is due now. Otherwise the next one is due at [`Self::next_retry`].
+    #[must_use]
+    pub fn has_work(&self) -> bool {
+        let Work { streams, names, accounts } = &self.work;
+        self.has_metadata && !(self.has_started && streams.is_empty() && names.is_empty() && accounts.is_empty())
+    }
+
+    /// Returns when idle names are tried again.
+    #[must_use]
+    pub fn next_retry(&self) -> Moment {
+        self.retry_at
+    }
+
+    /// Whether the first round must wait. `newest_elsewhere` is the highest revision that a live server has announced.
+    ///
+    /// A server that was away starts from the metadata on its disk. A standalone stream that was deleted meanwhile would serve
+    /// again, and acknowledge messages that are deleted with it a moment later. The wait is bounded, because the newer metadata
+    /// may never arrive while the meta group has no quorum.
+    pub fn waits_for_metadata(&mut self, metadata: &ClusterMetadata, newest_elsewhere: u64, now: Moment) -> bool {
+        !self.has_started
+            && now < *self.waits_until.get_or_insert(now + CATCH_UP_WAIT_MAX)
+            && newest_elsewhere > metadata.revision()
+    }
+
+    /// Begins a round on server `own`. `metadata` has all changes that [`Self::handle_metadata`] has got.
+    ///
+    /// `running` returns the name under which a stream runs. `found` are the names on disk, and while the server
+    /// [adopts](Self::is_adopting), those of [`TakeOver::memory_stream_names`]; they are needed only until [`Self::has_started`].
+    pub fn plan(
+        &mut self,
+        (own, now): (ServerId, Moment),
+        metadata: Arc<ClusterMetadata>,
+        running: impl Fn(StreamId) -> Option<StreamName>,
+        found: Vec<StreamName>,
+    ) -> ReconcileRound {
+        debug_assert!(self.has_metadata, "without metadata, all files would look unknown");
+        let (work, last) = (std::mem::take(&mut self.work), std::mem::replace(&mut self.metadata, metadata));
+        let (metadata, mut names) = (&self.metadata, work.names);
+        // The metadata may be newer than the list of changes, so a stream may be in neither this metadata nor the last one.
+        names.extend(work.streams.iter().copied().filter_map(running));
+        let changed = work.streams.iter().filter_map(|id| metadata.stream(*id).or_else(|| last.stream(*id)));
+        for record in changed.chain(work.accounts.iter().flat_map(|account| metadata.streams_of(account))) {
+            let is_involved = |it: &ClusterMetadata| it.stream(record.id).is_some_and(|it| may_have_data(it, own));
+            let name = name_of(record);
+            if is_involved(metadata) || is_involved(&last) || self.idle.contains_key(&name) {
+                names.insert(name);
+            }
+        }
+        // A stream that came and went between two metadata may have been this server's before its log was lost.
+        if work.streams.iter().any(|id| metadata.stream(*id).is_none() && last.stream(*id).is_none()) {
+            names.extend(self.idle.keys().cloned());
+        }
+        if !self.has_started {
+            names.extend(found);
+            names.extend(metadata.streams().filter(|record| may_have_data(record, own)).map(|record| name_of(record)));
+        }
+        let is_retry = now >= self.retry_at || !self.has_started;
+        if is_retry {
+            self.retry_at = now + RETRY_INTERVAL;
+            let waiting = self.idle.iter().filter(|(_, idle)| !matches!(idle, Idle::Refused(_) | Idle::Orphan(_)));
+            names.extend(waiting.map(|(name, _)| name.clone()));
+        }
+        ReconcileRound {
+            stale_logs: is_retry.then(|| StaleLogs { metadata: Arc::clone(metadata), own }),
+            // At the start, the other servers may not be connected yet.
+            reviews_quorums: is_retry && self.has_started,
+            names: names.into_iter().collect(),
+        }
+    }
+
+    /// Begins to reconcile a name. `metadata` is the latest: a restore may have entered a stream that the round's does not know.
+    pub fn begin(&mut self, name: StreamName, metadata: Arc<ClusterMetadata>) -> Reconciliation {
+        let other = self.in_progress.insert(name.clone(), None);
+        debug_assert!(other.is_none(), "two reconciliations of one name would share a directory");
+        let before = self.idle.get(&name).cloned();
+        Reconciliation::new(name, metadata, before, self.is_adopting)
+    }
+
+    /// Notes why no stream runs under the name, if one should or has files.
+    pub fn finish(&mut self, reconciliation: Reconciliation) {
+        let (name, before, idle) = reconciliation.into_outcome();
+        // Otherwise a failure that was noted meanwhile stays.
+        if idle != before {
+            match idle {
+                Some(idle) => _ = self.idle.insert(name.clone(), idle),
+                None => _ = self.idle.remove(&name),
+            }
+        }
+        let early = self.in_progress.remove(&name);
+        debug_assert!(early.is_some(), "this reconciler has begun it");
+        if let Some(response) = early.flatten() {
+            self.handle_offer_response(name, response);
+        }
+    }
+
+    /// Ends a round, also one that a fault has cut short. Returns whether the adoption has just ended, which the caller records
+    /// in the store directory. The argument is [`TakeOver::has_consumers_to_create`].
+    pub fn finish_round(&mut self, has_consumers_to_create: bool) -> bool {
+        self.has_started = true;
+        let has_ended = self.is_adopting && self.has_settled() && !has_consumers_to_create;
+        self.is_adopting &= !has_ended;
+        has_ended
+    }
+}
+
+/// Questions.
+impl Reconciler {
+    /// Whether the first round has ended.
+    #[must_use]
+    pub fn has_started(&self) -> bool {
+        self.has_started
+    }
+
+    /// Whether the first round has ended, and no offer waits for its response.
+    #[must_use]
+    pub fn has_settled(&self) -> bool {
+        self.has_started && !self.idle.values().any(Idle::is_being_adopted)
+    }
+
+    /// Whether this server is new in the cluster, and the streams on its disk are not adopted or refused yet.
+    #[must_use]
+    pub fn is_adopting(&self) -> bool {
+        self.is_adopting
+    }
+
+    /// Returns the names under which no stream runs, although one should or has files.
+    #[must_use]
+    pub fn idle(&self) -> &BTreeMap<StreamName, Idle> {
+        &self.idle
+    }
+
+    /// Returns why a stream that is assigned to this server does not run, once that is known; also why this version cannot run a
+    /// stream of other servers.
+    #[must_use]
+    pub fn fault_of(&self, record: &StreamRecord) -> Option<String> {
+        if let Some(unsupported) = &record.unsupported {
+            return Some(unsupported.reason.clone());
+        }
+        match self.idle.get(&name_of(record))? {
+            Idle::Faulty(reason) => Some(reason.clone()),
+            Idle::WithoutAccount => Some("its account has no JetStream on this server".to_owned()),
+            Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::Orphan(_) => None,
+        }
+    }
+}
+
+/// Returns the record under which a restored stream may take its place. `is_free`: its account is still open, and no stream runs
+/// as `reserved`.
+///
+/// The server may still run a deleted stream of this name, or already the next one if the reservation was deleted. So the caller
+/// keeps all other reconciliations out, and reconciles the name with this metadata before it moves the files into place. It then
+/// reports [`StreamReport::Restored`](jetstream_meta::StreamReport::Restored), and calls [`Reconciler::revisit`], because a round may
+/// have taken the news of a deletion before the stream ran.
+///
+/// # Errors
+/// 10062 if the name is no longer reserved for this restore.
+pub fn admit_restored(
+    metadata: &ClusterMetadata,
+    reserved: StreamId,
+    is_free: bool,
+) -> Result<&Arc<StreamRecord>, ApiError> {
+    let record = metadata.stream(reserved).filter(|record| is_free && record.phase == Phase::Restoring);
+    record.ok_or_else(|| ErrorCode::StreamRestore.because("the stream was deleted during the restore"))
+}
+
+/// Returns the name under which a stream is reconciled.
+#[must_use]
+pub fn name_of(record: &StreamRecord) -> StreamName {
+    (Arc::clone(&record.account), record.name().to_owned())
+}
+
+/// Whether a server needs the name of a stream, also while the stream is restored.
+fn may_have_data(record: &StreamRecord, server: ServerId) -> bool {
+    record.assignment.servers_with_data.contains(&server) && !record.releases(server)
+}

@@ -1,0 +1,329 @@
+//! [`Reconciliation`]: reconciles one name with one version of the cluster metadata.
+//!
+//! | stage | decides | next |
+//! |---|---|---|
+//! | `Running` | whether the running stream is updated, stopped or deleted | `Done` after an update, otherwise `Files` |
+//! | `Files` | what becomes of files on which nothing runs, by [`StoredStream::decide`] | `Done` if they stay idle, otherwise `Start` |
+//! | `Start` | whether logs are removed, and how the assigned stream starts | `Done` |
+//!
+//! A stage looks at the server only when all earlier actions are done. An action that fails ends the reconciliation.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use jetstream_api::StorageType;
+use jetstream_meta::{ClusterMetadata, FileAction, Offer, Phase, StoredStream, StreamRecord};
+use jetstream_replica::StreamSpec;
+use raft_group::{BootstrapServer, Bug, ServerId};
+use store::Label;
+
+use super::action::{Action, LocalState, RunningStream, creation_report};
+use super::take_over::{self, MAJORITY_WAIT, Step};
+use super::{Idle, StreamName, may_have_data};
+
+/// Why a stream does not run, as a sentence.
+pub(super) type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
+
+/// The reconciliation of one name.
+#[derive(Debug)]
+#[must_use]
+pub struct Reconciliation {
+    name: StreamName,
+    metadata: Arc<ClusterMetadata>,
+    before: Option<Idle>,
+    is_adopting: bool,
+    stage: Stage,
+    actions: VecDeque<Action>,
+    /// What the meta leader must learn if one of the actions fails.
+    on_failure: Option<Action>,
+    /// The result if none of them does.
+    idle: Option<Idle>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    Running,
+    Files,
+    Start(Files),
+    Done,
+}
+
+/// The files from which a stream starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Files {
+    Missing,
+    WithoutSnapshot,
+    WithSnapshot,
+}
+
+impl Reconciliation {
+    pub(super) fn new(
+        name: StreamName,
+        metadata: Arc<ClusterMetadata>,
+        before: Option<Idle>,
+        is_adopting: bool,
+    ) -> Self {
+        let (stage, actions) = (Stage::Running, VecDeque::new());
+        Self { name, metadata, before, is_adopting, stage, actions, on_failure: None, idle: None }
+    }
+
+    /// Returns the name.
+    #[must_use]
+    pub fn name(&self) -> &StreamName {
+        &self.name
+    }
+
+    /// Returns the next action, when the last one is done; `None` at the end.
+    pub fn next_action(&mut self, local: &mut impl LocalState) -> Option<Action> {
+        while self.actions.is_empty() {
+            let decided = match std::mem::replace(&mut self.stage, Stage::Done) {
+                Stage::Running => {
+                    self.decide_running(local);
+                    Ok(())
+                }
+                Stage::Files => self.decide_files(local),
+                Stage::Start(files) => {
+                    self.decide_start(files, local);
+                    Ok(())
+                }
+                Stage::Done => break,
+            };
+            decided.unwrap_or_else(|reason| self.handle_failure(reason.to_string()));
+        }
+        if self.actions.is_empty() {
+            self.log_outcome();
+        }
+        self.actions.pop_front()
+    }
+
+    /// Notes that the last action has failed. The name is tried again later; a report may still follow now.
+    pub fn handle_failure(&mut self, reason: String) {
+        self.actions = self.on_failure.take().into_iter().collect();
+        (self.stage, self.idle) = (Stage::Done, Some(Idle::Faulty(reason)));
+    }
+
+    /// Returns the name, and why it was idle before and is now.
+    pub(super) fn into_outcome(self) -> (StreamName, Option<Idle>, Option<Idle>) {
+        debug_assert!(self.stage == Stage::Done && self.actions.is_empty(), "all its actions were taken");
+        (self.name, self.before, self.idle)
+    }
+
+    fn log_outcome(&self) {
+        let (account, stream) = &self.name;
+        match self.idle.as_ref().filter(|_| self.idle != self.before) {
+            Some(Idle::Faulty(reason)) => tracing::error!("Stream '{account} > {stream}' stays offline: {reason}"),
+            Some(Idle::Orphan(reason)) => tracing::warn!(
+                "Stream '{account} > {stream}' is an orphan, because {reason}; its files stay, see 'nats-rs store adopt --help'"
+            ),
+            Some(Idle::Undecided | Idle::Offered(_) | Idle::OfferFailed | Idle::Refused(_) | Idle::WithoutAccount)
+            | None => {}
+        }
+    }
+
+    fn record(&self) -> Option<&Arc<StreamRecord>> {
+        self.metadata.find(&self.name.0, &self.name.1)
+    }
+
+    /// Returns the record for which this server needs the name.
+    fn wanted(&self, own: ServerId) -> Option<Arc<StreamRecord>> {
+        self.record().filter(|record| may_have_data(record, own) && !is_deleted_early(record, own)).cloned()
+    }
+
+    fn spec(&self, record: &StreamRecord) -> StreamSpec {
+        StreamSpec {
+            account: record.account.to_string(),
+            created: record.created,
+            config: Arc::clone(&record.config),
+            config_version: record.config_version,
+            level: self.metadata.level(),
+            assignment: Arc::clone(&record.assignment),
+            is_standalone: record.is_standalone,
+        }
+    }
+
+    fn decide_running(&mut self, local: &mut impl LocalState) {
+        self.stage = Stage::Files;
+        let (own, Some(running)) = (local.id(), local.running()) else { return };
+        if let Some(record) = self.wanted(own).filter(|record| can_follow(running, record, local)) {
+            self.stage = Stage::Done;
+            // A restored stream waits until the meta group has noted that it is in place.
+            if record.phase != Phase::Restoring {
+                self.actions.push_back(Action::Update(Arc::clone(&record), self.spec(&record)));
+            }
+            return;
+        }
+        // Only evidence about this very stream deletes it. Metadata that merely lacks it may have been rescued from an outdated
+        // server, and this may be the only copy. Without evidence it stops, and the next stage decides about its files.
+        let record = self.record().filter(|record| record.created == running.created);
+        let dropped = self.metadata.find_dropped(&self.name.0, &self.name.1, running.created);
+        let is_deleted = dropped.is_some_and(|it| it.releases(own))
+            || record.is_some_and(|it| it.releases_unseen(own) || is_deleted_early(it, own));
+        let id = record.map(|record| record.id).or(dropped.map(|dropped| dropped.id));
+        self.actions.push_back(if is_deleted { Action::Delete(id) } else { Action::Stop(id) });
+    }
+
+    fn decide_files(&mut self, local: &impl LocalState) -> Outcome<()> {
+        if let Some(unsupported) = self.wanted(local.id()).and_then(|record| record.unsupported.clone()) {
+            return Err(unsupported.reason.clone().into());
+        }
+        let Some(stored) = local.files()? else {
+            if self.record().is_none() && self.is_adopting {
+                return self.offer_memory_stream(local);
+            }
+            self.stage = Stage::Start(Files::Missing);
+            return Ok(());
+        };
+        let has_taken_part = self.record().is_some_and(|record| local.has_own_logs(&record.assignment));
+        let mut decided = stored.decide(&self.metadata, local.id(), has_taken_part);
+        if Bug::UnknownFilesDeleted.is_on() && matches!(decided, FileAction::Orphan(_)) {
+            decided = FileAction::Delete;
+        }
+        match decided {
+            FileAction::Follow => {
+                self.actions.extend([Label::Adopt, Label::Orphan].map(|label| Action::Label(label, None)));
+                self.stage =
+                    Stage::Start(if stored.has_snapshot { Files::WithSnapshot } else { Files::WithoutSnapshot });
+            }
+            FileAction::Delete => {
+                let (account, stream) = &self.name;
+                tracing::info!("Deleting stream '{account} > {stream}', which the cluster has deleted or moved");
+                self.actions.push_back(Action::DeleteFiles);
+                self.stage = Stage::Start(Files::Missing);
+            }
+            FileAction::SetAside => {
+                self.actions.push_back(Action::SetAside);
+                self.stage = Stage::Start(Files::Missing);
+            }
+            FileAction::Offer => self.offer_files(&stored, local)?,
+            FileAction::Orphan(reason) => self.keep_as_orphan(reason),
+            FileAction::Offline(problem) => return Err(problem.into()),
+        }
+        Ok(())
+    }
+
+    fn keep_as_orphan(&mut self, reason: String) {
+        self.actions.push_back(Action::Label(Label::Orphan, Some(reason.clone())));
+        self.idle = Some(Idle::Orphan(reason));
+    }
+
+    /// Takes the next step with the files of a stream that the cluster does not know.
+    fn offer_files(&mut self, stored: &StoredStream, local: &impl LocalState) -> Outcome<()> {
+        let replicas = stored.adoption.as_ref().map_or(0, Vec::len);
+        if let Some(Idle::Offered(since)) = self.before {
+            self.idle = Some(Idle::Offered(since));
+            // The offer stays open, so the stream still starts if the other replicas appear.
+            if replicas > 1 && local.now() >= since + MAJORITY_WAIT {
+                self.keep_as_orphan(format!(
+                    "most of its {replicas} replicas are missing; start their servers, or adopt this one and lose what only they have"
+                ));
+            }
+            return Ok(());
+        } else if let Some(Idle::Refused(reason)) = &self.before {
+            let reason = format!("the cluster has refused it: {reason}");
+            self.actions.push_back(Action::Label(Label::Adopt, None));
+            self.keep_as_orphan(reason);
+            return Ok(());
+        }
+        // An operator who adopts one replica gives it a label without servers.
+        let step =
+            if replicas > 0 { take_over::decide(local, &self.name, Some(stored), &mut self.actions)? } else { None };
+        match step {
+            Some(Step::Wait) => self.idle = Some(Idle::Undecided),
+            Some(Step::Report(reason)) => self.keep_as_orphan(reason),
+            Some(Step::Abandon) => {
+                // In this order: a stream with one replica and no label would be offered again after a crash.
+                self.keep_as_orphan("nats-server has deleted it".to_owned());
+                self.actions.push_back(Action::Label(Label::Adopt, None));
+            }
+            Some(Step::Offer(offer)) => self.offer(offer, local),
+            None => {
+                let mut offer = stored.offer(0).ok_or("its metadata cannot be read")?;
+                if offer.servers.len() > 1 {
+                    offer.last_sequence = local.last_sequence(&offer.config)?;
+                }
+                self.offer(Box::new(offer), local);
+            }
+        }
+        Ok(())
+    }
+
+    /// Creates a memory stream of a nats-server again, if this server is the one to do so.
+    fn offer_memory_stream(&mut self, local: &impl LocalState) -> Outcome<()> {
+        if let Some(Idle::Offered(since)) = self.before {
+            self.idle = Some(Idle::Offered(since));
+        } else if let Some(Idle::Refused(reason)) = &self.before {
+            tracing::warn!("Memory stream '{} > {}' is not created again: {reason}", self.name.0, self.name.1);
+            local.take_over().forget_memory_stream(&self.name);
+        } else {
+            match take_over::decide(local, &self.name, None, &mut self.actions)? {
+                Some(Step::Offer(offer)) => self.offer(offer, local),
+                Some(Step::Wait) => self.idle = Some(Idle::Undecided),
+                Some(Step::Report(_) | Step::Abandon) | None => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn offer(&mut self, offer: Box<Offer>, local: &impl LocalState) {
+        debug_assert!(self.record().is_none(), "only streams that the cluster does not know are offered");
+        tracing::info!("Offering stream '{} > {}' to the cluster for adoption", self.name.0, self.name.1);
+        self.actions.push_back(Action::Offer(offer));
+        self.idle = Some(Idle::Offered(local.now()));
+    }
+
+    fn decide_start(&mut self, files: Files, local: &impl LocalState) {
+        let own = local.id();
+        // The logs go after the files: they are the proof that the files are this server's, should a crash come in between.
+        if let Some(record) = self.record().filter(|record| record.releases(own))
+            && (record.releases_unseen(own) || local.has_own_logs(&record.assignment))
+        {
+            self.actions.push_back(Action::RemoveLogs(record.id));
+        }
+        let Some(record) = self.wanted(own).filter(|record| record.phase != Phase::Restoring) else { return };
+        debug_assert!(self.actions.is_empty(), "a stream that is released does not start");
+        if !local.has_account() {
+            self.actions.push_back(Action::LoadAccount);
+            self.idle = Some(Idle::WithoutAccount);
+            return;
+        }
+        let (bootstrap_server, incarnation) = (record.assignment.bootstrap_server, local.incarnation());
+        // A failure drops the record, so it is reported only for a stream that cannot have acknowledged anything.
+        if files == Files::Missing
+            && (record.is_standalone || matches!(record.phase, Phase::Bootstrapping { .. }))
+            && bootstrap_server == (BootstrapServer { server: own, incarnation })
+        {
+            self.on_failure = Some(Action::Report(record.id, creation_report(&record, false)));
+        }
+        let spec = self.spec(&record);
+        // A stream that has just become standalone may still have the files of its last group, or only its log.
+        if !record.is_standalone || local.has_logs(record.id) || files == Files::WithSnapshot {
+            self.actions.push_back(Action::OpenReplica(record, spec));
+        } else if files == Files::WithoutSnapshot {
+            self.actions.extend([Action::Open(Arc::clone(&record)), Action::Update(record, spec)]);
+        } else {
+            if bootstrap_server.incarnation != incarnation && record.config.storage == StorageType::File {
+                tracing::error!(
+                    "Stream '{} > {}' has lost its only replica and starts empty",
+                    self.name.0,
+                    self.name.1
+                );
+            }
+            self.actions.push_back(Action::Create(record));
+        }
+    }
+}
+
+/// Whether a running stream is that of a record, and can continue.
+fn can_follow(running: RunningStream, record: &StreamRecord, local: &impl LocalState) -> bool {
+    running.created == record.created
+        && record.unsupported.is_none()
+        && running.logged_as.is_none_or(|id| id == record.id)
+        && !running.is_retired
+        // After a local fault, a replica is opened again. Nothing helps if the log has failed.
+        && (!running.has_ended || local.has_log_failed())
+}
+
+/// The known bug that deletes a replica as soon as it should leave, before other servers have its messages.
+fn is_deleted_early(record: &StreamRecord, own: ServerId) -> bool {
+    Bug::LeavingReplicaDeleted.is_on() && !record.assignment.wants(own)
+}

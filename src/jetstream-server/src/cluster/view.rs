@@ -1,0 +1,33 @@
+//! The cluster as the routing of requests sees it.
+
+use jetstream_meta::StreamRecord;
+use jetstream_node::{Availability, ClusterView};
+use raft_group::{ServerId, StreamId};
+
+use super::Cluster;
+
+impl ClusterView for Cluster {
+    fn id(&self) -> ServerId {
+        self.node.id()
+    }
+
+    fn is_live(&self, server: ServerId) -> bool {
+        server == self.node.id() || self.node.is_live(server)
+    }
+
+    fn meta_leader(&self) -> Option<ServerId> {
+        self.meta.leader()
+    }
+
+    fn announced_leader(&self, stream: StreamId) -> Option<ServerId> {
+        self.node.leader_of(stream)
+    }
+
+    fn availability(&self, stream: StreamId) -> Option<Availability> {
+        self.owners.read().get(&stream).map(|(owner, _)| owner.availability())
+    }
+
+    fn has_fault(&self, record: &StreamRecord) -> bool {
+        self.local_fault(record.id).is_some()
+    }
+}

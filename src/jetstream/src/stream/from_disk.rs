@@ -1,0 +1,80 @@
+//! [`OpenedStream`]: the one way in which the files of a standalone stream become a stream with its consumers.
+
+use std::collections::BTreeMap;
+
+use clock::Timestamp;
+use jetstream_api::StreamConfig;
+use store::{FileStore, StoreConfig, StoreDirectory};
+
+use super::{Stream, StreamParts};
+use crate::{ConsumerParts, StreamContext};
+
+/// Where a standalone stream is on disk, and how it runs.
+#[derive(Debug)]
+pub struct StreamOnDisk<'a> {
+    /// The server's store directory.
+    pub directory: &'a StoreDirectory,
+    /// The stream's account.
+    pub account: &'a str,
+    /// Its configuration.
+    pub config: StreamConfig,
+    /// When it was created.
+    pub created: Timestamp,
+    /// The server's JetStream domain.
+    pub domain: Option<String>,
+    /// The settings of its store. Its consumers have the same durability.
+    pub store: StoreConfig,
+    /// Whether the store drops the messages that have expired before anything reads them. Otherwise the stream expires them.
+    pub drops_expired: bool,
+}
+
+/// A stream that was read from disk.
+pub struct OpenedStream {
+    /// The stream, with the consumers that can run.
+    pub stream: Stream,
+    /// The consumers that have files and cannot run, each with the reason.
+    pub offline_consumers: BTreeMap<String, String>,
+    /// Why its metadata could not get a second copy, or be encrypted. The stream runs all the same.
+    pub metadata_error: Option<store::Error>,
+}
+
+impl OpenedStream {
+    /// Opens the messages and the consumers, and finishes what a crash has interrupted.
+    ///
+    /// # Errors
+    /// The disk fails, or the keys do not fit.
+    pub fn from_disk(on_disk: StreamOnDisk<'_>, context: &mut StreamContext<'_>) -> Result<Self, store::Error> {
+        let StreamOnDisk { directory, account, config, created, domain, store: settings, drops_expired } = on_disk;
+        let (name, first_seq) = (config.name.clone(), config.first_seq);
+        // Only the stream can write delete markers.
+        let drops_expired = drops_expired && config.subject_delete_marker_ttl.is_zero();
+        let now = if drops_expired { context.now.wall } else { Timestamp::EPOCH };
+        let open_store = || FileStore::open(directory.stream_location(account, &name), settings.clone(), now);
+        let mut store = open_store()?;
+        let secured = directory.secure_stream(account, &name);
+        if matches!(secured, Ok(true)) {
+            // The state of the store is sealed with the key that the metadata has just got.
+            drop(store);
+            store = open_store()?;
+        }
+        let parts = StreamParts { config, created, account: account.to_owned(), domain, store: Box::new(store) };
+        let mut stream = Stream::open(parts, context.now.wall)?;
+        if stream.last_seq() == 0 {
+            // A crash may have come before a new stream was given its first sequence.
+            stream.begin_at(first_seq)?;
+        }
+        let mut offline_consumers = BTreeMap::new();
+        for found in directory.consumers(account, &name)? {
+            let location = directory.consumer_location(account, &name, &found.name);
+            let added = ConsumerParts::open(&found, location, settings.durability)
+                .and_then(|parts| stream.add_consumer(parts, context).map_err(|error| error.description));
+            if let Err(reason) = added {
+                // Otherwise a stream with interest retention would remove the messages that only this consumer needs.
+                stream.record_absent_consumer();
+                offline_consumers.insert(found.name, reason);
+            }
+        }
+        stream.remove_settled(context);
+        Ok(Self { stream, offline_consumers, metadata_error: secured.err() })
+    }
+}
