@@ -74,6 +74,16 @@ impl fmt::Debug for ClusterMetadata {
 }
 
 impl ClusterMetadata {
+    /// Returns metadata with these streams and no servers, for the tests of code that follows it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of(streams: Vec<StreamRecord>, dropped: Vec<Dropped>) -> Self {
+        let mut metadata = Self::default();
+        dropped.into_iter().for_each(|it| metadata.apply(Change::DropStream(Arc::new(it))));
+        streams.into_iter().for_each(|it| metadata.apply(Change::PutStream(Arc::new(it))));
+        metadata
+    }
+
     /// Returns a number that grows with each change.
     #[must_use]
     pub fn revision(&self) -> u64 {

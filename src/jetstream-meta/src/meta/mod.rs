@@ -30,7 +30,7 @@ use crate::message::{Hello, MetaMessage};
 use crate::metadata::ClusterMetadata;
 use crate::output::{MemberState, MetaOutput, MetaStatus};
 use crate::planner::Context;
-use crate::record::ClusterId;
+use crate::record::{ClusterId, Phase};
 use crate::request::{Done, Offer, StreamReport};
 use crate::settings::{MetaContext, MetaSettings, Routes};
 use crate::snapshot::{MetaFiles, SnapshotWritten};
@@ -217,6 +217,17 @@ impl Meta {
     /// Takes a report of a stream on this server, and repeats it until the meta leader has it.
     pub fn report(&mut self, stream: StreamId, report: StreamReport) {
         self.outbox.add_report(stream, report);
+    }
+
+    /// Whether a restore on this server may be confirmed, because the meta leader has published that the stream exists.
+    ///
+    /// This server's metadata is not enough. Two followers can commit and apply an entry while the leader still syncs it. The
+    /// leader decides whether a stream exists, and would deny that to the client's next request. It responds to
+    /// [`StreamReport::Restored`] only after it has published the result, and a later leader starts with all committed entries.
+    #[must_use]
+    pub fn has_finished_restore(&self, stream: StreamId) -> bool {
+        self.replica.metadata.stream(stream).is_some_and(|record| record.phase != Phase::Restoring)
+            && !self.outbox.has_report(stream, &StreamReport::Restored)
     }
 
     /// Takes the result of a [`MetaOutput::WriteSnapshot`].

@@ -36,13 +36,14 @@ impl Outbox {
     }
 
     pub(super) fn add_report(&mut self, stream: StreamId, report: StreamReport) {
-        let kind = match report {
-            StreamReport::Restored => 0,
-            StreamReport::CommittedMembership(_) => 1,
-            StreamReport::Serving { .. } => 2,
-            StreamReport::Failed(_) => 3,
-        };
-        self.reports.insert((stream, kind), report);
+        self.reports.insert((stream, kind_of(&report)), report);
+    }
+
+    /// Whether a report of this kind waits to be sent, or for the leader's response.
+    pub(super) fn has_report(&self, stream: StreamId, report: &StreamReport) -> bool {
+        let kind = kind_of(report);
+        self.reports.contains_key(&(stream, kind))
+            || self.in_flight.iter().any(|(of, it)| *of == stream && kind_of(it) == kind)
     }
 
     pub(super) fn handle_reported(&mut self, batch: u64) {
@@ -102,5 +103,15 @@ impl Outbox {
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         (self.leader.is_some() && !self.in_flight.is_empty()).then_some(self.reports_due)
+    }
+}
+
+/// Numbers the kinds of reports in the order in which the leader must get them.
+fn kind_of(report: &StreamReport) -> u8 {
+    match report {
+        StreamReport::Restored => 0,
+        StreamReport::CommittedMembership(_) => 1,
+        StreamReport::Serving { .. } => 2,
+        StreamReport::Failed(_) => 3,
     }
 }

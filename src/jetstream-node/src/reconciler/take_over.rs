@@ -18,7 +18,8 @@ use jetstream_meta::take_over::{Beginning, Choice, ChosenConsumer, Fetches, Inve
 use jetstream_meta::{Offer, StoredStream};
 use raft_group::ServerId;
 use serde_json::{Map, Value};
-use store::{ConsumerState, ConsumerStore, Durability, FileConsumerStore, StoreDirectory};
+use store::{ConsumerStore, Durability, FileConsumerStore, StoreDirectory};
+use store_format::consumer::ConsumerState;
 use store_format::inventory::{Assigned, Inventory};
 
 use super::StreamName;

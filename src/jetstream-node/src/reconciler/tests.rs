@@ -1,1 +1,291 @@
+//! The decisions of the reconciler, for a server that has what each test gives it.
 
+use std::cell::RefCell;
+use std::ops::DerefMut;
+
+use clock::Timestamp;
+use jetstream_api::StreamConfig;
+use jetstream_meta::take_over::Inventories;
+use jetstream_meta::{Dropped, StoredStream, StreamReport};
+use raft_group::{Assignment, BootstrapServer, GroupId, Incarnation};
+
+use super::*;
+
+const OWN: BootstrapServer = BootstrapServer { server: ServerId(1), incarnation: Incarnation(1) };
+
+#[derive(Default)]
+struct Server {
+    now: Moment,
+    lacks_account: bool,
+    running: Option<RunningStream>,
+    files: Option<StoredStream>,
+    has_logs: bool,
+    has_log_failed: bool,
+    /// The action that fails.
+    fails: &'static str,
+    take_over: RefCell<TakeOver>,
+    reconciler: Reconciler,
+}
+
+impl LocalState for Server {
+    fn id(&self) -> ServerId {
+        OWN.server
+    }
+
+    fn incarnation(&self) -> Incarnation {
+        OWN.incarnation
+    }
+
+    fn now(&self) -> Moment {
+        self.now
+    }
+
+    fn has_account(&self) -> bool {
+        !self.lacks_account
+    }
+
+    fn running(&mut self) -> Option<RunningStream> {
+        self.running
+    }
+
+    fn files(&self) -> Result<Option<StoredStream>, store::Error> {
+        Ok(self.files.clone())
+    }
+
+    fn last_sequence(&self, _: &StreamConfig) -> Result<u64, store::Error> {
+        Ok(0)
+    }
+
+    fn has_logs(&self, _: StreamId) -> bool {
+        self.has_logs
+    }
+
+    fn has_own_logs(&self, _: &Assignment) -> bool {
+        self.has_logs
+    }
+
+    fn has_log_failed(&self) -> bool {
+        self.has_log_failed
+    }
+
+    fn take_over(&self) -> impl DerefMut<Target = TakeOver> {
+        self.take_over.borrow_mut()
+    }
+
+    fn read_inventory(&self) -> Option<Inventories> {
+        None
+    }
+}
+
+impl Server {
+    /// Has the files of the stream `id`.
+    fn with_files(id: u64, has_snapshot: bool) -> Self {
+        let (account, name, meta) = ("A".to_owned(), "S".to_owned(), Ok((config(), created(id))));
+        let files =
+            StoredStream { account, name, meta, unsupported: None, has_snapshot, adoption: None, orphaned: None };
+        Self { files: Some(files), has_logs: has_snapshot, ..Self::default() }
+    }
+
+    /// Runs a replica of the stream `id`.
+    fn with_replica(id: u64) -> Self {
+        let running =
+            RunningStream { created: created(id), logged_as: Some(StreamId(id)), is_retired: false, has_ended: false };
+        Self { running: Some(running), ..Self::with_files(id, true) }
+    }
+
+    /// Reconciles the name, and returns the names of the actions. Labels are left out.
+    fn reconcile(&mut self, metadata: &Arc<ClusterMetadata>) -> String {
+        let (mut reconciliation, mut done) = (self.reconciler.begin(name(), Arc::clone(metadata)), Vec::new());
+        while let Some(action) = reconciliation.next_action(self) {
+            let kind: String = format!("{action:?}").chars().take_while(char::is_ascii_alphabetic).collect();
+            if kind == self.fails {
+                reconciliation.handle_failure("the disk is full".to_owned());
+            } else if matches!(action, Action::Delete(_) | Action::DeleteFiles | Action::SetAside) {
+                self.files = None;
+            }
+            assert!(!matches!(action, Action::Report(_, StreamReport::Serving { .. })), "only a commit allows that");
+            done.extend((kind != "Label").then_some(kind));
+        }
+        self.reconciler.finish(reconciliation);
+        done.join(" ")
+    }
+
+    /// Runs a round without its reconciliations, and returns whether it had the name.
+    fn is_due_after(&mut self, seconds: u64, metadata: &Arc<ClusterMetadata>) -> bool {
+        self.now = self.now + Duration::from_secs(seconds);
+        self.reconciler.handle_metadata([]);
+        let round = self.reconciler.plan((OWN.server, self.now), Arc::clone(metadata), |_| None, Vec::new());
+        self.reconciler.finish_round(false);
+        round.names == [name()]
+    }
+
+    fn idle(&self) -> Option<&Idle> {
+        self.reconciler.idle().get(&name())
+    }
+}
+
+fn name() -> StreamName {
+    ("A".into(), "S".to_owned())
+}
+
+fn config() -> StreamConfig {
+    StreamConfig { name: "S".to_owned(), ..StreamConfig::default() }
+}
+
+fn created(id: u64) -> Timestamp {
+    Timestamp::EPOCH + Duration::from_secs(id)
+}
+
+fn record(id: u64, voters: &[u64]) -> StreamRecord {
+    let assignment = Assignment::new(StreamId(id), GroupId(id), OWN, voters.iter().copied().map(ServerId).collect());
+    StreamRecord {
+        id: StreamId(id),
+        account: "A".into(),
+        group_name: "G".into(),
+        created: created(id),
+        config: Arc::new(config()),
+        unsupported: None,
+        config_version: 1,
+        cluster: "C".into(),
+        assignment: Arc::new(assignment),
+        is_standalone: voters.len() == 1,
+        phase: Phase::Running,
+        origin: None,
+    }
+}
+
+fn dropped(id: u64, only_on: Option<Vec<ServerId>>) -> Dropped {
+    let (account, name) = name();
+    Dropped { id: StreamId(id), account, name, created: created(id), time: created(id), only_on }
+}
+
+fn listing(record: StreamRecord) -> Arc<ClusterMetadata> {
+    Arc::new(ClusterMetadata::of(vec![record], Vec::new()))
+}
+
+#[test]
+fn an_assigned_stream_starts_from_what_the_server_has() {
+    let (standalone, replicated) = (listing(record(5, &[1])), listing(record(5, &[1, 2, 3])));
+    assert_eq!(Server::default().reconcile(&standalone), "Create");
+    assert_eq!(Server::with_files(5, false).reconcile(&standalone), "Open Update");
+    assert_eq!(Server::with_files(5, true).reconcile(&standalone), "OpenReplica");
+    assert_eq!(Server { has_logs: true, ..Server::default() }.reconcile(&standalone), "OpenReplica");
+    assert_eq!(Server::default().reconcile(&replicated), "OpenReplica");
+    assert_eq!(Server::with_replica(5).reconcile(&replicated), "Update");
+    assert_eq!(Server::default().reconcile(&listing(record(5, &[2]))), "");
+}
+
+#[test]
+fn only_evidence_deletes_a_stream() {
+    let deleted = |only_on| Arc::new(ClusterMetadata::of(Vec::new(), vec![dropped(5, only_on)]));
+    assert_eq!(Server::with_replica(5).reconcile(&deleted(None)), "Delete");
+    assert_eq!(Server::with_files(5, true).reconcile(&deleted(None)), "DeleteFiles");
+    for metadata in [Arc::default(), deleted(Some(vec![ServerId(2)])), listing(record(6, &[2]))] {
+        let mut server = Server::with_replica(5);
+        assert_eq!(server.reconcile(&metadata), "Stop");
+        assert!(matches!(server.idle(), Some(Idle::Orphan(_))));
+    }
+}
+
+#[test]
+fn a_replica_that_is_being_moved_away_keeps_running() {
+    let mut moving = record(5, &[1, 2, 3]);
+    Arc::make_mut(&mut moving.assignment).reassign([2, 3, 4].map(ServerId).to_vec(), Vec::new());
+    assert_eq!(Server::with_replica(5).reconcile(&listing(moving)), "Update");
+}
+
+#[test]
+fn a_successor_of_the_same_name_never_gets_the_old_files() {
+    let replaced = Arc::new(ClusterMetadata::of(vec![record(6, &[1])], vec![dropped(5, None)]));
+    assert_eq!(Server { has_logs: false, ..Server::with_replica(5) }.reconcile(&replaced), "Delete Create");
+    assert_eq!(Server::with_files(5, false).reconcile(&listing(record(6, &[1]))), "SetAside Create");
+    let mut server = Server { fails: "DeleteFiles", ..Server::with_files(5, false) };
+    assert_eq!(server.reconcile(&replaced), "DeleteFiles");
+}
+
+#[test]
+fn a_replica_that_has_failed_is_opened_again_unless_the_log_has_failed() {
+    for (has_log_failed, expected) in [(false, "Stop OpenReplica"), (true, "Update")] {
+        let mut server = Server { has_log_failed, ..Server::with_replica(5) };
+        server.running.iter_mut().for_each(|running| running.has_ended = true);
+        assert_eq!(server.reconcile(&listing(record(5, &[1, 2, 3]))), expected);
+    }
+}
+
+#[test]
+fn a_failed_start_is_retried_and_reported_only_for_a_new_stream() {
+    let metadata = listing(record(5, &[1]));
+    assert_eq!(Server { fails: "Open", ..Server::with_files(5, false) }.reconcile(&metadata), "Open");
+    let mut server = Server { fails: "Create", ..Server::default() };
+    assert!(server.is_due_after(0, &metadata));
+    assert_eq!(server.reconcile(&metadata), "Create Report");
+    assert_eq!(server.reconciler.fault_of(&record(5, &[1])).as_deref(), Some("the disk is full"));
+    assert!(!server.is_due_after(4, &metadata) && server.is_due_after(1, &metadata));
+    server.fails = "";
+    assert_eq!((server.reconcile(&metadata).as_str(), server.idle()), ("Create", None));
+}
+
+#[test]
+fn a_stream_waits_for_its_account() {
+    let (mut server, metadata) = (Server { lacks_account: true, ..Server::default() }, listing(record(5, &[1])));
+    assert!(server.is_due_after(0, &metadata));
+    assert_eq!((server.reconcile(&metadata).as_str(), server.idle()), ("LoadAccount", Some(&Idle::WithoutAccount)));
+    server.reconciler.handle_account("A");
+    assert!(server.reconciler.has_work() && server.is_due_after(0, &metadata));
+}
+
+#[test]
+fn a_restore_gets_its_name_cleared_and_nothing_started() {
+    let reserved = StreamRecord { phase: Phase::Restoring, ..record(6, &[1]) };
+    let metadata = Arc::new(ClusterMetadata::of(vec![reserved], vec![dropped(5, None)]));
+    assert_eq!(Server::with_replica(5).reconcile(&metadata), "Delete");
+    assert_eq!(Server::with_replica(6).reconcile(&metadata), "");
+    assert!(admit_restored(&metadata, StreamId(6), true).is_ok());
+    assert!(admit_restored(&metadata, StreamId(6), false).is_err());
+    assert!(admit_restored(&metadata, StreamId(5), true).is_err());
+    assert!(admit_restored(&listing(record(6, &[1])), StreamId(6), true).is_err());
+}
+
+#[test]
+fn an_offer_is_repeated_until_the_cluster_refuses_it() {
+    let (mut server, empty) = (Server::with_files(5, false), Arc::default());
+    server.reconciler.handle_start(true, false);
+    assert_eq!(server.reconcile(&empty), "Offer");
+    assert!(server.is_due_after(0, &empty));
+    assert_eq!(server.reconcile(&empty), "");
+    server.reconciler.handle_offer_response(name(), Err(ErrorCode::ClusterNotAvail.error()));
+    assert!(!server.is_due_after(0, &empty) && server.is_due_after(5, &empty));
+    assert!(server.reconciler.is_adopting());
+
+    // The response overtakes the end of the reconciliation.
+    let mut reconciliation = server.reconciler.begin(name(), Arc::clone(&empty));
+    assert!(matches!(reconciliation.next_action(&mut server), Some(Action::Offer(_))));
+    server.reconciler.handle_offer_response(name(), Err(ErrorCode::StreamSubjectOverlap.error()));
+    assert!(reconciliation.next_action(&mut server).is_none());
+    server.reconciler.finish(reconciliation);
+    assert!(server.is_due_after(0, &empty));
+    assert_eq!(server.reconcile(&empty), "");
+    assert!(matches!(server.idle(), Some(Idle::Orphan(_))));
+    assert!(!server.reconciler.is_adopting() && !server.is_due_after(5, &empty));
+}
+
+#[test]
+fn only_the_first_round_waits_for_newer_metadata_and_not_for_ever() {
+    let (mut reconciler, metadata, start) = (Reconciler::default(), ClusterMetadata::default(), Moment::default());
+    assert!(!reconciler.waits_for_metadata(&metadata, 0, start));
+    assert!(reconciler.waits_for_metadata(&metadata, 1, start));
+    assert!(!reconciler.waits_for_metadata(&metadata, 1, start + CATCH_UP_WAIT_MAX));
+    reconciler.finish_round(false);
+    assert!(!reconciler.waits_for_metadata(&metadata, 1, start));
+}
+
+#[test]
+fn a_round_finds_a_running_stream_that_no_metadata_has_shown() {
+    let (mut server, metadata) = (Server::default(), Arc::new(ClusterMetadata::of(Vec::new(), vec![dropped(5, None)])));
+    assert!(!server.is_due_after(0, &metadata));
+    server.reconciler.handle_metadata([StreamId(5)]);
+    let round =
+        server.reconciler.plan((OWN.server, server.now + RETRY_INTERVAL), metadata, |_| Some(name()), Vec::new());
+    assert_eq!(round.names, [name()]);
+    assert!(round.stale_logs.is_some_and(|stale| stale.contains(StreamId(5)) && !stale.contains(StreamId(6))));
+}

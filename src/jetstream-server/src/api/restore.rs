@@ -39,6 +39,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 const PLACEMENT_MAX: Duration = Duration::from_hours(1);
 const PLACEMENT_POLL: Duration = Duration::from_millis(5);
 
+/// How long the error of a restore waits until the name is free. The official clients wait for 5 s.
+const RELEASE_MAX: Duration = Duration::from_secs(3);
+
 /// Bytes that may wait to be written; whoever sends more without waiting for acknowledgements fails.
 const WAITING_BYTES_MAX: usize = 64 << 20;
 
@@ -228,10 +231,15 @@ impl Restoring {
         }
     }
 
-    /// Gives the name back to the meta group.
+    /// Gives the name back to the meta group, and waits until it is free: the client's next attempt may follow its error at once.
     fn release(&self, error: &ApiError) {
-        if let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record) {
-            cluster.report(record.id, StreamReport::Failed(error.clone()));
+        let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record) else { return };
+        cluster.report(record.id, StreamReport::Failed(error.clone()));
+        let until = Instant::now() + RELEASE_MAX;
+        while Instant::now() < until
+            && cluster.metadata().stream(record.id).is_some_and(|it| it.phase == Phase::Restoring)
+        {
+            std::thread::sleep(PLACEMENT_POLL);
         }
     }
 
@@ -330,7 +338,8 @@ impl Restoring {
         Ok(StreamCreated { info: Some(info), did_create: false })
     }
 
-    /// Waits until the stream serves, so until a quorum of its replicas has the messages. `None` if it has ended.
+    /// Waits until the stream serves, so until a quorum of its replicas has the messages, and until requests through any
+    /// server find it. `None` if it has ended.
     fn await_placement(
         &self,
         cluster: &Cluster,
@@ -344,6 +353,7 @@ impl Restoring {
             let metadata = cluster.metadata();
             let record = metadata.stream(reserved.id)?;
             if record.phase == Phase::Running
+                && cluster.has_finished_restore(record.id)
                 && (owner.subjects().is_subscribed()
                     || matches!(owner.availability(), Availability::Current | Availability::Behind))
             {

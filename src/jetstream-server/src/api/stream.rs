@@ -13,12 +13,11 @@ use jetstream_api::{
     check_consumer_limits, headers,
 };
 use jetstream_meta::admission::Admitted;
-use jetstream_node::Receipt;
+use jetstream_node::{Receipt, visible};
 
 use super::answer::{Answer, Done, Outcome};
 use super::call::Call;
 use super::cluster::info::{alternates, cluster_info};
-use super::cluster::routing::visible;
 use crate::account::JsAccount;
 use crate::assets::NO_STORE;
 use crate::cluster::Cluster;

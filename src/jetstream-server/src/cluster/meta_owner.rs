@@ -99,6 +99,10 @@ impl MetaOwner {
         Some(meta.status(MetaContext { now: clock.now(), servers: &cluster.node.liveness(), observations: cluster }))
     }
 
+    pub(super) fn has_finished_restore(&self, stream: StreamId) -> bool {
+        self.core.lock().as_ref().is_some_and(|(meta, _)| meta.has_finished_restore(stream))
+    }
+
     pub(super) fn stop(&self) {
         self.inbox.lock().has_stopped = true;
         self.arrived.notify_all();

@@ -177,6 +177,11 @@ impl Cluster {
         self.meta.status(self)
     }
 
+    /// See [`jetstream_meta::Meta::has_finished_restore`]. Waits for the thread of the meta replica, so not for network threads.
+    pub(crate) fn has_finished_restore(&self, stream: StreamId) -> bool {
+        self.meta.has_finished_restore(stream)
+    }
+
     /// Passes a request to the meta replica. `done` is called exactly once: on the meta thread, or with `batch` if too many
     /// requests wait or the server stops.
     pub(crate) fn submit(&self, request: Request, batch: &mut Batch, done: Completion) {

@@ -6,9 +6,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use jetstream_node::visible;
 use server_core::{Batch, InternalDelivery, InternalMessage, Matches, Message, OtherReceivers, publish_all};
 
-use super::routing::{TIMEOUT, pause_after, visible};
+use super::routing::{TIMEOUT, pause_after};
 use crate::account::JsAccount;
 use crate::api::call::Api;
 use crate::api::context::ApiContext;

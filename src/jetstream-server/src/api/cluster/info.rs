@@ -7,15 +7,15 @@ use jetstream_api::{
     PeerInfo, RetentionPolicy, StreamAlternate, StreamConfig,
 };
 use jetstream_meta::{ClusterMetadata, StreamRecord};
+use jetstream_node::ClusterView;
 use jetstream_replica::ReplicaStatus;
 use raft_group::{GroupStatus, Role, ServerId};
 
 use crate::cluster::Cluster;
-use crate::cluster::leaders::{is_live, leader_of};
 
 /// The leader and the other replicas of a stream. `status` is that of this server's replica, if it has one.
 pub(crate) fn cluster_info(cluster: &Cluster, record: &StreamRecord, status: Option<&ReplicaStatus>) -> ClusterInfo {
-    let (metadata, leader) = (cluster.metadata(), leader_of(cluster, record));
+    let (metadata, leader) = (cluster.metadata(), cluster.leader_of(record));
     let leading = leader.and_then(|leader| metadata.server(leader)).map(|server| &server.info);
     let mut info = ClusterInfo {
         name: leading.map_or_else(|| record.cluster.to_string(), |server| server.cluster.clone()),
@@ -66,7 +66,7 @@ pub(super) fn describe(
 }
 
 fn peer_info(cluster: &Cluster, metadata: &ClusterMetadata, server: ServerId, group: Option<&GroupStatus>) -> PeerInfo {
-    let (record, is_live) = (metadata.server(server), is_live(cluster, server));
+    let (record, is_live) = (metadata.server(server), cluster.is_live(server));
     let mut peer = PeerInfo {
         name: record.map_or_else(|| format!("unknown server {server}"), |record| record.info.name.clone()),
         peer: record.map(|record| record.peer_id()).unwrap_or_default(),

@@ -7,23 +7,23 @@ use jetstream_api::request::{StreamListRequest, StreamNamesRequest};
 use jetstream_api::response::{AccountInfoGiven, INFOS_MAX, NAMES_MAX, Page, StreamList, StreamNames};
 use jetstream_api::{ApiError, ErrorCode, StreamInfo};
 use jetstream_meta::{ClusterMetadata, Phase, StreamRecord};
+use jetstream_node::ClusterView;
 use raft_group::ServerId;
 
 use super::info::cluster_info;
-use super::routing::{ELECTION_TIMEOUT, is_offline};
+use super::routing::ELECTION_TIMEOUT;
 use super::survey::{Findings, Question};
 use crate::api::answer::{Answer, Outcome};
 use crate::api::call::Call;
 use crate::api::stream_list::stores_part_of;
 use crate::cluster::Cluster;
-use crate::cluster::leaders::{is_live, leader_of};
 
 /// `INFO`.
 pub(in crate::api) fn account_info(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
     let account = Arc::clone(call.admit()?);
     let question = Question { account: account.name().to_owned(), wants_counts: true, ..Question::default() };
     let metadata = cluster.metadata();
-    let servers = metadata.servers().map(|server| server.id).filter(|server| is_live(cluster, *server));
+    let servers = metadata.servers().map(|server| server.id).filter(|server| cluster.is_live(*server));
     let questions = servers.map(|server| (server, question.clone())).collect();
     let deferred = call.defer();
     call.api.survey(cluster, call.batch, questions, move |findings, batch| {
@@ -65,9 +65,9 @@ pub(in crate::api) fn list(call: &mut Call<'_>, cluster: &Cluster) -> Result<(),
     let (mut questions, mut expected) = (BTreeMap::<ServerId, Question>::new(), BTreeSet::new());
     for record in found.get(range).unwrap_or_default() {
         let is_new = matches!(record.phase, Phase::Bootstrapping { .. });
-        match leader_of(cluster, record) {
+        match cluster.leader_of(record) {
             Some(leader) => questions.entry(leader).or_default().streams.push(record.id.0),
-            None if is_new || is_offline(cluster, record) => list.streams.push(StreamInfo {
+            None if is_new || cluster.is_offline(record) => list.streams.push(StreamInfo {
                 config: (*record.config).clone(),
                 created: Some(record.created),
                 cluster: Some(cluster_info(cluster, record, None)),

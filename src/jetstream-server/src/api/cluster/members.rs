@@ -15,6 +15,7 @@ use jetstream_api::response::{
 };
 use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{Done, Request};
+use jetstream_node::ClusterView;
 use raft_group::Refusal;
 use server_core::Batch;
 
@@ -27,7 +28,6 @@ use crate::api::answer::{Answer, Outcome};
 use crate::api::call::Call;
 use crate::api::stream::{find, not_found};
 use crate::cluster::Cluster;
-use crate::cluster::leaders::is_live;
 use crate::stream_owner::StreamOwner;
 
 /// `STREAM.LEADER.STEPDOWN`.
@@ -64,7 +64,7 @@ fn step_down(call: &mut Call<'_>, cluster: &Cluster, owner: &StreamOwner) -> Res
     }
     let StepDownRequest { placement } = call.decode_optional()?;
     let (members, own) = (&record.assignment.voters, cluster.node().id());
-    let successors = metadata.successors(members, own, placement.as_ref(), |server| is_live(cluster, server))?;
+    let successors = metadata.successors(members, own, placement.as_ref(), |server| cluster.is_live(server))?;
     let begun = owner.command(call.batch, |runner, shell| runner.step_down(|it| successors.contains(&it), shell));
     match begun.unwrap_or(Err(raft_group::Refusal::NoSuccessor)) {
         Ok(_) => Ok(()),

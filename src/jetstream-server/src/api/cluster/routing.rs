@@ -17,7 +17,6 @@ use super::envelope::{Envelope, Stage};
 use crate::account::JsAccount;
 use crate::api::context::ApiContext;
 use crate::cluster::Cluster;
-use crate::cluster::leaders::{is_live, leader_of};
 
 /// How long a request waits for a leader. The official clients wait for 5 s.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(2);
@@ -137,7 +136,7 @@ pub(super) fn pause_after(held: Duration) -> Duration {
 pub(in crate::api) fn unavailable(cluster: &Cluster, account: &str, request: Option<ApiRequest<'_>>) -> ApiError {
     let metadata = cluster.metadata();
     let record = request.and_then(stream_of).and_then(|stream| metadata.find(account, stream));
-    let is_offline = cluster.meta_leader().is_some() && record.is_some_and(|record| is_offline(cluster, record));
+    let is_offline = cluster.meta_leader().is_some() && record.is_some_and(|record| cluster.is_offline(record));
     match request {
         _ if !is_offline => {
             let mut error = ErrorCode::ClusterNotAvail.error();
@@ -151,7 +150,7 @@ pub(in crate::api) fn unavailable(cluster: &Cluster, account: &str, request: Opt
 
 /// Names the group that has no leader, and its servers that are offline.
 fn missing_leader(cluster: &Cluster, metadata: &ClusterMetadata, record: Option<&Arc<StreamRecord>>) -> Option<String> {
-    let (group, servers) = match record.filter(|record| leader_of(cluster, record).is_none()) {
+    let (group, servers) = match record.filter(|record| cluster.leader_of(record).is_none()) {
         Some(record) => (format!("the stream {}", record.name()), record.assignment.servers_with_data.clone()),
         None if cluster.meta_leader().is_some() => return None,
         None => {
@@ -159,7 +158,7 @@ fn missing_leader(cluster: &Cluster, metadata: &ClusterMetadata, record: Option<
             ("the meta group".to_owned(), voters.map(|server| server.id).collect())
         }
     };
-    let offline = servers.into_iter().filter(|server| !is_live(cluster, *server));
+    let offline = servers.into_iter().filter(|server| !cluster.is_live(*server));
     let mut names: Vec<_> = offline.filter_map(|server| Some(metadata.server(server)?.info.name.as_str())).collect();
     names.sort_unstable();
     let list = if names.is_empty() { String::new() } else { format!("; offline: {}", names.join(", ")) };

@@ -9,6 +9,7 @@ use jetstream_api::request::{StreamConfigRequest, check_empty};
 use jetstream_api::response::{AccountPurged, ResponseBody, StreamCreated, StreamDeleted, StreamUpdated};
 use jetstream_api::{ApiError, ErrorCode, StreamConfig, StreamInfo, changes_consumer_limits};
 use jetstream_meta::{Done, Request, StreamRecord, StreamRequest};
+use jetstream_node::ClusterView;
 use jetstream_replica::can_replicate;
 use raft_group::StreamId;
 use server_core::Batch;
@@ -19,7 +20,6 @@ use crate::api::answer::{Answer, Outcome};
 use crate::api::call::{Call, Deferred};
 use crate::api::stream;
 use crate::cluster::Cluster;
-use crate::cluster::leaders::leader_of;
 use crate::stream_owner::StreamOwner;
 
 impl Call<'_> {
@@ -134,7 +134,7 @@ fn begin_update(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<()
 fn needs_leader(cluster: &Cluster, old: &StreamRecord, new: &StreamConfig) -> bool {
     changes_consumer_limits(&old.config, new)
         || new.num_replicas > old.config.num_replicas
-        || (changes_servers(&old.config, new) && leader_of(cluster, old).is_some())
+        || (changes_servers(&old.config, new) && cluster.leader_of(old).is_some())
 }
 
 fn changes_servers(old: &StreamConfig, new: &StreamConfig) -> bool {
@@ -180,7 +180,7 @@ pub(in crate::api) fn delete(call: &mut Call<'_>, cluster: &Cluster, name: &str)
             call.defer().pass_on(call.batch, Stage::Deleted { stream, leader: None });
             return Ok(());
         }
-        let leader = record.and_then(|record| leader_of(cluster, record));
+        let leader = record.and_then(|record| cluster.leader_of(record));
         let deleting = record.map(|record| (record.id.0, call.batch.now.wall.nanos()));
         let deferred = call.defer();
         let finish = move |response: Result<Done, ApiError>, batch: &mut Batch| match response {
