@@ -55,11 +55,8 @@ fn backup(messages: u64, consumers: usize) -> Vec<u8> {
 /// Restores the stream `S`, and returns the error code.
 fn restore(client: &mut Client, (storage, replicas): (&str, u8), backup: &[u8]) -> Result<Option<u64>> {
     let request = json!({ "config": { "name": "S", "storage": storage, "num_replicas": replicas }, "state": {} });
-    // A cluster frees the name of a restore that has failed a moment after the response.
-    let subject = retry("the start of a restore", || {
-        let started = client.api("STREAM.RESTORE.S", &request)?;
-        started["deliver_subject"].as_str().map(str::to_owned).ok_or_else(|| started.to_string().into())
-    })?;
+    let started = client.api("STREAM.RESTORE.S", &request)?;
+    let subject = started["deliver_subject"].as_str().map(str::to_owned).ok_or_else(|| started.to_string())?;
     client.request(&subject, &[], backup)?;
     Ok(code(&client.request(&subject, &[], b"")?.json()))
 }

@@ -6,6 +6,7 @@
 //!   each [`Action`], at any later time.
 //! - [`Routing`] decides which server responds to a request.
 
+mod file_jobs;
 mod host;
 mod losses;
 mod quorum_watch;
@@ -16,6 +17,7 @@ mod runner;
 mod standalone;
 mod waiters;
 
+pub use file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
 pub use host::{Availability, Effect, Event, Host, Storage, SyncTarget};
 pub use losses::describe_loss;
 pub use quorum_watch::QuorumWatch;

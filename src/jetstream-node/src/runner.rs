@@ -20,11 +20,12 @@ use jetstream::{
     Delivered, Footprint, Input, InputKind, OpenedStream, Stream, StreamContext, StreamOnDisk, TraceResult,
     store_config,
 };
-use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
+use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec, WorkDone, log_problems};
 use raft_group::{HostInput, Refusal, ServerId, StreamId};
 use store::{Position, ScrubStep, StoreConfig, StoreDirectory, SyncOutcome};
 
+use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
 use crate::host::{Availability, Effect, Event, Host, SyncTarget};
 use crate::replicated::Replicated;
 use crate::standalone::{MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
@@ -382,6 +383,25 @@ impl StreamRunner {
         Some((acted, Receipt { tenure: self.tenure, is_replicated, position }))
     }
 
+    /// Returns the file work that [`Self::update`] or [`Self::follow`] would do for another configuration, if there is any.
+    pub fn start_config_write(&self, config: &StreamConfig, host: &impl Host) -> Option<ConfigWrite> {
+        let Role::Standalone(standalone) = &self.role else { return None };
+        ConfigWrite::of(config, standalone.stream.created(), host)
+    }
+
+    /// Takes the result of that work. The update must follow.
+    pub fn handle_config_written(&mut self, written: ConfigWritten) {
+        if let Role::Standalone(standalone) = &mut self.role {
+            standalone.written = Some(written);
+        }
+    }
+
+    /// Returns the file work that [`Self::add_consumer`] would do, if there is any.
+    pub fn start_consumer_creation(&self, new: &NewConsumer, host: &mut impl Host) -> Option<ConsumerCreation> {
+        let Role::Standalone(standalone) = &self.role else { return None };
+        ConsumerCreation::of(new, standalone.stream.config(), host).filter(|_| new.checked_in == self.tenure)
+    }
+
     /// Gives the stream of a single server another configuration, which the caller has checked. It is durable on return, and
     /// what follows from lower limits with the receipt.
     ///
@@ -397,18 +417,19 @@ impl StreamRunner {
     ///
     /// # Errors
     /// As [`Stream::add_consumer`]; 10104 if its store cannot be created; 10059 if the stream has ended; 10008 if the replica does
-    /// not serve, or the request was `checked_in` an earlier tenure.
+    /// not serve, or the request was checked in an earlier tenure.
     pub fn add_consumer<T>(
         &mut self,
-        (config, checked_in): (ConsumerConfig, Tenure),
+        new: impl Into<NewConsumer>,
         host: &mut impl Host,
         then: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
     ) -> Result<(T, Receipt), ApiError> {
+        let new: NewConsumer = new.into();
         match &mut self.role {
-            Role::Standalone(standalone) if checked_in == self.tenure => standalone.add_consumer(config, host)?,
-            Role::Replicated(replicated) if checked_in == self.tenure => {
+            Role::Standalone(standalone) if new.checked_in == self.tenure => standalone.add_consumer(new, host)?,
+            Role::Replicated(replicated) if new.checked_in == self.tenure => {
                 let (leader, context) = (replicated.leader(host).ok_or_else(not_leading)?, &mut host.context());
-                leader.add_consumer(config, context.now.wall, context)?;
+                leader.add_consumer(new.config, context.now.wall, context)?;
                 replicated.replica.propose_now();
             }
             Role::Ended(_) if self.logged_as.is_none() => return Err(Reason::Closed.error()),

@@ -5,15 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Timestamp;
-use jetstream::{
-    ConsumerParts, Delivered, Input, StateWrites, Stream, WrittenStates, consumer_store_config, store_config,
-};
-use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StorageType, StreamConfig};
+use jetstream::{ConsumerParts, Delivered, Input, StateWrites, Stream, WrittenStates};
+use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_meta::StreamReport;
-use jetstream_replica::{consumer_meta, stream_meta};
 use raft_group::StreamId;
 use store::{ConsumerStore, FileConsumerStore, MemoryConsumerStore, Position, SyncOutcome, SyncRequest};
 
+use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
 use crate::host::{Effect, Event, Host, SyncTarget};
 use crate::losses::LoggedLosses;
 use crate::runner::{forward_subscriptions, log_error};
@@ -47,6 +45,8 @@ pub(crate) struct Standalone {
     pub(crate) stream: Box<Stream>,
     /// Consumers that have files and cannot run, each with the reason.
     pub(crate) offline_consumers: BTreeMap<String, String>,
+    /// The configuration that is on disk, and not in force yet.
+    pub(crate) written: Option<ConfigWritten>,
     /// Whether its subjects lead to it, and its mirror or sources run.
     is_started: bool,
     syncs: Syncs,
@@ -128,6 +128,7 @@ impl Standalone {
         Box::new(Self {
             stream,
             offline_consumers: BTreeMap::new(),
+            written: None,
             is_started: false,
             syncs: Syncs::default(),
             unreported: None,
@@ -291,16 +292,17 @@ impl Standalone {
 
     /// Writes another configuration and puts it in force. After an error, the old one stays.
     pub(crate) fn update(&mut self, config: &StreamConfig, host: &mut impl Host) -> Result<(), ApiError> {
-        let (old, created, storage) = (Arc::clone(self.stream.shared_config()), self.stream.created(), host.storage());
-        let (directory, account) = (storage.directory.with_durability(storage.durability), host.names().0.to_owned());
-        let write = |config: &StreamConfig| match config.storage {
-            StorageType::Memory => Ok(()),
-            StorageType::File => directory.update_stream(&account, &old.name, &stream_meta(config, created)),
-        };
-        write(config).map_err(|error| ErrorCode::StreamUpdate.because(error))?;
+        let (old, created) = (Arc::clone(self.stream.shared_config()), self.stream.created());
+        if self.written.take().is_none_or(|written| *written.0 != *config) {
+            drop(ConfigWrite::of(config, created, host).map(ConfigWrite::run).transpose()?);
+        }
         if let Err(error) = self.changing().update(config.clone(), &mut host.context()) {
-            if let Err(error) = write(&old) {
-                tracing::error!("JetStream stream '{account} > {}' has a new configuration on disk: {error}", old.name);
+            if let Some(Err(error)) = ConfigWrite::of(&old, created, host).map(ConfigWrite::run) {
+                let (account, name) = host.names();
+                tracing::error!(
+                    "JetStream stream '{account} > {name}' has a new configuration on disk: {}",
+                    error.description
+                );
             }
             return Err(error);
         }
@@ -310,20 +312,18 @@ impl Standalone {
     }
 
     /// Creates a consumer with its files. They are durable after the next commit of the journal.
-    pub(crate) fn add_consumer(&mut self, config: ConsumerConfig, host: &mut impl Host) -> Result<(), ApiError> {
-        let (storage, name, created) = (host.storage(), config.name.clone(), host.context().now.wall);
-        let of_stream = self.stream.config();
-        let durability = store_config(of_stream, storage.is_encrypted, storage.durability).durability;
-        let of_store = consumer_store_config(&config, durability);
-        // Mirrors and sources create their consumers again after a restart.
-        let store: Box<dyn ConsumerStore> =
-            if config.mem_storage || config.direct || of_stream.storage == StorageType::Memory {
-                Box::new(MemoryConsumerStore::new(of_store))
-            } else {
-                let location = storage.directory.consumer_location(host.names().0, &of_stream.name, &name);
-                let made = storage.directory.create_consumer(location, of_store, &consumer_meta(&config, created));
-                Box::new(made.map_err(|error| ErrorCode::ConsumerStoreFailed.because(error))?)
-            };
+    pub(crate) fn add_consumer(&mut self, mut new: NewConsumer, host: &mut impl Host) -> Result<(), ApiError> {
+        if let Some(creation) = ConsumerCreation::of(&new, self.stream.config(), host) {
+            creation.run(&mut new)?;
+        }
+        let (created, store): (_, Box<dyn ConsumerStore>) = match new.files.take() {
+            Some((created, files)) => (created, Box::new(files)),
+            None => {
+                let in_memory = MemoryConsumerStore::new(new.store_config(self.stream.config(), host));
+                (host.context().now.wall, Box::new(in_memory))
+            }
+        };
+        let (name, config) = (new.config.name.clone(), new.config);
         // It may deliver everything at once, and nothing may follow.
         host.perform(Effect::MaintainAt(created + MAINTENANCE_DELAY));
         let (stream, context) = (self.changing(), &mut host.context());

@@ -193,6 +193,28 @@ fn a_restore_reserves_the_name_until_its_server_reports_or_restarts() {
 }
 
 #[test]
+fn a_restore_is_finished_only_when_the_meta_leader_has_responded() {
+    let mut network = Network::running(3, 9);
+    let leader = network.leader();
+    let mut on_followers = 0;
+    for name in ["A", "B", "C", "D", "E", "F"] {
+        let reserved = network.request(Request::Restore(stream_request(config(name, 1)))).unwrap();
+        let (receiver, stream) = (network.slot(reserved.responder.unwrap()).unwrap(), reserved.streams[0].id);
+        assert!(!network.process(receiver).meta.has_finished_restore(stream));
+        network.process(receiver).meta.report(stream, StreamReport::Restored);
+        network.until("the end of the restore", |it| it.process(receiver).meta.has_finished_restore(stream));
+        assert_eq!(network.record(name).phase, Phase::Running);
+        if receiver != leader {
+            // The receiver's own metadata is not enough while a report has no response.
+            network.process(receiver).meta.report(stream, StreamReport::Restored);
+            assert!(!network.process(receiver).meta.has_finished_restore(stream));
+            on_followers += 1;
+        }
+    }
+    assert!(on_followers > 0);
+}
+
+#[test]
 fn the_meta_leader_steps_down_as_placement_says() {
     let mut network = Network::running(3, 10);
     let prefer = |name: String| Request::StepDown(Some(Placement { preferred: name, ..Placement::default() }));

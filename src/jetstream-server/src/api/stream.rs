@@ -157,8 +157,9 @@ pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> 
     let _creating = account.lock_changes()?;
     let config = account.admit(name, |admission| admission.update(&request, name))?;
     let owner = find(call.api.cluster(), account, name)?;
-    let _changing = owner.lock_changes();
+    let changing = owner.lock_changes();
     check_consumers(call, &owner, &config)?;
+    changing.write_config(&owner, &config, call.batch)?;
     let receipt = owner.command(call.batch, |runner, shell| runner.update(&config, shell)).ok_or_else(not_found)??;
     call.api.announce_stream(call.batch, call.state(), name, Action::Modify);
     let body = StreamUpdated { info: Some(described(call, &owner)?) };

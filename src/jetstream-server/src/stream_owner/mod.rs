@@ -25,7 +25,8 @@ use clock::Timestamp;
 use jetstream::{InputKind, Stream, StreamContext, TraceResult};
 use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StreamConfig};
 use jetstream_node::{
-    Answer, Availability, Fate, Host, MaintenanceStep, Progress, Receipt, RunnerInput, StreamRunner, Tenure,
+    Answer, Availability, Fate, Host, MaintenanceStep, NewConsumer, Progress, Receipt, RunnerInput, StreamRunner,
+    Tenure,
 };
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec};
 use monitor_api::message_trace::TraceEvent;
@@ -74,6 +75,25 @@ struct Running {
 pub(crate) struct Changing<'a> {
     tenure: Tenure,
     _guard: MutexGuard<'a, ()>,
+}
+
+impl Changing<'_> {
+    /// Writes the configuration of the update that follows, outside the claim, so that messages do not wait for its syncs.
+    ///
+    /// # Errors
+    /// As [`jetstream_node::ConfigWrite::run`].
+    pub(crate) fn write_config(
+        &self,
+        owner: &StreamOwner,
+        config: &StreamConfig,
+        batch: &mut Batch,
+    ) -> Result<(), ApiError> {
+        if let Some(write) = owner.query(batch, |runner, shell| runner.start_config_write(config, shell)).flatten() {
+            let written = write.run()?;
+            owner.query(batch, |runner, _| runner.handle_config_written(written));
+        }
+        Ok(())
+    }
 }
 
 /// A stream, its inbox, and what it needs of the server.
@@ -449,13 +469,21 @@ impl StreamOwner {
         batch: &mut Batch,
         then: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
     ) -> Result<(T, Receipt), ApiError> {
-        self.command(batch, |runner, shell| runner.add_consumer((config, changing.tenure), shell, then))
+        let mut new = NewConsumer::from((config, changing.tenure));
+        if let Some(creation) = self.query(batch, |runner, shell| runner.start_consumer_creation(&new, shell)).flatten()
+        {
+            creation.run(&mut new)?;
+        }
+        self.command(batch, |runner, shell| runner.add_consumer(new, shell, then))
             .unwrap_or_else(|| Err(ErrorCode::StreamNotFound.error()))
     }
 
     /// See [`StreamRunner::follow`].
     pub(crate) fn follow(&self, spec: &StreamSpec, batch: &mut Batch) -> Result<(), String> {
-        let _changing = self.lock_changes();
+        let changing = self.lock_changes();
+        if spec.is_standalone && spec.config != self.config() {
+            changing.write_config(self, &spec.config, batch).map_err(|error| error.description)?;
+        }
         self.repeat(batch, |runner, shell| runner.follow(spec, shell)).unwrap_or(Ok(()))
     }
 

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, SystemVerb};
+use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
 use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{ClusterMetadata, StreamRecord};
 use jetstream_node::{ClusterView, Responder, Routing};
