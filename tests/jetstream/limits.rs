@@ -56,9 +56,9 @@ fn backup(messages: u64, consumers: usize) -> Vec<u8> {
 fn restore(client: &mut Client, (storage, replicas): (&str, u8), backup: &[u8]) -> Result<Option<u64>> {
     let request = json!({ "config": { "name": "S", "storage": storage, "num_replicas": replicas }, "state": {} });
     let started = client.api("STREAM.RESTORE.S", &request)?;
-    let subject = started["deliver_subject"].as_str().map(str::to_owned).ok_or_else(|| started.to_string())?;
-    client.request(&subject, &[], backup)?;
-    Ok(code(&client.request(&subject, &[], b"")?.json()))
+    let subject = started["deliver_subject"].as_str().unwrap_or_else(|| panic!("{started}"));
+    client.request(subject, &[], backup)?;
+    Ok(code(&client.request(subject, &[], b"")?.json()))
 }
 
 #[test]
