@@ -40,11 +40,16 @@ impl TraceCollector {
     }
 
     /// Whether every report that another one announces has come.
+    ///
+    /// A report can overtake that of the server before it, which announces it. Counting alone would then take the one for the
+    /// other. Hop `1.2` is announced by hop `1`.
     #[must_use]
     pub fn is_complete(&self) -> bool {
         let announced = |report: &MessageTraceEvent| u64::from(report.hops);
         let expected: u64 = self.root.iter().chain(self.by_hop.values()).map(announced).sum();
-        self.root.is_some() && self.by_hop.len() as u64 >= expected
+        let is_announced =
+            |hop: &String| hop.rsplit_once('.').is_none_or(|(before, _)| self.by_hop.contains_key(before));
+        self.root.is_some() && self.by_hop.len() as u64 >= expected && self.by_hop.keys().all(is_announced)
     }
 
     /// Joins the reports; `None` when the first server's is missing.
@@ -92,6 +97,17 @@ mod tests {
             let next = tree.egresses().next().and_then(|egress| egress.link.as_deref()).expect("linked");
             assert_eq!(next.server.name, "B");
             assert_eq!(next.egresses().next().map(|egress| egress.subscription.as_str()), Some("a"));
+        }
+    }
+
+    #[test]
+    fn a_report_that_overtakes_the_one_before_it_does_not_complete_the_trace() {
+        let third = SECOND.replace(r#"["1"]"#, r#"["1.1"]"#);
+        let second = SECOND.replace(r#""events""#, r#""hops":1,"events""#);
+        let mut collector = TraceCollector::default();
+        for (report, is_complete) in [(FIRST, false), (third.as_str(), false), (second.as_str(), true)] {
+            collector.add(report.as_bytes()).expect("a report");
+            assert_eq!(collector.is_complete(), is_complete, "{report}");
         }
     }
 
