@@ -59,16 +59,17 @@ fn failed_logins_are_told_to_operators() -> Result<()> {
     compare(|server| {
         let mut told = Told::new();
         let mut system = listener(server, "$SYS.SERVER.*.CLIENT.AUTH.ERR")?;
-        system.send("SUB $SYS.ACCOUNT.$G.DISCONNECT 3\r\n")?;
+        // nats-server publishes the two events of a failed login in either order.
+        let mut closings = listener(server, "$SYS.ACCOUNT.$G.DISCONNECT")?;
         let mut peer = server.open()?;
         peer.info()?;
         peer.send("CONNECT {\"user\":\"a\",\"pass\":\"wrong\",\"name\":\"thief\"}\r\n")?;
         take(&mut told, &mut system, "$SYS.SERVER.<ID>.CLIENT.AUTH.ERR")?;
-        take(&mut told, &mut system, "$SYS.ACCOUNT.$G.DISCONNECT")?;
+        take(&mut told, &mut closings, "$SYS.ACCOUNT.$G.DISCONNECT")?;
         let mut silent = server.open()?;
         silent.info()?;
         drop(silent);
-        take(&mut told, &mut system, "$SYS.ACCOUNT.$G.DISCONNECT")?;
+        take(&mut told, &mut closings, "$SYS.ACCOUNT.$G.DISCONNECT")?;
         Ok(told)
     })
 }
