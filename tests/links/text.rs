@@ -1,8 +1,7 @@
 //! No text that a user controls leaves its word, on any connection.
 //!
 //! Each string of each request, backup and record gets each hostile ending in turn. Clients on all servers read strictly, and no
-//! connection between servers may close. Every ending has `LEAK` after the hostile byte, so a word that starts with it has left
-//! its place.
+//! connection between servers may close.
 
 use std::net::SocketAddr;
 
@@ -10,13 +9,11 @@ use clock::Timestamp;
 use serde_json::{Value, json};
 use store::StoredMessage;
 use store_backup::BackupWriter;
-use support::{Client, Peer, retry};
+use support::{Client, Peer, Stream, hostile_variants as variants, read_strictly, retry};
 
 use crate::client::{delivered, sync};
 use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
 use crate::network::{Network, Node, eventually, patience, run};
-
-const ENDINGS: [&str; 6] = [" LEAK", "\tLEAK", "\rLEAK", "\nLEAK", "\0LEAK", " 0\r\n\r\nRMSG TWO LEAK"];
 
 const WITH_JETSTREAM: &str = "
     accounts {
@@ -28,21 +25,6 @@ const WITH_JETSTREAM: &str = "
 
 const LOGIN: &str = r#","user":"one","pass":"pw""#;
 
-/// Copies of `value` in which one string or one key with a dot has a hostile ending. Equal strings change together, since names
-/// must agree in several places.
-fn variants(value: &Value) -> Vec<Value> {
-    let json = value.to_string();
-    let parts: Vec<&str> = json.split('"').collect();
-    let is_chosen = |at: &usize| !parts[at + 1].starts_with(':') || parts[*at].contains('.');
-    let mut texts: Vec<&str> = (1..parts.len()).step_by(2).filter(is_chosen).map(|at| parts[at]).collect();
-    texts.sort_unstable();
-    texts.dedup();
-    let changed =
-        |text: &str, ending| json.replace(&format!("\"{text}\""), &json!(format!("{text}{ending}")).to_string());
-    let all = texts.iter().flat_map(|text| ENDINGS.map(|ending| changed(text, ending)));
-    all.map(|json| serde_json::from_str(&json).unwrap()).collect()
-}
-
 /// A client that subscribes to everything, and to the deliver subject `out`.
 struct Watcher {
     peer: Peer,
@@ -50,8 +32,7 @@ struct Watcher {
 }
 
 impl Watcher {
-    fn new(address: SocketAddr, user: &'static str) -> Self {
-        let mut peer = Peer::open(address).unwrap();
+    fn new(mut peer: Peer, user: &'static str) -> Self {
         peer.set_patience(patience());
         peer.handshake(&format!(r#"{{"verbose":false,"headers":true,"user":"{user}","pass":"pw"}}"#)).unwrap();
         peer.send("SUB > 1\r\nSUB out 1b\r\nPING\r\n").unwrap();
@@ -61,24 +42,49 @@ impl Watcher {
 
     /// Checks every line up to the message `end`.
     fn check(&mut self) {
+        for line in read_strictly(&mut self.peer) {
+            assert!(self.user != "two" || !line.contains("LEAK") && !line.contains("$JS"), "{line:?}");
+        }
+    }
+}
+
+/// An MQTT client of the account ONE that subscribes to everything.
+struct MqttWatcher(Peer);
+
+impl MqttWatcher {
+    fn new(address: SocketAddr) -> Self {
+        let mut watcher = Self(Peer::open(address).unwrap());
+        watcher.0.set_patience(patience());
+        let connect = [mqtt_text("MQTT"), vec![4, 0xc2, 0, 0], ["watcher", "one", "pw"].map(mqtt_text).concat()];
+        watcher.0.send(mqtt_packet(0x10, &connect.concat())).unwrap();
+        assert_eq!(watcher.read(), (0x20, vec![0, 0]));
+        watcher.0.send(mqtt_packet(0x82, &[&[0, 1], &mqtt_text("#")[..], &[0]].concat())).unwrap();
+        assert_eq!(watcher.read(), (0x90, vec![0, 1, 0]));
+        watcher
+    }
+
+    /// Returns the first byte and the body of the next packet.
+    fn read(&mut self) -> (u8, Vec<u8>) {
+        let (first, mut length) = (self.0.read_exactly(1).unwrap()[0], 0);
+        for shift in [0, 7, 14, 21] {
+            let byte = self.0.read_exactly(1).unwrap()[0];
+            length |= usize::from(byte & 0x7f) << shift;
+            if byte < 0x80 {
+                break;
+            }
+        }
+        (first, self.0.read_exactly(length).unwrap())
+    }
+
+    /// Checks every packet up to the message `end`. MQTT obliges a client to disconnect if a topic contains NUL.
+    fn check(&mut self) {
         loop {
-            let line = self.peer.read_until(b"\r\n").unwrap();
-            let line = String::from_utf8_lossy(&line[..line.len() - 2]).into_owned();
-            let words: Vec<&str> = line.split(' ').collect();
-            let numbers = match words[0] {
-                "PING" | "INFO" => continue,
-                "MSG" => 1,
-                "HMSG" => 2,
-                _ => panic!("a line of its own: {line:?}"),
-            };
-            assert!((3..=4).contains(&(words.len() - numbers)) && words[2].starts_with('1'), "{line:?}");
-            assert!(!line.contains(['\t', '\r', '\n']) && !line.contains(" LEAK"), "{line:?}");
-            let body = self.peer.read_exactly(words[words.len() - 1].parse::<usize>().unwrap() + 2).unwrap();
-            assert!(body.ends_with(b"\r\n"), "{line:?}");
-            if words[1] == "end" {
+            let (first, body) = self.read();
+            let topic = std::str::from_utf8(&body[2..][..usize::from(u16::from_be_bytes([body[0], body[1]]))]).unwrap();
+            assert!(first & 0xf0 == 0x30 && !topic.contains(['\0', '\r', '\n']), "{first:#x} {topic:?}");
+            if topic == "end" {
                 return;
             }
-            assert!(self.user != "two" || !line.contains("LEAK") && !line.contains("$JS"), "{line:?}");
         }
     }
 }
@@ -218,7 +224,6 @@ impl Tenant {
     }
 
     fn uses_mqtt(&mut self) {
-        eventually("MQTT has its streams", Some(0), || self.mqtt_visit(&json!({}), b"").get(3).copied());
         let texts = json!({
             "id": "device", "will": "will", "topic": "t", "response": "r", "type": "text", "name": "k", "value": "v",
             "filter": "f", "group": "g",
@@ -305,10 +310,11 @@ fn connection_ids(node: &Node) -> Vec<String> {
 fn start(network: &Network) -> [Node<'_>; 4] {
     let jetstream = "jetstream { store_dir: \"@DIR@\", sync_interval: \"1m\" }";
     let mqtt = "mqtt { listen: \"<mqtt>\", js_api_timeout: \"60s\", stream_replicas: 1 }";
+    let websocket = "websocket { listen: \"<ws>\", no_tls: true, handshake_timeout: \"60s\" }";
     let gateways = gateway("C", &[("G", "G")], "");
     let g = network.start("G", &[ACCOUNTS, &gateway("G", &[("C", "A")], "")]);
     let a = network.start("A", &[WITH_JETSTREAM, jetstream, &cluster("C", &["B"], ""), &gateways, &hub(""), mqtt]);
-    let b = network.start("B", &[WITH_JETSTREAM, jetstream, &cluster("C", &["A"], ""), &gateways]);
+    let b = network.start("B", &[WITH_JETSTREAM, jetstream, &cluster("C", &["A"], ""), &gateways, websocket]);
     let remotes = ["one", "two"].map(|user| remote(user, "A", &format!("account: {}", user.to_uppercase())));
     let l = network.start("L", &[ACCOUNTS, &spoke(&remotes)]);
     a.await_peer(Kind::Route);
@@ -328,10 +334,14 @@ fn hostile_bytes_in_any_text_of_a_user_stay_in_their_word() {
             if created["error"].is_null() { Ok(()) } else { Err(created.to_string().into()) }
         })
         .unwrap();
-        let mut watchers = vec![Watcher::new(address("A"), "sys")];
+        eventually("MQTT has its streams", Some(0), || tenant.mqtt_visit(&json!({}), b"").get(3).copied());
+        let mut mqtt_watcher = MqttWatcher::new(tenant.mqtt);
+        let upgraded = Stream::connect(network.address("B.ws")).unwrap().into_websocket("/", "").unwrap();
+        let websocket = Peer::over(upgraded, network.address("B.ws"));
+        let mut watchers = vec![Watcher::new(Peer::open(address("A")).unwrap(), "sys"), Watcher::new(websocket, "one")];
         for (node, name) in nodes.iter().zip(["A", "B", "G", "L"]) {
             for user in ["one", "two"] {
-                watchers.push(Watcher::new(address(name), user));
+                watchers.push(Watcher::new(Peer::open(address(name)).unwrap(), user));
                 nodes[..2].iter().for_each(|from| sync(&from.client(user), &node.client(user)));
             }
         }
@@ -351,6 +361,7 @@ fn hostile_bytes_in_any_text_of_a_user_stay_in_their_word() {
             client.flush();
         }
         watchers.iter_mut().for_each(Watcher::check);
+        mqtt_watcher.check();
         assert_eq!(nodes.each_ref().map(|node| node.remote_interest("LEAK").len()), [0; 4]);
     });
 }

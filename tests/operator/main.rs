@@ -7,6 +7,7 @@ mod commands;
 mod logins;
 mod resolvers;
 mod stores;
+mod text;
 mod tokens;
 
 use std::time::Duration;

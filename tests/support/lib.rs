@@ -19,6 +19,7 @@
 //! | `mount.rs` | a disk whose power can be cut |
 //! | `skip.rs` | tests that this machine cannot run |
 //! | `damage.rs` | random damage to a file |
+//! | `hostile_text.rs` | texts that try to leave their word in a protocol line |
 //! | `proxy.rs` | a proxy that breaks, delays or holds connections |
 //! | `stream.rs` | a socket, plain or with TLS on it |
 //! | `tls.rs` | a throw-away certificate authority and client settings |
@@ -31,6 +32,7 @@ mod client;
 mod cluster;
 mod damage;
 mod error;
+mod hostile_text;
 mod http;
 mod implementation;
 mod jwt;
@@ -54,6 +56,7 @@ pub use client::Client;
 pub use cluster::{Cluster, ClusterLaunch};
 pub use damage::damage_file;
 pub use error::{Error, Result};
+pub use hostile_text::{hostile_variants, read_strictly};
 pub use http::{HttpResponse, http_get, http_get_tls};
 pub use implementation::{Implementation, released_server};
 pub use jwt::{base64url, sign_jwt};
