@@ -242,7 +242,7 @@ pub fn decompress_stream(stream: &[u8], len_max: usize) -> Result<Vec<u8>, Forma
 }
 
 /// Whether chunks of this kind hold nothing of the content. The format lets readers skip every kind from 0x80 on, but those
-/// that nobody writes are chunks of content with a flipped bit.
+/// that no encoder writes are chunks of content with a flipped bit.
 pub const fn is_filler(kind: u8) -> bool {
     matches!(kind, CHUNK_INDEX | CHUNK_PADDING)
 }

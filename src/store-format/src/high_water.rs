@@ -58,7 +58,7 @@ pub struct HighWater {
 }
 
 impl HighWater {
-    /// Whether it tells something of a store that ends with a message, or with none.
+    /// Whether it applies to a store that ends with the given message, or has none.
     ///
     /// Times do not go back, so a record that is younger than the mark and has a lower sequence shows that another server
     /// went on from an earlier point: then the mark means nothing.

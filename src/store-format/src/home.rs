@@ -12,7 +12,7 @@ use crate::record::Record;
 const NEAR: u64 = 256;
 /// So are numbers that no file has, but no more of them than this.
 const GAPS_MAX: usize = 1024;
-/// The first records tell, so that damage to one of them doesn't hide the number: those that begin in so many bytes.
+/// All records that begin in this many bytes are tried, so that damage to one of them doesn't hide the number.
 const TRIED_LEN: usize = 4096;
 
 /// Whether one of the first records of a block, decrypted and decompressed, is valid under a number.

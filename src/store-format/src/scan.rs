@@ -53,7 +53,7 @@ pub fn ends_within_record(damaged: &[u8]) -> bool {
 
 /// How many damaged messages at the end of a block had been written to their end. Their sequences follow those before.
 ///
-/// Whoever is stopped while writing leaves a record that is cut off, or zeros where pages of the file never reached the device:
+/// A process that is stopped while writing leaves a record that is cut off, or zeros where pages of the file never reached the device:
 /// nothing of that was acknowledged. A record that is there in its full length without zeros has been damaged since, and so has one
 /// that is valid but for its length. `on_disk` are the same bytes as the file has them, since an encrypted file has its zeros there.
 #[must_use]
@@ -155,7 +155,7 @@ impl<'a> Scanner<'a> {
 
     /// Where to go on by the damaged record's own length, if a valid record or the end of the block is there.
     ///
-    /// A damaged length may lead over good records too: then the first of them is the place. They are told from
+    /// A damaged length may lead over good records too: then the first of them is the place. They differ from
     /// records that lie inside a payload by their chain, which ends exactly where the length leads.
     fn after_own_length(&mut self, offset: usize) -> Option<usize> {
         let (_, len) = Record::frame(self.bytes.get(offset..)?).ok()?;

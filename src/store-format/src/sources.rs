@@ -14,7 +14,7 @@ pub struct SourceEntry {
     pub name: Vec<u8>,
     /// The last sequence that was taken from it.
     pub seq: u64,
-    /// The identity of the source stream, so that one made anew under the same name is noticed.
+    /// The identity of the source stream, so that one created again under the same name is noticed.
     pub identity: Vec<u8>,
 }
 

@@ -21,7 +21,7 @@ const LOCK: &str = "lock";
 /// How long the text in it may be.
 const HOLDER_LEN_MAX: u64 = 4096;
 
-/// Somebody who has a store open.
+/// A process that has a store open.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Holder {
     /// The lock is held; the text names who took it.
@@ -57,11 +57,11 @@ impl fmt::Display for Holder {
 pub struct Survey {
     /// Who has it open.
     pub holders: Vec<Holder>,
-    /// Why it isn't sure that nobody has.
+    /// Why the list may be incomplete.
     pub doubt: Option<String>,
 }
 
-/// Looks for everybody who uses the store in `jetstream`; `own` is the directory of ours beside it.
+/// Looks for all processes that use the store in `jetstream`; `own` is the directory of ours beside it.
 #[must_use]
 pub fn survey(own: &Path, jetstream: &Path) -> Survey {
     let mut survey = Survey::default();
@@ -92,8 +92,8 @@ pub fn survey(own: &Path, jetstream: &Path) -> Survey {
     survey
 }
 
-/// Looks for a running server that has the store in `jetstream`. Others may read it while a server begins to use it, and what can't
-/// be told keeps none from starting.
+/// Looks for a running server that has the store in `jetstream`. Others may read it while a server begins to use it, and a failed
+/// check does not prevent a start.
 #[must_use]
 pub fn other_server(own: &Path, jetstream: &Path) -> Option<Holder> {
     let configured = || {
@@ -104,10 +104,10 @@ pub fn other_server(own: &Path, jetstream: &Path) -> Option<Holder> {
     lock_holder(own).or_else(configured)
 }
 
-/// Takes the lock of a store for this process until it is dropped; `who` is what others are told.
+/// Takes the lock of a store for this process until it is dropped; `who` describes it to other processes.
 ///
 /// # Errors
-/// Somebody else has it ([`disk::Error::is_locked`]), or the directory can't be written.
+/// Another process has it ([`disk::Error::is_locked`]), or the directory can't be written.
 pub fn hold(own: &Path, who: &str) -> Result<DirLock, disk::Error> {
     DirLock::acquire(&RealDisk, own, LOCK, &format!("{who}, process {}", std::process::id()))
 }

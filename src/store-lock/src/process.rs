@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::is_same;
 
-/// Where servers put a store if they are not told, below the folder of temporary files.
+/// The default store directory of servers, below the directory for temporary files.
 const DEFAULT_DIR: &str = "nats/jetstream";
 
 /// A running process.
@@ -54,7 +54,7 @@ impl Process {
     /// Whether it is a NATS server that keeps its store in this `jetstream` directory.
     ///
     /// # Errors
-    /// It is a server, and why that can't be told.
+    /// It is a server, and its store cannot be determined for this reason.
     pub(crate) fn is_server_of(&self, jetstream: &Path) -> Result<bool, String> {
         let Some(started) = self.server() else { return Ok(false) };
         let dirs = match started.store_dirs() {

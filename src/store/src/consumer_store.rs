@@ -97,8 +97,8 @@ pub enum ConsumerRefusal {
 ///
 /// One owner calls it. A change gets a [`Position`] when it is made and is durable once [`ConsumerStore::durable`] has
 /// reached that: [`ConsumerStore::start_sync`] says what to sync, anyone may run it, and
-/// [`ConsumerStore::handle_synced`] takes the outcome. [`ConsumerStore::state`] is the assigned state: whoever tells
-/// the outside about a change waits for its position. After a crash the state is that of some position between the
+/// [`ConsumerStore::handle_synced`] takes the outcome. [`ConsumerStore::state`] is the assigned state: a caller that reports
+/// a change to a client waits for its position. After a crash the state is that of some position between the
 /// durable and the assigned one. A change that is refused leaves the state as it was, and one without effect returns
 /// the position of the newest change, so that waiting for it is always right.
 pub trait ConsumerStore: std::fmt::Debug + Send {

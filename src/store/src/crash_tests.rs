@@ -24,7 +24,7 @@ const STEPS: u64 = 40;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Fate {
-    /// Nobody asked for its removal.
+    /// Its removal was not requested.
     Kept,
     /// It may be gone or not: a removal is under way, or a limit may have taken it.
     Open,
@@ -122,7 +122,7 @@ impl Witness {
         // Neither what is there to stay, nor what was being removed.
         let was_durable = |seq: u64| self.entries.get(&seq).is_some_and(|entry| entry.stored <= self.durable);
         assert!(!store.lost().seqs.iter().any(was_durable), "{what}: {}", describe(store));
-        // What was torn at the very end was never acknowledged, so nobody has lost it.
+        // What was torn at the very end was never acknowledged, so it does not count as lost.
         let last = store.catalog().blocks().back().expect("there is always one");
         let end = last.content.as_ref().map_or(0, |content| content.bytes().len() as u64);
         let is_end = |(block, offset, len): &(u64, u64, u64)| *block == last.number && offset + len == end;

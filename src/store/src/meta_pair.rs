@@ -92,7 +92,7 @@ pub enum MetaProblem {
         /// What the system said.
         reason: String,
     },
-    /// `meta.sum` does not fit `meta.inf`, and there is no second copy that would tell which is right.
+    /// `meta.sum` does not fit `meta.inf`, and there is no second copy that would show which is right.
     #[error("meta.sum does not fit meta.inf")]
     Mismatch,
     /// There is a `meta.key`, so that the store is encrypted, and no key is configured.
@@ -259,7 +259,7 @@ impl MetaPair {
     }
 
     /// Brings what was read under the current server key: a plain pair is sealed, a key under the previous server key
-    /// is wrapped anew. Returns the key of the other sealed files. Without configured keys nothing changes.
+    /// is wrapped again. Returns the key of the other sealed files. Without configured keys nothing changes.
     ///
     /// # Errors
     /// The disk fails or is full: the old form or the new is there, or a mixture that [`MetaPair::read`] reads.
@@ -628,7 +628,7 @@ mod tests {
             assert!(meta.is_restored && pair_of_k.repair().expect("there is space"), "{damaged:?}");
             assert_eq!((meta.json, disk.contents(&path)), (b"{\"name\":\"S\"}".to_vec(), Some(whole.clone())));
         }
-        // Another server has sealed it anew, so the copy is that of before.
+        // Another server has sealed it again, so the copy is that of before.
         let key = pair_of_k.read().expect("the disk works").expect("it is whole").key.expect("it is sealed");
         disk.insert(&path, &key.to_file(&ServerKey::new("new"), "A", "S").expect("it seals"));
         let before = disk.files();

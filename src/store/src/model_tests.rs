@@ -148,7 +148,7 @@ fn change<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rn
     sync(store);
 }
 
-/// What a store that waits for no device leaves to somebody else, while something happens to it.
+/// Runs the maintenance sync of a store that waits for no device, while the store changes.
 fn maintain_aside<B: Backing>(store: &mut BlockStore<B>, model: &mut Model, rng: &mut Rng, now: Timestamp) {
     let wants_state = rng.below(3) == 0;
     let Some(request) = store.start_maintenance_sync(now, wants_state).expect("the disk works") else { return };
@@ -456,7 +456,7 @@ fn a_store_larger_than_its_cache_does_what_the_model_does() {
         for step in 0..600 {
             append(&mut store, &mut model, &mut rng, Timestamp::from_nanos(step * SECOND));
         }
-        // Whoever has searched by subject once keeps what subjects hash to.
+        // After the first search by subject, the store keeps the hashes of subjects.
         compare(&mut store, &model, &mut rng);
         for step in 600..800 {
             let now = Timestamp::from_nanos(step * SECOND);

@@ -7,7 +7,7 @@ const FILE_NAME_LEN_MAX: usize = 255;
 /// What a name has behind it while the file is replaced.
 const TEMPORARY: &str = ".tmp";
 
-/// The name of a file: `name` with an ending. A name that is too long for that is cut; a digest of all of it tells it from others.
+/// The name of a file: `name` with an ending. A name that is too long for that is cut; a digest of all of it keeps it unique.
 pub(crate) fn own_name(name: &str, ending: &str) -> String {
     let room = FILE_NAME_LEN_MAX - TEMPORARY.len() - ending.len();
     if name.len() <= room {

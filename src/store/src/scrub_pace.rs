@@ -8,7 +8,7 @@ use clock::Moment;
 ///
 /// Two rules, of which the later moment counts: steps are spread over the round, in which every byte is to be verified
 /// once, and between two steps there is a pause that keeps the work below its share of one core. A server whose stores
-/// are too large for both takes longer for a round; [`ScrubPace::expected_round`] tells.
+/// are too large for both takes longer for a round; see [`ScrubPace::expected_round`].
 ///
 /// The owner asks [`ScrubPace::due_at`], calls [`crate::StreamStore::scrub`] of one stream after the other with
 /// [`ScrubPace::STEP_LEN`], and reports each step to [`ScrubPace::handle_step`]. It asks again now and then while it waits,

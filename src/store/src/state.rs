@@ -31,9 +31,9 @@ pub struct StreamState {
 /// Messages that damage took.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lost {
-    /// Their sequences, as far as they can be told.
+    /// Their sequences, as far as they are known.
     pub seqs: SequenceSet,
-    /// Whether some of them may have been deleted before: a block was cut, and nothing tells what was in the rest.
+    /// Whether some of them may have been deleted before: a block was cut, and the content of the rest is unknown.
     pub is_upper_bound: bool,
     /// Bytes that belong to no valid record. They are kept.
     pub bytes: u64,
@@ -42,7 +42,7 @@ pub struct Lost {
     /// Messages that are there, but on another subject than they were stored on: its length was damaged, which no checksum
     /// covers. The scrub finds them.
     pub misplaced: SequenceSet,
-    /// Damaged blocks that were written anew without the damage; their old files are kept beside the store.
+    /// Damaged blocks that were rewritten without the damage; their old files are kept beside the store.
     pub mended_blocks: u64,
     /// Files of blocks that had the numbers of others, and got their own back. No message is lost by that.
     pub renamed_blocks: u64,

@@ -20,7 +20,7 @@ pub struct RemovedMessage {
     pub subject: Vec<u8>,
 }
 
-/// What there is to tell.
+/// The change of usage that is not reported yet.
 #[derive(Debug, Default)]
 pub(crate) struct Usage {
     change: UsageChange,
@@ -42,7 +42,7 @@ impl Usage {
         }
     }
 
-    /// Many messages went whose subjects nobody looked at.
+    /// Records the removal of many messages whose subjects were not read.
     pub(crate) fn removed_many(&mut self, msgs: u64, bytes: u64) {
         self.change.msgs -= msgs.cast_signed();
         self.change.bytes -= bytes.cast_signed();

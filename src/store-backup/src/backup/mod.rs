@@ -65,7 +65,7 @@ pub type ItemVisitor<'a> = dyn FnMut(BackupItem) -> Result<ControlFlow<()>> + 'a
 
 /// Reads a backup and hands over its items in order, to its end or until `visit` breaks.
 ///
-/// Nobody needs what lies behind the last item, but it is read, too: only then has every checksum been looked at.
+/// The bytes after the last item are read too, so that every checksum is verified.
 ///
 /// # Errors
 /// [`Error::Backup`] for bytes that are no backup, damaged or cut; what was handed over before is part of it. Errors of

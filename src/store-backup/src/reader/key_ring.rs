@@ -37,7 +37,7 @@ impl KeyRing {
         Some(DirectoryKeys { cipher: opened.key.cipher(), current, previous: None })
     }
 
-    /// The first key, with the cipher that servers use unless told otherwise.
+    /// The first key, with the cipher that servers use by default.
     pub fn first_as_configured(&self) -> Option<DirectoryKeys> {
         let current = self.keys.first()?.clone();
         Some(DirectoryKeys { cipher: Cipher::ChaCha, current, previous: None })

@@ -1,6 +1,6 @@
 //! [`Picture`]: which messages of a stream are live, from `index.db` if that fits the blocks, else from the blocks.
 //!
-//! An index that does not fit any more, but whose checksum is right, still tells which sequences were deleted when it
+//! An index that does not fit any more, but whose checksum is right, still records which sequences were deleted when it
 //! was written: sequences are never used twice, so what was deleted then is deleted now. Limits that removed messages
 //! since then leave nothing on disk; such messages count as live here until a server enforces the limits again.
 
@@ -19,7 +19,7 @@ use super::error::Result;
 use super::stream::{IndexFile, StreamReader};
 use super::survey::{SurveyedMessage, reach};
 
-/// Whether `index.db` tells the state of the stream.
+/// Whether `index.db` has the current state of the stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum IndexStatus {
     /// It does.
@@ -70,7 +70,7 @@ pub struct Totals {
     pub first_seq: u64,
     /// When that message was stored.
     pub first_time: Timestamp,
-    /// The highest sequence ever used, as far as the files tell.
+    /// The highest sequence ever used, according to the files.
     pub last_seq: u64,
     /// When it was used.
     pub last_time: Timestamp,
@@ -93,7 +93,7 @@ pub struct Picture {
     revived: SequenceSet,
     /// How far the stream had come, as its server has noted.
     high_water: Option<HighWater>,
-    /// What files beside the blocks tell of that; asked only if the index doesn't.
+    /// The last sequences that other files record; read only if the index is not current.
     witnesses: Vec<Witness>,
 }
 

@@ -270,7 +270,7 @@ impl StreamReader {
         Ok(None)
     }
 
-    /// A key of the stream that opens: its own, or that of a block. What is sealed anew is sealed as that was.
+    /// A key of the stream that opens: its own, or that of a block. A file that is sealed again uses the same settings.
     pub fn other_key(&self) -> Result<Option<Opened>> {
         match &self.meta.lock {
             Lock::Open(opened) => Ok(Some(opened.clone())),
@@ -283,7 +283,7 @@ impl StreamReader {
         Evidence::new(&self.dir, self.name()).read_high_water(self.disk())
     }
 
-    /// What the files beside the blocks tell of how far the stream had come.
+    /// Returns the last sequences that the files beside the blocks record.
     pub(super) fn witnesses(&self) -> Vec<Witness> {
         let open = |context: &str, file: &[u8]| Some(self.keys.open(&self.names.key_account, context, file)?.key);
         witnesses(&self.disk, &self.dir, self.name(), &open)

@@ -51,7 +51,7 @@ pub struct SurveyedMessage {
     pub offset: u32,
     /// The length of its record.
     pub len: u32,
-    /// What its subject hashes to; 0 if nobody wants to know.
+    /// The hash of its subject; 0 if the survey has no hasher.
     pub subject: u64,
     /// Whether its subject is not empty.
     pub has_subject: bool,
@@ -68,7 +68,7 @@ pub fn reach(highest: &mut (u64, Timestamp), (seq, time): (u64, Timestamp)) {
 }
 
 impl StreamReader {
-    /// Surveys blocks and hands over what each told, in the order of `numbers`. At most a few are in memory at once. Subjects
+    /// Surveys blocks and hands over the results, in the order of `numbers`. At most a few are in memory at once. Subjects
     /// are hashed if a hasher is given.
     ///
     /// # Errors

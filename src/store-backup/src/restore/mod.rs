@@ -33,7 +33,7 @@ pub struct Restore<'a> {
     pub account: &'a str,
     /// The JSON of the stream's `meta.inf`.
     pub meta: &'a [u8],
-    /// The stream's configuration with its name. Its limits are for whoever opens the stream to enforce.
+    /// The stream's configuration with its name. Its limits are enforced when the stream is opened.
     pub config: StoreConfig,
     /// The present time, when the consumers count as made.
     pub now: Timestamp,

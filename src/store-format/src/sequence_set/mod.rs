@@ -256,7 +256,7 @@ impl SequenceSet {
         full + partial
     }
 
-    /// The sequences, ascending. There may be very many; [`SequenceSet::ranges`] tells the same in fewer steps.
+    /// The sequences, ascending. There may be very many; [`SequenceSet::ranges`] returns them in fewer steps.
     pub fn iter(&self) -> impl Iterator<Item = u64> + '_ {
         self.ranges().flat_map(|(first, last)| first..=last)
     }

@@ -57,7 +57,7 @@ pub fn reclaimable(reader: &StreamReader, picture: &Picture) -> Result<Vec<Recla
     Ok(found)
 }
 
-/// Plans to write anew every block that is less than `live_percent_max` percent live, and the index.
+/// Plans to rewrite every block that is less than `live_percent_max` percent live, and the index.
 ///
 /// # Errors
 /// The disk fails, or a stream is locked.

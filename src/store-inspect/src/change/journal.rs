@@ -2,7 +2,7 @@
 //!
 //! `nats-rs/undo/ID/journal.jsonl` holds one JSON object a line: first a head, then one step each, synced before the
 //! step is done. What a step replaces or removes is copied to `nats-rs/undo/ID/N` before that. The last line is a status that
-//! all is done; behind it follows another when somebody begins to take the change back.
+//! all is done; another one is appended when an undo of the change begins.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -38,7 +38,7 @@ struct Head {
 }
 
 impl Head {
-    /// What the name of a change tells, see [`Journal::begin`].
+    /// Parses the name of a change, see [`Journal::begin`].
     fn of_name(id: &str) -> Self {
         let (stamp, title) = id.split_at_checked(STAMP_LEN).unwrap_or((id, ""));
         let title = title.strip_suffix(UNDONE).unwrap_or(title).trim_start_matches('-').to_owned();
@@ -162,7 +162,7 @@ impl Journal {
 
     fn note(&mut self, path: &Path, old: Option<&[u8]>, new: Option<&[u8]>) -> Result<()> {
         let file = self.root.relative(path);
-        // Somebody may have written it since the plan was checked.
+        // Another process may have written it since the plan was checked.
         if let Some(print) = self.inputs.remove(&file) {
             print.check(&self.root)?;
         }

@@ -23,7 +23,7 @@ const FILE_LEN_MAX: u64 = 1 << 30;
 
 /// Plans to seal all key files of streams, their consumers and the consensus groups with a new key.
 ///
-/// The keys of the files themselves stay, so that no message is written anew.
+/// The keys of the files themselves stay, so that no message is rewritten.
 ///
 /// # Errors
 /// A key file opens with none of the given keys, or the disk fails.
@@ -152,7 +152,7 @@ pub(super) fn decrypt(
         let consumer = ConsumerReader::open(root, entry, name, reader.keys())?;
         let Lock::Open(opened) = &consumer.meta().lock else { continue };
         if let StateFile::Decoded(state) = consumer.state()? {
-            // With the changes that are only in its log, which nobody can read when the key is gone.
+            // With the changes that are only in its log, which is unreadable without the key.
             journal.write(&consumer.path("o.dat"), &state.encode(now))?;
         } else if let Some(file) =
             read_or_none(reader.disk(), &consumer.path("o.dat"), FILE_LEN_MAX)?.filter(|file| !file.is_empty())

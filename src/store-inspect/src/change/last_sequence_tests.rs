@@ -47,7 +47,7 @@ fn assert_told(
     assert_eq!(seen.totals.map(|totals| totals.last_seq), Some(told.0), "{what}");
 }
 
-/// A copy of a killed store: nothing but its block tells how far it had come. The last of 20 messages is damaged or torn.
+/// A copy of a killed store: only its block records the last sequence. The last of 20 messages is damaged or torn.
 #[test]
 fn a_damaged_last_message_is_told_from_a_torn_one_and_no_sequence_is_given_twice() {
     type Harm = fn(&mut Vec<u8>);
@@ -101,7 +101,7 @@ fn deliver(disk: &SimDisk, stream_dir: &Path, consumer_seq: u64, stream_seq: u64
     disk.insert(&stream_dir.join("obs/C/o.dat"), &state.encode(NOW));
 }
 
-/// Nothing but a consumer's state tells that 18 messages were there; it had come to the eighteenth.
+/// Only a consumer's state shows that the stream had 18 messages: it has delivered the eighteenth.
 #[test]
 fn an_emptied_stream_goes_on_behind_what_its_consumers_were_delivered() {
     // Deliveries of the consumer, and what is the last sequence then.
@@ -123,7 +123,7 @@ fn an_emptied_stream_goes_on_behind_what_its_consumers_were_delivered() {
     }
 }
 
-/// After a purge, or where a server has set a consumer back, its file may still tell of more; what the stream says itself counts.
+/// After a purge, or where a server has set a consumer back, its file may name later sequences; the stream's own files count.
 #[test]
 fn a_consumer_that_is_behind_or_whose_stream_is_told_by_its_index_changes_nothing() {
     let (disk, location, config, _) = killed_stream(0);
@@ -135,7 +135,7 @@ fn a_consumer_that_is_behind_or_whose_stream_is_told_by_its_index_changes_nothin
     assert_eq!(served(&disk, &location, &config), (20, Vec::new()));
 }
 
-/// Without an index a lost file looks like one whose messages were deleted, unless nobody could delete them.
+/// Without an index a lost file looks like one whose messages were deleted, unless the stream forbids deletions.
 #[test]
 fn a_gap_in_blocks_and_sequences_is_noted_and_an_error_where_nothing_can_be_deleted() {
     let fixture = Fixture::unpack("go-store-plain");

@@ -173,7 +173,7 @@ pub(super) fn second_copies(
     }
     let keys = match read_meta(root, asset, keys)?.lock {
         Lock::Plain => None,
-        // Without the key it can't be told whether the files hold something newer.
+        // Without the key it is unknown whether the files hold something newer.
         Lock::Locked => return Ok(Vec::new()),
         Lock::Open(opened) => keys.as_configured(&opened),
     };

@@ -58,14 +58,14 @@ impl AssetRef {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Action {
-    /// Writes a block anew with its valid records only.
+    /// Rewrites a block with its valid records only.
     RewriteBlock {
         /// The stream.
         asset: AssetRef,
         /// The block.
         block: u64,
     },
-    /// Writes a block anew with its live messages only.
+    /// Rewrites a block with its live messages only.
     CompactBlock {
         /// The stream.
         asset: AssetRef,

@@ -104,7 +104,7 @@ fn plan_logs(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, keys: &KeyR
     Ok(())
 }
 
-/// What `index.db` doesn't tell of, so that only the blocks do, and is forgotten with bytes of them.
+/// State that is in the blocks but not in `index.db`, and so is lost with their damaged bytes.
 #[derive(Clone, Copy)]
 struct Untold {
     /// From which sequence on deletions may be noted in the blocks alone, beside those that were deleted after the index was written.
@@ -193,8 +193,8 @@ fn plan_stream(
                     plan.leave(finding);
                 }
             }
-            // The checksum alone tells whether a stream's configuration is what it was, and a wrong limit takes messages:
-            // that needs somebody's look, and 'meta fix'.
+            // Only the checksum shows whether a stream's configuration is unchanged, and a wrong limit removes messages:
+            // an operator must check it, and run 'meta fix'.
             FindingKind::MetaSum if finding.consumer.is_none() => plan.leave(finding),
             FindingKind::MetaSum => {
                 let asset = AssetRef { consumer: finding.consumer.clone(), ..asset.clone() };
@@ -276,7 +276,7 @@ fn plan_names(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
     plan.push(Action::RenameBlocks { asset: AssetRef::stream(&entry.account, &entry.name), numbers }, does, "");
 }
 
-/// Messages that are lost whatever is done, told once however many findings name them, and what the change costs besides.
+/// Messages that are lost whatever is done, reported once however many findings name them, and what the change costs besides.
 pub(super) fn loss_text(lost: &[(u64, u64)], cost: &str) -> String {
     let mut set = SequenceSet::new();
     lost.iter().for_each(|(first, last)| set.insert_range(*first, *last));
@@ -286,7 +286,7 @@ pub(super) fn loss_text(lost: &[(u64, u64)], cost: &str) -> String {
     parts.join("; ")
 }
 
-/// Plans to write the indexes of streams anew.
+/// Plans to rewrite the indexes of streams.
 ///
 /// # Errors
 /// The disk fails.
@@ -300,7 +300,7 @@ pub fn plan_index(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp) -> 
     Ok(plan)
 }
 
-/// Plans to let a consumer go on at a sequence, or (`None`) to begin anew by its deliver policy.
+/// Plans to let a consumer continue at a sequence, or (`None`) to start again by its deliver policy.
 ///
 /// # Errors
 /// There is no such consumer, the sequence lies beyond the next message, or the disk fails.

@@ -58,7 +58,7 @@ pub fn assignments(state: &[u8]) -> Result<Vec<Value>, FormatError> {
     serde_json::from_slice(&text).map_err(|_| FormatError::Inconsistent { what: "the assignments are not a JSON list" })
 }
 
-/// A snapshot's state as JSON; the group's name tells its kind.
+/// A snapshot's state as JSON; the group's name determines its kind.
 ///
 /// # Errors
 /// [`FormatError`].

@@ -156,7 +156,7 @@ impl Check<'_> {
             }
             let place = self.place(&format!("msgs/{}.blk", block.number));
             let message = format!("the block is missing; according to index.db it had {} messages", block.msgs());
-            // Servers remove whole blocks without a trace; an index from before that can't tell it from loss.
+            // Servers remove whole blocks without a trace; with an older index, that looks like a loss.
             let is_noted = picture.missing_first().is_some_and(|(number, _)| number <= block.number);
             let is_head = !is_noted && picture.numbers.first().is_none_or(|first| block.number < *first);
             let (severity, is_sure) = match picture.status {
@@ -231,7 +231,7 @@ impl Check<'_> {
         }
     }
 
-    /// What the server had behind the last sequence that blocks and index tell of, and what no damage accounts for.
+    /// Reports messages that the server had after the last sequence of blocks and index, unless damage accounts for them.
     fn missing_tail(&mut self, picture: &Picture, told: (u64, Timestamp)) {
         let Some((last, _)) = picture.beyond(told) else { return };
         let mut missing = vec![(told.0.saturating_add(1), last)];
@@ -440,7 +440,7 @@ impl Check<'_> {
             .next(REPAIR)
     }
 
-    /// What concerns a block as a whole, and live messages that are gone without damage. Sequences in `told` were already
+    /// What concerns a block as a whole, and live messages that are gone without damage. Sequences in `reported` were already
     /// reported and are not counted twice.
     fn whole_block(
         &mut self,
@@ -596,7 +596,7 @@ fn lost_in(
     if end <= covered {
         return (vouched, true);
     }
-    // Above what the index covers, only the bytes themselves can tell, and how many records fit into them.
+    // Above what the index covers, the only evidence is the bytes, and how many records fit into them.
     let first = first.max(covered.saturating_add(1));
     let fitting = (damage.len / RECORD_LEN_MIN).max(1) as u64;
     let not_deleted = |seq: &u64| !picture.is_known_deleted(*seq);

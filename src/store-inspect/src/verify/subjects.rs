@@ -1,7 +1,7 @@
 //! Messages that are not on the subject on which they were stored.
 //!
 //! The length of a subject is no part of a record's checksum. A changed one moves the border between subject and payload of a
-//! message without headers, and nothing in the record tells. `index.db` does: if it fits, by the number of messages on each
+//! message without headers, and nothing in the record shows it. `index.db` does: if it fits, by the number of messages on each
 //! subject, else by the subjects of what was live when it was written. A message without a subject needs no index, and one
 //! with an impossible subject is no valid record.
 
@@ -72,7 +72,7 @@ struct Misplaced {
 }
 
 impl Check<'_> {
-    /// Tells of messages on wrong subjects, if there can be any.
+    /// Reports messages on wrong subjects, if there can be any.
     pub(super) fn subjects(&mut self, picture: &Picture) -> Result<()> {
         let SubjectCheck { left, suspects, .. } = std::mem::take(&mut self.subject_check);
         if left.unwrap_or(0) == 0 && suspects.is_empty() {
@@ -129,7 +129,7 @@ impl Check<'_> {
             Ok::<_, InspectError>(ControlFlow::Continue(()))
         });
         match read {
-            // What can't be read is told of its block.
+            // A read error is reported with its block.
             Err(InspectError::Disk(_)) => Ok(()),
             read => read,
         }

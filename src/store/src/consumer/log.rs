@@ -9,7 +9,7 @@
 //! its beginning. Every other body is a run of changes. Checksums are HighwayHash under `STREAM/CONSUMER/log` of the
 //! previous frame's checksum, the length and the body, so that a frame counts only in its place. Bodies are sealed in an
 //! encrypted store. Reading stops at the first frame that is not whole: that is where a crash has cut, and to go on
-//! behind damage could step over a delivery that nobody acknowledged.
+//! behind damage could step over an unacknowledged delivery.
 //!
 //! `o.dat` is replaced while the log is in use, and a power cut may leave the previous one. So the log names each of them,
 //! before and after it gets its place ([`Change::StateFile`]), and fits them all.

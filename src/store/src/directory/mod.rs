@@ -299,7 +299,7 @@ impl StoreDirectory {
     }
 
     /// Brings metadata that another server has written into the form that it has here: with a second copy, and sealed if the
-    /// store is encrypted by now. Whether it was plain: whoever has opened the stream's messages before has to open them anew
+    /// store is encrypted by now. Returns whether it was plain: a caller that has opened the stream's messages must reopen them
     /// then, since their state is sealed with the same key.
     ///
     /// # Errors

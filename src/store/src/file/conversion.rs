@@ -92,7 +92,7 @@ impl FileBacking {
                 self.disk().replace(&self.key_path(number), &file)?;
                 self.disk().remove_file(&path)?;
             }
-            // Else the block is damaged, and nobody knows which key is its own: both stay.
+            // Else the block is damaged, and its key is unknown: both stay.
         }
         Ok(())
     }

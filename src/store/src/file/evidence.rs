@@ -47,7 +47,7 @@ impl Evidence {
         block_stamps::check_version(&read(BLOCK_STAMPS), &self.hasher).map_err(newer(BLOCK_STAMPS))
     }
 
-    /// How far the store had come, as far as it is told and the store is still the same: one of the blocks, or the
+    /// The last sequence that the store had reached, if that is recorded and the store is still the same: one of the blocks, or the
     /// configuration, is the very file that was there then. Without its blocks the stream is known by the latter.
     pub fn read_high_water(&mut self, disk: &dyn Disk) -> Option<HighWater> {
         let mark = self.read_mark(disk)?;

@@ -144,7 +144,7 @@ fn a_tail_cut_back_to_the_written_state_is_reported_too() {
     let before: Vec<_> = disk.files().into_iter().filter(|(path, _)| path.ends_with("3.blk")).collect();
     append(&mut store, 21..=24);
     drop(store);
-    // Exactly what the state describes, so that nothing but the mark tells.
+    // Exactly what the state describes, so that only the high-water mark shows the loss.
     disk.remove_file(&block(4)).expect("it is there");
     before.iter().for_each(|(path, bytes)| disk.insert(path, bytes));
     check_reported(&disk, "as the state has it");
@@ -233,7 +233,7 @@ fn a_store_without_any_of_its_blocks_is_known_by_its_configuration() {
         drop(store);
         let disk = disk.after_crash(CrashOutcome::Kept);
         remove_blocks(&disk);
-        // A stream of the same name that was made anew.
+        // A stream of the same name that was created again.
         let other = disk.after_crash(CrashOutcome::Kept);
         other.insert(&meta, b"{}");
         assert_eq!(open(&other).state().last_seq, if has_state { 20 } else { 0 });
@@ -243,7 +243,7 @@ fn a_store_without_any_of_its_blocks_is_known_by_its_configuration() {
 
 #[test]
 fn a_mark_of_another_store_or_time_is_nothing_but_ignored() {
-    // Every file is another one: a copy, or a stream of the same name that was made anew.
+    // Every file is another one: a copy, or a stream of the same name that was created again.
     let disk = killed();
     let whole = disk.files();
     whole.iter().for_each(|(path, bytes)| disk.insert(path, bytes));

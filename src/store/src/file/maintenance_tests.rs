@@ -36,7 +36,7 @@ fn the_state_of_a_lazy_store_is_written_while_it_goes_on() {
     append(&mut store);
     let outcome = request.run();
     append(&mut store);
-    // From here on nobody waits for the device.
+    // From here on, every sync fails.
     let sync = |operation| Fault { operation, path_part: String::new(), skip: 0, times: 9, kind: FaultKind::Device };
     [Operation::Sync, Operation::SyncDir].into_iter().for_each(|operation| disk.add_fault(sync(operation)));
     store.handle_synced(outcome).expect("it has no need to");

@@ -20,7 +20,7 @@ impl FileBacking {
     /// Gives blocks in which nothing is valid the numbers back that they were written under; returns how many got theirs, and how
     /// many were set aside because they are copies of blocks that are there. Blocks of an encrypted store are left as they are.
     ///
-    /// One that has to make room waits under a number that nobody has, so that a crash leaves nothing but misnamed blocks.
+    /// One that has to make room waits under an unused number, so that a crash leaves nothing but misnamed blocks.
     pub(super) fn restore_names(&self, numbers: &[u64]) -> Result<(u64, u64)> {
         let mut misnamed = Vec::new();
         for number in self.strangers(numbers)? {

@@ -208,7 +208,7 @@ fn from_blocks(
         None => false,
     };
     let mut recovery = Recovery::new(&config, stale, (is_trusted, fit == Fit::End));
-    // Another server removes blocks without telling.
+    // Another server removes blocks without recording it.
     if stale.is_none() || fit == Fit::Not && backing.read_stamps().is_some() {
         recovery.heed_first_block(high_water);
     }

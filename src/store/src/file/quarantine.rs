@@ -66,8 +66,8 @@ impl FileBacking {
         Ok(true)
     }
 
-    /// Keeps a block whose key is damaged with that key, and gives it another one. Nobody can read the block any more, with this
-    /// key no more than with the old one: so it counts as damaged from end to end, and the rest of the stream is served.
+    /// Keeps a block whose key is damaged with that key, and gives it another one. The block is unreadable with the new
+    /// key as with the old one, so it counts as damaged from end to end, and the rest of the stream is served.
     pub(super) fn replace_damaged_key(&self, number: u64) -> Result<AssetKey> {
         let file = format!("{MSGS}/{number}.key");
         let keys = self.location.keys.as_ref().ok_or_else(|| Error::Key { file: file.clone() })?;

@@ -1,7 +1,7 @@
 //! [`Recovery`]: the books of a store from its blocks alone, when the written state is missing or does not fit.
 //!
 //! Blocks are read from the last to the first, because tombstones lie in the same or a later block than what they
-//! delete. A written state that does not fit any more still tells which of its sequences were deleted: sequences are
+//! delete. A written state that does not fit any more still records which of its sequences were deleted: sequences are
 //! never used twice, so what was deleted then is deleted now. Damaged bytes are stepped over, never cut off.
 //!
 //! A [`Survey`] needs its block alone, so several threads make them; [`Recovery`] joins them in order.
@@ -24,7 +24,7 @@ use crate::expiry::ExpiryQueue;
 use crate::per_subject::{SubjectIndex, SubjectShare};
 use crate::state::Lost;
 
-/// What one block tells by itself. Made without knowing the others, so that several are made at once.
+/// The result of reading one block. Made without knowing the others, so that several are made at once.
 #[derive(Debug)]
 pub(super) struct Survey {
     number: u64,
@@ -68,7 +68,7 @@ pub(super) struct Recovery<'a> {
     stale: Option<&'a Index>,
     /// The written state if it vouches for the blocks below its last one.
     trusted: Option<&'a Index>,
-    /// Whether messages are gone that the trusted state counts on subjects nobody knows.
+    /// Whether messages are gone that the trusted state counts on unknown subjects.
     needs_recount: bool,
     /// Sequences that tombstones name.
     dead: SequenceSet,
@@ -355,7 +355,7 @@ impl<'a> Recovery<'a> {
         owed
     }
 
-    /// What the state had behind the last sequence that any record tells of was durable, and is gone.
+    /// Reports the messages that the state has after the last record on disk: they were durable, and are lost.
     fn report_cut_tail(&mut self, on_disk: u64) {
         let Some(index) = self.stale.filter(|index| index.last_seq > on_disk) else { return };
         for entry in index.blocks.iter().filter(|entry| entry.last_seq > on_disk) {

@@ -47,7 +47,7 @@ fn source(name: &str, seq: u64) -> SourceEntry {
     SourceEntry { name: name.as_bytes().to_vec(), seq, identity: b"IDENTITY".to_vec() }
 }
 
-/// Three schedules and a source of which the stream has told.
+/// Three schedules and a source that the stream has recorded.
 fn told(disk: &SimDisk) -> FileStore {
     let mut store = open(disk);
     assert_eq!((store.schedules().stamp, store.sources().stamp), (0, 0), "nothing is known");

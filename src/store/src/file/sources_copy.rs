@@ -1,5 +1,5 @@
 //! A copy of `sources.db` beside `jetstream`. The file has no checksum, and a position that is too high makes a source skip
-//! messages that nobody misses.
+//! messages unnoticed.
 //!
 //! The copy counts as long as the state is there with which it was written: checksum, last bytes of that state, the file.
 
@@ -23,7 +23,7 @@ pub(super) fn keep(disk: &dyn Disk, dir: &Path, stream: &str, state: Checksum, f
     disk.open(&place.join(COPY), OpenMode::CreateOrEmpty)?.write_all_at(&[&checksum, &state, file].concat(), 0)
 }
 
-/// What `sources.db` said when it was written, if it says something else now although nobody has written it since. Who writes it
+/// What `sources.db` said when it was written, if it says something else now although no server has written it since. A server that writes it
 /// after more messages have come gives it another stamp.
 pub fn before_damage(disk: &dyn Disk, dir: &Path, stream: &str, index: &Path, file: &[u8]) -> Option<Sources> {
     let copy = disk.read(&own_place(dir)?.join(COPY), FILE_LEN_MAX).ok()?;

@@ -21,7 +21,7 @@ pub(super) struct StateFiles {
     files: Vec<(PathBuf, Option<Vec<u8>>)>,
     /// The last bytes of the index.
     checksum: Checksum,
-    /// What the blocks look like. Where that can't be told the times of the files have to do.
+    /// The stamps of the blocks. Without them, the modification times of the files are used.
     stamps: Option<Vec<BlockStamp>>,
     /// The bytes of `sources.db`, to be copied.
     sources: Option<Vec<u8>>,
@@ -58,7 +58,7 @@ impl FileBacking {
         Ok(())
     }
 
-    /// Lets a sync write the state aside once it has synced what the state tells of.
+    /// Lets a sync write the state aside once it has synced the blocks that the state describes.
     pub(super) fn stage(&mut self, index: &Index, side: &SideFiles, sync: Option<SyncRequest>) -> Result<SyncRequest> {
         // The state that is there counts, too, until this one has its place.
         let empty = self.empty_in_state;
@@ -75,7 +75,7 @@ impl FileBacking {
     }
 
     /// Gives the files their places, without a sync: a crash leaves the state before or this one, and both are good. Whether
-    /// nothing has happened since that it must not be told of.
+    /// the staged state is still valid, and was put in place.
     pub(super) fn put_staged(&mut self) -> Result<bool> {
         let Some(state) = self.staged.take().map(|state| *state) else { return Ok(false) };
         for (path, bytes) in &state.files {

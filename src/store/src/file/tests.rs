@@ -495,7 +495,7 @@ fn after_a_kill_only_what_the_state_does_not_vouch_for_is_read() {
     store.remove(3, Removal::Tombstone).expect("the disk works").expect("it was there");
     store.sync_now().expect("the disk works");
     drop(store);
-    // Nobody looks at the second block, so nobody sees this.
+    // The second block is not read, so this goes unnoticed.
     let killed = disk.after_crash(CrashOutcome::Lost);
     killed.flip(&location.dir.join("msgs/2.blk"), 40, 1);
     let here = StoreLocation { disk: Arc::new(killed.clone()), ..location.clone() };

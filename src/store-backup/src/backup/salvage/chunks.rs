@@ -7,7 +7,7 @@ use store_format::compression::{SALVAGE_LEN, salvage_chunk};
 /// A part of the content.
 #[derive(Debug, Default)]
 pub(super) struct Plain {
-    /// Zeros where nothing could be had, as many as were there as far as that can be told.
+    /// Unreadable parts are filled with zeros, to their original length where that is known.
     pub(super) bytes: Vec<u8>,
     /// Whether nothing speaks against it.
     pub(super) is_whole: bool,

@@ -33,7 +33,7 @@ struct Head {
 /// What is at a place.
 enum Found {
     Head(Head),
-    /// More bytes are needed to tell.
+    /// More bytes are needed to decide.
     Short,
     Nothing,
 }
@@ -224,7 +224,7 @@ pub(super) fn read(chunks: Chunks<impl Read>, first: Plain, visit: &mut ItemVisi
     Ok(damage)
 }
 
-/// The last sequence of the stream, which its state tells.
+/// The last sequence in the stream's state.
 fn last_seq_of(state: &[u8]) -> u64 {
     let state: Option<serde_json::Value> = serde_json::from_slice(state).ok();
     state.and_then(|state| state.get("last_seq")?.as_u64()).unwrap_or(0)

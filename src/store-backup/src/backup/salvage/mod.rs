@@ -28,12 +28,12 @@ pub struct BackupDamage {
     pub is_cut: bool,
 }
 
-/// As [`read_backup`](super::read_backup), but leaves out what is damaged, and tells of it.
+/// As [`read_backup`](super::read_backup), but leaves out what is damaged, and reports it.
 ///
-/// Of the older form damage within files is not told here: they are handed over with zeros, or anything, in its place.
+/// In the older format, damage within files is not reported here: they have zeros or arbitrary bytes in its place.
 ///
 /// # Errors
-/// [`Error::Backup`] if it can't be read, or its form can't be told. Errors of `visit` end it.
+/// [`Error::Backup`] if it can't be read, or its format is not recognised. Errors of `visit` end it.
 pub(crate) fn salvage_backup(
     input: impl Read,
     content_len_max: usize,

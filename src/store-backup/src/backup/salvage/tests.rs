@@ -49,7 +49,7 @@ fn salvage(bytes: &[u8]) -> (BTreeMap<u64, Vec<u8>>, BackupDamage) {
     (found, damage)
 }
 
-/// Everything that was found is right, and everything else was told to be lost.
+/// Everything that was found is right, and everything else was reported as lost.
 fn check(bytes: &[u8], what: &str) -> u64 {
     let (found, damage) = salvage(bytes);
     for (seq, read) in &found {

@@ -35,7 +35,7 @@ pub(crate) const HAS_STATE: &str = "has_state";
 /// Our addition to a consumer with the policy `last_per_subject`: when it was created.
 pub(crate) const CREATED: &str = "created";
 
-/// A member that tells of a failure while the backup was made.
+/// A member that records a failure while the backup was made.
 const ERRORS: &str = "errors.txt";
 const BUFFER_LEN: usize = 256 << 10;
 /// The account under which the files of an old backup are read; it takes part in no checksum.
@@ -82,7 +82,7 @@ enum Content {
 pub struct BackupSummary {
     /// Its form.
     pub format: BackupFormat,
-    /// The stream; not told by the newer form itself, only by the file beside it.
+    /// The stream; the newer format names it only in the file beside the backup.
     pub stream: Option<String>,
     /// Messages in it.
     pub messages: u64,
@@ -457,7 +457,7 @@ pub fn archive_state(totals: &Totals, subjects: u64, consumers: u64) -> Value {
 }
 
 impl Backup {
-    /// The figures of the stream as the backup tells them, gaps at its end included; `None` if it doesn't.
+    /// The figures of the stream in the backup, gaps at its end included; `None` if it has none.
     ///
     /// # Errors
     /// The backup is damaged.
