@@ -282,8 +282,10 @@ impl ClusterMetadata {
             }
             Change::DropStream(dropped) => {
                 self.forget(dropped.id);
+                debug_assert!(self.stream(dropped.id).is_none(), "a stream exists or is dropped, never both");
                 self.dropped_by_creation.insert_mut((dropped.created, dropped.id));
                 self.dropped.insert_mut(dropped.id, dropped);
+                debug_assert!(self.dropped.size() == self.dropped_by_creation.size(), "each dropped stream is indexed");
             }
             Change::Forget(id) => self.forget(id),
         }
@@ -319,6 +321,10 @@ impl ClusterMetadata {
             Some(_) => self.take(record.id),
             None => {}
         }
+        debug_assert!(
+            self.find(&record.account, record.name()).is_none_or(|it| it.id == record.id),
+            "a name has one stream"
+        );
         self.last_number = self.last_number.max(record.id.0).max(record.assignment.group.0);
         if !self.accounts.contains_key(&record.account) {
             self.accounts.insert_mut(record.account.clone(), Account::default());
@@ -332,11 +338,16 @@ impl ClusterMetadata {
 
     fn take(&mut self, id: StreamId) {
         let Some(record) = self.stream(id).cloned() else { return };
+        debug_assert!(
+            self.find(&record.account, record.name()).is_some_and(|it| it.id == id),
+            "each stream is indexed by its name"
+        );
         self.streams.remove_mut(&id);
         self.count(&record, -1);
         if let Some(account) = self.accounts.get_mut(&record.account) {
             account.streams.remove_mut(record.name());
             if account.streams.is_empty() {
+                debug_assert!(account.tiers.is_empty(), "an account without streams has reserved nothing");
                 self.accounts.remove_mut(&record.account);
             }
         }
@@ -346,7 +357,9 @@ impl ClusterMetadata {
         fn add<K: Ord + Copy>(all: &mut BTreeMap<K, Sums>, key: K, record: &StreamRecord, sign: i128) {
             let sums = all.entry(key).or_default();
             sums.add(record, sign);
+            debug_assert!((0..=sums.streams).contains(&sums.groups), "a stream is subtracted as it was added");
             if sums.streams == 0 {
+                debug_assert!(sums.memory_bytes == 0 && sums.file_bytes == 0, "reservations end with their streams");
                 all.remove(&key);
             }
         }

@@ -64,6 +64,8 @@ impl Totals {
     }
 
     fn subtract(&mut self, share: Share) {
+        debug_assert!(self.msgs > 0 && self.bytes >= share.len, "a share is subtracted once");
+        debug_assert!(self.on(share.subject) > 0, "the share was added under this subject");
         self.msgs -= 1;
         self.bytes -= share.len;
         if let Entry::Occupied(mut count) = self.by_subject.entry(share.subject) {
@@ -88,6 +90,7 @@ impl InFlight {
     pub(crate) fn add_message(&mut self, position: Position, message: NewMessage<'_>) {
         let share = self.share(message);
         self.added.add(share);
+        debug_assert!(self.messages.back().is_none_or(|(last, _)| *last < position), "messages are in order");
         self.messages.push_back((position, share));
     }
 
@@ -95,6 +98,8 @@ impl InFlight {
     pub(crate) fn add_removal(&mut self, position: Position, seq: u64, message: Option<NewMessage<'_>>) {
         let share = message.map(|message| self.share(message));
         share.into_iter().for_each(|share| self.freed.add(share));
+        debug_assert!(!self.has_removal(seq), "the room of a message is freed once");
+        debug_assert!(self.removals.back().is_none_or(|last| last.position < position), "removals are in order");
         self.removals.push_back(Removing { position, seq, share });
         self.removed_seqs.insert(seq);
     }
@@ -108,6 +113,7 @@ impl InFlight {
             Purge::Keeping { filter, .. } => (filter.clone(), None),
         };
         let last_seq = below.map_or(last_seq, |below| last_seq.min(below.saturating_sub(1)));
+        debug_assert!(self.purges.back().is_none_or(|last| last.position < position), "purges are in order");
         self.purges.push_back(Purging { filter, last_seq, position, is_requested });
     }
 
@@ -147,12 +153,18 @@ impl InFlight {
         while let Some((_, share)) = self.messages.pop_front_if(|(position, _)| *position <= applied) {
             self.added.subtract(share);
         }
+        debug_assert!(usize::try_from(self.added.msgs) == Ok(self.messages.len()), "the totals count each message");
+        debug_assert!(
+            self.added.msgs > 0 || (self.added.bytes == 0 && self.added.by_subject.is_empty()),
+            "applied messages take no room in flight"
+        );
         if self.freed.msgs > 0 {
             // Also release the share if a limit or purge has removed the message first. Otherwise its room would count
             // twice.
             let deleted = self.removals.iter_mut().filter(|removal| !exists(removal.seq));
             deleted.filter_map(|removal| removal.share.take()).for_each(|share| self.freed.subtract(share));
         }
+        debug_assert!(self.removed_seqs.len() == self.removals.len(), "each removal can be found by its sequence");
         while let Some(removal) = self.removals.pop_front_if(|removal| removal.position <= applied) {
             self.removed_seqs.remove(&removal.seq);
         }

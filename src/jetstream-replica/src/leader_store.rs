@@ -152,6 +152,10 @@ impl LeaderStore {
         }
         let entries = round.take(now);
         if !entries.is_empty() {
+            debug_assert!(
+                round.position() > self.rounds.back().copied().unwrap_or(self.durable()),
+                "each round has a change"
+            );
             self.rounds.push_back(round.position());
         }
         entries
@@ -169,6 +173,7 @@ impl LeaderStore {
             return Ok(false);
         }
         let position = self.rounds.pop_front().expect("checked above");
+        debug_assert!(position <= self.assigned(), "only recorded changes become durable");
         self.recorder.set_applied(position);
         let store = self.applied.store();
         self.in_flight.settle(position, |seq| store.contains(seq));
@@ -200,6 +205,7 @@ impl LeaderStore {
     }
 
     fn record_appended(&mut self, message: NewMessage<'_>, appended: Appended) -> Appended {
+        debug_assert!(appended.seq == self.last.0 + 1, "sequences are assigned once and without gaps");
         self.last = (appended.seq, appended.timestamp);
         self.in_flight.add_message(appended.position, message);
         appended

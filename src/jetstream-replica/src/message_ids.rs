@@ -34,6 +34,7 @@ impl MessageIds {
             expired += len;
         }
         self.bytes.drain(..expired);
+        debug_assert!(!self.heads.is_empty() || self.bytes.is_empty(), "an ID leaves with its bytes");
         if self.heads.len() < self.heads.capacity() / 4 {
             self.heads.shrink_to(self.heads.len() * 2);
             self.bytes.shrink_to(self.bytes.len() * 2);

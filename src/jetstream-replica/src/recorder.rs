@@ -45,6 +45,7 @@ impl Recorder {
 
     /// Lets the first change follow `start`.
     pub(crate) fn start_at(&self, start: Position) {
+        debug_assert!(self.round().len_bytes() == 0, "positions of recorded changes never move");
         self.round().count = start.count();
         self.set_applied(start);
     }
@@ -59,6 +60,7 @@ impl Recorder {
     }
 
     pub(crate) fn set_applied(&self, position: Position) {
+        debug_assert!(position >= self.applied(), "a durable change stays durable");
         self.applied.store(position.count(), Ordering::Relaxed);
     }
 }
@@ -110,6 +112,7 @@ impl Round {
     pub(crate) fn take(&mut self, now: Timestamp) -> Vec<Vec<u8>> {
         self.end_run();
         if self.entry.len() == HEAD_LEN {
+            debug_assert!(self.full.is_empty(), "a continued entry is followed by a change");
             return Vec::new();
         }
         if !self.is_time_used {
@@ -144,6 +147,7 @@ impl Round {
 
     fn end_run(&mut self) {
         if let Some((slot, first, len)) = self.run.take() {
+            debug_assert!((1..=RUN_LEN_MAX).contains(&len), "replicas can decode the run");
             self.put(&Change::Consumer(slot, ConsumerChange::Delivered(first, len)));
         }
     }
@@ -153,6 +157,7 @@ impl Round {
     }
 
     fn put_at(&mut self, level: Level, change: &Change<'_>) {
+        debug_assert!(self.entry.len() >= HEAD_LEN, "an entry starts with its head");
         let start = self.entry.len();
         change.encode(&mut self.entry);
         if self.entry.len() > ENTRY_LEN_MAX && start > HEAD_LEN {

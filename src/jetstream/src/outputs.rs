@@ -105,6 +105,10 @@ impl Outputs {
         self.bytes.extend_from_slice(subject);
         self.bytes.extend_from_slice(reply);
         let header_length = write(&mut self.bytes);
+        debug_assert!(
+            start + to.len() + subject.len() + reply.len() + header_length <= self.bytes.len(),
+            "the headers are part of the body"
+        );
         self.bytes.extend_from_slice(END);
         let end = self.bytes.len();
         let (to_length, subject_length, reply_length) = (to.len(), subject.len(), reply.len());

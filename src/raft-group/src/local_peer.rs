@@ -381,6 +381,7 @@ impl LocalPeer {
         {
             self.retire();
         }
+        debug_assert!(self.group.is_none() || self.bootstrapping.is_none(), "the peer starts after its bootstrap");
         if let Some(group) = &mut self.group {
             return group.set_assignment(assignment);
         }
@@ -389,6 +390,7 @@ impl LocalPeer {
         if is_released {
             if !self.must_keep_store() {
                 self.remove_old_logs();
+                debug_assert!(self.group.is_none(), "the store of a running peer is not deleted");
                 self.outputs.extend(self.retired.take().map(|_| Output::Delete));
             }
         } else if is_open && assignment.bootstrap_server == self.own && !has_bootstrapped {
@@ -400,6 +402,7 @@ impl LocalPeer {
     }
 
     fn bootstrap(&mut self, group: GroupId) {
+        debug_assert!(group > self.bootstrapped, "a second bootstrap would give the group two histories");
         self.bootstrapped = group;
         let membership = Membership::initial(group, self.own.server);
         if self.retired.is_none() {
@@ -439,6 +442,7 @@ impl LocalPeer {
     }
 
     fn start_peer(&mut self, peer: PeerId, base: (LogPoint, Membership)) {
+        debug_assert!(self.assignment.group > self.closed, "a closed group gets no new peer");
         let identity = LogIdentity {
             stream: self.assignment.stream,
             group: self.assignment.group,
@@ -449,6 +453,7 @@ impl LocalPeer {
     }
 
     fn start_group(&mut self, log: StoredLog, base: (LogPoint, Membership)) {
+        debug_assert!(self.group.is_none(), "the previous peer is retired first");
         let (rng, needs_snapshot) = (Rng::seeded(self.rng.next_u64()), self.retired.is_some());
         self.group =
             Some(RaftGroup::new(self.settings.clone(), self.assignment.clone(), log, base, needs_snapshot, rng));

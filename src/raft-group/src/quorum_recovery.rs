@@ -117,6 +117,7 @@ impl QuorumRecovery {
     }
 
     fn advance(&mut self, now: Moment) {
+        debug_assert!(self.phase != Phase::Pausing || self.reports.is_empty(), "reports count only for their round");
         self.phase = match self.phase {
             Phase::Pausing => Phase::Querying,
             Phase::Querying if self.is_viable() => Phase::Pausing,
@@ -183,6 +184,14 @@ impl QuorumRecovery {
     }
 
     fn name_bootstrap_server(&mut self) {
+        debug_assert!(
+            self.phase == Phase::Closing || Bug::BootstrapsWithoutClosing.is_on(),
+            "an open group can still acknowledge entries"
+        );
+        debug_assert!(
+            self.missing().is_empty() || self.has_trusted_quorum(),
+            "a missing server may have the only copy"
+        );
         // A store without a snapshot names no group. On a reported voter it is newer than the replicas of all earlier
         // groups: the stream may have run alone there since they ended.
         let group_of = |server: ServerId, log: &LogSummary| {

@@ -75,6 +75,11 @@ impl Draft {
         for id in changes.iter().filter_map(Change::stream).collect::<BTreeSet<_>>() {
             self.subjects.replace(self.metadata.stream(id).map(|it| &**it), metadata.stream(id).map(|it| &**it));
         }
+        debug_assert!(
+            metadata.revision() == self.metadata.revision().saturating_add(changes.len() as u64),
+            "the log gets every change that the draft has"
+        );
+        debug_assert!(metadata.last_number() >= self.metadata.last_number(), "no stream or group number is reused");
         self.metadata = metadata;
         Ok(())
     }

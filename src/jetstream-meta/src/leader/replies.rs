@@ -54,6 +54,7 @@ impl Replies {
     }
 
     pub(super) fn after_commit(&mut self, revision: u64, effect: Effect) {
+        debug_assert!(!matches!(effect, Effect::Respond(..)), "responses wait in `spread`, where they are counted");
         self.committed.entry(revision).or_default().push(effect);
     }
 
@@ -131,6 +132,14 @@ impl Replies {
         while let Some((revision, _)) = self.recent.pop_front_if(|(revision, end)| *revision <= others || now >= *end) {
             self.overdue = revision;
         }
+        debug_assert!(
+            self.open == 0 || !self.spread.is_empty() || !self.waiting.is_empty(),
+            "each open request waits for something"
+        );
+        debug_assert!(
+            self.recent.iter().all(|(revision, _)| *revision > self.overdue),
+            "waiting ends in the order of revisions"
+        );
         for (all, reached) in [(&mut self.committed, own), (&mut self.spread, self.overdue)] {
             while let Some(due) = all.first_entry().filter(|first| *first.key() <= reached) {
                 self.open -= due.get().iter().filter(|effect| matches!(effect, Effect::Respond(..))).count();
@@ -157,6 +166,7 @@ impl Replies {
 
     fn take(&mut self, stream: StreamId, is_due: impl Fn(&Waiter) -> bool) -> Vec<Waiter> {
         let Some(waiters) = self.waiting.get_mut(&stream) else { return Vec::new() };
+        debug_assert!(!waiters.is_empty(), "a stream is awaited only while a request waits");
         let due: Vec<_> = waiters.extract_if(.., |waiter| is_due(waiter)).collect();
         if waiters.is_empty() {
             self.waiting.remove(&stream);

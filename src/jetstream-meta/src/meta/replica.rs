@@ -151,6 +151,10 @@ impl MetaReplica {
         let servers_with_data: BTreeSet<_> = servers().map(|server| server.id).chain(peers).collect();
         let members = self.group().into_iter().flat_map(|group| &group.membership().members);
         let reported = self.reported.clone().filter(|reported| reported.group == group);
+        debug_assert!(
+            voters.contains(&self.own.server) != learners.contains(&self.own.server),
+            "this server has one role"
+        );
         let assignment = Assignment {
             stream: StreamId::META,
             group,

@@ -64,6 +64,7 @@ impl Transfers {
         let mut outgoing =
             Outgoing { peer: to.peer, transfer, snapshot, metadata, position, number: 0, entry, attempts: 0, due };
         outgoing.next_piece(piece_bytes);
+        debug_assert!(!self.outgoing.contains_key(&to.server), "the end of each transfer is reported");
         self.outgoing.insert(to.server, outgoing);
     }
 
@@ -95,6 +96,7 @@ impl Transfers {
         self.ended.extend(failed.map(|(_, outgoing)| (outgoing.peer, None)));
         let mut controls = Vec::new();
         for (server, it) in self.outgoing.iter_mut().filter(|(_, it)| now >= it.due) {
+            debug_assert!(it.attempts < ATTEMPTS_MAX, "a transfer without progress ends");
             (it.attempts, it.due) = (it.attempts + 1, now + TIMEOUT);
             let snapshot = it.position.is_none().then(|| it.snapshot.clone());
             controls.push((
@@ -142,6 +144,7 @@ impl Transfers {
 
 impl Outgoing {
     fn next_piece(&mut self, piece_bytes: usize) {
+        debug_assert!(self.position.is_some(), "no piece follows the last one");
         let mut entry = EntryWriter::of(None::<Change>);
         let start = self.position.take();
         for (position, change) in start.into_iter().flat_map(|start| self.metadata.changes_after(start)) {

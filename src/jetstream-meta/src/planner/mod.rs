@@ -59,6 +59,10 @@ impl<'a> Planner<'a> {
 
     /// Stores a record, without its configuration if that is unchanged.
     pub(crate) fn put(&mut self, record: StreamRecord) -> Arc<StreamRecord> {
+        debug_assert!(
+            self.metadata.stream(record.id).is_none_or(|old| old.config_version <= record.config_version),
+            "leaders ignore a configuration with an older version"
+        );
         let shared = Arc::new(record.clone());
         match self.metadata.stream(record.id) {
             Some(old) if **old == record => {}

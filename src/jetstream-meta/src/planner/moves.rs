@@ -175,6 +175,7 @@ impl Planner<'_> {
             None if kept.is_empty() => self.select(Wanted { count: 1, ..wanted }, &old.cluster)?,
             None => kept,
         };
+        debug_assert!(voters.iter().all(|server| !lost.contains(server)), "a lost server gets no replica");
         self.add_step(old, &assignment.servers_with_data, &voters, shortage(old, &voters));
         let (mut record, names) = (old.clone(), self.names(lost).join(", "));
         if left.is_empty() {
@@ -247,6 +248,7 @@ impl Planner<'_> {
         voters: Vec<ServerId>,
         is_move: Option<bool>,
     ) -> Result<(), ApiError> {
+        debug_assert!(record.id == old.id, "both records describe one stream");
         let before = &old.assignment.voters;
         let away: Vec<_> = voters.iter().copied().filter(|it| !before.contains(it) && !self.is_live(*it)).collect();
         let waits = format!("the new replica waits until {} is online", self.names(&away).join(" and "));

@@ -147,6 +147,11 @@ impl Planner<'_> {
             if is_unique_asked && !unique_tag(server).is_some_and(|tag| taken.insert(tag)) {
                 reasons.plain.insert(Reason::TagNotUnique);
             } else if chosen.len() < wanted.count {
+                debug_assert!(!chosen.contains(&server.id), "a server has one replica of a stream");
+                debug_assert!(
+                    !server.is_leaving && !wanted.excluded.contains(&server.id),
+                    "the server may get a replica"
+                );
                 chosen.push(server.id);
             }
         }
@@ -166,6 +171,7 @@ impl Planner<'_> {
         let rank =
             |it: &BootstrapServer| (!self.is_willing(it.server), self.leads.get(&it.server).copied().unwrap_or(0));
         let bootstrap_server = servers.iter().filter_map(|server| self.incarnation_of(*server)).min_by_key(rank)?;
+        debug_assert!(servers.contains(&bootstrap_server.server), "one of its own servers bootstraps a group");
         *self.leads.entry(bootstrap_server.server).or_default() += u64::from(servers.len() > 1);
         Some(bootstrap_server)
     }

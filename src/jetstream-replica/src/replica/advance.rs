@@ -134,6 +134,14 @@ impl StreamReplica {
                 | Output::Delete
                 | Output::SetAside
         );
+        debug_assert!(
+            !matches!(self.contents, Contents::Leading(_))
+                || !matches!(
+                    output,
+                    Output::TakeSnapshot(_) | Output::InstallSnapshot(_) | Output::Delete | Output::SetAside
+                ),
+            "a leader resigns before its store is replaced"
+        );
         match output {
             Output::Apply(point, bytes) => self.apply(point, &bytes, context)?,
             Output::Serving(true) => self.begin_leading(context)?,
@@ -237,6 +245,7 @@ impl StreamReplica {
     }
 
     fn begin_leading(&mut self, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
+        debug_assert!(!matches!(self.contents, Contents::Leading(_)), "the previous leadership has ended");
         let Some(id) = self.group().map(|group| EntryId { index: group.applied_index(), term: group.term() }) else {
             return Ok(());
         };

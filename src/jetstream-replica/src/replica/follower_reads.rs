@@ -171,6 +171,7 @@ impl FollowerReads {
         let now = context.now.mono;
         while let Some(get) = self.gets.pop_front_if(|get| get.index <= index || now >= get.arrived + LAG_MAX) {
             self.waiting_bytes -= get.len_bytes();
+            debug_assert!(self.gets.is_empty() == (self.waiting_bytes == 0), "the bytes are those of the waiting gets");
             let [subject, reply, headers, payload] = &get.parts;
             if let Some(applied) = &mut applied {
                 applied.answer_direct_get(

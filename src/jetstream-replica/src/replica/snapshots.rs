@@ -124,6 +124,7 @@ impl Snapshots {
                 if Bug::CompactsBeforeSnapshotIsDurable.is_on() {
                     local_peer.handle_snapshot_durable(&snapshot, retention);
                 }
+                debug_assert!(self.making.is_none(), "one snapshot is written at a time");
                 (self.making, self.started) = (Some(Box::new((snapshot, retention))), self.started + 1);
                 Ok(Some(Work(Job::Snapshot(self.started, Box::new(request)))))
             }

@@ -231,6 +231,7 @@ impl Outgoing {
 
     /// Takes the present state as the one to be sent, unless a round is incomplete or the store is being repaired.
     fn hold(&mut self, repair: Option<&Repair>, context: &mut Context<'_>) {
+        debug_assert!(matches!(self.phase, Phase::Accepted), "a transfer sends one snapshot");
         let Some(applied) = context.applied.as_deref_mut().filter(|it| !it.store().has_damaged_blocks()) else {
             return;
         };
@@ -267,6 +268,7 @@ impl Outgoing {
 impl Sending {
     /// Sends chunks for as long as the credit lasts. Any chunk causes another step, which sends the rest.
     fn send(&mut self, (to, id): (ServerId, u64), context: &mut Context<'_>) {
+        debug_assert!(self.reading + self.parts.len() <= BLOCKS_AHEAD_MAX, "the blocks in memory are limited");
         let (now, step_end) = (context.turn.now, self.sent_bytes + STEP_BYTES_MAX);
         let applied_bytes = context.applied.as_ref().map_or(0, |applied| applied.applied_bytes());
         self.spacing.review(applied_bytes, self.sent_bytes, now);
@@ -283,6 +285,7 @@ impl Sending {
             let bytes = &part.rest[part.offset..part.rest.len().min(part.offset + len_max)];
             let (len, offset) = (part.rest.len() as u64, part.offset as u64);
             context.send_step(to, id, Step::Data(Chunk { part: part.number, kept: part.kept, len, offset, bytes }));
+            debug_assert!(bytes.len() as u64 <= credit, "a chunk stays within the receiver's credit");
             self.sent_bytes += bytes.len() as u64;
             part.offset += bytes.len();
             self.spacing.record_chunk(now + context.settings.busy_pause(bytes.len()));

@@ -139,6 +139,11 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> Step {
+        debug_assert!(
+            count > 1 || self.settings.ack_pending_max.is_none_or(|max| self.store.state().pending.len() < max),
+            "only redeliveries pass `max_ack_pending`"
+        );
+        debug_assert!(count > 1 || self.redelivery.len() == 0, "redeliveries come before new messages");
         let pending = self.cursor.num_pending().saturating_sub(u64::from(count == 1));
         let consumer_seq = self.store.state().delivered.consumer_seq + 1;
         self.render_ack_subject(message, count, consumer_seq, pending);
@@ -220,6 +225,7 @@ impl Consumer {
 
     /// Renders a message for its receiver.
     fn send(&mut self, message: &StoredMessage, context: &mut StreamContext<'_>) {
+        debug_assert!(!self.settings.is_pull || !self.waiting.is_empty(), "a pull consumer delivers only on request");
         let to = match self.waiting.front() {
             Some(request) if self.settings.is_pull => &request.reply,
             Some(_) | None => self.config.deliver_subject.as_bytes(),

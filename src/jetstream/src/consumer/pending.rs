@@ -190,6 +190,7 @@ impl Cursor {
 
     /// The message that was loaded is delivered.
     pub(super) fn record_delivered(&mut self, seq: u64) {
+        debug_assert!(!self.is_uncounted, "the pending messages are counted before a delivery");
         self.num_pending = self.num_pending.saturating_sub(1);
         self.next_seq = seq + 1;
         if let Some(skip) = &mut self.skip {

@@ -102,6 +102,7 @@ impl Consumer {
             group: has_group.then(|| group_of(request)),
         };
         self.activity.record_used(now);
+        debug_assert!(!reply.is_empty(), "an empty reply subject would republish the messages");
         self.waiting.add(waiting, self.settings.priority);
         Ok(())
     }
@@ -261,6 +262,7 @@ impl Consumer {
         let Some(request) = self.waiting.front_mut() else { return };
         request.seen_in = next.round;
         if request.bytes > 0 {
+            debug_assert!(next.size <= request.bytes, "a request gets no more than its `max_bytes`");
             request.bytes -= next.size;
             if request.bytes == 0 {
                 request.batch = 1;

@@ -155,6 +155,8 @@ impl Push {
             rate.tokens = rate.tokens.saturating_sub(size as u64);
         }
         if let Some(window) = &mut self.window {
+            debug_assert!(window.covered <= window.outstanding, "a flow control request covers only sent bytes");
+            debug_assert!(window.covered == 0 || !window.request.is_empty(), "a response frees its bytes once");
             window.outstanding += size as u64;
             if !window.request.is_empty() && window.outstanding.saturating_sub(window.covered) >= window.max {
                 window.covered += size as u64;
@@ -171,6 +173,7 @@ impl Push {
         else {
             return false;
         };
+        debug_assert!((WINDOW_START..=WINDOW_MAX).contains(&window.max), "the window only grows, up to its limit");
         window.max = (window.max * 2).min(WINDOW_MAX);
         window.outstanding = window.outstanding.saturating_sub(window.covered);
         window.request.clear();
@@ -203,6 +206,7 @@ impl Rate {
             self.tokens = self.tokens.saturating_add(gained).min(self.burst);
             self.at = now;
         }
+        debug_assert!(self.tokens <= self.burst, "a pause saves up at most one burst");
         let missing = size.min(self.burst).saturating_sub(self.tokens);
         let nanos = u128::from(missing) * 1_000_000_000 / u128::from(self.bytes_per_second.max(1));
         self.at.max(now)
@@ -266,6 +270,7 @@ impl Consumer {
 
     fn send_flow_control(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let Some(window) = &mut self.push.window else { return };
+        debug_assert!(window.request.is_empty(), "the response to the open request would be ignored");
         let id = context.rng.alphanumeric(FLOW_ID_LENGTH);
         window.request = flow_control_subject(None, upstream.name, &self.config.name, &id).into_bytes();
         window.covered = window.outstanding;

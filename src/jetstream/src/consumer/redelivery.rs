@@ -35,6 +35,7 @@ impl Redelivery {
         if is_new {
             self.order.push_back(seq);
         }
+        debug_assert!(self.order.len() >= self.queued.len(), "each queued message has a place in the order");
         is_new
     }
 
@@ -74,6 +75,7 @@ impl Redelivery {
             }
             self.order.pop_front();
         }
+        debug_assert!(self.queued.is_empty(), "a queued message would never be redelivered");
         self.order.shrink_to(ORDER_KEPT);
         None
     }

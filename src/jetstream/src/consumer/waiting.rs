@@ -139,6 +139,8 @@ impl Waiting {
         let request = self.queue.pop_front()?;
         self.no_wait -= usize::from(request.no_wait);
         self.bytes -= request.len_bytes();
+        debug_assert!(self.no_wait <= self.queue.len(), "only waiting requests are counted");
+        debug_assert!(self.queue.is_empty() == (self.bytes == 0), "a request frees the bytes that it took");
         Some(request)
     }
 

@@ -120,6 +120,7 @@ impl ConsumerSet {
             maintenance_at: None,
         };
         self.slots.insert(id, Box::new(slot));
+        debug_assert!(self.names.len() == self.slots.len(), "each consumer has one name");
         self.give_out(id);
         self.set_ready(id);
     }
@@ -132,6 +133,7 @@ impl ConsumerSet {
         self.deadlines.replace(id, &mut slot.due_at, None);
         self.maintenance.replace(id, &mut slot.maintenance_at, None);
         self.counts.combine(ConsumerCounts::of(slot.consumer.config()), u64::saturating_sub);
+        debug_assert!(self.counts.all == self.slots.len() as u64, "the counts follow the consumers");
         Some(slot.consumer)
     }
 
@@ -263,6 +265,7 @@ impl ConsumerSet {
     pub(super) fn take_ready(&mut self) -> Vec<ConsumerId> {
         let mut ready = std::mem::take(&mut self.ready);
         ready.sort_unstable();
+        debug_assert!(ready.is_sorted_by(|a, b| a < b), "a consumer is queued once");
         for id in &ready {
             if let Some(slot) = self.slots.get_mut(id) {
                 slot.is_ready = false;
@@ -275,6 +278,7 @@ impl ConsumerSet {
     fn settle(&mut self) {
         for id in self.given_out.drain(..) {
             let Some(slot) = self.slots.get_mut(&id) else { continue };
+            debug_assert!(slot.is_given_out, "the flag and the list agree");
             slot.is_given_out = false;
             self.deadlines.replace(id, &mut slot.due_at, slot.consumer.next_deadline());
             self.maintenance.replace(id, &mut slot.maintenance_at, slot.consumer.next_maintenance());
@@ -290,6 +294,7 @@ impl ConsumerSet {
         let slots = &mut self.slots;
         self.wanting_sync.retain(|id| {
             let Some(slot) = slots.get_mut(id) else { return false };
+            debug_assert!(slot.wants_sync, "the flag and the list agree");
             slot.wants_sync = slot.consumer.wants_sync();
             slot.wants_sync
         });
@@ -325,6 +330,7 @@ impl ConsumerSet {
         let changed = std::mem::take(&mut self.changed);
         for id in &changed {
             if let Some(slot) = self.slots.get_mut(id) {
+                debug_assert!(slot.is_changed, "the flag and the list agree");
                 slot.is_changed = false;
             }
         }

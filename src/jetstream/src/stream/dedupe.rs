@@ -114,11 +114,16 @@ impl Dedupe {
         let number = self.forgotten + self.entries.len() as u64;
         let Ok(length) = u32::try_from(id.len()) else { return };
         let start = self.dropped + self.bytes.len() as u64;
+        debug_assert!(
+            self.entries.back().is_none_or(|last| last.start + u64::from(last.length) == start),
+            "the buffer ends with the last ID"
+        );
         self.bytes.extend_from_slice(id);
         self.entries.push_back(Entry { time, seq, length, has_left: false, start });
         let Self { by_id, hasher, entries, bytes, forgotten, dropped, .. } = self;
         let rehash = |number: &u64| hasher.hash_one(id_of(entries, bytes, *forgotten, *dropped, *number));
         by_id.insert_unique(hasher.hash_one(id), number, rehash);
+        debug_assert!(by_id.len() <= entries.len(), "the table has no forgotten ID");
     }
 
     /// Remembers the id of a message that has left the stream.
@@ -149,6 +154,7 @@ impl Dedupe {
         let entry = self.entries.get_mut(place).filter(|entry| !entry.has_left)?;
         entry.has_left = true;
         self.left += 1;
+        debug_assert!(self.left <= self.entries.len(), "a message leaves the stream once");
         self.message_id(place)
     }
 
@@ -201,6 +207,7 @@ impl Dedupe {
             }
         }
         if self.entries.is_empty() {
+            debug_assert!(self.by_id.is_empty() && self.left == 0, "each entry has left the table and the count");
             self.dropped += self.bytes.len() as u64;
             self.bytes = Vec::new();
             self.entries = VecDeque::new();
@@ -218,6 +225,7 @@ impl Dedupe {
     }
 
     fn drop_bytes_before(&mut self, start: u64) {
+        debug_assert!(self.entries.front().is_none_or(|first| first.start >= start), "remembered IDs keep their bytes");
         let count = usize::try_from(start - self.dropped).unwrap_or(0).min(self.bytes.len());
         self.bytes.drain(..count);
         self.bytes.shrink_to(self.bytes.len() * 2);

@@ -108,6 +108,7 @@ impl Stream {
             self.handle_entry(&in_flight, entry, context);
         }
         in_flight.forget_done();
+        debug_assert!(self.in_flight.is_empty(), "a message that was added meanwhile would get no response");
         self.in_flight = in_flight;
         // After the messages: consumers count again what is left, and must not be told of any of it later.
         while let Some(purge) = self.rounds.pop_purge(durable) {
@@ -130,6 +131,7 @@ impl Stream {
     /// Does what follows a durable message, then acknowledges it: not before everything is gone for good that was replaced, since
     /// a crash would bring it back.
     fn handle_entry(&mut self, in_flight: &InFlight, entry: Entry, context: &mut StreamContext<'_>) {
+        debug_assert!(self.is_durable(entry.position), "a message is acknowledged only when it is durable");
         let (seq, reply) = (entry.seq, in_flight.texts(&entry).1);
         if entry.outcome != Outcome::Duplicate
             && let Err(error) = self.follow_up(in_flight, &entry, context)

@@ -110,6 +110,7 @@ impl InFlight {
 
     /// Subject and reply subject of an entry.
     pub(super) fn texts(&self, entry: &Entry) -> (&[u8], &[u8]) {
+        debug_assert!(entry.start >= self.dropped, "the acknowledgement would go to another message's publisher");
         let start = usize::try_from(entry.start.saturating_sub(self.dropped)).unwrap_or(usize::MAX);
         let rest = self.bytes.get(start..).unwrap_or_default();
         let (subject, rest) = rest.split_at_checked(entry.subject_length as usize).unwrap_or_default();

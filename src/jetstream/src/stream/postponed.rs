@@ -60,6 +60,7 @@ impl PostponedRequests {
         let count = self.waiting.partition_point(|request| is_settled(request.position));
         let settled: Vec<Postponed> = self.waiting.drain(..count).collect();
         self.bytes -= settled.iter().map(|request| len_bytes(&request.input())).sum::<usize>();
+        debug_assert!(!self.waiting.is_empty() || self.bytes == 0, "a request frees the bytes that it took");
         settled
     }
 }

@@ -48,6 +48,7 @@ impl CatchUp {
         let (start, in_memory) = (window.start().index, window.first_in_memory());
         let (missed, behind) = (window.missed.take(), window.behind.take());
         if let Some(first) = missed.filter(|_| !self.is_reading) {
+            debug_assert!(first < in_memory, "entries in memory are not read from disk");
             self.is_reading = true;
             let bytes_max = driver.settings.append_bytes_max;
             driver.outputs.push_back(Output::Read(LogRead {
@@ -64,6 +65,7 @@ impl CatchUp {
                 let index_min = start.max(driver.membership.index);
                 let earlier = self.transfers.extract_if(.., |transfer| transfer.peer == peer).last();
                 let throttle = earlier.map_or_else(CatchUpThrottle::default, |earlier| earlier.next_pass(driver));
+                debug_assert!(self.transfers.iter().all(|it| it.peer != peer), "a member has one transfer");
                 self.transfers.push(Transfer {
                     peer,
                     index: index_min,
@@ -109,6 +111,7 @@ impl CatchUp {
     pub(super) fn handle_read(&mut self, driver: &mut Driver, entries: Vec<Entry>) {
         self.is_reading = false;
         let in_memory = driver.node.store().first_in_memory();
+        debug_assert!(driver.node.store().fetched.is_empty(), "old entries are kept only while they are sent");
         driver.node.mut_store().fetched = entries;
         for member in &driver.membership.members {
             let lags = driver.node.raft.prs().get(member.peer.0).is_some_and(|progress| progress.next_idx < in_memory);
@@ -139,6 +142,7 @@ impl CatchUp {
         transfer.index = snapshot.point.index;
         progress.recent_active = true;
         progress.resume();
+        debug_assert!(driver.node.store().offered.is_none(), "a snapshot is offered only while its message is sent");
         driver.node.mut_store().offered = Some(Box::new((peer, snapshot)));
         driver.node.raft.send_append(peer.0);
         driver.node.mut_store().offered = None;

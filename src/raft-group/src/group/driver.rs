@@ -176,13 +176,16 @@ impl Driver {
             return known == server;
         }
         self.strangers.truncate(STRANGERS_MAX - 1);
+        debug_assert!(self.strangers.iter().all(|(known, _)| *known != peer), "a peer has one server");
         self.strangers.push_front((peer, server));
         true
     }
 
     /// Appends an entry on a leader that is not handing over, and sends it.
     pub(super) fn append(&mut self, mut payload: Payload) -> LogIndex {
+        debug_assert!(self.is_leader(), "only a leader appends its own entries");
         let raft = &mut self.node.raft;
+        debug_assert!(raft.lead_transferee.is_none(), "a new entry would leave the successor behind");
         let point = LogPoint { term: raft.term, index: raft.raft_log.last_index() + 1 };
         if let Payload::Membership(membership) = &mut payload {
             assert!(!raft.has_pending_conf(), "one membership change at a time");
@@ -215,9 +218,11 @@ impl Driver {
         self.confirmed_reads.extend(reads.iter().map(|read| (translate::from_context(&read.request_ctx), read.index)));
         self.node.advance_append_async(ready);
         if let Some(write) = self.pending.back_mut() {
+            debug_assert!(write.ready <= number, "writes persist the `Ready`s in order");
             write.ready = number;
             held.truncate(HELD_MAX.saturating_sub(write.held.len()));
             write.held.append(&mut held);
+            debug_assert!(write.held.len() <= HELD_MAX, "the messages that wait for a write are limited");
         } else {
             self.node.on_persist_ready(number);
             self.outputs.extend(held);
@@ -249,8 +254,16 @@ impl Driver {
         if !changes_vote && !changes_log {
             return;
         }
+        debug_assert!(entries.is_sorted_by(|a, b| a.point.index + 1 == b.point.index), "a write has no gaps");
+        debug_assert!(entries.first().is_none_or(|it| it.point.index > self.applied()), "applied entries are final");
         self.node.mut_store().append(&entries);
+        debug_assert!(self.node.store().last() == self.last(), "the window has all entries of the raft crate");
         let raft = &self.node.raft;
+        debug_assert!(raft.term >= self.stored.term, "the term never falls");
+        debug_assert!(
+            raft.term > self.stored.term || self.stored.vote.is_none_or(|vote| [0, raft.vote].contains(&vote.0)),
+            "a peer votes once in a term"
+        );
         (self.stored.term, self.stored.vote) = (raft.term, Some(PeerId(raft.vote)).filter(|vote| vote.0 != 0));
         if !Bug::CommitNotStored.is_on() {
             self.stored.commit = raft.raft_log.committed;
@@ -265,6 +278,7 @@ impl Driver {
         let compacts = self.stored.start != window.start();
         (self.stored.start, self.stored.last) = (window.start(), window.last());
         self.stored.commit = self.stored.commit.max(window.start().index);
+        debug_assert!(entries.last().is_none_or(|it| it.point.index == self.stored.last), "a write ends the log");
         self.writes += 1;
         let state = LogState { vote: self.stored.vote.filter(|_| !Bug::VoteNotStored.is_on()), ..self.stored };
         let write = LogWrite { number: self.writes, state, compacts, entries, must_sync };
@@ -282,6 +296,8 @@ impl Driver {
     fn apply(&mut self, entries: Vec<Entry>) {
         let mut applied = None;
         for Entry { point, payload } in entries {
+            debug_assert!(point.index > self.applied(), "no entry is applied twice");
+            debug_assert!(point.index <= self.committed(), "only committed entries are applied");
             match payload {
                 Payload::Data(data) if data.is_empty() => {}
                 Payload::Data(data) => self.outputs.push_back(Output::Apply(point, data)),
@@ -315,6 +331,7 @@ impl Driver {
 
     /// Drops the entries up to `index`, which a durable snapshot includes. Nothing waits for this write.
     pub(super) fn compact(&mut self, index: LogIndex) {
+        debug_assert!(index <= self.applied(), "only applied entries are compacted");
         let window = self.node.mut_store();
         if let Some(start) = window.point(index).filter(|_| index > window.start().index) {
             window.compact(start);

@@ -79,6 +79,7 @@ pub(super) struct RaftLeader {
 
 impl RaftLeader {
     pub(super) fn new(driver: &Driver) -> Self {
+        debug_assert!(driver.node.raft.raft_log.last_term() == driver.node.raft.term, "a term starts with an entry");
         Self {
             term: driver.node.raft.term,
             is_serving: false,
@@ -238,6 +239,7 @@ impl RaftLeader {
         }
         let voters = self.followers(driver, context).filter(|(it, _)| it.role.is_new_voter() && qualifies(it.server));
         let (&successor, _) = voters.max_by_key(|(_, progress)| progress.matched).ok_or(Refusal::NoSuccessor)?;
+        debug_assert!(successor.peer != driver.peer(), "the successor is another peer");
         self.hand_over = Some((successor.peer, context.now + HAND_OVER_MAX));
         Ok(successor.server)
     }
@@ -250,6 +252,7 @@ impl RaftLeader {
         last_copy: LastCopy,
         context: RaftContext<'_>,
     ) {
+        debug_assert!(driver.is_leader() && self.term == driver.node.raft.term, "this state ends with its term");
         if !self.has_quorum(driver, context) {
             return driver.forget_leader();
         }
@@ -341,6 +344,7 @@ impl RaftLeader {
         context: RaftContext<'_>,
     ) -> bool {
         let membership = &driver.membership;
+        debug_assert!(driver.node.raft.apply_to_current_term(), "an earlier leader's change could still be committed");
         if membership.member(driver.peer()).is_some_and(|member| member.role == Role::Outgoing) {
             return self.hand_over(driver, context, |_| true).is_ok();
         }
@@ -357,6 +361,11 @@ impl RaftLeader {
             |member: &Member| driver.node.raft.prs().get(member.peer.0).is_some_and(|it| it.matched >= goal);
         let is_reachable = |member: &Member| self.is_reachable(member, context);
         let next = next_membership(membership, assignment, (&self.joiners, &self.ended), is_reachable, is_caught_up);
+        debug_assert!(next.as_ref().is_none_or(|next| next.has_quorum(|_| true)), "a change leaves voters");
+        debug_assert!(
+            next.as_ref().is_none_or(|next| next.version >= membership.version),
+            "no older assignment is followed"
+        );
         match next.as_ref().and_then(last_voter).filter(|_| last_copy != LastCopy::Trusted) {
             Some(last) if last.peer != driver.peer() => {
                 is_caught_up(&last) && self.hand_over(driver, context, |server| server == last.server).is_ok()
@@ -395,6 +404,7 @@ impl RaftLeader {
             self.report_due = Some(now + REPORT_PAUSE);
             let reported =
                 CommittedMembership { group: driver.identity().group, membership: driver.membership.clone() };
+            debug_assert!(!driver.node.raft.has_pending_conf(), "the reported membership is the latest in the log");
             driver.outputs.push_back(Output::CommittedMembership(reported));
         }
     }

@@ -650,6 +650,7 @@ impl RaftGroup {
             return;
         }
         if let Some(ended) = self.leadership() {
+            debug_assert!(term.is_none_or(|term| term > ended.term), "a peer leads at most once in a term");
             if self.leader.take().is_some_and(|leader| leader.is_serving) {
                 self.driver.outputs.push_back(Output::Serving(false));
             }
@@ -664,6 +665,8 @@ impl RaftGroup {
 
     /// Does what the state and the time call for. Every rule is checked each time, so no input can forget one.
     fn review(&mut self, context: RaftContext<'_>) {
+        debug_assert!(self.driver.outputs.is_empty(), "the caller has performed all outputs");
+        debug_assert!(self.leader.is_some() == self.driver.is_leader(), "the role is recorded");
         if self.tick_due.is_some_and(|due| context.now >= due) {
             self.tick_due = Some(context.now + TICK);
             self.tick();
@@ -689,7 +692,12 @@ impl RaftGroup {
         };
         let held_bytes = self.leader.as_ref().map_or(0, |leader| leader.catch_up.window_bytes());
         let (applied, bytes_max) = (driver.applied(), driver.settings.window_bytes_max.max(held_bytes));
+        debug_assert!(
+            [driver.node.store().start().index, applied, driver.committed(), driver.last()].is_sorted(),
+            "an entry is appended, committed, applied and compacted in this order"
+        );
         driver.node.mut_store().evict(applied, needed, bytes_max);
+        debug_assert!(driver.node.store().first_in_memory() <= applied + 1, "entries stay in memory until applied");
         if !is_waiting {
             self.tick_due = None;
             self.leader.iter_mut().for_each(|leader| leader.handle_idle(driver));

@@ -103,11 +103,13 @@ impl CatchUpThrottle {
         {
             self.halvings = HALVINGS_MAX.min(self.halvings + 1);
         }
+        debug_assert!(self.halvings <= HALVINGS_MAX, "publishers always keep a share");
         if self.halvings > 0 {
             let balance = self.balance.saturating_add_unsigned(received);
             let balance = balance.saturating_sub_unsigned(written.saturating_mul(1 << self.halvings));
             self.balance = balance.min(i64::try_from(settings.window_bytes_max).unwrap_or(i64::MAX));
         }
+        debug_assert!(self.balance >= 0 || self.halvings > 0, "only throttled publishers wait");
         self.gate = match self.gate {
             _ if self.balance >= 0 => Gate::Open,
             Gate::ClosedUntil(end) | Gate::OpenUntil(end) if now < end => self.gate,

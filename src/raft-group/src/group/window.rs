@@ -112,6 +112,7 @@ impl Window {
             self.budget.release(entry.cost_bytes());
             (self.total_bytes, self.last) = (before, self.last - 1);
         }
+        debug_assert!(self.last + 1 == first, "new entries follow the last one that stays");
         self.terms.retain(|run| run.index < first);
         for entry in entries {
             if self.terms.last().unwrap_or(&self.start).term != entry.point.term {
@@ -150,6 +151,7 @@ impl Window {
 
     /// Moves the start to an applied entry.
     pub(super) fn compact(&mut self, start: LogPoint) {
+        debug_assert!(self.point(start.index) == Some(start), "the new start is an entry of this log");
         self.evict(start.index, LogIndex::MAX, 0);
         let before = self.bytes_through(start.index);
         self.samples.retain(|(index, _)| *index > start.index + 1);
