@@ -102,7 +102,7 @@ impl StoredStream {
         };
         let orphan = |reason: &str| FileAction::Orphan(reason.to_owned());
         // A replica would rewrite its metadata, and an offer would register the stream, without the unknown settings.
-        let if_supported = |verdict| self.unsupported.clone().map_or(verdict, FileAction::Offline);
+        let if_supported = |action| self.unsupported.clone().map_or(action, FileAction::Offline);
         match record {
             Some(record) if record.created == created && record.releases(server) && has_taken_part => {
                 FileAction::Delete

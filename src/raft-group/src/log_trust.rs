@@ -115,7 +115,7 @@ struct Record {
     /// The same for the meta group, whose log is synced even if the others are not.
     meta_trusted_since: Incarnation,
     unsynced_on: Option<u64>,
-    doubted: BTreeSet<PeerId>,
+    untrusted: BTreeSet<PeerId>,
     closed: BTreeMap<StreamId, GroupId>,
 }
 
@@ -174,7 +174,7 @@ impl LogTrust {
             record.meta_trusted_since = record.incarnation;
         }
         record.unsynced_on = (!start.syncs_entries).then_some(start.machine_boot);
-        record.doubted.retain(|peer| logs.contains_key(peer));
+        record.untrusted.retain(|peer| logs.contains_key(peer));
         disk.create_dir_all(directory)?;
         let log_trust = Self { disk, path, record, position_at_start: log.synced_position(), cause };
         log_trust.store()?;
@@ -204,7 +204,7 @@ impl LogTrust {
     pub fn distrusts(&self, log: &LogIdentity) -> bool {
         let record = &self.record;
         let since = if log.stream == StreamId::META { record.meta_trusted_since } else { record.trusted_since };
-        !Bug::DistrustIgnored.is_on() && (log.incarnation < since || record.doubted.contains(&log.peer))
+        !Bug::DistrustIgnored.is_on() && (log.incarnation < since || record.untrusted.contains(&log.peer))
     }
 
     /// Whether a log was created under the present server ID.
@@ -262,7 +262,7 @@ impl LogTrust {
         }
         for trust_record in trust_records {
             match *trust_record {
-                TrustRecord::Untrusted(peer, _) => _ = self.record.doubted.insert(peer),
+                TrustRecord::Untrusted(peer, _) => _ = self.record.untrusted.insert(peer),
                 TrustRecord::Closed(stream, group) => {
                     _ = self.record.closed.insert(stream, group.max(self.closed(stream)))
                 }
@@ -290,15 +290,15 @@ impl LogTrust {
             trusted_since,
             meta_trusted_since,
             unsynced_on,
-            doubted,
+            untrusted,
             closed,
         } = &self.record;
         let mut out = Vec::new();
         put(&mut out, &[FORMAT, server.0, incarnation.0, trusted_since.0, meta_trusted_since.0, first_incarnation.0]);
         put(&mut out, &[unsynced_on.is_some().into()]);
         put(&mut out, unsynced_on.as_slice());
-        put(&mut out, &[doubted.len() as u64]);
-        doubted.iter().for_each(|peer| put(&mut out, &[peer.0]));
+        put(&mut out, &[untrusted.len() as u64]);
+        untrusted.iter().for_each(|peer| put(&mut out, &[peer.0]));
         put(&mut out, &[closed.len() as u64]);
         closed.iter().for_each(|(stream, group)| put(&mut out, &[stream.0, group.0]));
         Ok(self.disk.replace(&self.path, &with_checksum(out))?)
@@ -325,7 +325,7 @@ impl Record {
             (ServerId(reader.number()?), Incarnation(reader.number()?), Incarnation(reader.number()?));
         let (meta_trusted_since, first_incarnation) = (Incarnation(reader.number()?), Incarnation(reader.number()?));
         let unsynced_on = reader.optional(Reader::number)?;
-        let doubted = reader.list(usize::MAX, |reader| reader.number().map(PeerId))?.into_iter().collect();
+        let untrusted = reader.list(usize::MAX, |reader| reader.number().map(PeerId))?.into_iter().collect();
         let closed = reader.list(usize::MAX, |reader| Ok((StreamId(reader.number()?), GroupId(reader.number()?))))?;
         Ok(Self {
             server,
@@ -334,7 +334,7 @@ impl Record {
             trusted_since,
             meta_trusted_since,
             unsynced_on,
-            doubted,
+            untrusted,
             closed: closed.into_iter().collect(),
         })
     }

@@ -77,10 +77,10 @@ pub(super) async fn compare(jetstream: &JetStream, info: &StreamInfo) -> Result<
                 };
                 let applied = (expected.applied, found.applied);
                 let is_idle = *entries.get_or_insert(applied) == applied;
-                match verdict(&expected, &found, (attempt == ATTEMPTS_MAX).then_some(is_idle)) {
-                    Some(Verdict::Equal) => {}
-                    Some(Verdict::Different) => follower.differing.push(range),
-                    Some(Verdict::Changing) => follower.changing.push(range),
+                match compare_pages(&expected, &found, (attempt == ATTEMPTS_MAX).then_some(is_idle)) {
+                    Some(Comparison::Equal) => {}
+                    Some(Comparison::Different) => follower.differing.push(range),
+                    Some(Comparison::Changing) => follower.changing.push(range),
                     None => {
                         tokio::time::sleep(ATTEMPT_INTERVAL).await;
                         expected = hash(jetstream, stream, &leader.server, range).await?;
@@ -107,7 +107,7 @@ async fn hash(
 }
 
 #[derive(Debug, PartialEq, Eq)]
-enum Verdict {
+enum Comparison {
     Equal,
     Different,
     Changing,
@@ -115,11 +115,11 @@ enum Verdict {
 
 /// Compares two pages; `None` if another attempt is needed. At the last one, `stayed_idle` says whether neither replica has
 /// applied an entry since the first. Idle replicas may name different entries, since some entries change no store.
-fn verdict(expected: &StreamHashed, found: &StreamHashed, stayed_idle: Option<bool>) -> Option<Verdict> {
+fn compare_pages(expected: &StreamHashed, found: &StreamHashed, stayed_idle: Option<bool>) -> Option<Comparison> {
     match stayed_idle {
-        _ if (found.last_seq, &found.sha256) == (expected.last_seq, &expected.sha256) => Some(Verdict::Equal),
-        _ if found.applied == expected.applied => Some(Verdict::Different),
-        Some(is_idle) => Some(if is_idle { Verdict::Different } else { Verdict::Changing }),
+        _ if (found.last_seq, &found.sha256) == (expected.last_seq, &expected.sha256) => Some(Comparison::Equal),
+        _ if found.applied == expected.applied => Some(Comparison::Different),
+        Some(is_idle) => Some(if is_idle { Comparison::Different } else { Comparison::Changing }),
         None => None,
     }
 }
@@ -153,10 +153,10 @@ mod tests {
     fn pages_differ_only_if_no_entry_in_flight_explains_it() {
         let page =
             |sha256: &str, applied| StreamHashed { sha256: sha256.to_owned(), applied, ..StreamHashed::default() };
-        assert_eq!(verdict(&page("a", 7), &page("a", 5), None), Some(Verdict::Equal));
-        assert_eq!(verdict(&page("a", 7), &page("b", 7), None), Some(Verdict::Different));
-        assert_eq!(verdict(&page("a", 7), &page("b", 5), None), None);
-        assert_eq!(verdict(&page("a", 7), &page("b", 5), Some(true)), Some(Verdict::Different));
-        assert_eq!(verdict(&page("a", 7), &page("b", 5), Some(false)), Some(Verdict::Changing));
+        assert_eq!(compare_pages(&page("a", 7), &page("a", 5), None), Some(Comparison::Equal));
+        assert_eq!(compare_pages(&page("a", 7), &page("b", 7), None), Some(Comparison::Different));
+        assert_eq!(compare_pages(&page("a", 7), &page("b", 5), None), None);
+        assert_eq!(compare_pages(&page("a", 7), &page("b", 5), Some(true)), Some(Comparison::Different));
+        assert_eq!(compare_pages(&page("a", 7), &page("b", 5), Some(false)), Some(Comparison::Changing));
     }
 }

@@ -86,7 +86,7 @@ pub(crate) fn peer_table(table: Table, peers: &[MetaPeer]) -> Block {
 
 /// Returns a sentence about a meta group that lacks its leader or a server.
 #[must_use]
-pub(crate) fn verdict(meta: &MetaGroup) -> Option<String> {
+pub(crate) fn warning(meta: &MetaGroup) -> Option<String> {
     if meta.leader.is_empty() {
         return Some(leaderless(meta).summary());
     }

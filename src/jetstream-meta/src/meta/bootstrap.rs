@@ -36,8 +36,8 @@ pub(super) fn first_metadata(
     peers: &Peers,
     context: MetaContext<'_>,
 ) -> ClusterMetadata {
-    let founders_level = || peers.iter().map(|(_, hello)| hello.level).min().unwrap_or(Level::FIRST);
-    let level = if head.former.is_empty() { founders_level() } else { old.level() };
+    let common_level = || peers.iter().map(|(_, hello)| hello.level).min().unwrap_or(Level::FIRST);
+    let level = if head.former.is_empty() { common_level() } else { old.level() };
     let mut metadata = old.clone();
     for server in old.servers() {
         metadata.apply(Change::PutServer(ServerRecord { is_voter: false, ..server.clone() }));

@@ -179,9 +179,10 @@ impl Planner<'_> {
         self.add_step(old, &assignment.servers_with_data, &voters, shortage(old, &voters));
         let (mut record, names) = (old.clone(), self.names(lost).join(", "));
         if left.is_empty() {
-            self.plan
-                .risks
-                .push(format!("stream {} has no replica but on {names}, and begins again empty", label(old)));
+            self.plan.risks.push(format!(
+                "stream {} has no replica but on {names}, and is recreated without messages",
+                label(old)
+            ));
             let bootstrap_server =
                 self.choose_bootstrap_server(&voters).expect("placement has found a majority online");
             // It is another stream, so that the files on a server that does return are kept as orphans.

@@ -4,6 +4,9 @@
 //! follower asks each new leader, and after each new connection, where the log ends. From then on, the appends show
 //! whether it keeps up.
 //!
+//! The second counts from when the follower knows of an entry, or has lost its leader. A silent leader is offline only
+//! after another second, so a follower that is cut off serves reads for about two seconds.
+//!
 //! A follower learns of a commit later than the publisher does. So that a client reads its own write, a direct get
 //! waits for the entries that the follower has received before it, and the leader is asked to send their commit without
 //! delay.

@@ -36,7 +36,7 @@ pub(super) struct Leading {
     /// Entries that the group did not take because it hands the leadership over.
     unproposed: VecDeque<Bytes>,
     /// Whether an API request waits for the recorded changes.
-    is_hurried: bool,
+    is_urgent: bool,
     /// When the recorded changes are proposed at the latest, unless entries are in flight.
     round_due: Option<Moment>,
     /// The stream's own deadline, as it was last returned.
@@ -53,7 +53,7 @@ impl Leading {
             since: now,
             start,
             unproposed: VecDeque::new(),
-            is_hurried: true,
+            is_urgent: true,
             round_due: None,
             timer_due: None,
             config_version: leader.applied().config_version(),
@@ -63,7 +63,7 @@ impl Leading {
     }
 
     pub(super) fn propose_now(&mut self) {
-        self.is_hurried = true;
+        self.is_urgent = true;
     }
 
     /// Records the configuration of the meta log, unless the stream's log has it or a newer one.
@@ -72,7 +72,7 @@ impl Leading {
     pub(super) fn configure(&mut self, spec: &StreamSpec, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
         if self.config_version < Some(spec.config_version) {
             self.leader.configure((*spec.config).clone(), spec.config_version, context)?;
-            (self.config_version, self.is_hurried) = (Some(spec.config_version), true);
+            (self.config_version, self.is_urgent) = (Some(spec.config_version), true);
         }
         Ok(())
     }
@@ -84,7 +84,7 @@ impl Leading {
             let before = stream.assigned();
             stream.handle_timer(context)?;
             // The next step of an expiry waits for this one.
-            self.is_hurried |= stream.assigned() != before;
+            self.is_urgent |= stream.assigned() != before;
         }
         if stream.has_waiting() {
             // Neither store returns a request. The calls respond to duplicates and acknowledgements that change nothing.
@@ -104,16 +104,16 @@ impl Leading {
     ) -> Result<(), LocalFault> {
         let bytes = self.leader.recorded_bytes();
         if bytes == 0 {
-            self.is_hurried = false;
+            self.is_urgent = false;
         } else {
             let due = *self.round_due.get_or_insert(now.mono + ROUND_DELAY);
             let has_room = group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX;
             if must
                 || bytes >= ROUND_BYTES_MAX
-                || (has_room && (self.is_hurried || due <= now.mono || self.leader.stream().has_waiting()))
+                || (has_room && (self.is_urgent || due <= now.mono || self.leader.stream().has_waiting()))
             {
                 self.unproposed.extend(self.leader.take_entries(now.wall).into_iter().map(Bytes::from));
-                (self.is_hurried, self.round_due) = (false, None);
+                (self.is_urgent, self.round_due) = (false, None);
             }
         }
         while let Some(entry) = self.unproposed.front() {

@@ -76,7 +76,7 @@ impl Snapshots {
     }
 
     /// Asks for another snapshot, even if the last one is at the same entry: the blocks have changed.
-    pub(super) fn want_anew(&mut self) {
+    pub(super) fn want_again(&mut self) {
         self.is_outdated = true;
         self.want(Retention::ForMembers);
     }

@@ -47,7 +47,7 @@ impl StreamReplica {
                     let is_open = !self.is_ending() && self.group().is_some_and(|group| !group.is_handing_over());
                     self.contents.leading().filter(|_| is_open).into_iter().for_each(|leading| leading.leader.check());
                 }
-                SyncOutput::SnapshotDue => self.snapshots.want_anew(),
+                SyncOutput::SnapshotDue => self.snapshots.want_again(),
                 SyncOutput::MaintenanceDue => self.maintenance.ask(&mut self.outputs),
                 SyncOutput::SlowingFor(server) => self.outputs.push_back(ReplicaOutput::SlowingFor(server)),
                 SyncOutput::Diverged => has_diverged = true,

@@ -18,8 +18,8 @@ pub(super) fn condition(status: &ReplicaStatus) -> Option<String> {
             return Some(format!("stopped by a fault: {}", status.failure.as_deref().unwrap_or_default()));
         }
         (ReplicaRole::Released, _) => "stopped",
-        (ReplicaRole::Following { .. }, None) => "new or in doubt, and waiting for a leader",
-        (ReplicaRole::Following { .. }, Some(_)) if status.is_joining => "new or in doubt, and joining its group",
+        (ReplicaRole::Following { .. }, None) => "new or untrusted, and waiting for a leader",
+        (ReplicaRole::Following { .. }, Some(_)) if status.is_joining => "new or untrusted, and joining its group",
         (ReplicaRole::Following { .. }, Some(group)) if group.leader.is_none() => "without a leader",
         (ReplicaRole::Following { .. }, Some(_)) => "catching up",
     };

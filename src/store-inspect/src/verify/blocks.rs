@@ -385,18 +385,18 @@ impl Check<'_> {
                 self.add(Finding { block: Some(seen.number), ..finding });
                 continue;
             }
-            let mut told = Vec::new();
+            let mut reported = Vec::new();
             for (damage, live_behind) in seen.damage.iter().zip(&seen.live_behind) {
                 let lost = if seen.is_listed && picture.status == IndexStatus::Fits {
                     (take_within(&mut missing, bounds.range_of(damage)), true)
                 } else {
                     lost_in(picture, damage, &bounds, &mut missing)
                 };
-                told.extend(lost.0.iter().copied());
+                reported.extend(lost.0.iter().copied());
                 let finding = self.damage_finding(&file, damage, &bounds, lost, *live_behind);
                 self.add(finding);
             }
-            self.whole_block(&file, seen, picture, &bounds, missing, &told);
+            self.whole_block(&file, seen, picture, &bounds, missing, &reported);
         }
     }
 
@@ -440,8 +440,8 @@ impl Check<'_> {
             .next(REPAIR)
     }
 
-    /// What concerns a block as a whole, and live messages that are gone without damage. Sequences in `reported` were already
-    /// reported and are not counted twice.
+    /// What concerns a block as a whole, and live messages that are gone without damage. Sequences in `reported` are not
+    /// counted again.
     fn whole_block(
         &mut self,
         file: &str,
@@ -449,7 +449,7 @@ impl Check<'_> {
         picture: &Picture,
         bounds: &Bounds,
         mut missing: Vec<(u64, u64)>,
-        told: &[(u64, u64)],
+        reported: &[(u64, u64)],
     ) {
         let place = self.place(file);
         let whole = |finding: Finding| Finding { block: Some(seen.number), ..finding };
@@ -458,7 +458,7 @@ impl Check<'_> {
             let is_exact = seen.is_listed;
             if !is_exact {
                 missing = bounds.all_of(seen, picture);
-                told.iter().for_each(|run| _ = take_within(&mut missing, *run));
+                reported.iter().for_each(|run| _ = take_within(&mut missing, *run));
             }
             let (kind, message, effect, next) = match fault {
                 BlockFault::KeyMissing | BlockFault::KeyUnusable => (

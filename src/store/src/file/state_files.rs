@@ -74,8 +74,8 @@ impl FileBacking {
         Ok(sync.unwrap_or_else(|| self.nothing_to_sync()).staging(files))
     }
 
-    /// Gives the files their places, without a sync: a crash leaves the state before or this one, and both are good. Whether
-    /// the staged state is still valid, and was put in place.
+    /// Gives the files their places, without a sync: a crash leaves the state before or this one, and both are good.
+    /// Returns false if no state is staged, or a later change has discarded it.
     pub(super) fn put_staged(&mut self) -> Result<bool> {
         let Some(state) = self.staged.take().map(|state| *state) else { return Ok(false) };
         for (path, bytes) in &state.files {

@@ -11,7 +11,7 @@ use monitor_api::JszOptions;
 use monitor_api::server_subject::ServerRequest;
 
 use super::ReportArgs;
-use crate::meta::{peer_table, verdict};
+use crate::meta::{peer_table, warning};
 use crate::server::CompactFlags;
 
 /// The most streams of an account that a server lists.
@@ -125,7 +125,7 @@ fn view(rows: &[JetStreamRow], groups: &[MetaGroup], has_leaders: bool) -> Vec<B
         let title =
             if group.domain.is_empty() { "Meta Group".to_owned() } else { format!("Meta Group of {}", group.domain) };
         blocks.push(peer_table(Table::titled(title), &group.peers));
-        blocks.extend(verdict(group).map(|text| Block::sentence(format!("Warning: {text}"))));
+        blocks.extend(warning(group).map(|text| Block::sentence(format!("Warning: {text}"))));
     }
     blocks
 }

@@ -28,7 +28,7 @@ use mirror::MirrorEnd;
 use positions::Positions;
 use request::{Asker, Role, Start};
 use store_format::sources::Sources;
-use upstream::{Ask, Upstream, Verdict};
+use upstream::{Arrival, Ask, Upstream};
 
 use super::header_block::{self, text};
 use super::ingest::Refused;
@@ -312,14 +312,14 @@ impl Stream {
                 return false;
             }
         }
-        match upstream.judge(&ack) {
+        match upstream.classify(&ack) {
             // The message that ends the doubt may be the only one.
-            Verdict::Old => return was_in_doubt && ack.pending < CAUGHT_UP_BELOW,
-            Verdict::TooFar => {
+            Arrival::Old => return was_in_doubt && ack.pending < CAUGHT_UP_BELOW,
+            Arrival::TooFar => {
                 upstream.retry(subscription_changes, context);
                 return false;
             }
-            Verdict::Next => {}
+            Arrival::Next => {}
         }
         let stored = match upstream.role {
             Role::Mirror => self.take_mirrored(upstream, input, &ack, context),

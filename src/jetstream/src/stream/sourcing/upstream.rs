@@ -109,7 +109,7 @@ pub(super) struct Accepted {
 
 /// What a delivered message is to this stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum Arrival {
     /// The next one.
     Next,
     /// Nothing: it was here before, or belongs to an earlier consumer.
@@ -511,24 +511,24 @@ impl Upstream {
     }
 
     /// Says what a message is, by the subject of its acknowledgement.
-    pub(super) fn judge(&mut self, ack: &AckSubject<'_>) -> Verdict {
-        let State::Following { consumer, .. } = &self.state else { return Verdict::Old };
+    pub(super) fn classify(&mut self, ack: &AckSubject<'_>) -> Arrival {
+        let State::Following { consumer, .. } = &self.state else { return Arrival::Old };
         if ack.consumer != consumer || ack.delivered > 1 {
-            return Verdict::Old;
+            return Arrival::Old;
         }
         let Progress { stream_seq, consumer_seq, .. } = &mut self.progress;
         let is_next = ack.consumer_seq == *consumer_seq + 1;
         if ack.stream_seq <= *stream_seq {
             *consumer_seq += u64::from(is_next);
-            return Verdict::Old;
+            return Arrival::Old;
         }
         let is_adjacent = self.role == Role::Mirror && ack.stream_seq == *stream_seq + 1;
         if is_next || is_adjacent {
-            Verdict::Next
+            Arrival::Next
         } else if ack.consumer_seq > *consumer_seq || self.role == Role::Mirror {
-            Verdict::TooFar
+            Arrival::TooFar
         } else {
-            Verdict::Old
+            Arrival::Old
         }
     }
 
