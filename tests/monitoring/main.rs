@@ -15,6 +15,7 @@ mod general;
 mod interest;
 mod limits;
 mod own_endpoints;
+mod reference;
 mod secrets;
 mod secure;
 mod sides;

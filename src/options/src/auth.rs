@@ -80,9 +80,14 @@ pub(crate) const AUTHORIZATION: &[Field<AuthDraft>] = &[
         "Default permissions of its users.",
         |d, e, r| d.default_permissions = permissions::read(e, r),
     ),
-    Field::new(&["auth_callout", "auth_hook"], FieldKind::Map, "Authentication service (auth callout).", |d, e, r| {
-        d.callout = read_callout(e, r);
-    }),
+    Field::new(
+        &["auth_callout", "auth_hook"],
+        FieldKind::Map,
+        "Service that authenticates clients (off).",
+        |d, e, r| {
+            d.callout = read_callout(e, r);
+        },
+    ),
     Field::new(
         &["proxy_required"],
         FieldKind::Boolean,

@@ -199,7 +199,7 @@ pub(crate) const CLUSTER: &[Field<ClusterOptions>] = &[
     Field::new(&["write_deadline"], FieldKind::Duration, "Write timeout of routes (10s).", |o, e, r| {
         r.some_duration_to(e, &mut o.liveness.write_deadline);
     }),
-    Field::new(&["write_timeout"], FieldKind::Text, "default, close or retry (default: retry).", |o, e, r| {
+    Field::new(&["write_timeout"], FieldKind::Text, "default, close or retry (retry).", |o, e, r| {
         write_timeout_to(e, r, &mut o.liveness.write_timeout);
     }),
 ];

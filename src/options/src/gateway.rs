@@ -107,7 +107,7 @@ pub(crate) const GATEWAY: &[Field<GatewayOptions>] = &[
     Field::new(&["write_deadline"], FieldKind::Duration, "Write timeout (10s).", |o, e, r| {
         r.some_duration_to(e, &mut o.write_deadline);
     }),
-    Field::new(&["write_timeout"], FieldKind::Text, "default, close or retry (default: retry).", |o, e, r| {
+    Field::new(&["write_timeout"], FieldKind::Text, "default, close or retry (retry).", |o, e, r| {
         write_timeout_to(e, r, &mut o.write_timeout);
     }),
 ];

@@ -230,7 +230,7 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
     Field::new(
         &["sync_interval", "sync"],
         FieldKind::Duration,
-        "How often stores are synced to disk, or always (before each acknowledgement).",
+        "How often stores are synced to disk, or always: before each acknowledgement (always).",
         read_sync,
     ),
     Field::new(
@@ -331,7 +331,7 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
     Field::new(
         &["meta_compact"],
         FieldKind::Integer,
-        "Number of entries after which the meta log is compacted.",
+        "Has no effect: the server decides when it compacts the meta log.",
         |o, e, r| {
             if let Some(number) = r.integer_within(e, 0, i64::MAX) {
                 o.tuning.meta_compact_entries = u64::try_from(number).unwrap_or_default();
@@ -341,7 +341,7 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
     Field::new(
         &["meta_compact_size"],
         FieldKind::Size,
-        "Size in bytes after which the meta log is compacted.",
+        "Has no effect: the server decides when it compacts the meta log.",
         |o, e, r| {
             if let Some(bytes) = read_storage_size(e, r) {
                 match u64::try_from(bytes) {
@@ -351,13 +351,13 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
             }
         },
     ),
-    Field::new(&["meta_compact_sync"], FieldKind::Boolean, "Compact the meta log synchronously (false).", |o, e, r| {
+    Field::new(&["meta_compact_sync"], FieldKind::Boolean, "Has no effect.", |o, e, r| {
         r.boolean_to(e, &mut o.tuning.meta_compacts_in_sync);
     }),
     Field::new(
         &["max_concurrent_io"],
         FieldKind::Integer,
-        "Maximum number of concurrent disk operations, 4 to 8192 (4096).",
+        "Has no effect: the pools of threads limit disk operations; 4 to 8192.",
         |o, e, r| {
             if let Some(number) = r.integer_within(e, 4, 8_192) {
                 o.tuning.concurrent_io_max = u64::try_from(number).unwrap_or_default();

@@ -236,7 +236,7 @@ pub(crate) const REMOTE: &[Field<RemoteLeafOptions>] = &[
     Field::new(
         &["jetstream_cluster_migrate", "js_cluster_migrate"],
         FieldKind::BooleanOrMap,
-        "Move stream leaders when the connection to the hub is lost: true or {leader_migrate_delay} (false).",
+        "Has no effect: stream leaders stay when the connection to the hub is lost.",
         read_migration,
     ),
     Field::new(

@@ -94,4 +94,6 @@ fn load_map(name: &str, map: &Map, inputs: ConfigInputs<'_>) -> Result<Loaded, E
 }
 
 #[cfg(test)]
+mod reference_tests;
+#[cfg(test)]
 mod tests;

@@ -48,7 +48,7 @@ fn read_file(path: &Path) -> io::Result<Vec<u8>> {
 
 const SURROUNDINGS: ConfigInputs<'static> = ConfigInputs { read_file: &read_file, environment: &|_| None };
 
-fn try_load(text: &str) -> Result<Loaded, crate::error::Errors> {
+pub(super) fn try_load(text: &str) -> Result<Loaded, crate::error::Errors> {
     load_text("test.conf", text.as_bytes(), SURROUNDINGS)
 }
 
@@ -251,7 +251,7 @@ fn takes(kind: FieldKind) -> &'static [&'static str] {
 }
 
 /// Ignored by design, or only meaningful elsewhere.
-fn is_inert(key: &KeyHelp) -> bool {
+pub(super) fn is_inert(key: &KeyHelp) -> bool {
     let name = key.names.first().copied().unwrap_or_default();
     ["consumer_replicas", "cert_store", "cert_match", "cert_match_by", "ca_certs_match", "cert_match_skip_invalid"]
         .contains(&name)
@@ -278,7 +278,7 @@ fn every_key_refuses_wrong_types_and_says_where() {
 }
 
 /// A value that a key accepts, where the kind alone does not tell.
-fn sample(key: &KeyHelp) -> String {
+pub(super) fn sample(key: &KeyHelp) -> String {
     const NKEY_U: &str = "UCFIRY65OQE7DFP5KLNS2PF2LVZMUZYJX4OZIEQ36N2IQANUB5XVZ45L";
     const NKEY_A: &str = "ACFIRY65OQE7DFP5KLNS2PF2LVZMUZYJX4OZIEQ36N2IQANUB5XVYYOU";
     const NKEY_O: &str = "OCFIRY65OQE7DFP5KLNS2PF2LVZMUZYJX4OZIEQ36N2IQANUB5XVYOCS";
