@@ -421,3 +421,36 @@ fn accounts_and_revocations_cross_gateways() {
         Ok(())
     });
 }
+
+#[test]
+fn a_stored_account_is_used_without_the_mappings_that_cannot_be_applied() {
+    on_both(|implementation| {
+        let (operator, [a]) = (Operator::new(), account_keys());
+        let mappings = json!({"bad.>": [{"subject": "archive"}], "good": [{"subject": "better"}]});
+        let accounts = [operator.account(&a, json!({"mappings": mappings}))];
+        let server = start(implementation, &operator.config("resolver: MEM", &accounts))?;
+        let lines = Client::of(&server, &a)?.run("SUB > 1\r\nPUB bad.x 0\r\n\r\nPUB good 0\r\n\r\n")?;
+        assert_eq!(lines, "MSG bad.x 1 0MSG better 1 0");
+        Ok(())
+    });
+}
+
+#[test]
+fn reports_show_the_names_of_accounts_and_count_those_that_are_not_pinned() {
+    on_both(|implementation| {
+        let (operator, [a, unpinned]) = (Operator::new(), account_keys());
+        let accounts = [&a, &unpinned].map(|key| operator.account(key, json!({"limits": {"mem_storage": -1}})));
+        let rest = format!(
+            "resolver: MEM\nresolver_pinned_accounts: [{}]\njetstream {{ store_dir: \"@DIR@/js\" }}",
+            a.public_key()
+        );
+        let server = start(implementation, &operator.config(&rest, &accounts))?;
+        let mut client = Client::of(&server, &a)?;
+        assert_eq!(client.json("$SYS.REQ.ACCOUNT.PING.STATZ", "")?["data"]["account_statz"][0]["name"], "acme");
+        let report = server.monitor(&format!("/jsz?acc={}", a.public_key()))?.json()?;
+        let details = &report["account_details"][0];
+        assert_eq!((&details["name"], &details["id"]), (&json!("acme"), &json!(a.public_key())));
+        assert_eq!(outcome(&server, &user(&unpinned, json!({})))?, REJECTED);
+        eventually("the count", || Ok(server.monitor("/varz")?.json()?["pinned_account_fails"] == 1))
+    });
+}

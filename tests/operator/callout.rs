@@ -250,3 +250,26 @@ fn the_service_decides_about_leafnodes() {
         eventually("the leafnode", || Ok(hub.monitor("/leafz")?.json()?["leafs"][0]["account"] == "APP"))
     });
 }
+
+#[test]
+fn a_user_without_a_name_keeps_that_of_its_login_and_failures_are_published() {
+    on_both(|implementation| {
+        let [issuer] = account_keys();
+        let server = start(implementation, &(config(&issuer, 60, "") + "cluster { name: WEST }"))?;
+        let begin = |options| Client::begin(&server, None, options);
+        let mut service = Service::new(begin(json!({"user": "AUTH", "pass": "p"}))?.accepted()?, None)?;
+        let logins = [(json!({"user": "kim", "pass": "p"}), "kim"), (json!({"auth_token": "hush"}), "[REDACTED]")];
+        for (options, name) in logins {
+            let client = begin(options)?;
+            let accept = |request: &Value| response(request, (&issuer, json!({})), (&issuer, json!({"aud": "APP"})));
+            let request = service.respond(accept)?["nats"].take();
+            assert_eq!([&request["client_info"]["user"], &request["server_id"]["cluster"]], [name, "WEST"]);
+            assert_eq!(client.accepted()?.json("$SYS.REQ.USER.INFO", "")?["data"]["user"], name);
+        }
+        service.client.run("SUB $SYS.ACCOUNT.CLIENT.AUTH.ERR 2\r\n")?;
+        let (_late, expired) = (begin(json!({"user": "late", "pass": "p"}))?, json!({"aud": "APP", "exp": 5}));
+        service.respond(|request| response(request, (&issuer, json!({})), (&issuer, expired)))?;
+        assert_eq!(service.client.0.read_message()?.json()["client"]["user"], "late");
+        Ok(())
+    });
+}

@@ -245,3 +245,35 @@ fn a_cache_does_not_accept_logins_to_a_loaded_account_beyond_its_ttl() -> suppor
     assert_eq!(outcome(&cache, &revoked)?, REJECTED);
     Ok(())
 }
+
+#[test]
+fn the_system_account_fills_an_empty_resolver() {
+    on_both(|implementation| {
+        let (operator, [a]) = (Operator::new(), account_keys());
+        let server = start(implementation, &format!("operator: {:?}\n{FULL}", operator.jwt))?;
+        let forged = user(&a, json!({"issuer_account": operator.system.public_key()}));
+        assert_eq!(outcome(&server, &forged)?, REJECTED);
+        let (mut admin, revoked) = (operator.admin(&server)?, user(&operator.system, json!({})));
+        let mut early = Client::login(&server, &revoked)?;
+        admin.push(&operator.account(&operator.system, json!({"revocations": {revoked.key.public_key(): now()}})))?;
+        assert_eq!(early.line()?, "-ERR 'User Authentication Revoked'");
+        operator.admin(&server)?.push(&operator.account(&a, json!({})))?;
+        Client::of(&server, &a).map(drop)
+    });
+}
+
+#[test]
+fn an_operator_can_be_named_by_its_key() {
+    on_both(|implementation| {
+        let (operator, [a, foreign]) = (Operator::new(), account_keys());
+        let accounts = [operator.account(&a, json!({})), Operator::new().account(&foreign, json!({}))];
+        let config = operator.config("resolver: MEM", &accounts).replace(
+            &format!("operator: {:?}", operator.jwt),
+            &format!("trusted_keys: [{}]", operator.key.public_key()),
+        );
+        let server = start(implementation, &config)?;
+        assert_eq!(outcome(&server, &user(&foreign, json!({})))?, REJECTED);
+        assert_eq!(Client::begin(&server, None, json!({}))?.line()?, REJECTED);
+        Client::of(&server, &a).map(drop)
+    });
+}

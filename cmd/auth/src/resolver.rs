@@ -165,7 +165,7 @@ async fn find(connection: &Connection, store: &Store, name: &str) -> Result<Trus
 async fn look_up(connection: &Connection, store: &Store, key: &str) -> Result<Option<TrustedAccount>> {
     let (subject, trust) = (format!("$SYS.REQ.ACCOUNT.{key}.CLAIMS.LOOKUP"), store.trust()?);
     let tokens = request_all(connection, &subject, "", Patience::UNTIL_QUIET).await?;
-    let found = tokens.iter().filter_map(|token| trust.verify(token).ok());
+    let found = tokens.iter().filter_map(|token| trust.verify_existing(token).ok());
     Ok(found.filter(|account| account.claims.subject == key).max_by_key(|account| account.claims.issued_at))
 }
 
@@ -182,7 +182,7 @@ async fn pack(connection: &Connection, store: &Store) -> Result<Vec<TrustedAccou
             return Err(with_hint(client::Error::NoResponders { subject: SUBJECT.to_owned() }));
         } else if response.payload.is_empty() {
             let trust = store.trust()?;
-            return Ok(tokens.iter().filter_map(|token: &String| trust.verify(token).ok()).collect());
+            return Ok(tokens.iter().filter_map(|token: &String| trust.verify_existing(token).ok()).collect());
         }
         let lines = String::from_utf8_lossy(&response.payload);
         tokens.extend(lines.lines().filter_map(|line| Some(line.split_once('|')?.1.to_owned())));

@@ -236,7 +236,7 @@ impl Store {
 
     /// An account as servers see it.
     pub(crate) fn verify(&self, account: &Entity) -> Result<TrustedAccount> {
-        self.trust()?.verify(&account.token).map_err(|error| failure(&account.path, error))
+        self.trust()?.verify_existing(&account.token).map_err(|error| failure(&account.path, error))
     }
 
     /// Signs and writes the operator.

@@ -65,6 +65,14 @@ fn is_of_other_account(message: &InternalDelivery<'_>) -> bool {
     })
 }
 
+/// Whether an account uses the JetStream of another one, which it shows by importing `$JS.API.INFO`.
+///
+/// Clients continue if an API subject that it has not imported has no responders, but give up at "not enabled".
+fn imports_jetstream(view: &ServerView, account: &str) -> bool {
+    let entry = view.accounts.get(account).filter(|entry| !view.is_system_account(&entry.state));
+    entry.is_some_and(|entry| !entry.view.services_for(format!("{API_PREFIX}.INFO").as_bytes()).is_empty())
+}
+
 fn close(state: &AccountState, subscriptions: &mut Vec<SubscriptionRef>) {
     for subscription in subscriptions.drain(..) {
         if subscription.close() {
@@ -81,14 +89,14 @@ impl DisabledResponders {
         }
     }
 
-    /// Answers in all accounts but those that `has_jetstream` names, and in no others any more.
+    /// Answers in all accounts but those that `has_jetstream` names or that import it, and in no others any more.
     pub(super) fn configure(&self, context: &Arc<ApiContext>, view: &ServerView, has_jetstream: impl Fn(&str) -> bool) {
         let mut doors = self.0.lock();
         let states = view.accounts.values().map(|entry| &entry.state).chain([&view.global_account]);
         let states: BTreeMap<&str, &Arc<AccountState>> = states
             .chain(&view.system_account)
             .map(|state| (state.name.as_str(), state))
-            .filter(|(name, _)| !has_jetstream(name))
+            .filter(|(name, _)| !has_jetstream(name) && !imports_jetstream(view, name))
             .collect();
         doors.retain(|name, (state, subscriptions)| {
             let stays = states.get(name.as_str()).is_some_and(|wanted| Arc::ptr_eq(wanted, state));
@@ -102,8 +110,16 @@ impl DisabledResponders {
         }
     }
 
-    /// Responds in one account if there is a `state`, and otherwise no longer.
-    pub(super) fn configure_account(&self, context: &Arc<ApiContext>, name: &str, state: Option<&Arc<AccountState>>) {
+    /// As [`Self::configure`], for one account.
+    pub(super) fn configure_account(
+        &self,
+        context: &Arc<ApiContext>,
+        view: &ServerView,
+        name: &str,
+        has_jetstream: bool,
+    ) {
+        let entry = view.accounts.get(name).filter(|_| !has_jetstream && !imports_jetstream(view, name));
+        let state = entry.map(|entry| &entry.state);
         let mut doors = self.0.lock();
         if doors.get(name).zip(state).is_some_and(|((old, _), new)| Arc::ptr_eq(old, new)) {
             return;

@@ -289,8 +289,7 @@ impl JetStream {
         let wanted = changed.iter().filter_map(|(name, options)| Some((name, options.as_ref()?)));
         self.open_accounts(&view, wanted.map(|(name, options)| (name, account_limits(options), Some(options))));
         for name in changed.keys() {
-            let entry = view.accounts.get(name).filter(|_| !self.serves(name.as_str()));
-            self.disabled_responders.configure_account(&self.api, name.as_str(), entry.map(|entry| &entry.state));
+            self.disabled_responders.configure_account(&self.api, &view, name.as_str(), self.serves(name.as_str()));
         }
     }
 
@@ -460,8 +459,9 @@ fn check_accounts(options: &Options, settings: &Settings) -> Result<(), JetStrea
     if let Some(system) = system.filter(|system| options.accounts.jetstream.iter().any(|(name, _)| name == system)) {
         return Err(JetStreamError::SystemAccount { account: system.to_string() });
     }
-    // An account JWT must not prevent the start; the server's limits still apply to its streams.
-    if options.operator.is_enabled() {
+    // An account JWT must not prevent the start, and in a cluster the limits of an account are for all servers together. The
+    // server's limits still apply to its streams.
+    if options.operator.is_enabled() || options.has_clustered_jetstream() {
         return Ok(());
     }
     for (name, limits) in enabled_accounts(options) {

@@ -1,12 +1,15 @@
 //! What an account may add: bytes, whichever way they come, and consumers. `admission` decides about streams.
 
+use std::collections::BTreeMap;
+
 use jetstream::{ConsumerCounts, Footprint};
-use jetstream_api::{ApiError, ErrorCode, REPLICAS_MAX, StorageType, StreamConfig};
+use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, REPLICAS_MAX, StorageType, StreamConfig};
 use jetstream_meta::{ClusterMetadata, StreamRecord};
 use parking_lot::Mutex;
 use raft_group::StreamId;
 
 use super::account::JsAccount;
+use super::consumer_replicas::is_replicated;
 use super::usage::StreamUsage;
 
 /// How many consumers may feed mirrors and sources from one stream, if its account allows fewer ordinary ones.
@@ -16,7 +19,7 @@ impl JsAccount {
     /// Counts a stream that holds the first footprint with the second on top, if server and account have room for that.
     ///
     /// # Errors
-    /// 10023 if the server is full, 10002 if the account is, 10047 if the disk is.
+    /// 10023 if the server is full, 10002 if the account is, 10047 if the disk is, 10120 if the stream's tier was dropped.
     pub(crate) fn admit_bytes(
         &self,
         stream: &StreamUsage,
@@ -28,7 +31,14 @@ impl JsAccount {
         if storage == StorageType::File && more.message_bytes > 0 && lacks_space() {
             return Err(ErrorCode::StorageResourcesExceeded.error());
         }
-        let admitted = self.usage().admit(stream, storage, (held, more), |replicas| self.limits_of(replicas));
+        let mut tier = 1;
+        let admitted = self.usage().admit(stream, storage, (held, more), |replicas| {
+            tier = replicas;
+            self.limits_of(replicas)
+        });
+        if admitted.is_err() {
+            self.policy().select(tier)?;
+        }
         if let Err(error) = &admitted
             && self.may_report_full()
         {
@@ -81,6 +91,24 @@ impl JsAccount {
         Ok(())
     }
 
+    /// Counts consumers of a stream by the tier that they count for: that of their own number of replicas if the account has
+    /// it, and otherwise that of the stream.
+    pub(crate) fn consumers_by_tier<'a>(
+        &self,
+        stream: &StreamConfig,
+        consumers: impl Iterator<Item = &'a ConsumerConfig>,
+    ) -> BTreeMap<i64, ConsumerCounts> {
+        let (policy, of_stream) = (self.policy(), stream.num_replicas.max(1));
+        let tiers: Vec<_> = (1..of_stream).filter_map(|replicas| policy.select(replicas).ok()?.1).collect();
+        let mut counts = BTreeMap::<_, ConsumerCounts>::new();
+        for consumer in consumers {
+            let replicas = if is_replicated(consumer, stream) { consumer.num_replicas } else { 1 };
+            let tier = if tiers.contains(&replicas) { replicas } else { of_stream };
+            counts.entry(tier).or_default().combine(ConsumerCounts::of(consumer), u64::saturating_add);
+        }
+        counts
+    }
+
     /// Checks that a stream may have these consumers. Each kind is only checked if it is `added`, because limits can be lowered.
     ///
     /// Those that feed mirrors and sources do not count for `max_consumers`. Any client can create one, so they have a limit of
@@ -88,22 +116,33 @@ impl JsAccount {
     ///
     /// # Errors
     /// 10026; 10120 if the account lacks the stream's tier.
-    pub(crate) fn admit_consumers(
+    pub(crate) fn admit_consumers<'a>(
         &self,
         stream: &StreamConfig,
-        present: ConsumerCounts,
-        added: ConsumerCounts,
+        (present, configs): (ConsumerCounts, impl Iterator<Item = &'a ConsumerConfig>),
+        added: &[ConsumerConfig],
     ) -> Result<(), ApiError> {
-        let of_account = self.policy().select(stream.num_replicas)?.0.max_consumers;
-        let by_default = self.context().settings().limits.default_max_consumers;
-        let limited_max = consumers_max(stream.max_consumers, of_account, by_default);
+        let policy = self.policy();
+        let of_account = policy.select(stream.num_replicas)?.0.max_consumers;
         let feeding_max = consumers_max(-1, of_account, None).map(|max| max.max(FEEDING_CONSUMERS_MIN));
+        let by_default = self.context().settings().limits.default_max_consumers;
+        // A stream may have very many consumers, so they are only visited if a tier limits them.
+        let is_tiered = policy.tiers.values().any(|limits| limits.max_consumers > 0);
+        let by_tier = is_tiered.then(|| self.consumers_by_tier(stream, configs));
         let exceeds =
             |present: u64, added: u64, max: Option<u64>| added > 0 && max.is_some_and(|max| present + added > max);
-        if exceeds(present.limited, added.limited, limited_max)
-            || exceeds(present.all - present.limited, added.all - added.limited, feeding_max)
-        {
-            return Err(ErrorCode::MaximumConsumersLimit.error());
+        let mut all = present;
+        for (tier, added) in self.consumers_by_tier(stream, added.iter()) {
+            let of_tier = policy.select(tier)?.0.max_consumers;
+            let in_tier = by_tier.as_ref().map_or(present, |counts| counts.get(&tier).copied().unwrap_or_default());
+            let all_max = consumers_max(stream.max_consumers, -1, by_default.filter(|_| of_tier <= 0));
+            if exceeds(in_tier.limited, added.limited, consumers_max(-1, of_tier, None))
+                || exceeds(all.limited, added.limited, all_max)
+                || exceeds(all.all - all.limited, added.all - added.limited, feeding_max)
+            {
+                return Err(ErrorCode::MaximumConsumersLimit.error());
+            }
+            all.combine(added, u64::saturating_add);
         }
         Ok(())
     }

@@ -6,6 +6,18 @@ use jetstream_api::{API_LEVEL, AccountInfo, AccountLimits, ApiStats, StorageType
 
 use super::account::JsAccount;
 
+/// What is shown where an account has no limits: beside its tiers, and for a tier that it lacks.
+const NO_LIMITS: AccountLimits = AccountLimits {
+    max_memory: 0,
+    max_storage: 0,
+    max_streams: 0,
+    max_consumers: 0,
+    max_ack_pending: 0,
+    memory_max_stream_bytes: 0,
+    storage_max_stream_bytes: 0,
+    max_bytes_required: false,
+};
+
 impl JsAccount {
     /// The answer to who asks for the account's limits and use.
     pub(super) fn info(&self, consumers: u64) -> AccountInfo {
@@ -28,20 +40,18 @@ impl JsAccount {
             },
             ..AccountInfo::default()
         };
-        for (name, limits) in self.tiers.lock().iter() {
+        let mut tiers = self.tiers.lock().clone();
+        if !tiers.is_empty() {
+            // Streams stay when a later JWT drops their tier.
+            for replicas in (1..=5).filter(|replicas| self.tier_usage(Some(*replicas)).streams > 0) {
+                tiers.entry(format!("R{replicas}")).or_insert(NO_LIMITS);
+            }
+            info.limits = NO_LIMITS;
+        }
+        for (name, limits) in tiers {
             let tier = self.tier_usage(Some(name.strip_prefix('R').and_then(|count| count.parse().ok()).unwrap_or(0)));
             let consumers = if tier.streams == all.streams { consumers } else { 0 };
-            info.tiers.insert(name.clone(), TierUsage { consumers, limits: *limits, ..tier });
-            info.limits = AccountLimits {
-                max_memory: 0,
-                max_storage: 0,
-                max_streams: 0,
-                max_consumers: 0,
-                max_ack_pending: 0,
-                memory_max_stream_bytes: 0,
-                storage_max_stream_bytes: 0,
-                max_bytes_required: false,
-            };
+            info.tiers.insert(name, TierUsage { consumers, limits, ..tier });
         }
         info
     }

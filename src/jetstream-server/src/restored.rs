@@ -90,13 +90,14 @@ impl JsAccount {
             measured => measured.map_err(failed)?,
         }
         room.resize(bytes).map_err(RestoreError::Limit)?;
-        let mut consumers = ConsumerCounts::default();
+        let mut consumers = Vec::new();
         for consumer in backup.consumers().map_err(failed)?.values() {
             // One that cannot be read counts as an ordinary one.
             let config = json::decode_fields(consumer["config"].to_string().as_bytes(), "ConsumerConfig");
-            consumers.combine(ConsumerCounts::of(&config.unwrap_or_default()), u64::saturating_add);
+            consumers.push(config.unwrap_or_default());
         }
-        self.admit_consumers(config, ConsumerCounts::default(), consumers).map_err(RestoreError::Limit)?;
+        let present = (ConsumerCounts::default(), std::iter::empty());
+        self.admit_consumers(config, present, &consumers).map_err(RestoreError::Limit)?;
         Ok((backup, bytes))
     }
 

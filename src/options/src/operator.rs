@@ -75,7 +75,7 @@ impl OperatorOptions {
     /// Whether the server is in operator mode.
     #[must_use]
     pub fn is_enabled(&self) -> bool {
-        !self.operators.is_empty()
+        !self.operators.is_empty() || !self.trusted_keys.is_empty()
     }
 }
 

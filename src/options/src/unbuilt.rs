@@ -15,8 +15,6 @@ pub enum Subsystem {
     Tpm,
     /// One JetStream for a leafnode and its hub.
     Extension,
-    /// Trusted keys instead of operator JWTs.
-    TrustedKeys,
     /// An account resolver without an operator.
     ResolverAlone,
     /// The profiling port.
@@ -27,8 +25,8 @@ pub enum Subsystem {
 
 impl Subsystem {
     /// What this server does not have yet.
-    pub const UNBUILT: [Self; 6] =
-        [Self::Tpm, Self::Extension, Self::TrustedKeys, Self::ResolverAlone, Self::Profiling, Self::BlockProfile];
+    pub const UNBUILT: [Self; 5] =
+        [Self::Tpm, Self::Extension, Self::ResolverAlone, Self::Profiling, Self::BlockProfile];
 
     /// The key that switches it on.
     #[must_use]
@@ -36,7 +34,6 @@ impl Subsystem {
         match self {
             Self::Tpm => "jetstream.tpm",
             Self::Extension => "jetstream.extension_hint",
-            Self::TrustedKeys => "trusted",
             Self::ResolverAlone => "resolver",
             Self::Profiling => "prof_port",
             Self::BlockProfile => "prof_block_rate",
@@ -58,7 +55,6 @@ impl Subsystem {
         match self {
             Self::Tpm => &["jetstream.tpm"],
             Self::Extension => &["jetstream.extension_hint"],
-            Self::TrustedKeys => &["trusted"],
             Self::ResolverAlone => &["resolver"],
             Self::Profiling => &["prof_port"],
             Self::BlockProfile => &["prof_block_rate"],
@@ -71,9 +67,8 @@ impl Subsystem {
         match self {
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
             Self::Extension => options.jetstream.extension_hint.as_deref() == Some("will_extend"),
-            Self::TrustedKeys => !options.operator.trusted_keys.is_empty(),
             Self::ResolverAlone => {
-                options.operator.operators.is_empty()
+                !options.operator.is_enabled()
                     // Without an operator there is nothing that a resolver in memory could be asked for.
                     && options.operator.resolver.as_ref().is_some_and(|resolver| *resolver != ResolverOptions::Memory)
             }

@@ -132,23 +132,22 @@ impl Check<'_> {
 
     fn operator(&mut self) {
         let operator = &self.options.operator;
-        if operator.operators.is_empty() {
+        if !operator.is_enabled() {
             let has_sentinel = operator.default_sentinel.is_some();
             self.fail_if(has_sentinel, &["default_sentinel"], "default sentinel requires operators and accounts");
             let is_folder = matches!(operator.resolver, Some(ResolverOptions::Folder(_)));
-            let lacks_key = is_folder && operator.trusted_keys.is_empty();
-            self.fail_if(lacks_key, &["resolver"], "Could not start resolver: no operator key found");
+            self.fail_if(is_folder, &["resolver"], "Could not start resolver: no operator key found");
             return;
         }
         let auth = &self.options.auth.config;
         let has_accounts = !self.options.accounts.accounts.is_empty();
         let has_users = !auth.users.is_empty();
         let has_callout = auth.callout.is_some();
-        let has_keys = !operator.trusted_keys.is_empty();
+        let has_both = !operator.trusted_keys.is_empty() && !operator.operators.is_empty();
         let bad_pin = operator.pinned_accounts.iter().find(|key| !nkey::is_public_account(key)).cloned();
         let is_url = matches!(operator.resolver, Some(ResolverOptions::Url(_)));
         self.fail_if(
-            operator.resolver.is_none(),
+            operator.resolver.is_none() && !operator.operators.is_empty(),
             &["operator"],
             "operators require an account resolver to be configured",
         );
@@ -158,7 +157,7 @@ impl Check<'_> {
             "operators do not allow Accounts to be configured directly",
         );
         self.fail_if(has_users, &["authorization.users"], "operators do not allow users to be configured directly");
-        self.fail_if(has_keys, &["trusted"], "conflicting options for 'TrustedKeys' and 'TrustedOperators'");
+        self.fail_if(has_both, &["trusted"], "conflicting options for 'TrustedKeys' and 'TrustedOperators'");
         self.fail_if(
             has_callout,
             &["authorization.auth_callout"],
@@ -179,7 +178,7 @@ impl Check<'_> {
     }
 
     fn is_operator_mode(&self) -> bool {
-        !self.options.operator.operators.is_empty()
+        self.options.operator.is_enabled()
     }
 
     fn leafnodes(&mut self) {
@@ -479,8 +478,7 @@ impl Check<'_> {
         );
         let operator = &self.options.operator;
         if let Some(cookie) = &websocket.cookies.jwt
-            && operator.operators.is_empty()
-            && operator.trusted_keys.is_empty()
+            && !operator.is_enabled()
         {
             let text = format!(
                 "trusted operators or trusted keys configuration is required for JWT authentication via cookie {cookie:?}"

@@ -239,7 +239,7 @@ impl Delivery<'_> {
         match &subscription.receiver {
             Receiver::Connection(connection) => match &subscription.importing {
                 None => self.to_connection(batch, subscription, connection),
-                Some(importing) => self.to_importer(batch, importing, connection),
+                Some(importing) => self.to_importer(batch, (subscription, importing), connection),
             },
             Receiver::Service(_) if self.from.ingress.is_some_and(|ingress| !ingress.crosses_accounts()) => false,
             Receiver::Service(route) => {
@@ -257,7 +257,7 @@ impl Delivery<'_> {
         }
         match self.from.trace {
             None => self.to_untraced_connection(batch, subscription, connection),
-            Some(trace) => self.to_traced_connection(batch, subscription, connection, trace),
+            Some(trace) => self.to_traced_connection(batch, (subscription, subscription), connection, trace),
         }
     }
 
@@ -344,7 +344,12 @@ impl Delivery<'_> {
     }
 
     /// A message of an imported stream, under the subject that the importing account knows it by.
-    fn to_importer(&self, batch: &mut Batch, importing: &ImportingSubscription, connection: &Arc<Connection>) -> bool {
+    fn to_importer(
+        &self,
+        batch: &mut Batch,
+        (matched, importing): (&SubscriptionRef, &ImportingSubscription),
+        connection: &Arc<Connection>,
+    ) -> bool {
         // What one account asks a service, or is answered, is not for the importers of a stream.
         if self.from.import_chain.is_some() {
             return false;
@@ -368,7 +373,10 @@ impl Delivery<'_> {
         let head = heads.prepare(message.shown, message.reply, message.header_length, message.size());
         let matches = self.matches;
         let delivery = Delivery { from: &from, message: &message, matches, heads: &heads, head, shared: self.shared };
-        delivery.to_connection(batch, &importing.original, connection)
+        match from.trace.filter(|_| !message.is_claimed) {
+            None => delivery.to_connection(batch, &importing.original, connection),
+            Some(trace) => delivery.to_traced_connection(batch, (&importing.original, matched), connection, trace),
+        }
     }
 
     /// Who gets the message besides `receiver`.

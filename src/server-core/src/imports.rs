@@ -5,6 +5,7 @@
 //! [`ReplyRoutes`]. A stream import is a second subscription, in the exporting account, for each one that wants it.
 
 use std::borrow::Cow;
+use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -51,6 +52,8 @@ const SHARDS: usize = 16;
 
 /// How long a reply may take where the export says nothing.
 const THRESHOLD: Duration = Duration::from_mins(2);
+/// How long the acknowledgements of a fast batch may follow its last message.
+const BATCH_THRESHOLD: Duration = Duration::from_secs(30);
 /// How long other servers may take to send their part of a trace.
 const TRACE_THRESHOLD: Duration = Duration::from_secs(10);
 
@@ -133,6 +136,8 @@ struct ReplyRoute {
     may_command: bool,
     /// Set if the request is measured.
     measured: Option<Box<Measured>>,
+    /// Whether `reply` is only the start of the subjects, see [`ReplyRoutes::insert_batch`].
+    is_batch: bool,
 }
 
 /// What an export says about answers.
@@ -179,6 +184,8 @@ pub struct ReplyRoutes {
     count: AtomicUsize,
     /// What their subjects start with. It is announced to peers when it is first used.
     prefix: OnceLock<String>,
+    /// The secret from which the subjects of fast batches are derived.
+    batch_secret: RandomState,
 }
 
 impl ReplyRoutes {
@@ -198,6 +205,24 @@ impl ReplyRoutes {
         }
         self.shard(&subject).lock().insert(subject.clone(), route);
         Some(subject)
+    }
+
+    /// Adds or renews the one route of a fast batch, and returns its subject; `None` if there are too many.
+    ///
+    /// Most messages of a batch get no response, so a route for each would soon fill the table. The subject ends with the
+    /// batch's ID, which the stream reads from it.
+    fn insert_batch(&self, exporter: &AccountState, route: ReplyRoute) -> Option<Box<[u8]>> {
+        let [one, two] =
+            [1, 2].map(|part| self.batch_secret.hash_one((part, route.importer.name.as_str(), &route.reply)));
+        let mut subject = format!("{}{one:016X}{two:016X}.", reply_prefix(exporter)).into_bytes();
+        subject.extend_from_slice(route.reply.rsplit(|byte| *byte == b'.').next()?);
+        let mut routes = self.shard(&subject).lock();
+        if !routes.contains_key(&*subject) && self.count.fetch_add(1, Ordering::Relaxed) >= REPLY_ROUTES_MAX {
+            self.count.fetch_sub(1, Ordering::Relaxed);
+            return None;
+        }
+        routes.insert(subject.as_slice().into(), route);
+        Some(subject.into())
     }
 
     /// The route of a reply; it is taken out if no further reply may follow.
@@ -238,9 +263,23 @@ impl ReplyRoutes {
         overdue
     }
 
-    /// Whether a reply under this subject is waited for.
+    /// Whether the requester still waits for a reply under this subject, however many imports its request has passed.
     pub fn is_awaited(&self, subject: &[u8]) -> bool {
-        subject.starts_with(REPLY_PREFIX) && self.shard(subject).lock().contains_key(subject)
+        let mut next = self.next_hop(subject);
+        for _ in 0..CROSSINGS_MAX {
+            let Some((importer, reply)) = next else { break };
+            if importer.interest.has_interest(&reply) {
+                return true;
+            }
+            next = importer.reply_routes.next_hop(&reply);
+        }
+        false
+    }
+
+    /// The account and the subject that a reply is passed to.
+    fn next_hop(&self, subject: &[u8]) -> Option<(Arc<AccountState>, Arc<[u8]>)> {
+        let routes = subject.starts_with(REPLY_PREFIX).then(|| self.shard(subject).lock())?;
+        routes.get(subject).map(|route| (Arc::clone(&route.importer), Arc::clone(&route.reply)))
     }
 
     /// The replies that are waited for: their subjects here, who gets them, and under which subject.
@@ -270,12 +309,23 @@ impl ReplyRoutes {
 
 /// A subject that nobody can guess: whoever knows it can answer.
 fn new_reply_subject(exporter: &AccountState, suffix: &[u8]) -> Box<[u8]> {
-    let prefix = exporter.reply_routes.prefix.get_or_init(|| {
+    reply_prefix(exporter).bytes().chain(secret_name::<19>()).chain(suffix.iter().copied()).collect()
+}
+
+fn reply_prefix(exporter: &AccountState) -> &str {
+    exporter.reply_routes.prefix.get_or_init(|| {
         let prefix = format!("_R_.{}.", String::from_utf8_lossy(&secret_name::<6>()));
         exporter.interest.announce(&format!("{prefix}>"), Scope::AllPeers);
         prefix
-    });
-    prefix.bytes().chain(secret_name::<19>()).chain(suffix.iter().copied()).collect()
+    })
+}
+
+/// Splits the reply subject of a fast batch into what all its messages share, and `.<flow>.<gaps>.<sequence>.<operation>.$FI`.
+///
+/// Source: ADR-50, batch publishing.
+fn split_batch_reply(reply: &[u8]) -> Option<(&[u8], &[u8])> {
+    let shared = reply.strip_suffix(b".$FI")?.rsplitn(5, |byte| *byte == b'.').nth(4)?;
+    shared.contains(&b'.').then(|| reply.split_at(shared.len()))
 }
 
 /// Random letters and digits.
@@ -377,6 +427,7 @@ fn trace_destination(batch: &Batch, trace: &trace::Trace, exporter: &Arc<Account
         until: batch.now.mono + TRACE_THRESHOLD,
         may_command: false,
         measured: None,
+        is_batch: false,
     });
     route
         .and_then(|route| exporter.reply_routes.insert(exporter, route, b""))
@@ -399,14 +450,22 @@ fn reply_in(
     if let Some(reply) = acknowledgement(from, to, message.reply) {
         return Some(reply);
     }
-    let reply_route = ReplyRoute {
+    let route_to = |reply: &[u8], terms: ReplyTerms, measured| ReplyRoute {
         importer: Arc::clone(from.account),
-        reply: (**message.reply).into(),
+        reply: reply.into(),
         terms,
         until: batch.now.mono + terms.threshold,
         may_command: from.connection.is_none(),
         measured,
+        is_batch: false,
     };
+    if let Some((shared, place)) = split_batch_reply(message.reply) {
+        let terms = ReplyTerms { response: ResponseKind::Stream, threshold: terms.threshold.min(BATCH_THRESHOLD) };
+        let subject =
+            to.reply_routes.insert_batch(to, ReplyRoute { is_batch: true, ..route_to(shared, terms, None) })?;
+        return Some([&*subject, place].concat().into());
+    }
+    let reply_route = route_to(message.reply, terms, measured);
     let is_tracked = reply_route.measured.is_some() && to.interest.has_remote();
     to.reply_routes.insert(
         to,
@@ -487,7 +546,8 @@ pub(crate) fn with_true_info(from: &Publisher<'_>, message: &Message<'_>) -> Opt
 /// Sends an answer back to the account that asked. Returns whether anyone received it.
 pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Message<'_>) -> bool {
     let is_last = message.header_length.is_none() && message.size() == 0;
-    let route = match from.account.reply_routes.follow(message.subject, is_last, batch.now.mono) {
+    let (key, place) = split_batch_reply(message.subject).unwrap_or((message.subject, b""));
+    let route = match from.account.reply_routes.follow(key, is_last, batch.now.mono) {
         None => {
             remote_latency::report_response(batch, from, message.subject);
             return false;
@@ -501,12 +561,17 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
             return false;
         }
     };
+    // Otherwise a service could choose the end of any reply subject.
+    if route.is_batch == place.is_empty() {
+        return false;
+    }
     let Some(import_chain) = ImportChain::answer(from) else { return false };
     // An answer may itself ask for one. Where too many are waited for, it arrives all the same.
     let has_room = route.importer.reply_routes.len() < REPLIES_TO_ANSWERS_MAX;
     let reply = has_room.then(|| reply_in(batch, from, message, &route.importer, route.terms, None)).flatten();
     let reply = reply.unwrap_or_default();
-    let (Some(subject), Some(reply)) = (Word::required(&*route.reply), Word::new(&*reply)) else { return false };
+    let subject = if place.is_empty() { Cow::Borrowed(&*route.reply) } else { [&*route.reply, place].concat().into() };
+    let (Some(subject), Some(reply)) = (Word::required(&*subject), Word::new(&*reply)) else { return false };
     let mut answer = Message { reply, ..message.moved_to(subject) };
     let rewritten = with_true_info(from, message);
     if let Some((body, header_length)) = &rewritten {

@@ -320,18 +320,19 @@ fn account_of(connection: &Connection) -> String {
 }
 
 impl Delivery<'_> {
-    /// Delivers a traced message to a client, unless it is only to be traced, and notes how that ended.
+    /// Delivers a traced message to a client, unless it is only to be traced, and notes how that ended. The trace names
+    /// `matched`, the subscription as it stands in the publisher's account.
     #[cold]
     pub(crate) fn to_traced_connection(
         &self,
         batch: &mut Batch,
-        subscription: &SubscriptionRef,
+        (subscription, matched): (&SubscriptionRef, &Subscription),
         connection: &Arc<Connection>,
         trace: &Trace,
     ) -> bool {
         let now = batch.now.wall;
         let refusal = self.refusal(subscription, connection, trace.is_only());
-        trace.egress(now, connection, subscription, refusal.unwrap_or_default());
+        trace.egress(now, connection, matched, refusal.unwrap_or_default());
         refusal.is_none() && (trace.is_only() || self.to_untraced_connection(batch, subscription, connection))
     }
 

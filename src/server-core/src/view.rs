@@ -160,6 +160,12 @@ impl ServerView {
         entries.is_some_and(|(one, other)| Arc::ptr_eq(&one.view, &other.view))
     }
 
+    /// The name of an account for people: in operator mode, that in its JWT.
+    #[must_use]
+    pub fn name_tag<'a>(&'a self, account: &'a str) -> &'a str {
+        self.authenticator.trusted_account(account).map_or(account, |trusted| trusted.name_tag())
+    }
+
     /// Whether `account` is the system account.
     #[must_use]
     pub fn is_system_account(&self, account: &Arc<AccountState>) -> bool {
@@ -184,6 +190,8 @@ pub struct ServerCounters {
     pub stale_connections: AtomicU64,
     /// How often producers were made to wait for slow receivers.
     pub stalled_clients: AtomicU64,
+    /// Logins that were rejected because their account is not pinned.
+    pub pinned_account_failures: AtomicU64,
     /// Subscriptions of clients.
     pub subscriptions: AtomicU64,
     /// The part of the messages that came from and went to peers, by [`crate::PeerKind::index`].

@@ -210,7 +210,8 @@ pub fn configured_cluster_name(options: &Options) -> Option<&str> {
     if options.cluster.listen.port.is_some() || options.gateway.listen.port.is_some() {
         return named;
     }
-    named.or(options.server.name.as_deref()).filter(|_| !options.leafnodes.remotes.is_empty())
+    let of_leafnode = named.or(options.server.name.as_deref()).filter(|_| !options.leafnodes.remotes.is_empty());
+    options.cluster.name.as_deref().or(of_leafnode)
 }
 
 fn port_settings(

@@ -1,8 +1,9 @@
 //! Logins that wait for an account or for an auth callout service. The authenticator makes all decisions.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use account::{CALLOUT_SUBJECT, Callout, CalloutError, CalloutReply, Decision, DenyReason, unix_seconds};
+use account::{CALLOUT_SUBJECT, Callout, CalloutError, CalloutReply, Decision, DenyReason, Grant, unix_seconds};
 use data_encoding::BASE64;
 use jwt::{KeyKind, KeyPair, TOKEN_BYTES_MAX, TOKEN_PREFIX};
 use serde_json::{Value, json};
@@ -15,6 +16,10 @@ use crate::network::{Shared, ThreadContext};
 use crate::own_subscription::{OwnMessage, OwnSubscription, new_inbox, secret};
 use crate::resolver::AccountRequest;
 
+/// How long the first user of an account waits for JetStream on other servers, and how often that is checked.
+const JETSTREAM_WAIT: Duration = Duration::from_secs(1);
+const JETSTREAM_POLL: Duration = Duration::from_millis(2);
+
 /// What such logins use of the server.
 #[derive(Debug)]
 pub(crate) struct Logins {
@@ -26,8 +31,8 @@ pub(crate) struct Logins {
 
 /// Continues until the client is accepted or rejected: at most an account, a callout and a second account.
 pub(crate) async fn finish(context: &ThreadContext, connection: &Connection, mut decision: Decision) -> Decision {
-    let shared = &context.shared;
-    loop {
+    let (shared, mut service) = (&context.shared, None);
+    let error = loop {
         decision = match decision {
             Decision::NeedsAccount(login) => {
                 let (done, loaded) = oneshot::channel();
@@ -37,21 +42,60 @@ pub(crate) async fn finish(context: &ThreadContext, connection: &Connection, mut
                     // The view shows whether the account was found.
                     let _ = loaded.await;
                 }
-                shared.published.view().authenticator.resume(&login, shared.clock.wall())
+                let decision = shared.published.view().authenticator.resume(&login, shared.clock.wall());
+                if let Decision::Allowed(grant) = &decision {
+                    wait_for_jetstream(shared, grant).await;
+                }
+                decision
             }
-            Decision::NeedsCallout(callout) => call_out(context, connection, &callout).await.unwrap_or_else(|error| {
-                tracing::warn!("{} - Auth callout in account {}: {error}", ClientLabel(connection), callout.account);
-                shared.events.callout_failed(
-                    &mut context.batch.borrow_mut(),
-                    shared,
-                    connection,
-                    &callout.account,
-                    &error,
-                );
-                Decision::Denied(DenyReason::CalloutFailed)
-            }),
+            Decision::NeedsCallout(callout) => {
+                service = Some(callout.account.clone());
+                match call_out(context, connection, &callout).await {
+                    Ok(decision) => decision,
+                    Err(error) => break error,
+                }
+            }
+            Decision::Denied(reason) if service.is_some() => break CalloutError::User(reason),
             Decision::Allowed(_) | Decision::Denied(_) | Decision::NeedsPasswordCheck(_) => return decision,
         };
+    };
+    if let Some(service) = &service {
+        tracing::warn!("{} - Auth callout in account {service}: {error}", ClientLabel(connection));
+        shared.events.callout_failed(&mut context.batch.borrow_mut(), shared, connection, service, &error);
+    }
+    // Reports have a reason of their own for a missing proxy, and count accounts that are not pinned.
+    match error {
+        CalloutError::User(reason @ (DenyReason::ProxyRequired | DenyReason::AccountNotPinned)) => {
+            Decision::Denied(reason)
+        }
+        CalloutError::User(_)
+        | CalloutError::Timeout
+        | CalloutError::Encryption
+        | CalloutError::Token(_)
+        | CalloutError::Mismatch
+        | CalloutError::Issuer
+        | CalloutError::Rejected(_) => Decision::Denied(DenyReason::CalloutFailed),
+    }
+}
+
+/// On a server without JetStream, waits until other servers offer it to an account that has just been loaded.
+///
+/// They load the account at the same time. Without this wait, the client's first request would get "no responders".
+async fn wait_for_jetstream(shared: &Shared, grant: &Grant) {
+    let view = shared.published.view();
+    let trusted = view.authenticator.trusted_account(grant.account.as_str());
+    let uses_jetstream = trusted.is_some_and(|it| crate::operator::jetstream_limits(&it.claims.nats.limits).is_some());
+    let Some(entry) = view.accounts.get(&grant.account).filter(|_| uses_jetstream && !view.info.jetstream) else {
+        return;
+    };
+    // The heartbeats of a new neighbour may not have arrived yet.
+    let mut neighbours = shared.peering.records();
+    neighbours.retain(|record| !record.peer.kind.is_leafnode());
+    let is_offered = neighbours.iter().any(|record| record.info.jetstream)
+        || !neighbours.is_empty() && shared.events.knows_jetstream_server();
+    let until = shared.clock.mono() + JETSTREAM_WAIT;
+    while is_offered && !entry.state.interest.has_interest(b"$JS.API.INFO") && shared.clock.mono() < until {
+        tokio::time::sleep(JETSTREAM_POLL).await;
     }
 }
 
@@ -110,7 +154,6 @@ fn request(shared: &Shared, connection: &Connection, callout: &Callout, user_key
     let (server, details, user) = (shared.published.event_source.server(), connection.details(), callout.user.as_ref());
     let mut options: Value = callout.connect.options.iter().cloned().collect();
     options["protocol"] = json!(callout.connect.protocol);
-    let claimed = options["nkey"].as_str().or(options["user"].as_str());
     // Only the client's own certificate is certain to have been verified; it may send any others with it.
     let certificate = details.tls_peer_certificates.first().map(|certificate| [[pem(&certificate.der)]]);
     let mut request = json!({
@@ -123,7 +166,7 @@ fn request(shared: &Shared, connection: &Connection, callout: &Callout, user_key
         },
         "client_info": {
             "host": connection.remote.ip().to_string(), "id": connection.id.0, "name": options["name"],
-            "user": claimed.or(user.map(|user| user.subject.as_str())).or(options["auth_token"].as_str()),
+            "user": callout.connect.user(user.map(|user| user.subject.as_str())),
             "name_tag": user.map(|user| &user.name), "tags": user.map(|user| &user.nats.tags),
             "kind": connection.kind.name(), "type": connection.client_type(), "nonce": callout.connect.nonce,
             "mqtt_id": details.mqtt_client,

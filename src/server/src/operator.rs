@@ -77,7 +77,9 @@ impl Hub {
         self.resolve_accounts(affected.clone(), &Arc::new(accepted), now)?;
         if !added.is_empty() {
             if self.options.has_peers() {
-                crate::events::Events::request_connections(&self.shared, &added);
+                let is_remote =
+                    |key: &AccountName| !self.options.jetstream.is_enabled && self.jetstream_of(key).is_some();
+                crate::events::Events::request_connections(&self.shared, &added, is_remote);
                 self.wait_for_announcements().await;
             }
             let (published, authenticator) =
@@ -172,7 +174,7 @@ impl Hub {
 }
 
 /// `None` if the account has no JetStream.
-fn jetstream_limits(limits: &AccountLimits) -> Option<AccountJetStreamOptions> {
+pub(crate) fn jetstream_limits(limits: &AccountLimits) -> Option<AccountJetStreamOptions> {
     let has_storage = |limits: &JetStreamLimits| limits.mem_storage != 0 || limits.disk_storage != 0;
     let tiers = &limits.tiered_limits;
     if tiers.is_empty() {

@@ -9,6 +9,7 @@ use clock::Timestamp;
 use jwt::claims::{CalloutResponse, User};
 use jwt::{Claims, TokenError};
 
+use super::decision::REDACTED;
 use super::user_jwt::{Candidate, Origin, PendingLogin, Possession, issuer_account};
 use super::{Authenticator, ConnectEvidence, Decision, DenyReason, Evidence, Grant, Login};
 use crate::account::AccountName;
@@ -56,6 +57,14 @@ impl CalloutConnect {
                 String::from_utf8_lossy(evidence.nonce).into_owned()
             },
         }
+    }
+
+    /// The name that the client has logged in with, or else `of_jwt`. Tokens, and seeds in the place of a key, are redacted.
+    #[must_use]
+    pub fn user<'a>(&'a self, of_jwt: Option<&'a str>) -> Option<&'a str> {
+        let option = |wanted: &str| self.options.iter().find(|(name, _)| *name == wanted).map(|(_, it)| it.as_str());
+        let key = option("nkey").map(|key| if key.starts_with('S') { REDACTED } else { key });
+        key.or(option("user")).or(of_jwt).or(option("auth_token").map(|_| REDACTED))
     }
 }
 
@@ -128,6 +137,9 @@ pub enum CalloutError {
     /// The service has rejected the client.
     #[error("the service returned an error: {0:?}")]
     Rejected(String),
+    /// The service has accepted the client, but as a user that cannot log in.
+    #[error("the user in the response is rejected: {0}")]
+    User(DenyReason),
 }
 
 /// Clients must not send requests of their own to the service.
@@ -181,8 +193,10 @@ impl Authenticator {
                 .then(|| AccountName::new(&claims.audience)),
         };
         let account = account.ok_or(CalloutError::Issuer)?;
+        let given = Some(claims.name.as_str()).filter(|name| !name.is_empty());
+        let name = given.or_else(|| callout.connect.user(None)).map(str::to_owned);
         let candidate =
-            Arc::new(Candidate { claims, account, origin: callout.origin, possession: Possession::Callout });
+            Arc::new(Candidate { claims, account, origin: callout.origin, possession: Possession::Callout, name });
         Ok(self.begin(PendingLogin { candidate, connect: None }, now))
     }
 

@@ -9,6 +9,9 @@ use crate::account::AccountName;
 use crate::permissions::Permissions;
 use crate::user::ConnectionType;
 
+/// What reports show instead of a secret.
+pub(super) const REDACTED: &str = "[REDACTED]";
+
 /// Why a client is turned away. For logs and events only: the client is told of an authorization violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DenyReason {
@@ -120,7 +123,7 @@ pub enum Login {
     Certificate(Arc<str>),
     /// The user or nkey of `no_auth_user`, without credentials.
     NoAuthUser(Arc<str>),
-    /// A user JWT: its key, or the name that a callout service gave it.
+    /// A user JWT: its key, or the name that a callout service has given or accepted.
     Jwt(Arc<str>),
 }
 
@@ -130,7 +133,7 @@ impl Login {
     pub fn authorized_user(&self) -> Option<&str> {
         match self {
             Self::Open | Self::SystemAccountOnly => None,
-            Self::Token => Some("[REDACTED]"),
+            Self::Token => Some(REDACTED),
             Self::SingleUser(name)
             | Self::User(name)
             | Self::Nkey(name)

@@ -20,7 +20,10 @@ const ATTRIBUTE_NAMES: [(&str, &str); 10] = [
 const DOMAIN_COMPONENT: &str = "0.9.2342.19200300.100.1.25";
 
 /// The order in which the plain text of a subject names its attributes; one relative name holds all values of a type.
-const PLAIN_ORDER: [&str; 9] = ["SERIALNUMBER", "CN", "POSTALCODE", "STREET", "ST", "L", "OU", "O", "C"];
+pub(super) const PLAIN_ORDER: [&str; 9] = ["SERIALNUMBER", "CN", "OU", "O", "POSTALCODE", "STREET", "L", "ST", "C"];
+
+/// The order of earlier releases, in which configurations may still name their users.
+pub(super) const EARLIER_ORDER: [&str; 9] = ["SERIALNUMBER", "CN", "POSTALCODE", "STREET", "ST", "L", "OU", "O", "C"];
 
 /// An attribute of a certificate's subject.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -183,12 +186,12 @@ impl Reader<'_> {
     }
 }
 
-/// The attributes of a subject in the plain order, as user names usually spell them: `CN=example,OU=a+OU=b,O=c`.
+/// The attributes of a subject in an order of types, as user names usually spell them: `CN=example,OU=a+OU=b,O=c`.
 ///
 /// Attributes of other types are left out. A common name or serial number given twice counts once, with its last value.
-pub(super) fn plain_text(subject: &[Vec<CertificateAttribute>]) -> String {
+pub(super) fn plain_text(subject: &[Vec<CertificateAttribute>], order: [&str; 9]) -> String {
     let mut relative_names = Vec::new();
-    for kind in PLAIN_ORDER {
+    for kind in order {
         let mut values: Vec<&str> = values_of(subject, kind).collect();
         if matches!(kind, "CN" | "SERIALNUMBER") {
             values.drain(..values.len().saturating_sub(1));
@@ -320,7 +323,7 @@ mod tests {
     fn certificates_with_unknown_attributes_have_no_name_but_a_text() {
         let subject = certificate(&[&[(CN, "bob")], &[("1.2.840.113549.1.9.1", "bob@example.com")]]);
         assert_eq!(DistinguishedName::of_certificate(&subject), None);
-        assert_eq!(plain_text(&subject), "CN=bob");
+        assert_eq!(plain_text(&subject, PLAIN_ORDER), "CN=bob");
         assert_eq!(DistinguishedName::of_certificate(&[]), None);
     }
 
@@ -334,8 +337,21 @@ mod tests {
             &[(OU, "b")],
             &[(CN, " last ")],
         ]);
-        assert_eq!(plain_text(&subject), "CN=\\ last\\ ,OU=a+OU=b,O=x\\, y");
+        assert_eq!(plain_text(&subject, PLAIN_ORDER), "CN=\\ last\\ ,OU=a+OU=b,O=x\\, y");
         assert_eq!(domain_components(&subject), "DC=org");
+    }
+
+    #[test]
+    fn a_subject_with_domain_components_has_texts_without_them() {
+        let place = [("2.5.4.6", "DE"), ("2.5.4.8", "BY"), ("2.5.4.7", "Hof"), (O, "Shop"), (CN, "till"), (DC, "org")];
+        let subject = certificate(&place.each_ref().map(std::slice::from_ref));
+        let identity = crate::PeerIdentity::new(Vec::new(), Vec::new(), Vec::new(), &subject);
+        let (text, earlier) = ("CN=till,O=Shop,L=Hof,ST=BY,C=DE", "CN=till,ST=BY,L=Hof,O=Shop,C=DE");
+        assert_eq!(identity.subject(), text);
+        assert_eq!(
+            identity.subject_texts(),
+            [format!("{text},DC=org"), text.into(), format!("{earlier},DC=org"), earlier.into()]
+        );
     }
 
     proptest! {

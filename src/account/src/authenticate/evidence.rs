@@ -1,6 +1,8 @@
 //! What a connecting client shows.
 
-use super::distinguished_name::{CertificateAttribute, DistinguishedName, domain_components, plain_text};
+use super::distinguished_name::{
+    CertificateAttribute, DistinguishedName, EARLIER_ORDER, PLAIN_ORDER, domain_components, plain_text,
+};
 use crate::user::ConnectionType;
 
 /// What the signature of a proxy says about a connection.
@@ -106,7 +108,9 @@ pub struct PeerIdentity {
     alternative_names: Vec<String>,
     /// The subject, if all its attributes are of known types.
     name: Option<DistinguishedName>,
-    /// The subject as text, with its domain components behind it, and without.
+    /// The subject as reports show it.
+    subject: String,
+    /// The subject as user names may spell it: with its domain components behind it, and without.
     subject_texts: Vec<String>,
 }
 
@@ -119,16 +123,16 @@ impl PeerIdentity {
         uris: Vec<String>,
         subject: &[Vec<CertificateAttribute>],
     ) -> Self {
-        let text = plain_text(subject);
         let components = domain_components(subject);
         let mut subject_texts = Vec::new();
-        if !components.is_empty() {
-            subject_texts.push(format!("{text},{components}"));
+        for text in [PLAIN_ORDER, EARLIER_ORDER].map(|order| plain_text(subject, order)) {
+            subject_texts.extend((!components.is_empty()).then(|| format!("{text},{components}")));
+            subject_texts.push(text);
         }
-        subject_texts.push(text);
         Self {
             alternative_names: [emails, dns_names, uris].concat(),
             name: DistinguishedName::of_certificate(subject),
+            subject: plain_text(subject, PLAIN_ORDER),
             subject_texts,
         }
     }
@@ -136,7 +140,7 @@ impl PeerIdentity {
     /// The subject as text, without its domain components.
     #[must_use]
     pub fn subject(&self) -> &str {
-        self.subject_texts.last().map_or("", String::as_str)
+        &self.subject
     }
 
     /// Whether an alternative name is `host`; `*` stands for its first label.

@@ -71,6 +71,8 @@ pub(super) struct Candidate {
     pub(super) account: AccountName,
     pub(super) origin: Origin,
     pub(super) possession: Possession,
+    /// The name that a callout service has given or accepted.
+    pub(super) name: Option<String>,
 }
 
 /// A login that continues with [`Authenticator::resume`] after an account has been fetched.
@@ -152,6 +154,7 @@ impl Authenticator {
             claims,
             origin: Origin::new(evidence, connect.address),
             possession: if is_signed { Possession::Signature } else { Possession::Bearer },
+            name: None,
         });
         self.begin(
             PendingLogin { candidate, connect: Some(CalloutConnect::new(evidence, &connect, token)) },
@@ -159,12 +162,14 @@ impl Authenticator {
         )
     }
 
-    /// Decides, or requests the account. The resolver may also have a newer JWT for an expired account.
+    /// Decides, or requests the account. The resolver may also have a newer JWT for an expired account, or the signing keys
+    /// that a placeholder lacks.
     pub(super) fn begin(&self, login: PendingLogin, now: Timestamp) -> Decision {
         let decision = self.resume(&login, now);
-        if matches!(decision, Decision::Denied(DenyReason::AccountUnknown | DenyReason::AccountExpired))
-            && self.operator.is_some()
-        {
+        let is_placeholder = || self.trusted_account(login.account().as_str()).is_some_and(|it| it.is_placeholder());
+        let needs_jwt = matches!(decision, Decision::Denied(DenyReason::AccountUnknown | DenyReason::AccountExpired))
+            || matches!(decision, Decision::Denied(DenyReason::IssuerUnknown)) && is_placeholder();
+        if needs_jwt && self.operator.is_some() {
             return Decision::NeedsAccount(Box::new(login));
         }
         decision
@@ -266,7 +271,7 @@ impl Authenticator {
         // nats-server ignores the limits in a callout response, so services may leave them at 0.
         let absent = if scoped.is_some() { -1 } else { 0 };
         let limit = |claimed: Option<i64>| limit_of(claimed.unwrap_or(absent)).filter(|max| *max > 0 || !is_callout);
-        let name = if is_callout && !claims.name.is_empty() { &claims.name } else { &claims.subject };
+        let name = candidate.name.as_ref().unwrap_or(&claims.subject);
         Ok(Grant {
             login: Login::Jwt(name.as_str().into()),
             account: candidate.account.clone(),

@@ -58,6 +58,9 @@ impl<'a> Builder<'a> {
             builder.exports.insert(config.name.clone(), exports);
             builder.add_mappings(config);
         }
+        if let Some(system_account) = system_account {
+            system::add_reports(&mut builder, system_account);
+        }
         // In the order of the file, so that the import that closes a circle is the last one written.
         for config in configs {
             for (index, import) in config.stream_imports.iter().enumerate() {

@@ -19,6 +19,7 @@ use build::Builder;
 pub use export::ExportedService;
 use export::Exports;
 pub use import::{ImportedService, ImportedStream, ShadowSubscription};
+pub(crate) use system::is_system_service;
 
 use crate::account::{AccountConfig, AccountName};
 use crate::error::GraphError;

@@ -5,31 +5,50 @@
 //!
 //! Source: NATS documentation, "System Events": services available to all accounts.
 
+use subject::overlap::is_subset;
+
 use super::build::Builder;
 use crate::account::AccountName;
 use crate::import_export::ResponseKind;
 
 const USER_INFO: &str = "$SYS.REQ.USER.INFO";
 
-/// The exports: subject, answers, the token that is the importer's name.
-const EXPORTS: [(&str, ResponseKind, u32); 4] = [
-    ("$SYS.REQ.ACCOUNT.*.CONNZ", ResponseKind::Stream, 4),
-    ("$SYS.REQ.ACCOUNT.*.STATZ", ResponseKind::Stream, 4),
-    ("$SYS.DEBUG.SUBSCRIBERS", ResponseKind::Singleton, 0),
-    ("$SYS.REQ.USER.*.INFO", ResponseKind::Singleton, 0),
-];
+/// An export: subject, answers, the token that is the importer's name.
+type OwnExport = (&'static str, ResponseKind, u32);
 
-/// Adds the exports and imports; what an account has configured itself stands.
+/// The exports that an account may also import under a subject of its choice.
+const REPORTS: [OwnExport; 2] =
+    [("$SYS.REQ.ACCOUNT.*.CONNZ", ResponseKind::Stream, 4), ("$SYS.REQ.ACCOUNT.*.STATZ", ResponseKind::Stream, 4)];
+
+/// Those that only the server imports for it.
+const OTHER_EXPORTS: [OwnExport; 2] =
+    [("$SYS.DEBUG.SUBSCRIBERS", ResponseKind::Singleton, 0), ("$SYS.REQ.USER.*.INFO", ResponseKind::Singleton, 0)];
+
+/// Whether accounts may import a subject of the system account that it has not exported itself.
+pub(crate) fn is_system_service(subject: &[u8]) -> bool {
+    REPORTS.iter().any(|(exported, ..)| is_subset(subject, exported.as_bytes()))
+}
+
+/// Adds the exports that accounts may import; before their imports.
+pub(super) fn add_reports(builder: &mut Builder<'_>, system: &AccountName) {
+    add_exports(builder, system, REPORTS);
+}
+
+fn add_exports(builder: &mut Builder<'_>, system: &AccountName, own: [OwnExport; 2]) {
+    if let Some(exports) = builder.exports_mut(system) {
+        for (subject, response, position) in own {
+            exports.add_own_service(subject, response, position);
+        }
+    }
+}
+
+/// Adds the other exports and all imports; what an account has configured itself stands.
 pub(super) fn add_services<'a>(
     builder: &mut Builder<'_>,
     system: &AccountName,
     accounts: impl Iterator<Item = &'a AccountName>,
 ) {
-    if let Some(exports) = builder.exports_mut(system) {
-        for (subject, response, position) in EXPORTS {
-            exports.add_own_service(subject, response, position);
-        }
-    }
+    add_exports(builder, system, OTHER_EXPORTS);
     for account in accounts {
         let user_info = format!("$SYS.REQ.USER.{account}.INFO");
         add_import(builder, account, system, USER_INFO, &user_info, true);

@@ -18,7 +18,7 @@ use crate::mapping::{Mapping, MappingDestination, Mappings};
 /// Bytes of a description or its URL.
 const INFO_BYTES_MAX: usize = 8 * 1024;
 
-/// The account without its imports, which depend on other accounts and on the time.
+/// The account without its imports, which depend on other accounts and on the time. Its mappings are not checked.
 pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, ClaimsError> {
     let (account, limits) = (&claims.nats, &claims.nats.limits);
     check_keys(account)?;
@@ -38,8 +38,6 @@ pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, 
         });
         require(!is_nested, "one export contains another", &one.subject)?;
     }
-    let mappings: Vec<_> = account.mappings.iter().map(|(source, to)| mapping(source, to)).collect();
-    Mappings::compile(&mappings).map_err(|(_, error)| invalid("invalid mapping", &error.to_string()))?;
     let trace = |trace: &claims::Trace| {
         require(is_publishable(&trace.dest) && trace.sampling <= 100, "invalid message tracing", &trace.dest)
             .map(|()| MessageTraceConfig { destination: trace.dest.clone(), sampling: percentage(trace.sampling) })
@@ -47,7 +45,7 @@ pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, 
     Ok(AccountConfig {
         default_permissions: rights::permissions(&account.default_permissions)?,
         exports: account.exports.iter().map(export).collect::<Result<_, _>>()?,
-        mappings,
+        mappings: account.mappings.iter().map(|(source, to)| mapping(source, to)).collect(),
         limits: AccountLimits {
             connections_max: limit_of(limits.conn),
             subscriptions_max: limit_of(limits.subs),
@@ -57,6 +55,17 @@ pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, 
         message_trace: account.trace.as_ref().map(trace).transpose()?,
         ..AccountConfig::empty(AccountName::new(&claims.subject))
     })
+}
+
+/// Removes the mappings that cannot be applied, and returns why.
+pub(super) fn remove_unusable_mappings(config: &mut AccountConfig) -> Vec<ClaimsError> {
+    let mut errors = Vec::new();
+    config.mappings.retain(|mapping| {
+        let Err((_, error)) = Mappings::compile(std::slice::from_ref(mapping)) else { return true };
+        errors.push(invalid("invalid mapping", &format!("{}: {error}", mapping.source)));
+        false
+    });
+    errors
 }
 
 fn check_keys(account: &Account) -> Result<(), ClaimsError> {

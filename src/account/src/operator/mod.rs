@@ -75,17 +75,40 @@ impl TrustedOperators {
         Ok(Self(keys))
     }
 
+    /// Adds keys that are trusted without an operator JWT.
+    #[must_use]
+    pub fn with_keys(mut self, keys: &[String]) -> Self {
+        self.0.extend(keys.iter().map(|key| (key.clone(), false)));
+        self
+    }
+
+    /// Whether an operator forbids the identity keys of accounts to sign users.
+    #[must_use]
+    pub fn requires_signing_keys(&self) -> bool {
+        self.0.is_empty() || self.0.values().any(|is_strict| *is_strict)
+    }
+
     /// Whether a key may sign accounts.
     #[must_use]
     pub fn contains(&self, key: &str) -> bool {
         self.0.contains_key(key)
     }
 
-    /// Checks an account JWT, except for its times.
+    /// Checks a new account JWT, except for its times.
+    ///
+    /// # Errors
+    /// As [`Self::verify_existing`], or it has a mapping that cannot be applied.
+    pub fn verify(&self, token: &str) -> Result<TrustedAccount, ClaimsError> {
+        let account = self.verify_existing(token)?;
+        account.mapping_errors.first().cloned().map_or(Ok(account), Err)
+    }
+
+    /// Checks an account JWT that a resolver already has, except for its times. Mappings that cannot be applied are left out,
+    /// because the official tools issue such JWTs, and their users must not be locked out.
     ///
     /// # Errors
     /// It is not valid, or no trusted operator has issued it.
-    pub fn verify(&self, token: &str) -> Result<TrustedAccount, ClaimsError> {
+    pub fn verify_existing(&self, token: &str) -> Result<TrustedAccount, ClaimsError> {
         let claims = Claims::<Account>::decode(token)?;
         let Some(is_strict) = self.0.get(&claims.issuer) else {
             return Err(ClaimsError::Untrusted { issuer: claims.issuer });

@@ -202,3 +202,24 @@ fn an_import_cannot_close_a_cycle_through_accounts_that_stay() {
     let (_, errors) = AccountGraph::replace(&[config(3)], None, &view_of);
     assert!(matches!(&errors[..], [error] if matches!(error.kind, crate::GraphErrorKind::Cycle)));
 }
+
+#[test]
+fn an_account_imports_the_services_of_the_server_only_for_itself() {
+    let import = |exporter: u8, about: &str, local: &str| {
+        let subject = format!("$SYS.REQ.ACCOUNT.{about}.CONNZ");
+        json!({ "type": "service", "account": public(exporter), "subject": subject, "local_subject": local })
+    };
+    let imports = [
+        import(2, &public(1), "own"),
+        import(2, &public(2), "system"),
+        import(2, "*", "all.*"),
+        import(3, &public(1), "tenant"),
+    ];
+    let accounts = with(&TrustedAccounts::default(), 1, 0, json!({ "imports": imports }));
+    let accounts = with(&with(&accounts, 2, 0, json!({})), 3, 0, json!({}));
+    let configs: Vec<_> = accounts.values().map(|account| account.resolve(&accounts, at(50))).collect();
+    let (graph, _) = AccountGraph::build_usable(&configs, Some(&AccountName::new(&public(2))));
+    let view = graph.get(&AccountName::new(&public(1))).unwrap();
+    let locals = view.service_imports().iter().map(|import| import.local.as_str());
+    assert_eq!(locals.filter(|local| !local.starts_with('$')).collect::<Vec<_>>(), ["own"]);
+}

@@ -8,21 +8,23 @@ use jwt::claims::{Account, Activation, ExportType, Import, Scope, SigningKey};
 use subject::overlap::is_subset;
 use subject::subject::is_valid_subject;
 
-use super::account_config::account_config;
+use super::account_config::{account_config, remove_unusable_mappings};
 use super::{ClaimsError, TrustedAccounts, invalid, require, time_of, unix_seconds};
 use crate::account::{AccountConfig, AccountName};
-use crate::graph::AccountView;
+use crate::graph::{AccountView, is_system_service};
 use crate::import_export::{ServiceImport, StreamImport};
 
 /// An account that a trusted operator has issued. It may have expired.
 #[derive(Debug)]
 pub struct TrustedAccount {
-    /// The JWT.
+    /// The JWT; empty for a placeholder.
     pub token: String,
     /// Its claims.
     pub claims: Claims<Account>,
     /// A cache could not renew it in time, so it may lack revocations. Its users stay connected, but cannot log in.
     pub is_stale: bool,
+    /// Why some of its mappings are left out.
+    pub mapping_errors: Vec<ClaimsError>,
     pub(crate) config: AccountConfig,
     /// The identity key may not sign users.
     is_strict: bool,
@@ -35,14 +37,43 @@ impl TrustedAccount {
         let activations =
             claims.nats.imports.iter().map(|import| check_import(import, &claims.subject)).collect::<Result<_, _>>()?;
         check_service_overlap(&claims.nats.imports)?;
+        let mut config = account_config(&claims)?;
         Ok(Self {
             token: token.to_owned(),
-            config: account_config(&claims)?,
+            mapping_errors: remove_unusable_mappings(&mut config),
+            config,
             claims,
             is_stale: false,
             is_strict,
             activations,
         })
+    }
+
+    /// The system account until the resolver has its JWT. It accepts the users that its own key has signed, so that they can
+    /// push the first JWTs.
+    #[must_use]
+    pub fn placeholder(key: &AccountName) -> Self {
+        Self {
+            token: String::new(),
+            claims: Claims { subject: key.to_string(), ..Claims::default() },
+            is_stale: false,
+            mapping_errors: Vec::new(),
+            config: AccountConfig::empty(key.clone()),
+            is_strict: false,
+            activations: Vec::new(),
+        }
+    }
+
+    /// Whether it has no JWT, see [`Self::placeholder`].
+    #[must_use]
+    pub fn is_placeholder(&self) -> bool {
+        self.token.is_empty()
+    }
+
+    /// The name for people: that in the JWT, or else the key.
+    #[must_use]
+    pub fn name_tag(&self) -> &str {
+        if self.claims.name.is_empty() { self.key().as_str() } else { &self.claims.name }
     }
 
     /// The public key, which is the account's name in a server.
@@ -127,7 +158,7 @@ impl TrustedAccount {
     }
 
     /// Whether this account exports a subject, and the import has the activation that it needs. The graph checks
-    /// `account_token_position`.
+    /// `account_token_position`, and that only the system account has the services that need no export.
     fn allows(&self, import: &Import, activation: Option<&Claims<Activation>>, now: Timestamp) -> bool {
         let activation = activation.filter(|claims| {
             let is_issued = match claims.nats.issuer_account.as_str() {
@@ -142,7 +173,7 @@ impl TrustedAccount {
             .filter(|export| export.kind == import.kind && is_subset(subject, export.subject.as_bytes()))
             .peekable();
         self.is_valid_at(now)
-            && holding.peek().is_some()
+            && (holding.peek().is_some() || import.kind == Some(ExportType::Service) && is_system_service(subject))
             && holding.filter(|export| export.token_req && export.account_token_position == 0).all(|export| {
                 activation.is_some_and(|claims| !export.revocations.contains(&claims.subject, claims.issued_at))
             })

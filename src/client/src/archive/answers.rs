@@ -82,7 +82,7 @@ impl Source {
             ServerRequest::Jsz => Self {
                 artifact: artifact::JETSTREAM,
                 rows: "account_details",
-                filters: &[("account", "name")],
+                filters: &[("account", "id")],
                 details: &["accounts", "streams", "consumer", "config", "raft"],
             },
             ServerRequest::Ipqueuesz => Self { details: &["all"], ..Self::plain(artifact::ACCOUNT_QUEUES) },
@@ -420,10 +420,11 @@ mod tests {
         assert_eq!(page, json!({"num_connections": 1, "total": 2, "connections": [{"cid": 3, "account": "A"}]}));
         assert!(of(json!({"state": 1})).is_err(), "archives have no closed connections");
         assert!(of(json!({"user": "x"})).is_err(), "nothing says who the users are");
-        let jetstream = json!({"streams": 1, "account_details": [{"name": "A"}]});
+        let jetstream = json!({"streams": 1, "account_details": [{"name": "SHOP", "id": "A"}]});
         let of = |options| narrowed(ServerRequest::Jsz, &jetstream, &options).expect("known options");
         assert_eq!(of(json!({}))["account_details"], json!([]));
         assert_eq!(of(json!({"streams": true})), jetstream);
+        assert_eq!(of(json!({"streams": true, "account": "A"})), jetstream);
     }
 
     #[test]

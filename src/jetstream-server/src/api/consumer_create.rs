@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use clock::Rng;
-use jetstream::{ConsumerCounts, Stream, StreamContext};
+use jetstream::{Consumer, Stream, StreamContext};
 use jetstream_api::advisory::Action;
 use jetstream_api::api_subjects::ConsumerCreateSubject;
 use jetstream_api::request::{ConsumerAction, CreateConsumerRequest};
@@ -17,11 +17,11 @@ use jetstream_api::{
 
 use super::answer::{Done, Outcome, header_line};
 use super::call::Call;
-use super::cluster::info::is_replicated;
 use super::consumer::{described_fully, hold, is_limitable, locate};
 use super::stream::find;
 use crate::account::JsAccount;
 use crate::assets::consumer_meta;
+use crate::consumer_replicas::is_replicated;
 use crate::stream_owner::{Changing, StreamOwner};
 
 /// Letters and digits of the name that the server gives to a consumer.
@@ -40,8 +40,9 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
     let stream = owner.config();
-    let (account_limits, _) = account.policy().select(stream.num_replicas)?;
     adapt_to_sourcing(call, &mut request, &stream);
+    let tier = account.consumers_by_tier(&stream, std::iter::once(&request.config)).into_keys().next();
+    let (account_limits, _) = account.policy().select(tier.unwrap_or(stream.num_replicas))?;
     let headers = check_identity(call, &owner, &request.config)?;
     let limits = (account.context().settings().limits, account_limits);
     let adding = Adding { account, stream: &stream, limits };
@@ -232,7 +233,8 @@ impl Adding<'_> {
     }
 
     fn complete(&self, mut config: ConsumerConfig, core: &Stream, rng: &mut Rng) -> Result<ConsumerConfig, ApiError> {
-        self.account.admit_consumers(self.stream, core.consumer_counts(), ConsumerCounts::of(&config))?;
+        let present = (core.consumer_counts(), core.consumers().map(Consumer::config));
+        self.account.admit_consumers(self.stream, present, std::slice::from_ref(&config))?;
         let others = core.consumers_overlapping(config.filters()).filter(|other| is_limitable(other.config()));
         check_work_queue(self.stream, &config, others.map(|consumer| consumer.config().filters()))?;
         complete_new_consumer(&mut config)?;

@@ -62,7 +62,7 @@ impl Looking<'_> {
         let (usage, counters, limits) = (account.info(0), account.api_counters(), account.limits());
         let streams = if self.options.streams { account.streams() } else { Vec::new() };
         AccountDetail {
-            name: account.name().to_owned(),
+            name: account.context().published.view().name_tag(account.name()).to_owned(),
             id: account.name().to_owned(),
             stats: JetStreamStats {
                 memory_bytes: usage.memory,

@@ -117,6 +117,8 @@ struct FastBatch {
     gap_ok: bool,
     /// Whether no more messages are taken.
     is_ending: bool,
+    /// The reply subject of its first message.
+    first_reply: Vec<u8>,
     /// The reply subject of the message that has ended the batch.
     end_reply: Vec<u8>,
     deadline: Moment,
@@ -162,6 +164,13 @@ impl FastBatches {
         self.open.len()
     }
 
+    /// Sends each publisher how far its batch is stored, because the next leader does not know the batch.
+    pub(super) fn report_progress(&self, outputs: &mut Outputs) {
+        for batch in self.open.values().chain(self.ending.values()) {
+            send_flow(&batch.first_reply, &BatchFlow::Ack { seq: batch.durable, msgs: batch.ack_msgs }, outputs);
+        }
+    }
+
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         self.open.values().chain(self.ending.values()).map(|batch| batch.deadline).min()
     }
@@ -183,7 +192,7 @@ impl FastBatches {
         }
     }
 
-    fn open(&mut self, fast: &FastMessage<'_>, context: &StreamContext<'_>) -> Result<(), ApiError> {
+    fn open(&mut self, fast: &FastMessage<'_>, reply: &[u8], context: &StreamContext<'_>) -> Result<(), ApiError> {
         let limits = context.environment.publish_limits();
         let deadline = context.now.mono + limits.batch_timeout;
         if let Some(batch) = self.open.get_mut(fast.id) {
@@ -212,6 +221,7 @@ impl FastBatches {
             ack_msgs_max: fast.flow,
             gap_ok: fast.gap_ok,
             is_ending: false,
+            first_reply: reply.to_vec(),
             end_reply: Vec::new(),
             deadline,
         };
@@ -422,7 +432,7 @@ impl Stream {
     ) {
         let to = message.reply;
         let taken = self.check_fast(reply, &mut message, context).and_then(|fast| {
-            self.publishing.fast.open(&fast, context)?;
+            self.publishing.fast.open(&fast, to, context)?;
             let is_to_store =
                 self.publishing.fast.take(&fast, &mut message, self.config.no_ack, &self.ack_text, context);
             let taken = is_to_store

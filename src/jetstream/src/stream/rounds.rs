@@ -84,9 +84,13 @@ impl Stream {
     }
 
     /// Ends the stream on a server that no longer leads it. Waiting pull requests receive `409 Leadership Change`; publishers of
-    /// messages in flight receive no response. Only [`Stream::next_subscription_change`] and [`Stream::into_store`] may follow.
+    /// messages in flight receive no response, except that fast batches are acknowledged as far as they are stored.
+    /// Only [`Stream::next_subscription_change`] and [`Stream::into_store`] may follow.
     pub fn resign(&mut self, context: &mut StreamContext<'_>) {
         self.stop_sourcing();
+        if !self.config.no_ack {
+            self.publishing.fast.report_progress(context.outputs);
+        }
         self.abandon_batches(context.environment);
         while let Some(mut consumer) = self.consumers.set.pop_first() {
             consumer.resign(context);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use account::AccountName;
 use hashbrown::HashMap;
 use protocol::PeerMessage;
-use server_core::{AccountState, Batch, PeerContext, PeerPublisher, PublishDenied};
+use server_core::{AccountDirectory, AccountState, Batch, PeerContext, PeerPublisher, PublishDenied};
 
 /// Accounts that keep their cache; one more empties the table.
 const ACCOUNTS_MAX: usize = 64;
@@ -18,13 +18,14 @@ pub(crate) struct Publishers {
 }
 
 impl Publishers {
-    /// Publishes a message in `bound`, or else in the account that it names. It is dropped if that is unknown.
+    /// Publishes a message in `bound`, or else in the account that it names. It is dropped if that is unknown, and cannot be
+    /// loaded.
     #[inline]
     pub(crate) fn publish(
         &mut self,
         batch: &mut Batch,
         context: &PeerContext<'_>,
-        bound: Option<&Arc<AccountState>>,
+        (bound, directory): (Option<&Arc<AccountState>>, &AccountDirectory),
         message: &PeerMessage<'_>,
         end: usize,
     ) -> Result<(), PublishDenied> {
@@ -33,7 +34,7 @@ impl Publishers {
             .as_ref()
             .is_some_and(|current| bound.is_some() || current.account().name.as_str().as_bytes() == &**message.account)
         {
-            self.switch(batch, context, bound, message.account);
+            self.switch(batch, context, (bound, directory), message.account);
         }
         self.current.as_mut().map_or(Ok(()), |current| current.publish(batch, context, message, end))
     }
@@ -50,7 +51,13 @@ impl Publishers {
         *self = Self::default();
     }
 
-    fn switch(&mut self, batch: &mut Batch, context: &PeerContext<'_>, bound: Option<&Arc<AccountState>>, name: &[u8]) {
+    fn switch(
+        &mut self,
+        batch: &mut Batch,
+        context: &PeerContext<'_>,
+        (bound, directory): (Option<&Arc<AccountState>>, &AccountDirectory),
+        name: &[u8],
+    ) {
         self.finish(batch, context);
         if self.others.len() >= ACCOUNTS_MAX {
             self.others.clear();
@@ -58,8 +65,9 @@ impl Publishers {
         self.others.extend(self.current.take().map(|last| (last.account().name.clone(), last)));
         let name = std::str::from_utf8(name).unwrap_or_default();
         self.current = self.others.remove(name).or_else(|| {
-            let account = bound.or_else(|| Some(&context.view.accounts.get(name)?.state))?;
-            Some(Box::new(PeerPublisher::new(Arc::clone(account), context.view)))
+            let known = bound.or_else(|| Some(&context.view.accounts.get(name)?.state));
+            let account = known.cloned().or_else(|| directory.get_unloaded(name))?;
+            Some(Box::new(PeerPublisher::new(account, context.view)))
         });
     }
 }

@@ -193,14 +193,14 @@ impl PeerSession {
             view: &wire.view,
             input,
         };
+        let accounts = (exchange.account.as_ref(), &*wire.peering.accounts);
         let next = loop {
             let decoded = decode(*taken);
             let Ok(PeerDecoded::Op(PeerOp::Message(message), length)) = &decoded else {
                 break decoded.map_err(Failure::from);
             };
             *taken += length;
-            if let Err(denied) =
-                exchange.publishers.publish(batch, &context, exchange.account.as_ref(), message, *taken)
+            if let Err(denied) = exchange.publishers.publish(batch, &context, accounts, message, *taken)
                 && let Err(failure) = leafnode::publish_denied(&exchange.peer, denied)
             {
                 break Err(failure);

@@ -26,7 +26,7 @@ impl Events {
             return;
         }
         let Some(entry) = view.accounts.get(&account.name) else { return };
-        let event = self.account_connections_event(batch, entry);
+        let event = self.account_connections_event(batch, view, entry);
         for subject in &subjects {
             publish_event(batch, published, view, system, subject, &event);
         }
@@ -43,12 +43,17 @@ impl Events {
     }
 
     /// The figures of an account as an event.
-    pub(super) fn account_connections_event(&self, batch: &mut Batch, entry: &AccountEntry) -> AccountConnectionsEvent {
+    pub(super) fn account_connections_event(
+        &self,
+        batch: &mut Batch,
+        view: &ServerView,
+        entry: &AccountEntry,
+    ) -> AccountConnectionsEvent {
         let now = batch.now.wall;
         AccountConnectionsEvent {
             header: EventHeader::new(event_type::ACCOUNT_CONNECTIONS, event_id(batch), now),
             server: self.server_info(now),
-            stat: account_stat(entry),
+            stat: account_stat(view, entry),
         }
     }
 }

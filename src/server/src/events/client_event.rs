@@ -30,6 +30,9 @@ pub(crate) enum ClientEvent {
 impl Events {
     /// Tells who listens what happened to a connection. What was touched is still to be flushed.
     pub(crate) fn tell(&self, batch: &mut Batch, published: &Published, connection: &Connection, event: ClientEvent) {
+        if matches!(event, ClientEvent::Refused(_, DenyReason::AccountNotPinned)) {
+            published.counters.pinned_account_failures.fetch_add(1, Ordering::Relaxed);
+        }
         let view = published.view();
         if view.system_account.is_none() {
             return;

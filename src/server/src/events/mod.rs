@@ -87,6 +87,11 @@ impl Events {
         self.other_servers.lock().len() as u64 + 1
     }
 
+    /// Whether one of the other servers that this one hears of has JetStream.
+    pub(crate) fn knows_jetstream_server(&self) -> bool {
+        self.other_servers.lock().have_jetstream()
+    }
+
     /// Requests to the system account that wait.
     pub(crate) fn requests_pending(&self) -> u64 {
         self.queue.pending()

@@ -24,6 +24,7 @@ pub(super) struct OtherServers(BTreeMap<String, OtherServer>);
 struct OtherServer {
     name: String,
     cluster: String,
+    has_jetstream: bool,
     /// Whether another ID has appeared with its name since its last report, as it does after a crash.
     is_replaced: bool,
     seen: Moment,
@@ -64,6 +65,10 @@ impl Drop for Counted {
 impl OtherServers {
     pub(super) fn len(&self) -> usize {
         self.0.values().filter(|server| !server.is_replaced).count()
+    }
+
+    pub(super) fn have_jetstream(&self) -> bool {
+        self.0.values().any(|server| server.has_jetstream && !server.is_replaced)
     }
 
     /// Notes a heartbeat; `true` if it is the server's first.
@@ -134,7 +139,7 @@ impl OtherServers {
             self.0.insert(info.id.clone(), OtherServer { name, cluster, ..OtherServer::default() });
         }
         let server = self.0.get_mut(&info.id)?;
-        (server.seen, server.is_replaced) = (now, false);
+        (server.seen, server.is_replaced, server.has_jetstream) = (now, false, info.jetstream);
         Some(server)
     }
 }

@@ -36,12 +36,19 @@ pub(super) fn peer_events(info: &protocol::Info) -> [(String, PeerEvent); 6] {
 
 impl super::Events {
     /// Requests the connections that other servers have in newly loaded accounts with limits. The hub calls this.
-    pub(crate) fn request_connections(shared: &crate::network::Shared, accounts: &[&account::AccountName]) {
+    ///
+    /// The request makes JetStream servers load the account, so it is also sent for accounts that use their JetStream.
+    pub(crate) fn request_connections(
+        shared: &crate::network::Shared,
+        accounts: &[&account::AccountName],
+        uses_remote_jetstream: impl Fn(&account::AccountName) -> bool,
+    ) {
         let view = shared.published.view();
         let (Some(system), reply) = (&view.system_account, inbox_of(&view.info)) else { return };
         let mut batch = server_core::Batch::new(super::HUB_BATCH, clock::Rng::from_system());
         let entries = accounts.iter().filter_map(|name| view.accounts.get(*name));
-        for entry in entries.filter(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_some()) {
+        let has_limits = |limits: account::AccountLimits| limits.connections_max.or(limits.leafnodes_max).is_some();
+        for entry in entries.filter(|entry| has_limits(entry.limits) || uses_remote_jetstream(&entry.state.name)) {
             let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
             crate::own_subscription::OwnMessage { subject: &subject, reply: &reply, ..Default::default() }
                 .publish(shared, &mut batch, system);

@@ -222,12 +222,17 @@ impl SystemTask {
         });
     }
 
-    /// An account without connections is none of this server's business.
+    /// Responds if the account has connections here. Servers ask when they load an account, whose JetStream requests follow.
     fn answer_connections(&mut self, message: &InternalMessage, account: &str) {
         let view = self.shared.published.view();
-        let Some(entry) = view.accounts.get(&account::AccountName::new(account)) else { return };
+        let Some(entry) = view.accounts.get(account) else {
+            if view.info.jetstream {
+                self.shared.peering.accounts.get_unloaded(account);
+            }
+            return;
+        };
         if entry.state.counters.local_connections() > 0 {
-            let event = self.shared.events.account_connections_event(&mut self.batch, entry);
+            let event = self.shared.events.account_connections_event(&mut self.batch, &view, entry);
             self.send(message, &event);
         }
     }

@@ -82,7 +82,7 @@ impl Reports {
     /// The figures of accounts.
     pub(crate) fn accstatz(&self, options: &AccstatzOptions) -> Accstatz {
         let view = self.shared.published.view();
-        let all = view.accounts.values().map(account_stat).collect();
+        let all = view.accounts.values().map(|entry| account_stat(&view, entry)).collect();
         monitor_api::accstatz(options, self.server_id(), self.now(), all)
     }
 }
@@ -93,7 +93,7 @@ pub(super) fn system_account(view: &ServerView) -> String {
 }
 
 /// The figures of one account.
-pub(crate) fn account_stat(entry: &AccountEntry) -> AccountStat {
+pub(crate) fn account_stat(view: &ServerView, entry: &AccountEntry) -> AccountStat {
     let (name, counters) = (entry.state.name.as_str().to_owned(), &entry.state.counters);
     let connections = counters.connections.load(Ordering::Relaxed);
     let leafnodes = counters.leafnodes.load(Ordering::Relaxed);
@@ -102,8 +102,8 @@ pub(crate) fn account_stat(entry: &AccountEntry) -> AccountStat {
         DataStats::of(messages, bytes).with_shares(gateways, routes, leafs)
     };
     AccountStat {
-        account: name.clone(),
-        name,
+        name: view.name_tag(&name).to_owned(),
+        account: name,
         connections,
         leafnodes,
         total_connections: connections + leafnodes,

@@ -11,7 +11,7 @@ pub(crate) fn user_claims(details: &ConnectionDetails, account: &str) -> ClientC
     if let Some(user) = &details.jwt_user
         && let Some(issuer) = &user.account
     {
-        shown.name_tag = name_tag(issuer);
+        issuer.name_tag().clone_into(&mut shown.name_tag);
         shown.issuer_key.clone_from(&user.claims().issuer);
         shown.tags.clone_from(&user.claims().nats.tags);
     }
@@ -23,7 +23,7 @@ pub(super) fn account_claims(account: &TrustedAccount) -> AccountClaims {
     AccountClaims {
         jwt: account.token.clone(),
         issuer_key: account.claims.issuer.clone(),
-        name_tag: name_tag(account),
+        name_tag: account.name_tag().to_owned(),
         tags: account.claims.nats.tags.clone(),
         decoded_jwt: decoded(&account.token),
         revoked_user: revoked
@@ -36,8 +36,4 @@ pub(super) fn account_claims(account: &TrustedAccount) -> AccountClaims {
 /// The claims of a JWT that has been verified.
 pub(super) fn decoded(token: &str) -> Option<OrderedJson> {
     serde_json::from_slice(&data_encoding::BASE64URL_NOPAD.decode(token.split('.').nth(1)?.as_bytes()).ok()?).ok()
-}
-
-fn name_tag(account: &TrustedAccount) -> String {
-    if account.claims.name.is_empty() { account.key().to_string() } else { account.claims.name.clone() }
 }

@@ -137,7 +137,7 @@ impl Reports {
                 .iter()
                 .filter_map(|token| super::claims::decoded(token))
                 .collect(),
-            ..VarzConfiguration::default()
+            pinned_account_fails: self.shared.published.counters.pinned_account_failures.load(Ordering::Relaxed),
         }
     }
 

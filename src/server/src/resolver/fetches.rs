@@ -10,8 +10,10 @@ use tokio::sync::oneshot;
 /// Accounts that are being fetched or have just not been found; logins to further unknown accounts are rejected.
 const FETCHES_MAX: usize = 16 * 1024;
 
-/// How long an account that was not found is not fetched again.
-const FETCH_PAUSE: Duration = Duration::from_secs(1);
+/// An account that was not found this often within the period is not fetched again until its end. After a single failure, the
+/// next login tries again at once; clients that reconnect in a loop cause no more requests than this.
+const MISSES_MAX: u8 = 5;
+const MISS_PERIOD: Duration = Duration::from_secs(1);
 
 /// An account, and a login to it; without a login, the account waits to be published.
 pub(super) type Waiter = (AccountName, Option<oneshot::Sender<()>>);
@@ -28,9 +30,9 @@ struct Fetch {
 pub(super) struct Fetches {
     running: BTreeMap<AccountName, Fetch>,
     deadlines: BTreeSet<(Moment, AccountName)>,
-    paused: BTreeSet<AccountName>,
-    /// When the pauses end, in order.
-    pause_ends: VecDeque<(Moment, AccountName)>,
+    misses: BTreeMap<AccountName, u8>,
+    /// When the periods of `misses` end, in order.
+    period_ends: VecDeque<(Moment, AccountName)>,
 }
 
 impl Fetches {
@@ -44,10 +46,12 @@ impl Fetches {
 
     /// Whether an account may be requested now.
     pub(super) fn allows(&mut self, key: &AccountName, now: Moment) -> bool {
-        while let Some((_, ended)) = self.pause_ends.pop_front_if(|(until, _)| *until <= now) {
-            self.paused.remove(&ended);
+        while let Some((_, ended)) = self.period_ends.pop_front_if(|(until, _)| *until <= now) {
+            self.misses.remove(&ended);
         }
-        !self.has(key.as_str()) && !self.paused.contains(key) && self.running.len() + self.paused.len() < FETCHES_MAX
+        !self.has(key.as_str())
+            && self.misses.get(key).is_none_or(|misses| *misses < MISSES_MAX)
+            && self.running.len() + self.misses.len() < FETCHES_MAX
     }
 
     pub(super) fn begin(&mut self, key: AccountName, until: Moment, sources: u64) {
@@ -75,14 +79,35 @@ impl Fetches {
         self.deadlines.first().filter(|(until, _)| *until + grace <= now).map(|(_, key)| key.clone())
     }
 
-    /// Ends a fetch and returns its waiters. With `pause_from`, the account is not requested again for a while.
-    pub(super) fn finish(&mut self, key: &str, pause_from: Option<Moment>) -> Vec<Waiter> {
+    /// Ends a fetch and returns its waiters. `missed_at` is set if the account was not found.
+    pub(super) fn finish(&mut self, key: &str, missed_at: Option<Moment>) -> Vec<Waiter> {
         let Some((key, fetch)) = self.running.remove_entry(key) else { return Vec::new() };
         self.deadlines.remove(&(fetch.until, key.clone()));
-        if let Some(now) = pause_from {
-            self.paused.insert(key.clone());
-            self.pause_ends.push_back((now + FETCH_PAUSE, key));
+        if let Some(now) = missed_at {
+            let misses = self.misses.entry(key.clone()).or_default();
+            *misses += 1;
+            if *misses == 1 {
+                self.period_ends.push_back((now + MISS_PERIOD, key));
+            }
         }
         fetch.waiters
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_account_is_requested_again_at_once_but_not_without_limit() {
+        let (mut fetches, key, start) = (Fetches::default(), AccountName::new("A"), Moment::default());
+        for now in [start, start + MISS_PERIOD] {
+            for _ in 0..MISSES_MAX {
+                assert!(fetches.allows(&key, now));
+                fetches.begin(key.clone(), now, 1);
+                fetches.finish(key.as_str(), Some(now));
+            }
+            assert!(!fetches.allows(&key, now));
+        }
     }
 }

@@ -1,5 +1,8 @@
 //! The resolver thread of operator mode: loads accounts at their first use, and passes them and their changes to the hub.
 //!
+//! The first use is a login, or interest, a message or a request from another server. Servers announce only loaded accounts,
+//! and a gateway or JetStream server also serves accounts whose users all connect elsewhere.
+//!
 //! It handles all inputs that wait, has the hub publish the result once, and only then continues logins and responds.
 //!
 //! Source: NATS documentation, "Account lookup using Resolver".
@@ -33,6 +36,9 @@ use store::{Source, log_failure};
 
 /// Inputs of one kind that are handled together. Further logins wait in their connections.
 pub(crate) const BATCH_MAX: usize = 1024;
+
+/// Accounts of other servers that wait to be loaded, and those that were not found. Further ones wait for the next retry.
+const PEER_ACCOUNTS_MAX: usize = 64 * 1024;
 
 /// How often missing accounts are fetched again.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
@@ -83,6 +89,8 @@ pub(crate) struct Resolver {
     store: AccountStore,
     services: Services,
     requests: mpsc::Receiver<Request>,
+    /// Accounts that have come into use without a login.
+    of_peers: mpsc::Receiver<AccountName>,
     downloads: (mpsc::Sender<Download>, mpsc::Receiver<Download>),
     fetches: Fetches,
     renewals: Renewals,
@@ -96,6 +104,8 @@ impl Resolver {
     /// Subscribes the claims services. The loaded accounts of `store` must be published.
     pub(crate) fn new(store: AccountStore, shared: Arc<Shared>) -> Self {
         let (services, requests) = Services::new(&shared, &store);
+        let (sender, of_peers) = mpsc::channel(PEER_ACCOUNTS_MAX);
+        shared.peering.accounts.load_with(move |key| drop(sender.try_send(key.clone())));
         Self {
             published: store.loaded.clone(),
             retry_at: shared.clock.mono() + FETCH_TIMEOUT * 2,
@@ -103,6 +113,7 @@ impl Resolver {
             store,
             services,
             requests,
+            of_peers,
             // When it is full, downloads wait.
             downloads: mpsc::channel(BATCH_MAX),
             fetches: Fetches::default(),
@@ -120,16 +131,19 @@ impl Resolver {
     ) {
         loop {
             self.handle_time();
-            for key in std::mem::take(&mut self.store.to_fetch) {
-                self.fetch(key);
+            // A lookup that nobody receives would make the logins to its account wait for the timeout.
+            if self.store.directory().is_none() || self.services.can_look_up() {
+                std::mem::take(&mut self.store.to_fetch).into_iter().for_each(|key| self.fetch(key));
             }
             let is_applied = self.publish(&hub).await;
             self.services.send_responses(is_applied);
 
             let tick = if self.fetches.is_empty() && !self.services.is_packing() { IDLE_TICK } else { BUSY_TICK };
             let (mut logins, mut requests, mut downloads) = (Vec::new(), Vec::new(), Vec::new());
+            let mut of_peers = Vec::new();
             tokio::select! {
                 1.. = inbox.recv_many(&mut logins, BATCH_MAX) => {}
+                1.. = self.of_peers.recv_many(&mut of_peers, BATCH_MAX) => {}
                 // Fewer, because each may wait for the disk.
                 1.. = self.requests.recv_many(&mut requests, BATCH_MAX / 16) => {}
                 1.. = self.downloads.1.recv_many(&mut downloads, BATCH_MAX) => {}
@@ -140,6 +154,7 @@ impl Resolver {
                 () = tokio::time::sleep(tick) => {}
             }
             logins.into_iter().for_each(|login| self.handle_login(login));
+            of_peers.into_iter().for_each(|key| self.store.load_for_peers(key));
             downloads.iter().for_each(|(key, token)| self.handle_fetched(key.as_str(), token));
             for request in requests {
                 if let Some((key, token)) = self.services.handle(&request, &mut self.store, |key| self.fetches.has(key))
@@ -151,7 +166,7 @@ impl Resolver {
     }
 
     fn handle_login(&mut self, (key, login): AccountRequest) {
-        if !self.store.loaded.contains_key(&key) {
+        if self.store.loaded.get(&key).is_none_or(|account| account.is_placeholder()) {
             self.store.load(key.as_str());
         }
         if !self.has_valid(key.as_str()) {
@@ -161,10 +176,9 @@ impl Resolver {
     }
 
     fn has_valid(&self, key: &str) -> bool {
-        self.store
-            .loaded
-            .get(key)
-            .is_some_and(|account| !account.is_stale && account.is_valid_at(self.shared.clock.wall()))
+        self.store.loaded.get(key).is_some_and(|account| {
+            !account.is_stale && !account.is_placeholder() && account.is_valid_at(self.shared.clock.wall())
+        })
     }
 
     fn handle_time(&mut self) {
@@ -176,7 +190,7 @@ impl Resolver {
         }
         if self.retry_at <= now {
             self.retry_at = now + RETRY_INTERVAL;
-            self.store.to_fetch.extend(self.store.missing.iter().cloned());
+            self.store.retry(self.shared.peering.accounts.names().into_iter());
         }
         for (key, left) in self.store.renewed.drain(..) {
             self.renewals.set(key, now + left, now);
@@ -185,7 +199,7 @@ impl Resolver {
             if is_stale {
                 self.store.mark_stale(&key);
             }
-            self.store.to_fetch.push(key);
+            self.store.to_fetch.insert(key);
         }
         self.services.synchronize(&mut self.store);
     }
@@ -200,7 +214,9 @@ impl Resolver {
             Source::Directory(_) if self.store.is_full() && !self.store.options.has_peers() => return,
             Source::Directory(directory) => {
                 self.services.look_up(&key);
-                (directory.options.fetch_timeout, self.shared.events.active_servers().saturating_sub(1))
+                // A full resolver also responds to its own lookup.
+                let silent = u64::from(directory.options.is_cache);
+                (directory.options.fetch_timeout, self.shared.events.active_servers().saturating_sub(silent))
             }
             Source::Url(server) => {
                 let (server, key, downloads) = (Arc::clone(server), key.clone(), self.downloads.0.clone());
@@ -227,8 +243,8 @@ impl Resolver {
     }
 
     fn finish(&mut self, key: &str) {
-        let pause_from = (!self.has_valid(key)).then(|| self.shared.clock.mono());
-        self.ready.extend(self.fetches.finish(key, pause_from));
+        let missed_at = (!self.has_valid(key)).then(|| self.shared.clock.mono());
+        self.ready.extend(self.fetches.finish(key, missed_at));
     }
 
     /// The fetch that an account waits for: its own, or that of an exporter if the account is new.

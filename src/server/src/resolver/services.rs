@@ -185,6 +185,11 @@ impl Services {
         self.send(&format!("$SYS.REQ.ACCOUNT.{key}.CLAIMS.LOOKUP"), &format!("{}.{key}", self.inbox), b"");
     }
 
+    /// Whether a lookup would reach a full resolver.
+    pub(super) fn can_look_up(&self) -> bool {
+        self.system.as_ref().is_some_and(|system| system.interest.has_interest(b"$SYS.REQ.ACCOUNT.A.CLAIMS.LOOKUP"))
+    }
+
     pub(super) fn is_packing(&self) -> bool {
         !self.packs.is_empty()
     }

@@ -9,9 +9,9 @@ use clock::Clock;
 use jwt::{KeyKind, is_valid_public_key};
 use options::{Options, ResolverOptions};
 
-use super::ResolverError;
 use super::account_server::AccountServer;
 use super::directory::Directory;
+use super::{PEER_ACCOUNTS_MAX, ResolverError};
 
 /// Where JWTs are kept.
 pub(super) enum Source {
@@ -27,9 +27,11 @@ pub(crate) struct AccountStore {
     /// The accounts in use.
     pub(crate) loaded: TrustedAccounts,
     /// Accounts that are needed without a login, but were not found.
-    pub(super) missing: BTreeSet<AccountName>,
+    missing: BTreeSet<AccountName>,
+    /// Accounts that only other servers use, and that were not found.
+    missing_for_peers: BTreeSet<AccountName>,
     /// Accounts that the caller has yet to fetch from elsewhere.
-    pub(super) to_fetch: Vec<AccountName>,
+    pub(super) to_fetch: BTreeSet<AccountName>,
     /// When the JWTs of deleted accounts were issued; other servers may still send them.
     deleted: BTreeMap<AccountName, i64>,
     /// The accounts that have changed in `loaded` since the caller took them.
@@ -42,9 +44,9 @@ impl AccountStore {
     /// Loads the accounts that the server needs at its start; `None` without an operator.
     pub(crate) fn open(options: &Arc<Options>, clock: &Clock) -> Result<Option<Self>, ResolverError> {
         let operator = &options.operator;
-        let source = match operator.resolver.as_ref().filter(|_| operator.is_enabled()) {
-            None => return Ok(None),
-            Some(ResolverOptions::Memory) => Source::Memory(BTreeMap::new()),
+        let source = match &operator.resolver {
+            _ if !operator.is_enabled() => return Ok(None),
+            None | Some(ResolverOptions::Memory) => Source::Memory(BTreeMap::new()),
             Some(ResolverOptions::Folder(folder)) => Source::Directory(
                 Directory::open(folder).map_err(|source| ResolverError::Open { place: folder.dir.clone(), source })?,
             ),
@@ -56,11 +58,12 @@ impl AccountStore {
         };
         let mut store = Self {
             options: Arc::clone(options),
-            operators: TrustedOperators::new(&operator.tokens)?,
+            operators: TrustedOperators::new(&operator.tokens)?.with_keys(&operator.trusted_keys),
             source,
             loaded: TrustedAccounts::default(),
             missing: BTreeSet::new(),
-            to_fetch: Vec::new(),
+            missing_for_peers: BTreeSet::new(),
+            to_fetch: BTreeSet::new(),
             deleted: BTreeMap::new(),
             changed: Vec::new(),
             renewed: Vec::new(),
@@ -68,18 +71,30 @@ impl AccountStore {
         store.preload(&BTreeMap::new());
         store.require(required_accounts(options));
         while let Source::Url(server) = &store.source
-            && let Some(key) = store.to_fetch.pop()
+            && let Some(key) = store.to_fetch.pop_first()
         {
             let fetched = server.fetch(key.as_str()).map_err(ResolverError::Io);
             log_failure(key.as_str(), fetched.and_then(|token| store.merge(key.as_str(), &token, true)));
         }
-        // A directory may still receive it from another server.
-        let system = options.accounts.system_account.as_ref().filter(|_| store.directory().is_none());
-        if system.is_some_and(|key| !store.loaded.contains_key(key)) {
-            return Err(ResolverError::SystemAccount);
+        if let Some(system) = options.accounts.system_account.as_ref().filter(|key| !store.loaded.contains_key(*key)) {
+            store.start_without(system)?;
         }
         store.changed.clear();
         Ok(Some(store))
+    }
+
+    /// Lets the users of a system account without a JWT log in, because only they can fill an empty resolver.
+    ///
+    /// A file that cannot be used, or is beyond its `ttl`, may have revoked some of them, so then nobody is accepted.
+    fn start_without(&mut self, system: &AccountName) -> Result<(), ResolverError> {
+        if matches!(self.source, Source::Memory(_)) {
+            return Err(ResolverError::SystemAccount);
+        }
+        if self.read(system.as_str()).is_none() && !self.operators.requires_signing_keys() {
+            tracing::info!("Using bootstrapping system account until the resolver has the JWT of {system}");
+            self.loaded.insert(system.clone(), Arc::new(TrustedAccount::placeholder(system)));
+        }
+        Ok(())
     }
 
     pub(super) fn directory(&mut self) -> Option<&mut Directory> {
@@ -93,7 +108,7 @@ impl AccountStore {
 
     /// Whether an account is in use or needed.
     fn is_used(&self, key: &str) -> bool {
-        self.loaded.contains_key(key) || self.missing.contains(key)
+        self.loaded.contains_key(key) || self.missing.contains(key) || self.missing_for_peers.contains(key)
     }
 
     pub(super) fn read(&self, key: &str) -> Option<String> {
@@ -107,6 +122,24 @@ impl AccountStore {
     /// Loads a stored account and its exporters; `false` if it has to be fetched.
     pub(super) fn load(&mut self, key: &str) -> bool {
         self.stored(key).map(|account| self.use_account(account)).is_some()
+    }
+
+    /// Loads an account that other servers use, or notes that it has to be fetched.
+    pub(super) fn load_for_peers(&mut self, key: AccountName) {
+        let is_new = !self.is_used(key.as_str()) && is_valid_public_key(key.as_str(), KeyKind::Account);
+        if is_new && !self.load(key.as_str()) && self.missing_for_peers.len() < PEER_ACCOUNTS_MAX {
+            self.missing_for_peers.insert(key.clone());
+            self.to_fetch.insert(key);
+        }
+    }
+
+    /// Looks again for the accounts that were not found. `in_use` are those that still have interest or messages here.
+    pub(super) fn retry(&mut self, in_use: impl Iterator<Item = AccountName>) {
+        for key in std::mem::take(&mut self.missing_for_peers) {
+            self.to_fetch.remove(&key);
+        }
+        self.to_fetch.extend(self.missing.iter().cloned());
+        in_use.for_each(|key| self.load_for_peers(key));
     }
 
     /// Stores a pushed JWT, even an older one; `false` if this resolver does not keep the account.
@@ -202,7 +235,7 @@ impl AccountStore {
         self.preload(&old.operator.preload);
         for key in self.loaded.keys().cloned().collect::<Vec<_>>() {
             if !self.load(key.as_str()) {
-                self.to_fetch.push(key);
+                self.to_fetch.insert(key);
             }
         }
         self.require(required_accounts(&self.options));
@@ -223,7 +256,7 @@ impl AccountStore {
     }
 
     fn verify(&self, key: &str, token: &str) -> Result<TrustedAccount, ResolverError> {
-        Some(self.operators.verify(token)?)
+        Some(self.operators.verify_existing(token)?)
             .filter(|account| account.key().as_str() == key)
             .ok_or(ResolverError::OtherAccount)
     }
@@ -258,14 +291,15 @@ impl AccountStore {
     /// Loads accounts with all their exporters, and notes those that are not stored.
     fn require(&mut self, mut keys: Vec<AccountName>) {
         while let Some(key) = keys.pop() {
-            if self.is_used(key.as_str()) || !is_valid_public_key(key.as_str(), KeyKind::Account) {
+            let is_required = self.loaded.contains_key(&key) || self.missing.contains(&key);
+            if is_required || !is_valid_public_key(key.as_str(), KeyKind::Account) {
                 continue;
             }
             if let Some(account) = self.stored(key.as_str()) {
                 keys.extend(self.insert(account));
             } else {
                 self.missing.insert(key.clone());
-                self.to_fetch.push(key);
+                self.to_fetch.insert(key);
             }
         }
     }
@@ -275,7 +309,11 @@ impl AccountStore {
         let exporters = account.exporters().map(AccountName::new).collect();
         self.renewed.extend(self.time_left(account.key().as_str()).map(|left| (account.key().clone(), left)));
         if self.loaded.get(account.key()).is_none_or(|old| old.token != account.token || old.is_stale) {
+            for error in &account.mapping_errors {
+                tracing::warn!("Ignoring a mapping of account {}: {error}", account.key());
+            }
             self.missing.remove(account.key());
+            self.missing_for_peers.remove(account.key());
             self.changed.push(account.key().clone());
             self.loaded.insert(account.key().clone(), Arc::new(account));
         }

@@ -9,11 +9,12 @@ use jetstream_api::advisory::{Advisory, Domain, Event, OfConsumer, OfServer, OfS
 use raft_group::GroupStatus;
 use server_core::{Batch, Message, publish_internal};
 
-use super::info::{describe, is_replicated};
+use super::info::describe;
 use crate::api::audit::ID_LENGTH;
 use crate::api::call::Api;
 use crate::api::context::ApiContext;
 use crate::cluster::Cluster;
+use crate::consumer_replicas::is_replicated;
 use crate::stream_owner::StreamOwner;
 
 /// Announces that this server has begun to lead a stream and its consumers. Never waits.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use jetstream_api::{
     ClusterInfo, ConsumerConfig, DesiredClusterInfo, DesiredClusterInfoOrigin, DesiredClusterInfoStatus, Nanos,
-    PeerInfo, RetentionPolicy, StreamAlternate, StreamConfig,
+    PeerInfo, StreamAlternate, StreamConfig,
 };
 use jetstream_meta::{ClusterMetadata, StreamRecord};
 use jetstream_node::ClusterView;
@@ -12,6 +12,7 @@ use jetstream_replica::ReplicaStatus;
 use raft_group::{GroupStatus, Role, ServerId};
 
 use crate::cluster::Cluster;
+use crate::consumer_replicas::is_replicated;
 
 /// The leader and the other replicas of a stream. `status` is that of this server's replica, if it has one.
 pub(crate) fn cluster_info(cluster: &Cluster, record: &StreamRecord, status: Option<&ReplicaStatus>) -> ClusterInfo {
@@ -131,14 +132,6 @@ fn desired(
         }),
         status: Some(DesiredClusterInfoStatus { description, r#type: r#type.to_owned(), err: String::new() }),
     }
-}
-
-/// Whether clients see a consumer as having several replicas. Its state is stored on all replicas of its stream anyway.
-///
-/// Observed: nats-server 2.15.1 gives one replica to an ephemeral consumer, unless its stream keeps messages for consumers.
-pub(in crate::api) fn is_replicated(consumer: &ConsumerConfig, stream: &StreamConfig) -> bool {
-    let by_default = consumer.is_durable() || stream.retention != RetentionPolicy::Limits;
-    stream.num_replicas > 1 && (consumer.num_replicas > 1 || (consumer.num_replicas == 0 && by_default))
 }
 
 /// The `cluster` of a consumer, from that of its stream.

@@ -21,13 +21,13 @@ use server_core::Batch;
 
 use super::advisories::this_server;
 use super::envelope::Stage;
-use super::info::is_replicated;
 use super::routing::ELECTION_TIMEOUT;
 use super::streams::updated;
 use crate::api::answer::{Answer, Outcome};
 use crate::api::call::Call;
 use crate::api::stream::{find, not_found};
 use crate::cluster::Cluster;
+use crate::consumer_replicas::is_replicated;
 use crate::stream_owner::StreamOwner;
 
 /// `STREAM.LEADER.STEPDOWN`.

@@ -39,7 +39,7 @@ pub(super) struct Findings {
     pub(super) infos: Vec<StreamInfo>,
     /// Streams that cannot be opened, with the reasons.
     pub(super) offline: BTreeMap<String, String>,
-    /// Consumers by the tier of their streams.
+    /// Consumers by the tier that they count for.
     pub(super) consumers: BTreeMap<String, u64>,
     pub(super) requests: u64,
     pub(super) errors: u64,
@@ -151,9 +151,18 @@ impl Api {
             }
         }
         if let Some(account) = self.account(&question.account).filter(|_| question.wants_counts) {
+            let has_tiers = !account.policy().tiers.is_empty();
             for owner in account.streams().iter().filter(|owner| owner.is_serving()) {
-                let count = owner.read_stream(batch, |stream| stream.consumer_counts().all).unwrap_or(0);
-                *findings.consumers.entry(format!("R{}", owner.config().num_replicas)).or_default() += count;
+                let counts = owner.read_stream(batch, |stream| {
+                    if has_tiers {
+                        account.consumers_by_tier(stream.config(), stream.consumers().map(jetstream::Consumer::config))
+                    } else {
+                        BTreeMap::from([(stream.config().num_replicas, stream.consumer_counts())])
+                    }
+                });
+                for (tier, count) in counts.unwrap_or_default() {
+                    *findings.consumers.entry(format!("R{tier}")).or_default() += count.all;
+                }
             }
             let counters = account.api_counters();
             findings.requests = counters.total.load(Ordering::Relaxed);

@@ -520,6 +520,20 @@ fn what_follows_a_fast_batch_is_refused_while_its_end_is_synced() {
 }
 
 #[test]
+fn a_leader_that_resigns_acknowledges_the_stored_part_of_a_fast_batch() {
+    let mut bench = on_disk(|config| config.allow_batched = true);
+    let take = |bench: &mut Bench, reply: &[u8]| {
+        let input = Input { kind: InputKind::Publish, subject: b"s.a", reply, headers: b"", payload: b"x" };
+        say(bench, |stream, context| stream.handle(&input, context)).1
+    };
+    let first = take(&mut bench, b"_I.b.u.10.fail.1.0.$FI");
+    sync(&mut bench, first);
+    let _unsynced = take(&mut bench, b"_I.b.u.10.fail.2.1.$FI");
+    let (said, _) = say(&mut bench, Stream::resign);
+    assert!(said.contains(r#""seq":1,"#), "{said}");
+}
+
+#[test]
 fn the_end_of_a_fast_batch_is_acknowledged_where_it_wants_to_be() {
     let mut bench = on_disk(|config| config.allow_batched = true);
     let (mut outputs, mut request) = (Outputs::default(), None);
