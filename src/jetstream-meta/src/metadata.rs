@@ -68,7 +68,7 @@ pub struct Load {
 
 impl fmt::Debug for ClusterMetadata {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut out = out.debug_struct("Table");
+        let mut out = out.debug_struct("ClusterMetadata");
         out.field("revision", &self.revision).field("streams", &self.stream_count()).finish_non_exhaustive()
     }
 }

@@ -144,6 +144,9 @@ pub struct StreamContext<'a> {
 
 impl std::fmt::Debug for StreamContext<'_> {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        out.debug_struct("Turn").field("now", &self.now).field("outputs", &self.outputs).finish_non_exhaustive()
+        out.debug_struct("StreamContext")
+            .field("now", &self.now)
+            .field("outputs", &self.outputs)
+            .finish_non_exhaustive()
     }
 }

@@ -15,10 +15,10 @@
 //!
 //! | New | Its level is in | The cluster's level is in | Refused by, if it is too high |
 //! |---|---|---|---|
-//! | change of the meta table | `Change::level` of `jetstream-meta` | `Table::level` | `Draft::adopt` |
-//! | note of the meta group | `Note::level` | `Table::level` | `Meta::send` |
+//! | change of the cluster metadata | `Change::level` of `jetstream-meta` | `ClusterMetadata::level` | `Draft::adopt` |
+//! | control message of the meta group | `MetaMessage::level` | `ClusterMetadata::level` | `Meta::send` |
 //! | change of a stream | `Change::level` of `jetstream-replica` | `StreamSpec::level` | `Leading::propose` |
-//! | note between replicas | `SyncNote::level` | `StreamSpec::level` | `Context::send` |
+//! | control message between replicas | `RepairMessage::level` | `StreamSpec::level` | `Context::send` |
 //! | item of a frame | `Item::level` | `Node::set_level` | `Link::push` |
 //! | file, or new form of one | its version | `store::read_level` | |
 //!
@@ -26,8 +26,13 @@
 //! feature that has forgotten this. An entry gets the highest level of its changes, so what an older build can read stays so.
 //!
 //! A server records the level in its store directory before it acts on it, and an older build does not open such a directory.
-//! That protects files which have no version of their own. A new setting of streams or consumers needs a level too, because
-//! 7e798bbd drops settings that it does not know. So does a new stage of a relayed request, which an older server would begin again.
+//! That protects files which have no version of their own.
+//!
+//! Two kinds of formats need a level although they compile without one:
+//!
+//! - A setting of streams or consumers, because 7e798bbd drops settings that it does not know. Both `Change::level` functions
+//!   must return its level for the changes that carry a configuration with this setting.
+//! - A stage of a relayed request, which an older server would begin again.
 
 mod level;
 mod upgrade;

@@ -62,6 +62,13 @@ impl From<codec::Error> for Refusal {
     }
 }
 
+/// The state of a connection.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `AwaitingConnect` | a valid CONNECT | `LoggingIn` |
+/// | `LoggingIn` | the login succeeds | `Attached` |
+/// | any | the connection ends | `Closed` |
 #[derive(Debug)]
 enum Phase {
     AwaitingConnect,
