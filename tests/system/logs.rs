@@ -1,6 +1,7 @@
 //! What the log says of clients and of what they send, on both servers.
 
-use support::{Result, Server};
+use serde_json::Value;
+use support::{Implementation, Launch, Result, Server};
 
 use crate::both_with;
 
@@ -113,5 +114,19 @@ fn what_the_server_publishes_is_traced_on_demand_only() -> Result<()> {
             assert_eq!(log.contains("SYSTEM - <<- [PUB r "), expected, "{level}: {log}");
         }
     }
+    Ok(())
+}
+
+#[test]
+fn every_line_of_a_json_log_is_an_object() -> Result<()> {
+    let config = "accounts { A { users: [{user: a, password: sesame}] } }\ntrace: true\ndebug: true\nlog_format: json";
+    let mut server = Launch::new(Implementation::NatsRs).config(config).start()?;
+    talk(&server)?;
+    server.stop()?;
+    let log = server.log();
+    let lines: Vec<Value> = log.lines().map(|line| serde_json::from_str(line).expect(line)).collect();
+    assert!(lines.iter().all(|line| line["time"].is_string() && line["pid"].is_u64()), "{log}");
+    assert!(lines.iter().any(|line| line["level"] == "info" && line["msg"] == "Server is ready"), "{log}");
+    assert!(lines.iter().any(|line| line["level"] == "trace"), "{log}");
     Ok(())
 }

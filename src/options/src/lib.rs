@@ -71,7 +71,7 @@ pub use leafnodes::{LeafAuthOptions, LeafUser, LeafnodesOptions};
 pub use limits::{LameDuckOptions, LimitOptions, LivenessOptions, PAYLOAD_WARN_BYTES, WriteTimeoutPolicy};
 pub use listen::{ListenOptions, PeerAuthOptions};
 pub use load::{Loaded, load_file, load_text};
-pub use logging::{LogLevelOptions, LoggingOptions};
+pub use logging::{LogFormat, LogLevelOptions, LoggingOptions};
 pub use monitoring::MonitoringOptions;
 pub use mqtt::MqttOptions;
 pub use ocsp::{OcspCacheOptions, OcspMode, OcspOptions, OcspPeerOptions};

@@ -21,11 +21,33 @@ pub struct LogLevelOptions {
     pub traced_message_bytes_max: Option<u64>,
 }
 
+/// `log_format`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LogFormat {
+    /// The lines of nats-server.
+    #[default]
+    Text,
+    /// One JSON object for each line.
+    Json,
+}
+
+impl LogFormat {
+    /// Returns the value in the configuration.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Text => "text",
+            Self::Json => "json",
+        }
+    }
+}
+
 /// Where and how the server logs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LoggingOptions {
     /// How much.
     pub level: LogLevelOptions,
+    /// `log_format`.
+    pub format: LogFormat,
     /// `logtime`: lines begin with the time.
     pub has_time: bool,
     /// `logtime_utc`: the time is UTC.
@@ -46,6 +68,7 @@ impl Default for LoggingOptions {
     fn default() -> Self {
         Self {
             level: LogLevelOptions::default(),
+            format: LogFormat::Text,
             has_time: true,
             is_utc: false,
             file: None,
@@ -86,6 +109,12 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
             }
         },
     ),
+    Field::new(
+        &["log_format"],
+        FieldKind::Text,
+        "text, or json for one object per line; not in nats-server (text).",
+        read_format,
+    ),
     Field::new(&["logtime"], FieldKind::Boolean, "Log with timestamps (true).", |o, e, r| {
         r.boolean_to(e, &mut o.logging.has_time);
     }),
@@ -125,6 +154,14 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
         |o, e, r| r.text_to(e, &mut o.logging.remote_syslog),
     ),
 ];
+
+fn read_format(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
+    let Some(name) = reader.text(entry) else { return };
+    match [LogFormat::Text, LogFormat::Json].into_iter().find(|format| name.eq_ignore_ascii_case(format.name())) {
+        Some(format) => options.logging.format = format,
+        None => reader.bad_value(entry, "the format is text or json"),
+    }
+}
 
 /// The special kinds of tracing set `trace` to the same value.
 fn read_trace(

@@ -306,6 +306,7 @@ pub(super) fn sample(key: &KeyHelp) -> String {
         (_, "allowed_connection_types") => "MQTT",
         (_, "cert_match_by") => "subject",
         (_, "cipher") => "aes",
+        (_, "log_format") => "json",
         (_, "cluster_traffic") => "owner",
         (_, "extension_hint") => "will_extend",
         (_, "type") if key.block == "ocsp_cache" => "none",

@@ -122,6 +122,9 @@ impl<'a> Comparison<'a> {
         self.change(bytes(old_level) != bytes(new_level), ChangeKind::LogLevel, || {
             format!("Reloaded: max_traced_msg_len = {}", bytes(new_level))
         });
+        self.change(old.format != new.format, ChangeKind::LogLevel, || {
+            format!("Reloaded: log_format = {}", new.format.name())
+        });
         self.change(old.file != new.file, ChangeKind::LogTarget, || {
             format!("Reloaded: log_file = {}", text(new.file.as_ref()))
         });

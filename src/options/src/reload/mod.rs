@@ -16,7 +16,7 @@ use compare::Comparison;
 /// What has to be done because of a change. Kinds without data mean: take the new value from the new options.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChangeKind {
-    /// Level, time stamps or traced bytes of the log.
+    /// Level, format, time stamps or traced bytes of the log.
     LogLevel,
     /// Log file or syslog: open the log anew.
     LogTarget,

@@ -35,6 +35,7 @@ fn settings_that_may_change_are_logged_as_known() {
         ("", "trace: true", "Reloaded: trace = true"),
         ("logtime: true", "logtime: false", "Reloaded: logtime = false"),
         ("", "logtime_utc: true", "Reloaded: logtime_utc = true"),
+        ("", "log_format: JSON", "Reloaded: log_format = json"),
         ("", "log_file: 'x'", "Reloaded: log_file = x"),
         ("", "syslog: true", "Reloaded: syslog = true"),
         ("", "remote_syslog: 'udp://h:1'", "Reloaded: remote_syslog = udp://h:1"),
