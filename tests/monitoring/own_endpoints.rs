@@ -66,3 +66,28 @@ fn threads_and_variables_are_shown() {
     assert!(variables["memstats"]["Sys"].as_u64().is_some_and(|bytes| bytes > 1_000_000));
     assert_eq!(variables["cmdline"].as_array().map(Vec::len), Some(1), "arguments may be secrets");
 }
+
+#[test]
+fn metrics_have_the_names_of_the_helm_chart_on_request() {
+    let config = "http: \"127.0.0.1:@HTTP_PORT@\"\njetstream { store_dir: \"@DIR@\" }";
+    let server = Launch::new(Implementation::NatsRs).config(config).start().expect("started");
+    let mut client = support::Client::connect_with(server.address(), "").expect("connected");
+    client.api("STREAM.CREATE.S", &serde_json::json!({"name": "S"})).expect("a stream");
+    let consumer = serde_json::json!({"stream_name": "S", "config": {"durable_name": "C", "ack_policy": "explicit"}});
+    client.api("CONSUMER.CREATE.S.C", &consumer).expect("a consumer");
+    let text = server.monitor("/metrics?prefix=nats").expect("answered").text();
+    // All that the exporter's two dashboards for Helm query.
+    let names = "varz_connections varz_cpu varz_mem varz_in_bytes varz_in_msgs varz_out_bytes varz_out_msgs \
+                 varz_slow_consumers varz_subscriptions varz_jetstream_config_max_memory \
+                 varz_jetstream_config_max_storage varz_jetstream_stats_memory varz_jetstream_stats_storage \
+                 server_total_streams server_total_consumers stream_last_seq stream_total_bytes stream_total_messages \
+                 consumer_num_pending consumer_num_ack_pending consumer_delivered_consumer_seq";
+    for name in names.split(' ') {
+        assert!(text.contains(&format!("\nnats_{name}{{server_id=")), "{name} in\n{text}");
+    }
+    let is_known = |line: &str| ["# ", "nats_", "natsrs_"].iter().any(|start| line.starts_with(start));
+    assert!(text.lines().all(is_known) && text.contains("\nnatsrs_build_info{"), "{text}");
+    for prefix in ["1a", "a-b", "a%0Ab", &"a".repeat(65)] {
+        assert_eq!(server.monitor(&format!("/metrics?prefix={prefix}")).expect("answered").status, 400, "{prefix}");
+    }
+}

@@ -48,6 +48,9 @@ pub enum Error {
         /// What was given.
         got: String,
     },
+    /// A prefix with which metrics would have invalid names.
+    #[error("invalid prefix: use a letter and at most 63 more letters, digits or underscores")]
+    MetricPrefix,
     /// Sorting by stop time while open connections are listed.
     #[error("sort by stop only valid on closed connections")]
     SortByStop,
@@ -121,6 +124,7 @@ impl Error {
             | Self::Unsigned { .. }
             | Self::ConnectionState { .. }
             | Self::SortKey { .. }
+            | Self::MetricPrefix
             | Self::SortByStop
             | Self::SortByReason
             | Self::FilterNeedsAccount

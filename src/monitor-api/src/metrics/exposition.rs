@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use super::prefix::MetricPrefix;
+
 /// The `Content-Type` of [`Exposition::into_text`].
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -74,6 +76,12 @@ impl Exposition {
     fn family(&mut self, name: &str, help: &str, kind: MetricKind) -> &mut Family {
         let family = || Family { help: help.to_owned(), kind, series: BTreeMap::new() };
         self.families.entry(metric_name(name)).or_insert_with(family)
+    }
+
+    /// Gives the families the names that the exporter has with `prefix`.
+    pub fn rename(&mut self, prefix: &MetricPrefix) {
+        let families = std::mem::take(&mut self.families);
+        self.families = families.into_iter().map(|(name, family)| (prefix.apply(name), family)).collect();
     }
 
     /// The whole text, families and series ordered by name.

@@ -9,9 +9,11 @@ mod accounts;
 mod exposition;
 mod jetstream;
 mod peers;
+mod prefix;
 mod server;
 
 pub use exposition::{CONTENT_TYPE, Exposition, Labels, MetricKind};
+pub use prefix::MetricPrefix;
 
 use crate::accountz::AccountInfo;
 use crate::accstatz::Accstatz;

@@ -1,5 +1,6 @@
 //! From a path and its options to an answer.
 
+use monitor_api::metrics::MetricPrefix;
 use monitor_api::{
     AccountzOptions, AccstatzOptions, BodyKind, ConnzOptions, Endpoint, Error, GatewayzOptions, HealthzOptions,
     IpqueueszOptions, JszOptions, LeafzOptions, NO_GROUPS_REGISTERED, NOT_FOUND, Probe, Query, REFUSAL_CONTENT_TYPE,
@@ -83,7 +84,9 @@ fn answer_endpoint(reports: &Reports, base_path: &str, endpoint: Endpoint, query
             Ok(body) => Answer::ok(BodyKind::Variables, body),
             Err(error) => Answer::refused(500, &error.to_string()),
         },
-        Endpoint::Metrics => Answer::ok(BodyKind::Metrics, reports.metrics().into_bytes()),
+        Endpoint::Metrics => {
+            Answer::ok(BodyKind::Metrics, reports.metrics(MetricPrefix::from_query(query)?.as_ref()).into_bytes())
+        }
     })
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, Exposition, MetricKind, MetricsSource, exposition};
+use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, Exposition, MetricKind, MetricPrefix, MetricsSource, exposition};
 use monitor_api::{AccstatzOptions, ConnzOptions, HealthzOptions, Jsz, JszOptions, OrderedJson, SubszOptions};
 
 use super::Reports;
@@ -10,7 +10,7 @@ use jetstream_server::ScrubCounts;
 
 impl Reports {
     /// The text for a scraper; series of single accounts are capped.
-    pub(crate) fn metrics(&self) -> String {
+    pub(crate) fn metrics(&self, prefix: Option<&MetricPrefix>) -> String {
         let varz = self.varz();
         // Sums over all connections, hence all of them on one page.
         let connz = self.connz(&ConnzOptions { limit: i64::MAX, ..ConnzOptions::default() }).ok();
@@ -52,6 +52,9 @@ impl Reports {
         if let Some(jetstream) = self.jetstream.get() {
             add_losses(&mut metrics, &labels, jetstream.scrub_counts(), jsz.as_ref());
             jetstream.add_cluster_metrics(&mut metrics, &labels);
+        }
+        if let Some(prefix) = prefix {
+            metrics.rename(prefix);
         }
         metrics.into_text()
     }
