@@ -111,6 +111,29 @@ fn a_reload_renews_certificates_for_new_connections() {
 }
 
 #[test]
+fn changed_files_renew_both_ends_and_a_bad_block_holds_back_no_other() {
+    let (old, new) = (authority("old"), authority("new"));
+    run(OURS, KINDS, |network, kind| {
+        let [first, second, third] = [(); 3].map(|()| Identity::of(&old));
+        let websocket = format!("websocket {{ listen: \"<ws>\", {} }}", third.block(""));
+        let a = network.start("A", &[ACCOUNTS, &kind.accepting(&first.block("verify: true")), &websocket]);
+        fs::write(third.directory.path().join("own-key.pem"), "no key").unwrap();
+        first.replace_files(&Identity::of(&new));
+        let b = network.start("B", &[ACCOUNTS, &kind.soliciting("A", &second.block(""))]);
+        second.replace_files(&Identity::of(&new));
+        a.await_log("the previous ones stay in use");
+        let mut nodes = [a, b];
+        nodes.iter().for_each(|node| node.await_log("Loaded changed TLS files"));
+        // A restarted server has the new files, and connects only if the other has them too.
+        let restarted = usize::from(kind == Kind::Route);
+        third.replace_files(&first);
+        nodes[restarted].kill();
+        nodes[restarted].restart();
+        exchange_as("one", &nodes.each_ref());
+    });
+}
+
+#[test]
 fn a_reload_closes_connections_whose_certificate_is_no_longer_pinned() {
     let authority = authority("trusted");
     let (first, second) = (Identity::of(&authority), Identity::of(&authority));

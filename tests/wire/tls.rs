@@ -105,6 +105,62 @@ fn a_new_certificate_is_used_after_a_reload() {
     }
 }
 
+/// Replaces `server.pem` and its key as Kubernetes does: they are links through the link `..data`, which is swapped.
+fn swap_secret(server: &Server, version: &str, certificate: &Certificate) {
+    let directory = server.folder();
+    fs::create_dir(directory.join(version)).expect("a directory");
+    certificate.write_to(&directory.join(version), "server").expect("written");
+    for (link, target) in
+        [("..data", version), ("server.pem", "..data/server.pem"), ("server-key.pem", "..data/server-key.pem")]
+    {
+        if !fs::read_link(directory.join(link)).is_ok_and(|old| old.as_os_str() == target) {
+            std::os::unix::fs::symlink(target, directory.join("link")).expect("a link");
+            fs::rename(directory.join("link"), directory.join(link)).expect("renamed");
+        }
+    }
+}
+
+fn self_signed_until(year: i32) -> (Certificate, Vec<u8>) {
+    let mut params = rcgen::CertificateParams::new(vec!["localhost".to_owned()]).expect("a valid name");
+    params.not_after = rcgen::date_time_ymd(year, 1, 1);
+    let key = rcgen::KeyPair::generate().expect("a key");
+    let certificate = params.self_signed(&key).expect("signed");
+    (Certificate { certificate_pem: certificate.pem(), key_pem: key.serialize_pem() }, certificate.der().to_vec())
+}
+
+#[test]
+fn changed_certificates_are_used_without_a_reload_unless_they_are_bad() {
+    let credentials = Credentials::new();
+    let server = credentials.start(Implementation::NatsRs, "}");
+    let mut old = connect(&server, &unknown_client()).expect("a connection");
+    // The configuration is not read.
+    fs::write(server.config_path(), "{ {").expect("written");
+    let in_use = || {
+        let varz = server.monitor("/varz").expect("an answer").json().expect("JSON");
+        (presented(&connect(&server, &unknown_client()).expect("a connection")), varz["tls_cert_not_after"].clone())
+    };
+    let await_use = |expected: &(Vec<u8>, Value)| {
+        wait_until("the new certificate", Duration::from_secs(60), || Ok((in_use() == *expected).then_some(())))
+            .expect("it is used");
+    };
+    let (good, der) = self_signed_until(2200);
+    swap_secret(&server, "..1", &good);
+    let first = (der, Value::from("2200-01-01T00:00:00Z"));
+    await_use(&first);
+
+    let (next, der) = self_signed_until(2201);
+    swap_secret(&server, "..2", &Certificate { key_pem: good.key_pem, ..next.clone() });
+    server.wait_for_log("does not belong to the certificate").expect("the key is rejected");
+    assert_eq!(in_use(), first);
+    swap_secret(&server, "..3", &self_signed_until(2001).0);
+    server.wait_for_log("has expired").expect("the certificate is rejected");
+    assert_eq!(in_use(), first);
+
+    next.write_to(&server.folder().join("..3"), "server").expect("written in place");
+    await_use(&(der, Value::from("2201-01-01T00:00:00Z")));
+    old.ping().expect("the old connection lives on");
+}
+
 #[test]
 fn a_proxy_can_have_the_certificate_instead_of_the_server() {
     for implementation in BOTH {

@@ -488,6 +488,8 @@ impl Hub {
             "topology",
             peers::follow_topology(Arc::clone(&self.shared), doors, Arc::clone(&self.topology_changed)),
         );
+        let renewal = crate::tls::renew_certificates(Arc::clone(&self.shared), Arc::clone(&self.reports));
+        threads::tasks::spawn_local("certificates", renewal);
         let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
         let mut batch = Batch::new(SWEEP_BATCH, Rng::from_system());
         sweep.tick().await;

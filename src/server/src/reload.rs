@@ -44,13 +44,13 @@ impl Hub {
         // From here on nothing can fail.
         self.accounts = accounts;
         self.options = options;
-        self.reports.reloaded(digest.clone(), Arc::clone(&self.options));
         install_services(&view);
         self.shared.events.configure(&view, &self.options);
         self.shared.published.publish(view);
         self.operator.reloads.send_replace(Arc::clone(&self.options));
         self.jetstream.reload(&self.jetstream_options(), &self.shared.published, &self.shared.clock);
         self.shared.tls.publish(tls);
+        self.reports.reloaded(digest.clone(), Arc::clone(&self.options));
         self.shared.peering.configure(peers);
         crate::tls::close_unpinned(&self.shared, &self.options);
         self.shared.mqtt.configure(Arc::clone(&self.options));

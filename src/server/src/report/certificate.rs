@@ -4,17 +4,22 @@ use clock::Timestamp;
 use options::TlsOptions;
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
-use x509_parser::parse_x509_certificate;
 
-/// The end of the first configured certificate, at most the last instant that a [`Timestamp`] reaches (in 2262).
+use crate::tls::{ListenerTls, validity};
+
+/// The end of the certificate that a port presents, whatever its file contains now. A port that is off has only the file.
+pub(super) fn port_expiry(listener: Option<&ListenerTls>, block: Option<&TlsOptions>) -> Option<Timestamp> {
+    listener.map_or_else(|| expiry(block), ListenerTls::expiry)
+}
+
+/// The end of the first configured certificate.
 ///
 /// `None` without TLS or if the file can't be read now.
-pub(super) fn expiry(block: Option<&TlsOptions>) -> Option<Timestamp> {
+fn expiry(block: Option<&TlsOptions>) -> Option<Timestamp> {
     let pair = block?.certificates.first()?;
     let file = std::fs::read(&pair.cert_file).ok()?;
     let certificate = CertificateDer::from_pem_slice(human_input::pem(&file).ok()?).ok()?;
-    let (_, parsed) = parse_x509_certificate(&certificate).ok()?;
-    Some(Timestamp::from_nanos(parsed.validity().not_after.timestamp().saturating_mul(1_000_000_000)))
+    validity(&certificate).map(|validity| *validity.end())
 }
 
 #[cfg(test)]

@@ -35,6 +35,7 @@ use crate::identity::Identity;
 use crate::network::Shared;
 use crate::process_stats::ProcessStats;
 use crate::readiness::Readiness;
+use crate::tls::PublishedTls;
 use jetstream_server::JetStreamSwitch;
 
 pub(crate) use accountz::account_stat;
@@ -63,9 +64,11 @@ struct Configured {
 }
 
 impl Configured {
-    fn new(digest: String, options: Arc<Options>, loaded_at: Timestamp) -> Self {
-        let certificate_expiry = ClientPort::ALL.map(|port| certificate::expiry(port.tls(&options)));
-        let peer_certificate_expiry = server_links::PortKind::ALL.map(|kind| certificate::expiry(kind.tls(&options)));
+    fn new(digest: String, options: Arc<Options>, loaded_at: Timestamp, tls: &PublishedTls) -> Self {
+        let certificate_expiry =
+            ClientPort::ALL.map(|port| certificate::port_expiry(tls.of_clients(port).as_deref(), port.tls(&options)));
+        let peer_certificate_expiry = server_links::PortKind::ALL
+            .map(|kind| certificate::port_expiry(tls.of_port(kind).as_deref(), kind.tls(&options)));
         Self { options, digest, loaded_at, certificate_expiry, peer_certificate_expiry }
     }
 }
@@ -93,13 +96,24 @@ impl Reports {
         jetstream: Arc<JetStreamSwitch>,
     ) -> Self {
         let process = ProcessStats::new(shared.clock.mono());
-        let configured = ArcSwap::from_pointee(Configured::new(digest, options, identity.start));
+        let configured = ArcSwap::from_pointee(Configured::new(digest, options, identity.start, &shared.tls));
         Self { shared, identity, configured, readiness, jetstream, process, requests: Mutex::default() }
     }
 
     /// Takes note of a configuration that was read again.
     pub(crate) fn reloaded(&self, digest: String, options: Arc<Options>) {
-        self.configured.store(Arc::new(Configured::new(digest, options, self.now())));
+        self.configured.store(Arc::new(Configured::new(digest, options, self.now(), &self.shared.tls)));
+    }
+
+    /// Takes note of certificates that were renewed without a reload.
+    pub(crate) fn certificates_renewed(&self) {
+        let old = self.configured.load_full();
+        self.configured.store(Arc::new(Configured::new(
+            old.digest.clone(),
+            Arc::clone(&old.options),
+            old.loaded_at,
+            &self.shared.tls,
+        )));
     }
 
     /// Looks at the use of the processor, so that reports tell that of the last moment; to be called every second.

@@ -1,9 +1,11 @@
 //! The server's own certificates: read from files, chosen by what a client asks for.
 
 use std::fs;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
+use clock::Timestamp;
 use options::CertificatePair;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
@@ -49,6 +51,11 @@ impl Served {
         self.key.load().cert.clone()
     }
 
+    /// The time in which the certificate is valid.
+    pub(super) fn validity(&self) -> Option<RangeInclusive<Timestamp>> {
+        validity(self.key.load().cert.first()?)
+    }
+
     /// Sends `answer` along with the certificate from now on.
     pub(super) fn staple(&self, answer: Option<Vec<u8>>) {
         let mut key = CertifiedKey::clone(&self.key.load());
@@ -87,6 +94,12 @@ impl Certificates {
         Ok(Self(served))
     }
 
+    /// Checks that all certificates are valid at `now`.
+    pub(super) fn check_validity(&self, now: Timestamp) -> Result<(), TlsError> {
+        let invalid = self.0.iter().find(|served| served.validity().is_some_and(|validity| !validity.contains(&now)));
+        invalid.map_or(Ok(()), |served| Err(TlsError::Validity { file: served.cert_file.clone() }))
+    }
+
     /// Each certificate, in the order of the configuration.
     pub(super) fn iter(&self) -> impl Iterator<Item = &Arc<Served>> {
         self.0.iter()
@@ -102,6 +115,14 @@ impl ResolvesServerCert for Certificates {
         let chosen = named.or_else(|| accepted().next())?;
         Some(chosen.key.load_full())
     }
+}
+
+/// The time in which a certificate is valid, at most until the last instant that a [`Timestamp`] reaches (in 2262).
+pub(crate) fn validity(certificate: &CertificateDer<'_>) -> Option<RangeInclusive<Timestamp>> {
+    let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
+    let [start, end] = [parsed.validity().not_before, parsed.validity().not_after]
+        .map(|time| Timestamp::from_nanos(time.timestamp().saturating_mul(1_000_000_000)));
+    Some(start..=end)
 }
 
 fn read(file: &str) -> Result<Vec<u8>, TlsError> {

@@ -1,6 +1,7 @@
 //! TLS of a listener: from options to what a handshake needs, and what it found out.
 //!
-//! [`ListenerTls`] is immutable and published as a whole; a reload publishes a new one, which new handshakes get.
+//! [`ListenerTls`] is immutable and published as a whole; a reload or a change of its files publishes a new
+//! one, which new handshakes get.
 
 mod certificates;
 mod direct;
@@ -10,27 +11,32 @@ mod pins;
 mod provider;
 mod published;
 mod rate;
+mod renewal;
 mod soliciting;
 mod stream;
 mod verifier;
+mod watch;
 
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use account::PeerIdentity;
-use clock::Clock;
+use clock::{Clock, Timestamp};
 use options::{ClientTlsOptions, HandshakeFirst, TlsOptions};
 use rustls::ServerConfig;
 use rustls::pki_types::CertificateDer;
 use server_core::PeerCertificate;
 
 use self::certificates::Certificates;
+pub(crate) use self::certificates::validity;
 use ocsp::{PeerCheck, Staple, StapleContext, StapleError};
 pub(crate) use pins::{close_unpinned, is_pinned};
 use provider::Offer;
 use rate::HandshakeRate;
+pub(crate) use renewal::renew_certificates;
 pub(crate) use soliciting::SolicitingTls;
+use watch::LoadedFiles;
 
 pub(crate) use published::{PreparedTls, PublishedTls};
 pub(crate) use stream::{Agreement, INCOMING_MAX, Progress, TlsStream};
@@ -69,6 +75,12 @@ pub enum TlsError {
         cert_file: String,
         /// The key.
         key_file: String,
+    },
+    /// A renewed certificate that peers would reject.
+    #[error("the certificate {file} has expired or is not valid yet")]
+    Validity {
+        /// The certificate.
+        file: String,
     },
     /// A listener without certificates.
     #[error("the tls block names no certificate (cert_file and key_file, or certs)")]
@@ -147,6 +159,7 @@ pub(crate) struct ListenerTls {
     pub(crate) handshake_first: HandshakeFirst,
     rate: Option<HandshakeRate>,
     staples: Vec<Arc<Staple>>,
+    files: LoadedFiles,
 }
 
 /// Checks the files of all `tls` blocks that a server would use, without starting anything.
@@ -182,6 +195,7 @@ impl ListenerTls {
         clock: &Clock,
     ) -> Result<Option<Self>, TlsError> {
         let Some(block) = &options.block else { return Ok(None) };
+        let files = LoadedFiles::before_reading(block);
         let offer = provider::offer(&block.protocol)?;
         let certificates = Arc::new(load_certificates(options, block, &offer)?);
         let config = Arc::new(client_config(block, &offer, &certificates)?);
@@ -199,6 +213,7 @@ impl ListenerTls {
             handshake_first: block.handshake_first,
             rate: block.connection_rate_max.filter(|max| *max > 0).map(HandshakeRate::new),
             staples,
+            files,
         }))
     }
 
@@ -225,6 +240,11 @@ impl ListenerTls {
         let resolver = Arc::clone(&self.certificates);
         let config = builder(&self.offer)?.with_no_client_auth().with_cert_resolver(resolver);
         Ok(Arc::new(finish(config)))
+    }
+
+    /// When the first certificate expires.
+    pub(crate) fn expiry(&self) -> Option<Timestamp> {
+        self.certificates.iter().next()?.validity().map(|validity| *validity.end())
     }
 
     /// Answers about the own certificates that are kept fresh.

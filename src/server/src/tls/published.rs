@@ -1,4 +1,4 @@
-//! The TLS settings in force; a reload replaces them as a whole.
+//! The TLS settings in force; a reload replaces them as a whole, a renewal block by block.
 
 use std::sync::Arc;
 
@@ -10,6 +10,7 @@ use server_links::PortKind;
 use tokio::sync::mpsc;
 
 use super::ocsp::Renewed;
+use super::watch::{Due, FileWatch, LoadedFiles};
 use super::{ListenerTls, SolicitingTls, TlsError};
 use crate::client_port::ClientPort;
 use crate::hub::HubCommand;
@@ -20,6 +21,8 @@ pub(crate) struct PublishedTls {
     clients: ArcSwap<ClientTls>,
     peers: ArcSwap<PeerTls>,
     monitor: Arc<ArcSwapOption<ServerConfig>>,
+    /// What the settings were built from. Each reload brings another `Arc`.
+    options: ArcSwapOption<Options>,
 }
 
 /// Settings that were read and found good, but are not in force yet.
@@ -28,13 +31,14 @@ pub(crate) struct PreparedTls {
     clients: ClientTls,
     peers: PeerTls,
     monitor: Option<Arc<ServerConfig>>,
+    options: Arc<Options>,
 }
 
 /// The settings of the ports for clients, in the order of [`ClientPort::ALL`].
 type ClientTls = [Option<Arc<ListenerTls>>; ClientPort::ALL.len()];
 
 /// The settings for other servers.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct PeerTls {
     /// In the order of [`PortKind::ALL`].
     listeners: [Option<Arc<ListenerTls>>; 3],
@@ -83,11 +87,13 @@ pub(super) fn read_soliciting(options: &Options, clock: &Clock) -> Result<Vec<Ar
         .chain(gateways.iter().map(Option::as_ref))
         .chain(hubs)
         .flatten()
-        .map(|block| {
-            let tls = SolicitingTls::build(block, options.tls.ocsp_cache.as_ref(), clock)?;
-            tls.requiring_staples(options.tls.ocsp.as_ref(), clock).map(Arc::new)
-        })
+        .map(|block| build_soliciting(block, options, clock))
         .collect()
+}
+
+fn build_soliciting(block: &TlsOptions, options: &Options, clock: &Clock) -> Result<Arc<SolicitingTls>, TlsError> {
+    let tls = SolicitingTls::build(block, options.tls.ocsp_cache.as_ref(), clock)?;
+    tls.requiring_staples(options.tls.ocsp.as_ref(), clock).map(Arc::new)
 }
 
 impl PreparedTls {
@@ -95,7 +101,7 @@ impl PreparedTls {
     ///
     /// # Errors
     /// Files, keys and names that can't be used, certificates without a good answer.
-    pub(crate) fn read(options: &Options, clock: &Clock) -> Result<Self, TlsError> {
+    pub(crate) fn read(options: &Arc<Options>, clock: &Clock) -> Result<Self, TlsError> {
         let build = |listener: &ClientTlsOptions| {
             ListenerTls::build(listener, options.jetstream.store_dir.as_deref(), clock).map(|tls| tls.map(Arc::new))
         };
@@ -107,7 +113,47 @@ impl PreparedTls {
         let peers =
             PeerTls { listeners: [routes?, gateways?, leafnodes?], soliciting: read_soliciting(options, clock)? };
         let monitor = clients[ClientPort::Standard as usize].as_ref().map(|tls| tls.monitoring_config()).transpose()?;
-        Ok(Self { clients, peers, monitor })
+        Ok(Self { clients, peers, monitor, options: Arc::clone(options) })
+    }
+
+    /// The files of each block.
+    pub(super) fn files(&self) -> impl Iterator<Item = &LoadedFiles> {
+        let listeners = self.clients.iter().chain(&self.peers.listeners).flatten().map(|tls| &tls.files);
+        listeners.chain(self.peers.soliciting.iter().map(|tls| &tls.files))
+    }
+
+    /// Builds the blocks again whose files are due, and returns those files with the outcome. Blocks while OCSP
+    /// responders are asked.
+    ///
+    /// A block with a bad file stays as it is, and does not hold back the others.
+    pub(super) fn renew(&mut self, watch: &FileWatch, clock: &Clock) -> Vec<(Due, Result<(), TlsError>)> {
+        let (options, mut outcomes) = (&self.options, Vec::new());
+        let listeners = self.clients.iter_mut().chain(&mut self.peers.listeners);
+        let blocks = client_listeners(options).into_iter().chain(peer_listeners(options));
+        for (index, (place, block)) in listeners.zip(blocks).enumerate() {
+            let Some(due) = place.as_ref().and_then(|tls| watch.due(&tls.files)) else { continue };
+            let built = ListenerTls::build(&block, options.jetstream.store_dir.as_deref(), clock);
+            let outcome = built.and_then(|built| {
+                let Some(tls) = built else { return Ok(()) };
+                tls.certificates.check_validity(clock.wall())?;
+                if index == ClientPort::Standard as usize {
+                    self.monitor = Some(tls.monitoring_config()?);
+                }
+                *place = Some(Arc::new(tls));
+                Ok(())
+            });
+            outcomes.push((due, outcome));
+        }
+        for place in &mut self.peers.soliciting {
+            let Some(due) = watch.due(&place.files) else { continue };
+            let outcome = build_soliciting(&place.block, options, clock).and_then(|tls| {
+                tls.certificates.check_validity(clock.wall())?;
+                *place = tls;
+                Ok(())
+            });
+            outcomes.push((due, outcome));
+        }
+        outcomes
     }
 }
 
@@ -158,9 +204,33 @@ impl PublishedTls {
                 );
             }
         }
+        self.store(prepared);
+    }
+
+    fn store(&self, prepared: PreparedTls) {
         self.peers.store(Arc::new(prepared.peers));
         self.clients.store(Arc::new(prepared.clients));
         self.monitor.store(prepared.monitor);
+        self.options.store(Some(prepared.options));
+    }
+
+    /// Returns a copy of the settings in force. Only the hub's thread gets a consistent one, since it is the only writer.
+    pub(super) fn current(&self) -> Option<PreparedTls> {
+        Some(PreparedTls {
+            clients: ClientTls::clone(&self.clients.load()),
+            peers: PeerTls::clone(&self.peers.load()),
+            monitor: self.monitor.load_full(),
+            options: self.options.load_full()?,
+        })
+    }
+
+    /// Puts a renewed copy in force, unless a reload has replaced the settings since the copy was taken.
+    pub(super) fn publish_renewed(&self, renewed: PreparedTls) -> bool {
+        let is_current = self.options.load_full().is_some_and(|options| Arc::ptr_eq(&options, &renewed.options));
+        if is_current {
+            self.store(renewed);
+        }
+        is_current
     }
 
     /// Tells the log what clients have to do.

@@ -13,14 +13,16 @@ use server_links::{Dial, PortKind};
 use super::certificates::Certificates;
 use super::ocsp::{Staple, StapleCheck};
 use super::provider::{self, Offer};
+use super::watch::LoadedFiles;
 use super::{PeerChecks, TlsError, TlsStream, verifier};
 
-/// The files of one `tls` block, as they were at the last reload.
+/// The files of one `tls` block, as they were when they were last read.
 #[derive(Debug)]
 pub(crate) struct SolicitingTls {
     pub(super) block: TlsOptions,
     offer: Offer,
-    certificates: Arc<Certificates>,
+    pub(super) certificates: Arc<Certificates>,
+    pub(super) files: LoadedFiles,
     /// `None` with `insecure`.
     trust: Option<Arc<ServerTrust>>,
     /// Set if routes and gateways must present an OCSP staple.
@@ -30,6 +32,7 @@ pub(crate) struct SolicitingTls {
 
 impl SolicitingTls {
     pub(crate) fn build(block: &TlsOptions, cache: Option<&OcspCacheOptions>, clock: &Clock) -> Result<Self, TlsError> {
+        let files = LoadedFiles::before_reading(block);
         let offer = provider::offer(&block.protocol)?;
         let trust = if block.verification.is_insecure {
             None
@@ -45,6 +48,7 @@ impl SolicitingTls {
             checks: PeerChecks::build(block, cache, &offer, clock)?,
             offer,
             certificates,
+            files,
             trust,
             staples: None,
         })
