@@ -171,3 +171,21 @@ fn the_dashboard_ends_after_its_refreshes_and_on_a_signal() {
     terminal.press("\x03");
     assert_eq!(terminal.wait_for_end().signal(), Some(2), "{}", terminal.screen());
 }
+
+#[test]
+fn health_exits_with_0_or_1_without_credentials() {
+    let config = "http: \"127.0.0.1:@HTTP_PORT@\"\nauthorization { token: secret }";
+    let server = Launch::new(Implementation::NatsRs).config(config).start().expect("started");
+    let port = format!("http://127.0.0.1:{}", server.http_port());
+    server.wait_for_log("Server is ready").expect("ready");
+    for endpoint in [&[][..], &["/readyz"], &["healthz?js-enabled-only=1"]] {
+        let healthy = run(&[&["health", "--http", &port, "--timeout", "60s"], endpoint].concat());
+        assert_eq!((healthy.status, healthy.stdout.as_str()), (0, ""), "{healthy:?}");
+    }
+    let failed = run(&["health", "--http", &port, "--timeout", "60s", "nothing"]);
+    assert!(failed.status == 1 && failed.stderr.contains("status 404"), "{failed:?}");
+    // It accepts connections, and never responds.
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let port = format!("http://{}", silent.local_addr().expect("an address"));
+    assert_eq!(run(&["health", "--http", &port, "--timeout", "100ms"]).status, 1);
+}

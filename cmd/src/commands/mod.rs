@@ -6,6 +6,7 @@ mod completions;
 mod config;
 mod context;
 mod generate;
+mod health;
 mod man;
 pub(crate) mod serve;
 pub(crate) mod signal;
@@ -29,6 +30,8 @@ pub(crate) enum Command {
     Serve(ServeArgs),
     /// Send a signal to a running server: reload, stop, lame duck mode, reopen the log
     Signal(signal::Args),
+    /// Check a server's health at its monitoring port, for containers and scripts
+    Health(health::Args),
     /// Publish messages
     #[command(name = "pub", visible_alias = "publish")]
     Publish(publish::Args),
@@ -153,6 +156,7 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
     match command {
         Command::Serve(args) => serve::run_after_flags(&args.arguments),
         Command::Signal(args) => signal::run(&args),
+        Command::Health(args) => health::run(&args, invocation).await,
         Command::Publish(args) => publish::run(&args, invocation).await,
         Command::Subscribe(args) => subscribe::run(&args, invocation).await,
         Command::Request(args) => request::run(&args, invocation).await,
