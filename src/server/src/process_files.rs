@@ -63,9 +63,11 @@ pub(crate) fn urls_of(scheme: &str, address: SocketAddr) -> Vec<String> {
 }
 
 /// The addresses of this machine, as far as the kernel tells without asking interface by interface.
+///
+/// It reads `/proc/self/net`, because systemd's `ProcSubset=pid` hides the link `/proc/net`.
 pub(crate) fn interface_addresses() -> Vec<IpAddr> {
     let mut found = vec![IpAddr::V4(Ipv4Addr::LOCALHOST)];
-    let routes = std::fs::read_to_string("/proc/net/fib_trie").unwrap_or_default();
+    let routes = std::fs::read_to_string("/proc/self/net/fib_trie").unwrap_or_default();
     let lines: Vec<&str> = routes.lines().map(str::trim).collect();
     for pair in lines.windows(2) {
         if let [address, kind] = pair
@@ -76,7 +78,7 @@ pub(crate) fn interface_addresses() -> Vec<IpAddr> {
             found.push(IpAddr::V4(ip));
         }
     }
-    let table = std::fs::read_to_string("/proc/net/if_inet6").unwrap_or_default();
+    let table = std::fs::read_to_string("/proc/self/net/if_inet6").unwrap_or_default();
     for line in table.lines() {
         let digits = line.split_whitespace().next().and_then(|digits| u128::from_str_radix(digits, 16).ok());
         if let Some(bits) = digits {
