@@ -1,41 +1,55 @@
-# An image with the server and the command-line tools. Build it from the root of the repository:
+# An image that replaces the official images nats:alpine and nats:latest. Build it from the root of the repository:
 #
-#   docker build -f configs/Dockerfile -t nats-rs .
-#   docker run --rm -p 4222:4222 -p 8222:8222 nats-rs
-#   docker run --rm -p 4222:4222 -v nats:/var/lib/nats nats-rs --addr 0.0.0.0 -js -sd /var/lib/nats
-#   docker run --rm -v "$PWD/demo.conf:/etc/nats/nats-server.conf:ro" nats-rs -c /etc/nats/nats-server.conf
+#   docker build -f packaging/Dockerfile -t nats-rs .
+#   docker run --rm -p 4222:4222 -v nats:/data nats-rs -js -sd /data
 #
-# `docker stop` sends SIGTERM: the server sends pending data to its clients, then exits. To start lame duck mode instead:
-#
-#   docker kill --signal USR2 <container>
+# tests/package/image.py assembles the last stage from this file. Whatever needs the network belongs in an earlier one.
+# configs/Dockerfile is a copy of packaging/Dockerfile, for scripts that name that path.
 
 FROM rust:1.95-slim-bookworm AS build
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends gcc libc6-dev make \
+ && apt-get install --yes --no-install-recommends binutils gcc libc6-dev make \
  && rm -rf /var/lib/apt/lists/*
 WORKDIR /build
-# The commit that INFO and /varz report. The build has no Git repository, so pass it in:
-# --build-arg GIT_COMMIT=$(git rev-parse --short HEAD)
+# The build has no Git repository. These are the commit that INFO and /varz report, and the time of the packed files.
 ARG GIT_COMMIT=
+ARG SOURCE_DATE_EPOCH
 ENV NATS_RS_GIT_COMMIT=$GIT_COMMIT
-COPY Cargo.toml Cargo.lock ./
-COPY src src
-COPY cmd cmd
-COPY tui tui
-COPY tests tests
-RUN cargo build --release --locked -p nats-rs \
- && strip target/release/nats-rs
+COPY . .
+RUN packaging/build --output /packages \
+ && mkdir /tarball \
+ && tar -xzf /packages/nats-rs-*.tar.gz -C /tarball --strip-components=1
 
-FROM debian:bookworm-slim
-# The tools trust the system's certificate authorities.
+# docker build -f packaging/Dockerfile --target packages --output DIRECTORY .
+FROM scratch AS packages
+COPY --from=build /packages /
+
+# Health checks that were written for nats:alpine use the wget and nc of BusyBox.
+FROM debian:bookworm-slim AS base
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends ca-certificates \
+ && apt-get install --yes --no-install-recommends busybox ca-certificates tzdata \
  && rm -rf /var/lib/apt/lists/* \
+ && ln -s /bin/busybox /usr/local/bin/wget \
+ && ln -s /bin/busybox /usr/local/bin/nc
+
+# As in the official images, there is no USER, so that the server can write to volumes that root owns. There is no
+# HEALTHCHECK either: it would fail for every configuration without the monitoring port.
+FROM base
+LABEL org.opencontainers.image.title="nats-rs" org.opencontainers.image.licenses="Apache-2.0"
+COPY --from=build /tarball/bin/nats-rs /usr/local/bin/nats-rs
+COPY --from=build /tarball/share/doc/nats-rs/copyright /usr/share/doc/nats-rs/copyright
+COPY packaging/image/docker-entrypoint.sh /usr/local/bin/docker-entrypoint.sh
+COPY packaging/image/nats-server.conf /usr/share/nats-rs/nats-server.conf
+# A new volume takes the mode of its mount point, so any user can write to one at /data.
+RUN chmod 755 /usr/local/bin/docker-entrypoint.sh /usr/share/nats-rs \
+ && chmod 644 /usr/share/nats-rs/nats-server.conf \
+ && install -D -m 644 /usr/share/nats-rs/nats-server.conf /etc/nats/nats-server.conf \
+ && install -m 644 /usr/share/nats-rs/nats-server.conf /nats-server.conf \
+ && ln -s nats-rs /usr/local/bin/nats-server \
+ && ln -s usr/local/bin/nats-rs /nats-server \
  && useradd --system --no-create-home nats \
- && install -d -o nats /var/lib/nats
-COPY --from=build /build/target/release/nats-rs /usr/local/bin/nats-rs
-RUN ln -s nats-rs /usr/local/bin/nats-server
-USER nats
-EXPOSE 4222 8222
-ENTRYPOINT ["nats-server"]
-CMD ["--addr", "0.0.0.0", "--port", "4222", "--http_port", "8222"]
+ && install -d -o nats /var/lib/nats \
+ && install -d -m 1777 /data
+EXPOSE 4222 8222 6222
+ENTRYPOINT ["docker-entrypoint.sh"]
+CMD ["nats-server", "--config", "/etc/nats/nats-server.conf"]

@@ -249,6 +249,16 @@ fn dependencies_point_down() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// Users' scripts name these paths. The Dockerfile is a copy, because BuildKit does not follow a link to another directory.
+#[test]
+fn files_in_configs_equal_those_in_packaging() {
+    for name in ["Dockerfile", "nats-server.service"] {
+        let [copy, original] =
+            ["configs", "packaging"].map(|folder| fs::read(root().join(folder).join(name)).expect(name));
+        assert!(copy == original, "run: cp packaging/{name} configs");
+    }
+}
+
 #[test]
 fn the_workspace_holds_no_copies_of_lints() {
     for (folder, _) in LAYERS.iter().filter(|(name, _)| !["nats-rs", "tests", "jetstream"].contains(name)) {
