@@ -13,6 +13,7 @@ mod links;
 mod load;
 mod monitoring;
 mod races;
+mod raft_log;
 mod reading;
 mod released;
 mod requests;

@@ -179,6 +179,7 @@ impl JetStream {
         check_accounts(options, &settings)?;
         let journal = CreationJournal::new(Arc::new(RealDisk), &settings.store_dir);
         let directory = StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone());
+        Node::make_room_for_start(&settings.store_dir);
         let hold = take_hold(&settings, Node::is_wanted(options))?;
         let (store, level) = ((&*settings.store_dir, settings.keys.as_ref()), crate::settings::supported_level());
         let node = Node::is_wanted(options).then(|| Node::open(options, store, level, published, clock));

@@ -67,14 +67,15 @@ impl DiskSpace {
     /// On a small disk, where it takes that tenth anyway, it may double.
     #[must_use]
     pub fn may_keep_log(self, log_bytes: u64, bytes_max: u64) -> bool {
-        let share_bytes = (self.total_bytes / 10).max(2 * self.engine_settings().purge_bytes);
+        let share_bytes = (self.total_bytes / 10).max(2 * self.engine_settings(None).purge_bytes);
         log_bytes < bytes_max.min(share_bytes) && self.free_bytes > 2 * self.reserve_bytes()
     }
 
-    /// Returns sizes with which the log takes at most about a tenth of the disk.
+    /// Returns sizes with which the log takes at most about a tenth of the disk, and a quarter of `max_file_store`.
     #[must_use]
-    pub fn engine_settings(self) -> EngineSettings {
-        let purge_bytes = (self.total_bytes / 10).clamp(4 * MIB, EngineSettings::default().purge_bytes);
+    pub fn engine_settings(self, store_bytes_max: Option<u64>) -> EngineSettings {
+        let share_bytes = (self.total_bytes / 10).min(store_bytes_max.unwrap_or(u64::MAX) / 4);
+        let purge_bytes = share_bytes.clamp(4 * MIB, EngineSettings::default().purge_bytes);
         EngineSettings { file_bytes: purge_bytes / 16, purge_bytes }
     }
 }
@@ -169,6 +170,16 @@ mod tests {
         assert!(!may_keep(40_000, 30_000, 4000));
         assert!(may_keep(5000, 3000, 999));
         assert!(!may_keep(5000, 3000, 1000));
+    }
+
+    #[test]
+    fn the_size_of_the_log_follows_the_disk_and_the_storage_limit() {
+        let size_mib = |total_mib: u64, limit_mib: Option<u64>| {
+            let space = DiskSpace { total_bytes: total_mib * MIB, free_bytes: 0 };
+            space.engine_settings(limit_mib.map(|it| it * MIB)).purge_bytes / MIB
+        };
+        assert_eq!([None, Some(1 << 20), Some(64), Some(0)].map(|limit| size_mib(1 << 20, limit)), [1024, 1024, 16, 4]);
+        assert_eq!(size_mib(400, Some(1024)), 40);
     }
 
     #[test]

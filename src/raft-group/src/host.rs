@@ -40,6 +40,8 @@ pub enum HostInput {
     Read(LogRead, Result<Vec<Entry>>),
     /// The log needs the space of this local peer's entries, so a snapshot is due.
     SnapshotWanted,
+    /// The same, but a leader keeps the entries that members still need.
+    SnapshotSuggested,
     /// The log has failed. The local peer takes no part until the server starts again.
     LogFailed,
     /// The disk was restored from an image; see

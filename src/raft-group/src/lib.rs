@@ -7,6 +7,7 @@
 //! | [`LocalPeer`] | stream on a server | bootstraps, joins and closes the stream's groups; owns the current [`RaftGroup`] |
 //! | [`RaftGroup`] | peer | proposals, reads, elections, membership, catch-up, compaction |
 //! | [`RaftLog`] | server | the logs of all peers, with one sync for all: [`EngineLog`], [`MemoryLog`] |
+//! | [`Purger`] | server | drops old files of the [`EngineLog`] |
 //! | [`LogTrust`] | server | its ID, which logs are untrusted, which groups it has closed |
 //! | [`Liveness`] | server | server heartbeats, and which servers are offline |
 //! | [`QuorumRecovery`] | stream, on the meta leader | replaces a group that has lost its quorum |
@@ -48,7 +49,7 @@ mod wire;
 
 pub use assignment::{Assignment, BootstrapServer, CommittedMembership};
 pub use bugs::Bug;
-pub use engine_log::{EngineLog, EngineSettings, Seal};
+pub use engine_log::{BetweenWrites, EngineLog, EngineSettings, PurgeContext, Purger, Seal};
 pub use error::{Error, Refusal, Result, WireError};
 pub use greeting::{Hello, ServerStats};
 pub use group::{GroupStatus, LastCopy, MemberStatus, RaftGroup, Retention};

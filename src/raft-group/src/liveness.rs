@@ -93,6 +93,12 @@ impl Liveness {
         self.incarnation
     }
 
+    /// Returns how many known servers have a lower ID than this one.
+    #[must_use]
+    pub fn rank(&self) -> usize {
+        self.others.iter().filter(|other| other.server < self.server).count()
+    }
+
     /// Whether `server` is this one, or was heard within the last second. A pause of this process counts as silence.
     #[must_use]
     pub fn is_live(&self, server: ServerId, now: Moment) -> bool {

@@ -214,6 +214,12 @@ impl StoredLog {
         self.entries.last().map_or(self.state.start, |entry| entry.point)
     }
 
+    /// Returns about how much memory the entries take.
+    #[must_use]
+    pub fn len_bytes(&self) -> u64 {
+        self.entries.iter().map(Entry::cost_bytes).sum()
+    }
+
     /// Makes the log continue from `point`, unless it already contains that entry.
     ///
     /// A snapshot is installed before the log is reset, so a crash can leave a snapshot that supersedes the log.

@@ -5,12 +5,15 @@
 //! | `node.rs` | the state that the other files share; start and stop |
 //! | `owners.rs` | the owners of groups by stream, and their effects |
 //! | `log_writer.rs` | the queue of the log, and the two threads that sync it |
+//! | `read_ahead.rs`, `spare_file.rs` | for the start: the logs of streams that open next, and space on a full disk |
 //! | `link.rs`, `receiver.rs` | one connection: the frames that leave, and those that arrive |
 //! | `servers.rs`, `leaders.rs` | the other servers, and who leads which group |
 //! | `heartbeat.rs`, `workers.rs` | the server heartbeat thread; the threads for events to all groups and for the maintenance of the log |
 //!
 //! Locks are taken in this order: `servers`, then `leaders` or the batch for events, then a link's frame or an owner's
-//! inbox. No other lock is held while another one is taken, and a [`NodeListener`] is called without any.
+//! inbox. The logs that are read ahead come before those that were found, and the purger before the log's queue and
+//! whatever owners take. No other lock is held while another one is taken, and a [`NodeListener`] is called
+//! without any but the purger's, which only the maintenance thread takes.
 
 mod heartbeat;
 mod leaders;
@@ -18,8 +21,10 @@ mod link;
 mod log_writer;
 mod node;
 mod owners;
+mod read_ahead;
 mod receiver;
 mod servers;
+mod spare_file;
 mod workers;
 
 pub use node::{LogStatus, Node, NodeError, NodeListener};

@@ -28,7 +28,7 @@ pub(crate) struct LogWriter {
     /// One for each log thread.
     has_work: [Condvar; 2],
     turn_ended: Condvar,
-    /// Bytes after which the free space is measured again, and those written since.
+    /// Bytes after which the free space and the size of the log are checked again, and those written since.
     space_step_bytes: u64,
     unmeasured_bytes: AtomicU64,
 }
@@ -148,6 +148,9 @@ impl LogWriter {
         if self.unmeasured_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes >= self.space_step_bytes {
             self.unmeasured_bytes.store(0, Ordering::Relaxed);
             node.measure_space();
+            if self.log.needs_purge() {
+                node.workers.maintain_now();
+            }
         }
         if node.has_failed() { Written::default() } else { (changes, owners) }
     }

@@ -26,7 +26,9 @@ use crate::leaders::Leaders;
 use crate::link::Links;
 use crate::log_writer::LogWriter;
 use crate::owners::Owners;
+use crate::read_ahead::ReadAhead;
 use crate::servers::Servers;
+use crate::spare_file;
 use crate::workers::Workers;
 
 /// The numbers of the batches of the node's threads.
@@ -111,6 +113,7 @@ pub(crate) struct Logs {
     pub(crate) disk: Arc<LogWriter>,
     /// The logs that were found at the start, until their streams take them.
     pub(crate) found: Mutex<BTreeMap<StreamId, Vec<LogState>>>,
+    pub(crate) read_ahead: ReadAhead,
     pub(crate) settings: Arc<Settings>,
     /// With `sync_interval`, that interval.
     pub(crate) lazy_interval: Option<Duration>,
@@ -144,10 +147,13 @@ impl Node {
         if options.cluster.routes.is_empty() {
             return Err(NodeError::NoRoutes);
         }
-        let (disk, directory): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), store_dir.join("nats-rs").join("raft"));
+        let (disk, directory): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), raft_directory(store_dir));
         let space = disk_space(store_dir);
         LogTrust::check_format(&*disk, &directory)?;
-        let mut log = EngineLog::open(Arc::clone(&disk), &directory, space.engine_settings())?;
+        let store_bytes_max = options.jetstream.store_bytes_max;
+        let sizes = space.engine_settings(store_bytes_max);
+        let mut log = EngineLog::open(Arc::clone(&disk), &directory, sizes)?;
+        spare_file::keep(&directory, space);
         if let Some(key) = LogKey::open(&*disk, &directory, keys)? {
             log.set_seal(Box::new(key));
         }
@@ -161,6 +167,11 @@ impl Node {
             report_data_loss(cause);
         }
         let (id, incarnation) = (log_trust.server(), log_trust.incarnation());
+        let mut settings = Settings { syncs_entries, ..Settings::default() };
+        if let Some(limit) = store_bytes_max {
+            settings.catch_up_bytes_max = settings.catch_up_bytes_max.min((limit / 2).max(2 * sizes.purge_bytes));
+        }
+        let check_step_bytes = (space.reserve_bytes() / 8).min(sizes.file_bytes);
         let tags = options.server.tags.clone();
         let liveness = Liveness::new(id, incarnation, clock.mono());
         Ok(Arc::new_cyclic(|me| Self {
@@ -170,9 +181,10 @@ impl Node {
             listener: OnceLock::new(),
             logs: Logs {
                 directory,
-                disk: Arc::new(LogWriter::new(log, Weak::clone(me), space.reserve_bytes() / 8)),
+                disk: Arc::new(LogWriter::new(log, Weak::clone(me), check_step_bytes)),
                 found: Mutex::new(found),
-                settings: Arc::new(Settings { syncs_entries, ..Settings::default() }),
+                read_ahead: ReadAhead::default(),
+                settings: Arc::new(settings),
                 lazy_interval: (!syncs_entries).then_some(sync.interval),
                 is_exhausted: AtomicBool::new(false),
             },
@@ -304,7 +316,16 @@ impl Node {
     /// Reads the logs that a stream had when the server started. Only the first call returns them.
     pub fn take_logs(&self, stream: StreamId) -> Vec<StoredLog> {
         let states = self.logs.found.lock().remove(&stream).unwrap_or_default();
-        states.into_iter().map(|state| self.logs.disk.log().load(state)).collect()
+        let log = self.logs.disk.log();
+        // The other streams open only when the meta group has a leader, which may never happen.
+        if states.is_empty() || stream == StreamId::META {
+            return states.into_iter().map(|state| log.load(state)).collect();
+        }
+        let others = || {
+            let found = self.logs.found.lock();
+            found.range(stream..).chain(found.range(..stream)).flat_map(|(_, states)| states).copied().collect()
+        };
+        self.logs.read_ahead.take(log, &states, others, self.clock.mono())
     }
 
     /// Lets streams whose owners have stopped take their logs once more. Waits for the disk.
@@ -414,8 +435,12 @@ pub(crate) fn report_data_loss(cause: DataLossCause) {
     );
 }
 
+pub(crate) fn raft_directory(store_dir: &Path) -> PathBuf {
+    store_dir.join("nats-rs").join("raft")
+}
+
 /// A file system that does not report its size is taken to be large.
-fn disk_space(path: &Path) -> DiskSpace {
+pub(crate) fn disk_space(path: &Path) -> DiskSpace {
     let known = rustix::fs::statvfs(path).ok().filter(|stat| stat.f_blocks > 0);
     known.map_or(DiskSpace { total_bytes: 1 << 40, free_bytes: 1 << 40 }, |stat| DiskSpace {
         total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),

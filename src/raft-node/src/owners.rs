@@ -225,7 +225,7 @@ impl Registration {
         }
     }
 
-    /// Has the files of the log rewritten soon, so that none holds the bytes of compacted entries.
+    /// Has the files of the log replaced soon, so that none holds the bytes of compacted entries.
     pub fn erase_compacted(&self) {
         if self.kind == LogKind::Disk {
             self.node.workers.erase_compacted();

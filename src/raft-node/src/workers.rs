@@ -7,26 +7,31 @@ use std::time::Duration;
 
 use clock::{Moment, Rng};
 use parking_lot::{Condvar, Mutex};
-use raft_group::{DiskSpace, EngineLog, Error, HostInput, LogRead, RaftLog, StreamId};
+use raft_group::{DiskSpace, Error, HostInput, LogRead, PurgeContext, Purger, RaftLog, Retention, StreamId};
 use server_core::{Batch, Touched};
 
 use crate::node::{EVENTS_BATCH, Node};
 use crate::owners::GroupOwner;
+use crate::spare_file;
 
 /// The interval of syncing the synced position, measuring the free space, and purging.
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Erasing rewrites the whole log, so the requests of this period share one.
-const ERASE_INTERVAL: Duration = Duration::from_secs(60);
+/// The interval of the steps of a purge.
+const PURGE_INTERVAL: Duration = Duration::from_millis(20);
 
-/// A purge that finds damage reads the whole log, so the next one waits this long.
-const DAMAGE_PAUSE: Duration = Duration::from_secs(30);
+/// The replicas of a stream ask for an erasure at the same time. Their servers begin it this far apart, in up to
+/// [`ERASE_SLOTS`] groups, so that the snapshots do not slow down a whole quorum.
+const ERASE_STAGGER: Duration = Duration::from_secs(2);
+const ERASE_SLOTS: usize = 5;
 
 pub(crate) struct Workers {
     events: Mutex<ServerEvent>,
     has_events: Condvar,
     maintenance: Mutex<Maintenance>,
     has_reads: Condvar,
+    /// Only the maintenance thread takes it.
+    purger: Mutex<Purger>,
 }
 
 struct ServerEvent {
@@ -43,8 +48,8 @@ struct Maintenance {
     reads: VecDeque<(LogRead, Weak<dyn GroupOwner>)>,
     due: Moment,
     is_erase_wanted: bool,
-    erase_due: Moment,
-    purge_due: Moment,
+    /// When the record of the synced position is next synced.
+    position_due: Moment,
     /// The position in the synced record.
     position: u64,
     /// With `sync_interval`: when the log was last synced, and its writes until then.
@@ -60,6 +65,7 @@ impl Workers {
             has_events: Condvar::new(),
             maintenance: Mutex::default(),
             has_reads: Condvar::new(),
+            purger: Mutex::default(),
         }
     }
 
@@ -80,6 +86,12 @@ impl Workers {
 
     pub(crate) fn erase_compacted(&self) {
         self.maintenance.lock().is_erase_wanted = true;
+    }
+
+    /// Ends the pause of the maintenance thread, because the log grows quickly.
+    pub(crate) fn maintain_now(&self) {
+        self.maintenance.lock().due = Moment::default();
+        self.has_reads.notify_one();
     }
 
     pub(crate) fn stop(&self) {
@@ -144,7 +156,9 @@ impl Node {
     pub(crate) fn run_maintenance(&self, batch: &mut Batch) -> bool {
         let mut maintenance = self.workers.maintenance.lock();
         let wait = maintenance.due.since(self.clock.mono());
-        self.workers.has_reads.wait_while_for(&mut maintenance, |it| it.reads.is_empty() && !it.has_stopped, wait);
+        if maintenance.reads.is_empty() && !maintenance.has_stopped {
+            self.workers.has_reads.wait_for(&mut maintenance, wait);
+        }
         let (now, has_stopped, read) = (self.clock.mono(), maintenance.has_stopped, maintenance.reads.pop_front());
         let is_due = now >= maintenance.due;
         if is_due {
@@ -171,11 +185,6 @@ impl Node {
 
     fn maintain_log(&self, space: DiskSpace, now: Moment, is_last: bool, batch: &mut Batch) -> raft_group::Result<()> {
         let (writer, writes) = (&self.logs.disk, self.logs.disk.status().writes);
-        let (settings, is_large) = (&self.logs.settings, writer.log().needs_purge());
-        // A purge would restart those transfers, and an erasure would rewrite all that is kept for them.
-        let is_kept = is_large
-            && settings.claims.exist()
-            && space.may_keep_log(writer.log().used_bytes(), settings.catch_up_bytes_max);
         let mut maintenance = self.workers.maintenance.lock();
         let (synced_at, synced_writes) = maintenance.lazy_sync;
         let syncs =
@@ -183,13 +192,13 @@ impl Node {
         if syncs {
             maintenance.lazy_sync = (now, writes);
         }
-        let erases = maintenance.is_erase_wanted && ((now >= maintenance.erase_due && !is_kept) || is_last);
-        if erases {
-            (maintenance.is_erase_wanted, maintenance.erase_due) = (false, now + ERASE_INTERVAL);
-        }
-        let purges = now >= maintenance.purge_due && !is_last && is_large && !is_kept;
+        let erases = std::mem::take(&mut maintenance.is_erase_wanted);
         let position = writer.log().synced_position();
-        let has_moved = std::mem::replace(&mut maintenance.position, position) != position;
+        let is_due = now >= maintenance.position_due || is_last;
+        let has_moved = is_due && std::mem::replace(&mut maintenance.position, position) != position;
+        if is_due {
+            maintenance.position_due = now + MAINTENANCE_INTERVAL;
+        }
         drop(maintenance);
 
         if syncs {
@@ -198,18 +207,55 @@ impl Node {
         if has_moved {
             writer.log().sync_position()?;
         }
-        if erases {
-            writer.with_turn(self, batch, EngineLog::erase_compacted)?;
+        if is_due {
+            self.logs.read_ahead.drop_expired(now);
+            spare_file::keep(&self.logs.directory, space);
         }
-        if purges { self.purge_log(now, batch) } else { Ok(()) }
+        let mut purger = self.workers.purger.lock();
+        if erases {
+            purger.request_erasure(now + ERASE_STAGGER * (self.liveness().rank() % ERASE_SLOTS) as u32);
+        }
+        let settings = &self.logs.settings;
+        let context = PurgeContext {
+            now,
+            free_bytes: space.free_bytes,
+            has_claims: settings.claims.exist(),
+            may_grow: space.may_keep_log(writer.log().used_bytes(), settings.catch_up_bytes_max),
+        };
+        self.purge_log(&mut purger, context, is_last, batch)?;
+        if purger.is_busy(now) {
+            let mut maintenance = self.workers.maintenance.lock();
+            maintenance.due = maintenance.due.min(now + PURGE_INTERVAL);
+        }
+        Ok(())
     }
 
-    fn purge_log(&self, now: Moment, batch: &mut Batch) -> raft_group::Result<()> {
-        let writer = &self.logs.disk;
-        let stream_of = |peer| writer.log().state(peer).map(|state| state.identity.stream);
-        match writer.with_turn(self, batch, EngineLog::purge) {
-            Ok(peers) => {
-                self.notify_some(peers.into_iter().filter_map(stream_of).collect(), || HostInput::SnapshotWanted)
+    fn purge_log(
+        &self,
+        purger: &mut Purger,
+        context: PurgeContext,
+        is_last: bool,
+        batch: &mut Batch,
+    ) -> raft_group::Result<()> {
+        let (writer, log) = (&self.logs.disk, self.logs.disk.log());
+        let stream_of = |peer| log.state(peer).map(|state| state.identity.stream);
+        let mut between_writes = |operation: &mut dyn FnMut()| {
+            batch.begin(self.clock.now());
+            writer.with_turn(self, batch, |_| operation());
+        };
+        let outcome = if is_last {
+            purger.finish(log, context, &mut between_writes).map(|()| Vec::new())
+        } else {
+            purger.step(log, context, &mut between_writes)
+        };
+        match outcome {
+            Ok(wanted) => {
+                for (peer, retention) in wanted {
+                    self.notify_some(stream_of(peer).into_iter().collect(), || match retention {
+                        Retention::Nothing => HostInput::SnapshotWanted,
+                        Retention::ForMembers => HostInput::SnapshotSuggested,
+                    });
+                }
             }
             // The replica is then untrusted. It removes this log once it has fetched a snapshot.
             Err(Error::Unreadable { peer, index }) => {
@@ -217,7 +263,6 @@ impl Node {
                 tracing::error!("JetStream: {}; its replica will be restored from other servers", error());
                 let read = LogRead { peer, first: index, last: index, bytes_max: 0 };
                 self.notify_some(stream_of(peer).into_iter().collect(), || HostInput::Read(read, Err(error())));
-                self.workers.maintenance.lock().purge_due = now + DAMAGE_PAUSE;
             }
             Err(error) => return Err(error),
         }

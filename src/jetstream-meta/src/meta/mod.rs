@@ -185,7 +185,7 @@ impl Meta {
             }
             HostInput::Written(peer, number) => local_peer.handle_written(peer, number),
             HostInput::Read(read, entries) => local_peer.handle_read(&read, entries),
-            HostInput::SnapshotWanted => self.replica.want_snapshot(),
+            HostInput::SnapshotWanted | HostInput::SnapshotSuggested => self.replica.want_snapshot(),
             HostInput::EarlierLogsUntrusted => local_peer.handle_earlier_logs_untrusted(),
             HostInput::StepDown => {
                 let is_willing = |server| !turn.servers.avoids_leadership(server);

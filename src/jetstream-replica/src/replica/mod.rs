@@ -265,6 +265,7 @@ impl StreamReplica {
             HostInput::Written(peer, number) => local_peer.handle_written(peer, number),
             HostInput::Read(read, entries) => local_peer.handle_read(&read, entries),
             HostInput::SnapshotWanted => self.snapshots.want(Retention::Nothing),
+            HostInput::SnapshotSuggested => self.snapshots.want(Retention::ForMembers),
             HostInput::EarlierLogsUntrusted => local_peer.handle_earlier_logs_untrusted(),
             // Without a successor it continues to lead.
             HostInput::StepDown => _ = self.step_down(servers, now, |server| !servers.avoids_leadership(server)),

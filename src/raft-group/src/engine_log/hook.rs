@@ -3,6 +3,7 @@
 //! The engine panics when a sync fails, and would accept later writes. So a failed sync is recorded and hidden from
 //! the engine, every later change fails, and the caller checks [`Shared::check`] after each operation.
 
+use std::collections::BTreeMap;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -12,6 +13,7 @@ use disk::{Disk, File, OpenMode};
 use parking_lot::Mutex;
 use raft_engine::env::{FileSystem, Handle, Permission, WriteExt};
 
+use super::scan::admit_read;
 use super::synced::{self, FileName, RECORD_BYTES, Span};
 use crate::error::Error;
 use crate::log_trust::DataLossCause;
@@ -38,6 +40,12 @@ pub(super) struct Shared {
     /// The file `synced`. Its lock keeps other processes away from the log.
     pub(super) record: Arc<dyn File>,
     pub(super) spans: Mutex<[Span; 2]>,
+    /// Held while `spans` is written, so that the file never goes back to an older value.
+    storing: Mutex<()>,
+    /// The length of each file.
+    lengths: Mutex<BTreeMap<FileName, Arc<AtomicU64>>>,
+    /// The files that the engine has dropped, in that order, until they are removed.
+    dropped: Mutex<Vec<FileName>>,
     pub(super) loss: OnceLock<DataLossCause>,
     /// True until the first write. The file `synced` is not updated meanwhile: if we crashed before `LogTrust` has
     /// recorded a loss, the next start must find the same loss again.
@@ -55,6 +63,9 @@ impl Shared {
             quarantine: root.join("quarantine"),
             record,
             spans: Mutex::default(),
+            storing: Mutex::default(),
+            lengths: Mutex::default(),
+            dropped: Mutex::default(),
             loss: OnceLock::new(),
             is_recovering: AtomicBool::new(true),
             active_bytes: AtomicU64::new(u64::MAX),
@@ -77,8 +88,38 @@ impl Shared {
     }
 
     pub(super) fn store_spans(&self) -> disk::Result<()> {
+        let _storing = self.storing.lock();
         let bytes = synced::encode(&self.spans.lock());
         self.record.write_all_at(&bytes, 0)
+    }
+
+    /// Returns the numbers and lengths of the files of a queue, in order.
+    pub(super) fn files(&self, queue: usize) -> Vec<(u64, u64)> {
+        let lengths = self.lengths.lock();
+        let files = lengths.iter().filter(|(name, _)| name.queue == queue);
+        files.map(|(name, length)| (name.number, length.load(Ordering::Relaxed))).collect()
+    }
+
+    /// Returns the size of a queue.
+    pub(super) fn bytes(&self, queue: usize) -> u64 {
+        self.files(queue).into_iter().map(|(_, length)| length).sum()
+    }
+
+    /// Removes the files that the engine has dropped. The caller has synced the log since.
+    pub(super) fn remove_dropped_files(&self) -> Result<(), Error> {
+        let dropped = std::mem::take(&mut *self.dropped.lock());
+        for name in dropped {
+            let _recorded = self.change(|| {
+                self.spans.lock()[name.queue].first = name.number + 1;
+                self.store_spans()?;
+                self.record.sync_data()?;
+                self.disk.remove_file(&name.path(&self.directory))?;
+                self.lengths.lock().remove(&name);
+                // Otherwise a power failure could leave a gap in the numbers.
+                self.disk.sync_dir(&self.directory)
+            });
+        }
+        self.check()
     }
 
     /// Records a loss, and invalidates `synced`, so that a crash before `LogTrust` has recorded it cannot hide it.
@@ -106,6 +147,7 @@ impl Shared {
 
     pub(super) fn move_to_quarantine(&self, name: FileName) -> disk::Result<()> {
         let path = name.path(&self.directory);
+        self.lengths.lock().remove(&name);
         self.disk.rename(&path, &self.quarantine_path(&path, 0)?)?;
         self.disk.sync_dir(&self.quarantine)?;
         self.disk.sync_dir(&self.directory)
@@ -131,7 +173,7 @@ pub(super) struct LogFile {
     file: Arc<dyn File>,
     name: FileName,
     /// Where the data ends.
-    length: AtomicU64,
+    length: Arc<AtomicU64>,
     /// Where the zeros after it end, if there are any.
     filled: AtomicU64,
     /// The length at the last sync, and how many short syncs there were in a row.
@@ -163,7 +205,8 @@ impl Hook {
             FileName::parse(path).ok_or_else(|| io::Error::other(format!("{} is not a log file", path.display())))?;
         self.0.change(|| {
             let file = self.0.disk.open(path, mode)?;
-            let (length, filled) = (AtomicU64::new(file.len()?), AtomicU64::new(0));
+            let (length, filled) = (Arc::new(AtomicU64::new(file.len()?)), AtomicU64::new(0));
+            self.0.lengths.lock().insert(name, Arc::clone(&length));
             Ok(LogFile { shared: self.0.clone(), name, length, filled, syncs: Mutex::default(), file })
         })
     }
@@ -187,17 +230,11 @@ impl FileSystem for Hook {
     }
 
     fn delete<P: AsRef<Path>>(&self, path: P) -> io::Result<()> {
-        let shared = &self.0;
-        shared.change(|| {
-            if let Some(name) = FileName::parse(path.as_ref()) {
-                shared.spans.lock()[name.queue].first = name.number + 1;
-                shared.store_spans()?;
-                shared.record.sync_data()?;
-            }
-            shared.disk.remove_file(path.as_ref())?;
-            // Otherwise a power failure could leave a gap in the numbers.
-            shared.disk.sync_dir(&shared.directory)
-        })
+        let Some(name) = FileName::parse(path.as_ref()) else {
+            return self.0.change(|| self.0.disk.remove_file(path.as_ref()));
+        };
+        self.0.dropped.lock().push(name);
+        Ok(())
     }
 
     fn rename<P: AsRef<Path>>(&self, from: P, to: P) -> io::Result<()> {
@@ -260,6 +297,7 @@ impl Handle for LogFile {
 
 impl Read for Cursor {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        admit_read(self.file.name, self.offset)?;
         let count = self.file.file.read_up_to(buffer, self.offset).map_err(io::Error::other)?;
         self.offset += count as u64;
         Ok(count)

@@ -4,11 +4,15 @@
 //! every byte that recovery has removed. Each peer is a region of the engine, with its [`LogState`] under one key.
 
 mod hook;
+mod old_files;
+mod purger;
+mod scan;
 mod seal;
 mod synced;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -22,6 +26,9 @@ use raft::eraftpb;
 use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, RecoveryMode};
 
 use self::hook::{Hook, Shared, copy_tail};
+pub use self::old_files::BetweenWrites;
+pub use self::purger::{PurgeContext, Purger};
+use self::scan::Found;
 pub use self::seal::Seal;
 use self::synced::{FileName, RECORD_BYTES, Span};
 use crate::codec::{Reader, decode_all};
@@ -40,7 +47,7 @@ const NO_PEER: u64 = 0;
 pub struct EngineSettings {
     /// A file that has reached this size is followed by a new one.
     pub file_bytes: u64,
-    /// Above this size, [`EngineLog::purge`] removes files.
+    /// Above this size, the [`Purger`] drops files.
     pub purge_bytes: u64,
 }
 
@@ -55,9 +62,18 @@ pub struct EngineLog {
     engine: Engine<Hook>,
     shared: Arc<Shared>,
     /// Held for every change: when a sync fails, the engine reports success to the writers that waited with it.
-    batch: Mutex<LogBatch>,
+    writer: Mutex<Writer>,
+    /// Held while the engine moves entries. It is taken only while `writer` is held.
+    moving: Mutex<()>,
     settings: EngineSettings,
     seal: Option<Box<dyn Seal>>,
+}
+
+#[derive(Default)]
+struct Writer {
+    batch: LogBatch,
+    /// The peers of the entries that the engine moves, or has moved last.
+    moved_peers: BTreeSet<PeerId>,
 }
 
 impl fmt::Debug for EngineLog {
@@ -123,7 +139,7 @@ impl EngineLog {
         }
         settle_spans(&shared)?;
         shared.disk.sync_dir(directory)?;
-        Ok(Self { engine, shared, batch: Mutex::default(), settings, seal: None })
+        Ok(Self { engine, shared, writer: Mutex::default(), moving: Mutex::default(), settings, seal: None })
     }
 
     /// Encrypts the data of entries from now on, and decrypts that of entries that were encrypted.
@@ -140,49 +156,10 @@ impl EngineLog {
         self.shared.record.sync_data().map_err(|error| self.shared.fail(&error))
     }
 
-    /// Removes old files if the log is too large. Returns the peers that keep them alive and need a new snapshot.
-    ///
-    /// # Errors
-    /// As [`RaftLog::write`]. After [`Error::Unreadable`] the log continues, and can be purged once that entry is gone.
-    pub fn purge(&self) -> Result<Vec<PeerId>> {
-        let purged = self.change(|batch| {
-            // Sync the compactions before their files are removed. If a power failure undid a compaction, the log would
-            // refer to entries that no longer exist.
-            self.write_and_sync(batch)?;
-            match self.engine.purge_expired_files() {
-                Err(damage @ raft_engine::Error::Corruption(_)) => Ok(Err(damage)),
-                purged => purged.map(Ok),
-            }
-        })?;
-        let mut regions = purged.map_err(|damage| {
-            // The engine does not name the entry that it could not move.
-            let unreadable = self.states().into_iter().find_map(|state| {
-                let (peer, end) = (state.identity.peer, self.load(state).end().index);
-                (end < state.last).then_some(Error::Unreadable { peer, index: end + 1 })
-            });
-            unreadable.unwrap_or_else(|| self.shared.fail(&damage))
-        })?;
-        regions.sort_unstable();
-        Ok(regions.into_iter().map(PeerId).collect())
-    }
-
-    /// Rewrites the whole log, so that no file holds the bytes of compacted entries.
-    ///
-    /// # Errors
-    /// As [`RaftLog::write`].
-    pub fn erase_compacted(&self) -> Result<()> {
-        self.change(|batch| {
-            self.write_and_sync(batch)?;
-            self.engine.purge_manager().must_rewrite_rewrite_queue();
-            self.engine.purge_manager().must_rewrite_append_queue(None, None);
-            Ok(())
-        })
-    }
-
-    /// Returns the bytes that the log's files may take.
+    /// Returns the size of the log's files.
     #[must_use]
     pub fn used_bytes(&self) -> u64 {
-        self.engine.get_used_size() as u64
+        self.shared.bytes(0) + self.shared.bytes(1)
     }
 
     /// Returns the state of one log.
@@ -191,10 +168,10 @@ impl EngineLog {
         decode_all(&self.engine.get(peer.0, STATE_KEY)?, LogState::read).ok()
     }
 
-    /// Whether [`Self::purge`] has something to do.
+    /// Whether the files of new writes exceed [`EngineSettings::purge_bytes`].
     #[must_use]
     pub fn needs_purge(&self) -> bool {
-        self.used_bytes() > self.settings.purge_bytes
+        self.shared.bytes(0) > self.settings.purge_bytes
     }
 
     /// Whether a write of this size fits into the current file. Beginning the next one takes syncs.
@@ -209,11 +186,16 @@ impl EngineLog {
     }
 
     /// Runs one change at a time. Any failure stops the log.
-    fn change<T>(&self, operation: impl FnOnce(&mut LogBatch) -> raft_engine::Result<T>) -> Result<T> {
-        let mut batch = self.batch.lock();
+    fn change<T>(&self, operation: impl FnOnce(&mut Writer) -> raft_engine::Result<T>) -> Result<T> {
+        let mut writer = self.writer.lock();
+        self.guard(|| operation(&mut writer))
+    }
+
+    /// Runs an operation that changes files. Any failure stops the log.
+    fn guard<T>(&self, operation: impl FnOnce() -> raft_engine::Result<T>) -> Result<T> {
         self.shared.check()?;
         self.shared.is_recovering.store(false, Ordering::Relaxed);
-        match catch_unwind(AssertUnwindSafe(|| operation(&mut batch))) {
+        match catch_unwind(AssertUnwindSafe(operation)) {
             Ok(Ok(value)) => self.shared.check().map(|()| value),
             Ok(Err(error)) => Err(self.shared.fail(&error)),
             Err(_) => Err(self.shared.fail(&"the engine panicked")),
@@ -290,7 +272,10 @@ fn settle_spans(shared: &Shared) -> disk::Result<()> {
 
 impl RaftLog for EngineLog {
     fn write(&self, changes: &[LogChange]) -> Result<()> {
-        self.change(|batch| {
+        self.change(|Writer { batch, moved_peers }| {
+            if self.moving.is_locked() && changes.iter().any(|change| self.disturbs_move(change, moved_peers)) {
+                drop(self.moving.lock());
+            }
             for change in changes {
                 match change {
                     LogChange::Remove(peer) => batch.add_command(peer.0, Command::Clean),
@@ -314,22 +299,18 @@ impl RaftLog for EngineLog {
     }
 
     fn sync(&self) -> Result<()> {
-        self.change(|batch| self.write_and_sync(batch))
+        self.change(|writer| self.write_and_sync(&mut writer.batch))
     }
 
     fn read(&self, read: &LogRead) -> Result<Vec<Entry>> {
         read.collect(|index| {
-            // A purge may move the entry and remove its file between the engine's lookup and its read.
-            let attempt =
-                || catch_unwind(AssertUnwindSafe(|| self.engine.get_entry::<Entries>(read.peer.0, index))).ok()?.ok();
-            seal::from_stored(attempt().or_else(attempt)??, self.seal.as_deref())
+            let Found::Entry(stored) = self.fetch(read.peer, index) else { return None };
+            seal::from_stored(stored, self.seal.as_deref())
         })
     }
 
     fn states(&self) -> Vec<LogState> {
-        let mut regions = self.engine.raft_groups();
-        regions.sort_unstable();
-        regions.into_iter().filter_map(|region| self.state(PeerId(region))).collect()
+        self.peers().into_iter().filter_map(|peer| self.state(peer)).collect()
     }
 
     fn synced_position(&self) -> u64 {

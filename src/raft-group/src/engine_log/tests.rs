@@ -38,7 +38,7 @@ fn a_log_with_a_newer_state_does_not_count_as_missing() {
         peer: PeerId(1),
         incarnation: Incarnation(1),
     });
-    let written = log.change(|batch| {
+    let written = log.change(|Writer { batch, .. }| {
         batch.put(1, b"s".to_vec(), [state.encode(), vec![7]].concat())?;
         log.write_and_sync(batch)
     });

@@ -13,6 +13,7 @@ pub(crate) struct Switches {
     pub(crate) is_full: AtomicBool,
     pub(crate) syncs: AtomicU64,
     pub(crate) written_bytes: AtomicU64,
+    pub(crate) read_bytes: AtomicU64,
 }
 
 #[derive(Debug)]
@@ -63,7 +64,7 @@ impl Disk for FailingDisk {
 
 impl File for FailingFile {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> Result<usize> {
-        self.0.read_at(buffer, offset)
+        self.0.read_at(buffer, offset).inspect(|count| _ = self.1.read_bytes.fetch_add(*count as u64, SeqCst))
     }
 
     fn write_vectored_at(&self, slices: &[IoSlice<'_>], offset: u64) -> Result<usize> {

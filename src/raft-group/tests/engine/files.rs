@@ -13,21 +13,22 @@ use raft_group::{
 use tempfile::TempDir;
 
 use crate::failing::{FailingDisk, Switches};
+use crate::purging::{erase, purge};
 
 const SIZES: EngineSettings = EngineSettings { file_bytes: 8 << 10, purge_bytes: 32 << 10 };
 
-struct Place {
+pub(crate) struct Place {
     root: TempDir,
-    switches: Arc<Switches>,
+    pub(crate) switches: Arc<Switches>,
 }
 
 impl Place {
-    fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { root: tempfile::tempdir().unwrap(), switches: Arc::default() }
     }
 
     /// Creates a log of four files, in which peer 1 has 28 entries.
-    fn filled() -> Self {
+    pub(crate) fn filled() -> Self {
         let place = Self::new();
         let log = place.open();
         (1..28).for_each(|index| log.write(&[unsynced(index)]).unwrap());
@@ -36,10 +37,14 @@ impl Place {
         place
     }
 
+    pub(crate) fn open(&self) -> EngineLog {
+        self.open_with(SIZES)
+    }
+
     /// A child that another test is starting shares the locks of this process for a moment, so this waits for them.
-    fn open(&self) -> EngineLog {
+    pub(crate) fn open_with(&self, sizes: EngineSettings) -> EngineLog {
         loop {
-            match self.try_open() {
+            match self.try_open(sizes) {
                 Ok(log) => return log,
                 Err(error) => assert!(error.to_string().contains("lock"), "{error}"),
             }
@@ -47,8 +52,8 @@ impl Place {
         }
     }
 
-    fn try_open(&self) -> Result<EngineLog, Error> {
-        EngineLog::open(Arc::new(FailingDisk(self.switches.clone())), self.root.path(), SIZES)
+    fn try_open(&self, sizes: EngineSettings) -> Result<EngineLog, Error> {
+        EngineLog::open(Arc::new(FailingDisk(self.switches.clone())), self.root.path(), sizes)
     }
 
     fn files(&self, extension: &str) -> Vec<PathBuf> {
@@ -58,7 +63,7 @@ impl Place {
         paths
     }
 
-    fn contents(&self, directory: &str) -> Vec<Vec<u8>> {
+    pub(crate) fn contents(&self, directory: &str) -> Vec<Vec<u8>> {
         let entries = fs::read_dir(self.root.path().join(directory)).into_iter().flatten();
         entries.map(|entry| fs::read(entry.unwrap().path()).unwrap()).collect()
     }
@@ -80,20 +85,20 @@ impl Place {
 }
 
 /// In a thread of its own, because the engine caches one block for each thread without noting its log.
-fn load(log: &dyn RaftLog) -> Vec<StoredLog> {
+pub(crate) fn load(log: &dyn RaftLog) -> Vec<StoredLog> {
     std::thread::scope(|scope| {
         scope.spawn(|| log.states().into_iter().map(|it| log.load(it)).collect()).join().unwrap()
     })
 }
 
-fn entry(term: u64, index: u64) -> Entry {
+pub(crate) fn entry(term: u64, index: u64) -> Entry {
     Entry {
         point: LogPoint { term, index },
         payload: Payload::Data(format!("<{term:03}/{index:04}>").repeat(100).into()),
     }
 }
 
-fn change(peer: u64, term: u64, start: u64, last: u64, entries: Vec<Entry>) -> LogChange {
+pub(crate) fn change(peer: u64, term: u64, start: u64, last: u64, entries: Vec<Entry>) -> LogChange {
     let identity =
         LogIdentity { stream: StreamId(peer), group: GroupId(peer), peer: PeerId(peer), incarnation: Incarnation(1) };
     let state =
@@ -101,7 +106,7 @@ fn change(peer: u64, term: u64, start: u64, last: u64, entries: Vec<Entry>) -> L
     LogChange::Write(LogWrite { number: 0, state, compacts: start > 0, must_sync: !entries.is_empty(), entries })
 }
 
-fn append(peer: u64, index: u64) -> LogChange {
+pub(crate) fn append(peer: u64, index: u64) -> LogChange {
     change(peer, 1, 0, index, vec![entry(1, index)])
 }
 
@@ -122,7 +127,7 @@ fn one_sync_serves_all_groups() {
     assert_eq!(place.switches.syncs.load(SeqCst), syncs + 1);
     assert!(log.synced_position() > position);
     assert_eq!(log.states().len(), 1000);
-    assert!(place.try_open().is_err_and(|error| error.to_string().contains("lock")));
+    assert!(place.try_open(SIZES).is_err_and(|error| error.to_string().contains("lock")));
 }
 
 #[test]
@@ -139,9 +144,7 @@ fn after_a_failed_sync_no_writer_succeeds() {
             });
         }
     });
-    assert!(
-        log.sync().is_err() && log.purge().is_err() && log.erase_compacted().is_err() && log.sync_position().is_err()
-    );
+    assert!(log.sync().is_err() && purge(&log).is_err() && erase(&log).is_err() && log.sync_position().is_err());
     assert_eq!(log.synced_position(), position);
     drop(log);
 
@@ -248,7 +251,7 @@ fn erasing_removes_compacted_bytes_from_all_files() {
     for (start, text) in [(10, b"<001/0010>"), (20, b"<001/0020>")] {
         log.write(&[change(1, 1, start, 28, Vec::new())]).unwrap();
         assert!(holds(text));
-        log.erase_compacted().unwrap();
+        erase(&log).unwrap();
         assert!(!holds(text));
     }
     drop(log);
@@ -260,24 +263,12 @@ fn erasing_removes_compacted_bytes_from_all_files() {
 }
 
 #[test]
-fn purging_names_the_peers_that_need_a_snapshot() {
-    let place = Place::new();
-    let log = place.open();
-    (1..=100).for_each(|index| log.write(&[unsynced(index)]).unwrap());
-    assert_eq!(log.purge().unwrap(), [PeerId(1)]);
-    let before = log.used_bytes();
-    log.write(&[change(1, 1, 99, 100, Vec::new())]).unwrap();
-    assert_eq!(log.purge().unwrap(), []);
-    assert!(log.used_bytes() < before / 3);
-}
-
-#[test]
 fn a_log_continues_after_purges_have_removed_the_record_of_its_compaction() {
     let place = Place::new();
     let log = place.open();
     let purge_after = |indexes: std::ops::RangeInclusive<u64>| {
         indexes.for_each(|index| log.write(&[change(1, 1, index - 1, index, vec![entry(1, index)])]).unwrap());
-        log.purge().unwrap();
+        purge(&log).unwrap();
     };
     // The first purge moves the entry to a file that stays.
     log.write(&[change(2, 7, 0, 1, vec![entry(7, 1)])]).unwrap();
@@ -330,8 +321,8 @@ fn both_logs_agree_on_random_changes() {
             log.write(&batch).unwrap();
             model.write(&batch).unwrap();
             match rng.below(16) {
-                0..=3 => drop(log.purge().unwrap()),
-                4 => log.erase_compacted().unwrap(),
+                0..=3 => purge(&log).unwrap(),
+                4 => erase(&log).unwrap(),
                 5 | 6 => {
                     drop(log);
                     log = place.open();
@@ -379,8 +370,8 @@ fn a_purge_that_finds_damage_names_the_entry_and_leaves_the_log_usable() {
     (1..=40).for_each(|index| log.write(&[change(1, 1, index - 1, index, vec![entry(1, index)])]).unwrap());
     place.edit(0, |bytes| bytes[500] ^= 1);
     assert!(log.needs_purge());
-    assert!(matches!(log.purge(), Err(Error::Unreadable { peer: PeerId(2), index: 1 })));
+    assert!(matches!(purge(&log), Err(Error::Unreadable { peer: PeerId(2), index: 1 })));
     log.write(&[LogChange::Remove(PeerId(2))]).unwrap();
-    log.purge().unwrap();
+    purge(&log).unwrap();
     assert!(!log.needs_purge());
 }

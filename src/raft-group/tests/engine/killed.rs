@@ -14,6 +14,7 @@ use disk::RealDisk;
 use raft_group::{Body, EngineLog, EngineSettings, LogPoint, Message, Payload, RaftLog, Settings, StoredLog};
 
 use crate::cluster::{Cluster, Observer, read_snapshot};
+use crate::purging::purge;
 
 const STREAMS: usize = 4;
 
@@ -60,7 +61,8 @@ fn run_child(root: &Path) -> ! {
         }
         cluster.run(Duration::from_millis(10), &mut Reporter);
         cluster.make_snapshots(30_000);
-        cluster.servers[rng.below(3) as usize].log.purge().unwrap();
+        let log = &cluster.servers[rng.below(3) as usize].log;
+        std::thread::scope(|scope| drop(scope.spawn(|| purge(log).unwrap())));
     }
 }
 

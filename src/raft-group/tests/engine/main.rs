@@ -6,3 +6,4 @@ mod cluster;
 mod failing;
 mod files;
 mod killed;
+mod purging;

@@ -1,0 +1,280 @@
+//! [`Purger`]: keeps the log short, and removes the bytes of erased messages from its files.
+//!
+//! A purge chooses old files, asks the peers with entries in them for snapshots, and then drops the files in steps. It
+//! copies only the entries of peers that make no snapshot in time, and only if the disk has room for them.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use clock::Moment;
+
+use super::EngineLog;
+use super::old_files::{BetweenWrites, OldFiles};
+use super::scan::Place;
+use crate::error::Result;
+use crate::group::Retention;
+use crate::ids::PeerId;
+
+/// An erasure costs a snapshot of every stream that was written to, so the requests of this period share one.
+const ERASE_INTERVAL: Duration = Duration::from_secs(30);
+
+/// The log is idle if it grows by less than [`IDLE_BYTES`] in this time.
+const IDLE_PERIOD: Duration = Duration::from_secs(5);
+const IDLE_BYTES: u64 = 64 << 10;
+/// An idle log keeps one file, or this much if that is less. It also keeps [`IDLE_BYTES`] for each peer, because a
+/// snapshot costs more than so few entries.
+const IDLE_KEPT_BYTES: u64 = 16 << 20;
+/// An idle log is not worth copying more than this in a step.
+const IDLE_MOVED_BYTES_MAX: u64 = 1 << 20;
+
+/// Snapshots that a purge waits for at a time.
+const SNAPSHOTS_MAX: usize = 64;
+/// A request is repeated after this time: its replica may not have been open, or may keep entries for a member.
+const REPEAT_PAUSE: Duration = Duration::from_secs(1);
+/// How long a purge waits for one snapshot.
+const SNAPSHOT_WAIT: Duration = Duration::from_secs(5);
+/// How long a purge asks further peers.
+const ASKING_MAX: Duration = Duration::from_secs(20);
+
+/// One step drops one file, or several up to this size.
+const STEP_BYTES: u64 = 64 << 20;
+/// The free space that a step needs for new files, and for the state of each peer.
+const STEP_FREE_BYTES: u64 = 256 << 10;
+const STATE_BYTES: u64 = 128;
+/// The pause after a step that found damage or too little space.
+const RETRY_PAUSE: Duration = Duration::from_secs(5);
+/// The pause after an idle log could not be shortened.
+const IDLE_RETRY_PAUSE: Duration = Duration::from_secs(60);
+
+/// What a step of the [`Purger`] depends on.
+#[derive(Clone, Copy, Debug)]
+pub struct PurgeContext {
+    /// The time.
+    pub now: Moment,
+    /// The free space of the disk.
+    pub free_bytes: u64,
+    /// Whether members catch up from leaders on this server, so that [`Retention::Nothing`] could restart a transfer.
+    pub has_claims: bool,
+    /// Whether the log may exceed its size for them.
+    pub may_grow: bool,
+}
+
+/// Decides when old files of an [`EngineLog`] are dropped, and drops them. A log has one purger.
+#[derive(Debug, Default)]
+pub struct Purger {
+    purge: Option<Purge>,
+    erasure_due: Option<Moment>,
+    /// The earliest time of the next erasure.
+    next_erasure: Moment,
+    paused_until: Moment,
+    /// When the log is next checked for idleness, and its size at the last check.
+    idle_check: (Moment, u64),
+    /// The size of the files of moved entries when they were last rewritten.
+    moved_bytes: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Cause {
+    Size,
+    Erasure,
+    Idleness,
+}
+
+#[derive(Debug)]
+struct Purge {
+    cause: Cause,
+    /// The last file of new writes that is dropped.
+    last_file: u64,
+    /// Whether the files of moved entries are dropped too.
+    drops_moved: bool,
+    /// `None` until the peers are listed, and again after a pause.
+    requests: Option<Requests>,
+}
+
+/// The snapshots that a purge waits for.
+#[derive(Debug)]
+struct Requests {
+    began: Moment,
+    unasked: Vec<PeerId>,
+    /// Each peer, with the times of the first and the last request.
+    asked: Vec<(PeerId, Moment, Moment)>,
+}
+
+impl Purger {
+    /// Has all entries that are compacted by now removed from the files, beginning at `earliest` or later.
+    pub fn request_erasure(&mut self, earliest: Moment) {
+        self.erasure_due.get_or_insert(earliest.max(self.next_erasure));
+    }
+
+    /// Whether a purge is under way, so that the next step should follow soon.
+    #[must_use]
+    pub fn is_busy(&self, now: Moment) -> bool {
+        self.purge.is_some() && now >= self.paused_until
+    }
+
+    /// Takes one step, and returns the peers that should make a snapshot now.
+    ///
+    /// # Errors
+    /// As [`RaftLog::write`](crate::RaftLog::write). After [`Error::Unreadable`](crate::Error::Unreadable) the log
+    /// continues, and can be purged once that entry is gone.
+    pub fn step(
+        &mut self,
+        log: &EngineLog,
+        context: PurgeContext,
+        between_writes: BetweenWrites<'_>,
+    ) -> Result<Vec<(PeerId, Retention)>> {
+        log.shared.check()?;
+        let (now, is_large) = (context.now, log.needs_purge());
+        if now < self.paused_until {
+            return Ok(Vec::new());
+        }
+        if is_large && context.has_claims && context.may_grow {
+            self.pause(now + REPEAT_PAUSE);
+            return Ok(Vec::new());
+        }
+        if self.purge.is_none() {
+            self.purge = self.begin(log, context, between_writes)?;
+        }
+        let Some(purge) = &mut self.purge else { return Ok(Vec::new()) };
+        let places = purge.places();
+        let requests =
+            purge.requests.get_or_insert_with(|| Requests { began: now, unasked: log.peers(), asked: Vec::new() });
+        let wanted = requests.advance(now, |peer| log.has_entries_in(peer, &places));
+        if requests.asked.is_empty() && requests.unasked.is_empty() {
+            self.drop_next(log, context, between_writes)?;
+        }
+        // A member that is a moment behind should not need a transfer because another stream has erased a message.
+        let retention = |is_repeated: bool| {
+            if is_large || (is_repeated && !context.has_claims) { Retention::Nothing } else { Retention::ForMembers }
+        };
+        Ok(wanted.into_iter().map(|(peer, is_repeated)| (peer, retention(is_repeated))).collect())
+    }
+
+    /// Completes a requested erasure without waiting for snapshots, if the disk has room. The server is stopping.
+    ///
+    /// # Errors
+    /// As [`Self::step`].
+    pub fn finish(&mut self, log: &EngineLog, context: PurgeContext, between_writes: BetweenWrites<'_>) -> Result<()> {
+        log.shared.check()?;
+        if self.purge.take().is_some_and(|purge| purge.cause == Cause::Erasure) || self.erasure_due.is_some() {
+            (self.erasure_due, self.paused_until) = (Some(context.now), context.now);
+            self.purge = self.begin(log, context, between_writes)?;
+            while self.is_busy(context.now) {
+                self.drop_next(log, context, between_writes)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the purge that is due.
+    fn begin(
+        &mut self,
+        log: &EngineLog,
+        context: PurgeContext,
+        between_writes: BetweenWrites<'_>,
+    ) -> Result<Option<Purge>> {
+        let (now, settings, closed) = (context.now, log.settings, log.closed_files());
+        let (moved_bytes, kept_bytes) = (log.shared.bytes(1), settings.file_bytes.min(IDLE_KEPT_BYTES));
+        let purge = |cause, last_file, drops_moved| Ok(Some(Purge { cause, last_file, drops_moved, requests: None }));
+        let may_begin_file = context.free_bytes >= STEP_FREE_BYTES;
+        if self.erasure_due.take_if(|due| *due <= now && may_begin_file).is_some() {
+            self.next_erasure = now + ERASE_INTERVAL;
+            log.begin_file(between_writes)?;
+            return purge(Cause::Erasure, log.last_closed_file(), true);
+        }
+        if log.needs_purge() {
+            // Only the oldest quarter, so that busy streams have made their snapshots by themselves.
+            let mut left_bytes = log.shared.bytes(0);
+            let last = closed.iter().find(|(_, bytes)| {
+                left_bytes = left_bytes.saturating_sub(*bytes);
+                left_bytes <= settings.purge_bytes / 4 * 3
+            });
+            if let Some(&(last_file, _)) = last.or(closed.last()) {
+                let drops_moved = moved_bytes > (settings.purge_bytes / 8).max(2 * self.moved_bytes);
+                return purge(Cause::Size, last_file, drops_moved);
+            }
+        }
+        if now < self.idle_check.0 {
+            return Ok(None);
+        }
+        let bytes = log.used_bytes();
+        let (_, bytes_before) = std::mem::replace(&mut self.idle_check, (now + IDLE_PERIOD, bytes));
+        let is_idle = bytes.abs_diff(bytes_before) < IDLE_BYTES && !context.has_claims;
+        if !is_idle || bytes <= kept_bytes || bytes <= kept_bytes + IDLE_BYTES * log.peers().len() as u64 {
+            return Ok(None);
+        }
+        let closed_bytes: u64 = closed.iter().map(|(_, bytes)| bytes).sum();
+        if may_begin_file && log.shared.bytes(0) >= closed_bytes + kept_bytes / 2 {
+            log.begin_file(between_writes)?;
+        }
+        purge(Cause::Idleness, log.last_closed_file(), moved_bytes >= kept_bytes / 2)
+    }
+
+    /// Drops the next files of the purge, or ends it.
+    fn drop_next(&mut self, log: &EngineLog, context: PurgeContext, between_writes: BetweenWrites<'_>) -> Result<()> {
+        let Some(purge) = &mut self.purge else { return Ok(()) };
+        let (now, mut bytes) = (context.now, 0);
+        let step = log.closed_files().into_iter().take_while(|&(number, file_bytes)| {
+            let is_first = bytes == 0;
+            bytes += file_bytes;
+            number <= purge.last_file && (is_first || bytes <= STEP_BYTES)
+        });
+        let files = match step.last() {
+            Some((number, _)) => OldFiles::Appended(number),
+            None if purge.drops_moved => OldFiles::Moved,
+            None => {
+                (self.purge, self.idle_check) = (None, (now + IDLE_PERIOD, log.used_bytes()));
+                return Ok(());
+            }
+        };
+        let is_idle = purge.cause == Cause::Idleness;
+        // Writes continue meanwhile, and one that fails stops the log.
+        let bytes_max = (context.free_bytes / 4).min(if is_idle { IDLE_MOVED_BYTES_MAX } else { u64::MAX });
+        let has_room = context.free_bytes >= STEP_FREE_BYTES + STATE_BYTES * log.peers().len() as u64;
+        let dropped = if has_room { log.drop_files(files, bytes_max, between_writes) } else { Ok(false) };
+        match (&dropped, files) {
+            (Ok(true), OldFiles::Appended(_)) => {}
+            (Ok(true), OldFiles::Moved) => (purge.drops_moved, self.moved_bytes) = (false, log.shared.bytes(1)),
+            (Ok(false) | Err(_), _) if is_idle => (self.purge, self.idle_check.0) = (None, now + IDLE_RETRY_PAUSE),
+            (Ok(false) | Err(_), _) => self.pause(now + RETRY_PAUSE),
+        }
+        dropped.map(drop)
+    }
+
+    fn pause(&mut self, until: Moment) {
+        self.paused_until = until;
+        self.purge.iter_mut().for_each(|purge| purge.requests = None);
+    }
+}
+
+impl Purge {
+    /// Returns the places of the entries that would be copied without a snapshot.
+    fn places(&self) -> RangeInclusive<Place> {
+        let first = if self.drops_moved { Place::default() } else { Place::FIRST_APPENDED };
+        first..=Place::end_of(self.last_file)
+    }
+}
+
+impl Requests {
+    /// Returns the peers to ask now, each with whether it was asked before.
+    fn advance(&mut self, now: Moment, has_old_entries: impl Fn(PeerId) -> bool) -> Vec<(PeerId, bool)> {
+        let mut wanted = Vec::new();
+        self.asked.retain(|&(peer, first, _)| now < first + SNAPSHOT_WAIT && has_old_entries(peer));
+        for (peer, _, last) in self.asked.iter_mut().filter(|(_, _, last)| now >= *last + REPEAT_PAUSE) {
+            *last = now;
+            wanted.push((*peer, true));
+        }
+        if now >= self.began + ASKING_MAX {
+            self.unasked.clear();
+        }
+        while self.asked.len() < SNAPSHOTS_MAX
+            && let Some(peer) = self.unasked.pop()
+        {
+            if has_old_entries(peer) {
+                self.asked.push((peer, now, now));
+                wanted.push((peer, false));
+            }
+        }
+        wanted
+    }
+}

@@ -1,0 +1,170 @@
+//! How old files leave the log, and what that and a start cost.
+
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+
+use clock::Moment;
+use raft_group::{EngineLog, Error, LogChange, MemoryLog, PeerId, PurgeContext, Purger, RaftLog, Retention};
+
+use crate::files::{Place, append, change, entry, load};
+
+fn at(second: u64) -> PurgeContext {
+    let now = Moment::from_nanos(second * 1_000_000_000);
+    PurgeContext { now, free_bytes: 1 << 40, has_claims: false, may_grow: true }
+}
+
+fn step(purger: &mut Purger, log: &EngineLog, context: PurgeContext) -> Vec<(PeerId, Retention)> {
+    purger.step(log, context, &mut |operation| operation()).unwrap()
+}
+
+/// Takes the steps that need no time, and returns the requests.
+fn settle(purger: &mut Purger, log: &EngineLog, context: PurgeContext) -> Vec<(PeerId, Retention)> {
+    (0..5).flat_map(|_| step(purger, log, context)).collect()
+}
+
+/// Runs one purge if the log is too large. No peer makes a snapshot.
+pub(crate) fn purge(log: &EngineLog) -> Result<(), Error> {
+    let mut purger = Purger::default();
+    for context in (0..).map(|round| at(round * 10)) {
+        purger.step(log, context, &mut |operation| operation())?;
+        if !purger.is_busy(context.now) {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// Erases the compacted entries. No peer makes a snapshot.
+pub(crate) fn erase(log: &EngineLog) -> Result<(), Error> {
+    let mut purger = Purger::default();
+    purger.request_erasure(at(0).now);
+    purger.finish(log, at(0), &mut |operation| operation())
+}
+
+/// Writes `count` entries for each of `peers` peers, with one entry of each in every block.
+fn interleave(log: &EngineLog, peers: u64, count: u64) {
+    for index in 1..=count {
+        log.write(&(1..=peers).map(|peer| append(peer, index)).collect::<Vec<_>>()).unwrap();
+    }
+}
+
+fn compact(log: &EngineLog, wanted: &[(PeerId, Retention)], last: u64) {
+    log.write(&wanted.iter().map(|(peer, _)| change(peer.0, 1, last, last, Vec::new())).collect::<Vec<_>>()).unwrap();
+}
+
+fn holds(place: &Place, text: &[u8]) -> bool {
+    place.contents("log").iter().any(|bytes| bytes.windows(text.len()).any(|it| it == text))
+}
+
+#[test]
+fn many_logs_are_read_in_one_pass_within_a_limit() {
+    let place = Place::new();
+    let log = place.open();
+    interleave(&log, 40, 10);
+    let (expected, before) = (load(&log), place.switches.read_bytes.load(SeqCst));
+    assert_eq!(log.load_many(&log.states(), 1, u64::MAX), expected);
+    assert!(place.switches.read_bytes.load(SeqCst) - before <= log.used_bytes());
+    assert_eq!(log.load_many(&log.states(), 1, 5 * expected[0].len_bytes()), expected[..5]);
+    assert_eq!(log.load_many(&log.states(), 2, 0), expected[..2]);
+}
+
+#[test]
+fn purging_names_the_peers_that_need_a_snapshot() {
+    let (place, mut purger) = (Place::new(), Purger::default());
+    let log = place.open();
+    interleave(&log, 1, 100);
+    log.write(&[append(2, 1)]).unwrap();
+    assert_eq!(settle(&mut purger, &log, PurgeContext { has_claims: true, ..at(0) }), [], "a member catches up");
+    assert_eq!(settle(&mut purger, &log, at(1)), [(PeerId(1), Retention::Nothing)]);
+    let before = log.used_bytes();
+    log.write(&[change(1, 1, 99, 100, Vec::new())]).unwrap();
+    assert_eq!(settle(&mut purger, &log, at(1)), []);
+    assert!(log.used_bytes() < before / 3);
+}
+
+#[test]
+fn an_erasure_asks_for_a_few_snapshots_at_a_time_and_copies_no_entry() {
+    let (place, mut purger) = (Place::new(), Purger::default());
+    let log = place.open();
+    interleave(&log, 100, 2);
+    let before = place.switches.read_bytes.load(SeqCst);
+    purger.request_erasure(at(0).now);
+    for count in [64, 36, 0] {
+        let wanted = settle(&mut purger, &log, at(0));
+        assert_eq!(wanted.len(), count);
+        compact(&log, &wanted, 2);
+    }
+    assert!(!holds(&place, b"<001/") && !purger.is_busy(at(0).now));
+    assert_eq!(place.switches.read_bytes.load(SeqCst), before);
+    drop(log);
+    let log = place.open();
+    assert_eq!((log.loss(), log.states().len()), (None, 100));
+}
+
+#[test]
+fn an_erasure_spares_members_that_lag_and_waits_for_space() {
+    let (place, mut purger) = (Place::filled(), Purger::default());
+    let log = place.open();
+    log.write(&[change(1, 1, 10, 28, Vec::new())]).unwrap();
+    purger.request_erasure(at(0).now);
+    assert_eq!(settle(&mut purger, &log, at(0)), [(PeerId(1), Retention::ForMembers)]);
+    let claimed = PurgeContext { has_claims: true, ..at(1) };
+    assert_eq!(settle(&mut purger, &log, claimed), [(PeerId(1), Retention::ForMembers)]);
+    assert_eq!(settle(&mut purger, &log, at(2)), [(PeerId(1), Retention::Nothing)]);
+    settle(&mut purger, &log, PurgeContext { free_bytes: 50_000, ..at(10) });
+    assert!(holds(&place, b"<001/0010>"));
+    settle(&mut purger, &log, at(20));
+    settle(&mut purger, &log, at(30));
+    assert!(!holds(&place, b"<001/0010>"));
+    assert_eq!(load(&log)[0].entries, (11..=28).map(|index| entry(1, index)).collect::<Vec<_>>());
+}
+
+#[test]
+fn an_idle_log_shrinks() {
+    let (place, mut purger) = (Place::new(), Purger::default());
+    let sizes = raft_group::EngineSettings { file_bytes: 64 << 10, purge_bytes: 1 << 20 };
+    let log = place.open_with(sizes);
+    log.write(&[change(1, 1, 0, 300, (1..=300).map(|index| entry(1, index)).collect())]).unwrap();
+    assert_eq!(settle(&mut purger, &log, at(0)), [], "it has just grown");
+    let wanted = settle(&mut purger, &log, at(5));
+    assert_eq!(wanted, [(PeerId(1), Retention::ForMembers)]);
+    compact(&log, &wanted, 300);
+    settle(&mut purger, &log, at(5));
+    assert!(log.used_bytes() < 1000);
+}
+
+#[test]
+fn the_log_is_appended_to_replaced_compacted_and_removed_while_entries_are_moved() {
+    let (place, model, is_done) = (Place::new(), MemoryLog::default(), AtomicBool::new(false));
+    let sizes = raft_group::EngineSettings { file_bytes: 256 << 10, purge_bytes: 1 << 30 };
+    let log = place.open_with(sizes);
+    let write = |change: LogChange| {
+        let changes = [change];
+        log.write(&changes).unwrap();
+        model.write(&changes).unwrap();
+    };
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            // The engine moves so many entries in several parts.
+            for peer in 1..=8 {
+                write(change(peer, 1, 0, 300, (1..=300).map(|index| entry(1, index)).collect()));
+                (301..=303).for_each(|index| write(append(peer, index)));
+                write(change(peer, 2, 0, 280, (50..=280).map(|index| entry(2, index)).collect()));
+                write(change(peer, 2, 100, 280, Vec::new()));
+                if peer % 2 == 0 {
+                    write(LogChange::Remove(PeerId(peer - 1)));
+                }
+            }
+        });
+        scope.spawn(|| {
+            while !is_done.load(SeqCst) {
+                erase(&log).unwrap();
+            }
+        });
+        let written = writer.join();
+        is_done.store(true, SeqCst);
+        written.unwrap();
+    });
+    drop(log);
+    let log = place.open_with(sizes);
+    assert!(log.loss().is_none() && load(&log) == load(&model));
+}
