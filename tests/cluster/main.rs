@@ -18,3 +18,4 @@ mod reading;
 mod released;
 mod requests;
 mod steering;
+mod workers;

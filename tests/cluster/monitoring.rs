@@ -133,3 +133,24 @@ fn health_and_metrics_follow_servers_that_fail_and_return() {
         expect_metric(&cluster, index, "replicas_not_current", 0);
     }
 }
+
+#[test]
+fn a_server_that_is_ready_after_a_partition_reaches_the_leaders() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).behind_proxies().start().unwrap();
+    let leader = cluster.create_stream(&json!({"name": "S", "num_replicas": 3})).unwrap();
+    let cut_off = cluster.other_than(leader);
+    let mut client = cluster.client(cut_off).unwrap();
+    for _ in 0..2 {
+        for other in (0..3).filter(|other| *other != cut_off) {
+            cluster.set_passage(cut_off, other, support::Passage::Reset);
+            cluster.set_passage(other, cut_off, support::Passage::Reset);
+        }
+        expect(&cluster, cut_off, "/readyz", 503, &["meta leader"]);
+        cluster.heal();
+        // The routes follow the other connections so closely that a pause between probes would hide it.
+        let is_ready = || cluster.monitor(cut_off, "/readyz").is_ok_and(|probe| probe["status"] == "ok");
+        retry("readiness", || Ok((0..500).any(|_| is_ready()).then_some(()).ok_or("not ready")?)).unwrap();
+        let ack = client.request("S", &[], b"").unwrap();
+        assert!(ack.headers.is_empty(), "{ack:?}");
+    }
+}

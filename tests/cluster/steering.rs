@@ -128,3 +128,17 @@ fn replicas_move_by_the_requests_of_nats_server() {
     });
     assert_eq!(info.unwrap(), stored);
 }
+
+#[test]
+fn step_downs_reach_every_replica_in_turn() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 5).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "num_replicas": 5})).unwrap();
+    let mut leaders = std::collections::BTreeSet::new();
+    retry("five leaders", || {
+        cluster.wait_current("S")?;
+        leaders.insert(cluster.stream_leader("S")?);
+        cluster.api("STREAM.LEADER.STEPDOWN.S", &Value::Null)?;
+        Ok((leaders.len() == 5).then_some(()).ok_or_else(|| format!("{leaders:?}"))?)
+    })
+    .unwrap();
+}

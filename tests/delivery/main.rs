@@ -10,6 +10,7 @@ mod closing;
 mod consumers;
 mod endings;
 mod reloads;
+mod reply_routes;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -110,3 +110,21 @@ fn a_reload_removes_nothing_that_is_being_made_or_removed() {
     server.restart().expect("it starts again");
     assert_eq!(in_use.iter().filter(|file| file.exists()).collect::<Vec<_>>(), Vec::<&std::path::PathBuf>::new());
 }
+
+#[test]
+fn a_purge_deletes_the_streams_of_an_account_that_has_no_jetstream_any_more() {
+    let with_system = |of_account| {
+        let system = "accounts {\nSYS { users: [{user: sys, password: sys}] }";
+        config("", of_account).replace("accounts {", system) + "system_account: SYS\n"
+    };
+    let server = Launch::new(Implementation::NatsRs).config(with_system("enabled")).start().expect("it starts");
+    let connect = |user| support::Client::connect(server.address(), user).expect("it is let in");
+    for user in ["a", "b"] {
+        assert!(connect(user).api("STREAM.CREATE.S", &json!({"name": "S"})).expect("a response")["error"].is_null());
+    }
+    reload(&server, &with_system("disabled"), 1);
+    let has_files = |account| server.folder().join("js/jetstream").join(account).join("streams/S").exists();
+    assert!(has_files("A"));
+    assert_eq!(connect("sys").api("ACCOUNT.PURGE.A", &Value::Null).expect("a response")["initiated"], true);
+    assert_eq!((has_files("A"), has_files("B")), (false, true));
+}

@@ -26,6 +26,8 @@ pub struct StoredStream {
     pub unsupported: Option<String>,
     /// Whether it has a snapshot, so that its blocks alone are not its state.
     pub has_snapshot: bool,
+    /// Whether it has no snapshot, no message and no consumer.
+    pub is_empty: bool,
     /// The servers that have a replica, if an operator wants the cluster to take it over.
     pub adoption: Option<Vec<String>>,
     /// Why it was last found to be an orphan.
@@ -63,12 +65,14 @@ impl StoredStream {
             Ok((stored.config, stored.created))
         });
         let adoption = directory.label(account, name, Label::Adopt)?;
+        let has_snapshot = directory.disk().exists(&directory.snapshot_path(account, name))?;
         Ok(Some(Self {
             account: account.to_owned(),
             name: name.to_owned(),
             meta,
             unsupported,
-            has_snapshot: directory.disk().exists(&directory.snapshot_path(account, name))?,
+            has_snapshot,
+            is_empty: !has_snapshot && directory.has_contents(account, name).is_ok_and(|has_contents| !has_contents),
             adoption: adoption.map(|text| text.lines().map(str::to_owned).collect()),
             orphaned: directory.label(account, name, Label::Orphan)?,
         }))
@@ -104,7 +108,10 @@ impl StoredStream {
         // A replica would rewrite its metadata, and an offer would register the stream, without the unknown settings.
         let if_supported = |action| self.unsupported.clone().map_or(action, FileAction::Offline);
         match record {
-            Some(record) if record.created == created && record.releases(server) && has_taken_part => {
+            // A server that crashed while it joined has a directory, and no log yet. Nothing is lost with an empty one.
+            Some(record)
+                if record.created == created && record.releases(server) && (has_taken_part || self.is_empty) =>
+            {
                 FileAction::Delete
             }
             Some(record) if record.created == created && is_needed => if_supported(FileAction::Follow),

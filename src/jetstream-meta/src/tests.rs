@@ -208,7 +208,16 @@ fn a_configuration_of_a_newer_version_keeps_its_bytes_and_is_not_offered() {
     }
     let (account, name, meta) = ("A".to_owned(), "S".to_owned(), Ok((config(), record().created)));
     let unsupported = Some("newer".to_owned());
-    let files = StoredStream { account, name, meta, unsupported, has_snapshot: false, adoption: None, orphaned: None };
+    let files = StoredStream {
+        account,
+        name,
+        meta,
+        unsupported,
+        has_snapshot: false,
+        is_empty: false,
+        adoption: None,
+        orphaned: None,
+    };
     let mut metadata = ClusterMetadata::default();
     assert_eq!(files.decide(&metadata, ServerId(11), true), FileAction::Offline("newer".to_owned()));
     metadata.apply(Change::PutStream(record().into()));

@@ -14,6 +14,7 @@ use server_core::{AccountState, InternalReceiver, Receiver, Subscription, Subscr
 use subject::overlap::filters_overlap;
 
 use super::context::JetStreamContext;
+use super::open_pulls::OpenPulls;
 use super::quota::Scalings;
 use super::stored_subjects::StoredSubjects;
 use super::stream_owner::{Mirrors, StreamOwner};
@@ -67,6 +68,8 @@ pub(crate) struct JsAccount {
     restoring: Mutex<()>,
     subscriptions: Mutex<Vec<SubscriptionRef>>,
     mirrors: Mirrors,
+    /// Its holder may look up interest.
+    pub(crate) open_pulls: Mutex<OpenPulls>,
     /// When the server last logged that nothing more can be stored, and that messages were dropped.
     full_reported_at: AtomicI64,
     drops_reported_at: AtomicI64,
@@ -102,6 +105,7 @@ impl JsAccount {
             restoring: Mutex::default(),
             subscriptions: Mutex::default(),
             mirrors: Mirrors::default(),
+            open_pulls: Mutex::default(),
             full_reported_at: AtomicI64::new(i64::MIN),
             drops_reported_at: AtomicI64::new(i64::MIN),
         })

@@ -134,7 +134,7 @@ impl JetStream {
     pub fn unreadiness(&self) -> Option<String> {
         let (cluster, mut batch) = (self.cluster()?, self.report_batch.lock());
         batch.begin(self.context.clock.now());
-        cluster.readiness(&mut batch).err()
+        cluster.readiness(&mut batch).and_then(|()| cluster.check_routes(&self.accounts(), batch.now.wall)).err()
     }
 
     /// Returns how many JetStream servers this server's cluster has, also offline ones; 0 on a single server.
@@ -300,7 +300,7 @@ impl JetStream {
         view: &ServerView,
         wanted: impl Iterator<Item = (&'a ::account::AccountName, AccountLimits, Option<&'a AccountJetStreamOptions>)>,
     ) {
-        let mut new = Vec::new();
+        let (_opening, mut new) = (self.api.opening.lock(), Vec::new());
         for (name, limits, options) in wanted {
             let state: Option<&Arc<AccountState>> = view
                 .accounts
@@ -334,6 +334,7 @@ impl JetStream {
 
     /// Stops the streams of accounts, so that nothing is left to be written, and forgets the accounts.
     fn close(&self, is_closed: impl Fn(&str) -> bool) {
+        let _opening = self.api.opening.lock();
         let closed: JsAccounts = self.accounts.write().extract_if(.., |name, _| is_closed(name)).collect();
         let _reconciling = self.cluster().filter(|_| !closed.is_empty()).map(|cluster| cluster.close_accounts(&closed));
         let mut owners = Vec::new();

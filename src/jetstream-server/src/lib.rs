@@ -18,6 +18,7 @@ mod context;
 mod disabled_responders;
 mod host;
 mod inbox;
+mod open_pulls;
 mod quota;
 mod receivers;
 mod recover;

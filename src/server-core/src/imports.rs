@@ -14,6 +14,7 @@ use account::{AccountName, ExportedService, ImportedService, ImportedStream, Map
 use arc_swap::ArcSwap;
 use clock::{Moment, Rng};
 use hashbrown::HashMap;
+use hashbrown::hash_map::Entry;
 use jetstream_api::api_subjects::{ACK_PREFIX, AckRoute, AckSubject};
 use jetstream_api::short_hash;
 use monitor_api::message_trace::TRACE_DESTINATION;
@@ -41,8 +42,11 @@ const REQUEST_INFO: &str = "Nats-Request-Info";
 /// How many imports a message may pass through.
 const CROSSINGS_MAX: u8 = 16;
 
-/// Replies that an account may wait for at the same time; further requests are refused.
+/// Replies that one account may wait for from another at the same time; further requests are refused.
 const REPLY_ROUTES_MAX: usize = 65_536;
+
+/// How many of them it may wait for, however many other accounts do.
+const REPLY_ROUTES_RESERVED: usize = 1024;
 
 /// Up to how many of them answers may ask for replies, so that an exporting account can't use up all of an importer's.
 const REPLIES_TO_ANSWERS_MAX: usize = REPLY_ROUTES_MAX / 2;
@@ -177,10 +181,44 @@ pub struct OwedReply {
     pub is_measured: bool,
 }
 
+/// A part of [`ReplyRoutes`].
+#[derive(Debug, Default)]
+struct Shard {
+    routes: HashMap<Box<[u8]>, ReplyRoute>,
+    /// How many of them each importer has, by [`importer_key`].
+    shares: HashMap<usize, usize>,
+}
+
+/// Identifies an account for as long as a route holds it.
+fn importer_key(importer: &Arc<AccountState>) -> usize {
+    Arc::as_ptr(importer).addr()
+}
+
+impl Shard {
+    /// Adds or renews a route. Returns whether it is new.
+    fn insert(&mut self, subject: Box<[u8]>, route: ReplyRoute) -> bool {
+        *self.shares.entry(importer_key(&route.importer)).or_default() += 1;
+        self.routes.insert(subject, route).inspect(|old| self.release(old)).is_none()
+    }
+
+    fn remove(&mut self, subject: &[u8]) -> Option<ReplyRoute> {
+        self.routes.remove(subject).inspect(|route| self.release(route))
+    }
+
+    fn release(&mut self, route: &ReplyRoute) {
+        if let Entry::Occupied(mut share) = self.shares.entry(importer_key(&route.importer)) {
+            *share.get_mut() -= 1;
+            if *share.get() == 0 {
+                share.remove();
+            }
+        }
+    }
+}
+
 /// The replies that an exporting account owes to others.
 #[derive(Debug, Default)]
 pub struct ReplyRoutes {
-    shards: [Mutex<HashMap<Box<[u8]>, ReplyRoute>>; SHARDS],
+    shards: [Mutex<Shard>; SHARDS],
     count: AtomicUsize,
     /// What their subjects start with. It is announced to peers when it is first used.
     prefix: OnceLock<String>,
@@ -189,21 +227,40 @@ pub struct ReplyRoutes {
 }
 
 impl ReplyRoutes {
-    fn shard(&self, subject: &[u8]) -> &Mutex<HashMap<Box<[u8]>, ReplyRoute>> {
+    fn shard(&self, subject: &[u8]) -> &Mutex<Shard> {
         &self.shards[usize::from(subject.last().copied().unwrap_or_default()) % SHARDS]
+    }
+
+    /// Whether an importer may have another route. Alone, it gets up to `max`.
+    ///
+    /// The table has room for twice that, and an importer gets no more than stays free. So those whose requests get no responses
+    /// leave room for the others.
+    fn has_room_for(&self, importer: &Arc<AccountState>, max: usize) -> bool {
+        let total = self.len();
+        if total < max {
+            return true;
+        }
+        let share = |shard: &Mutex<Shard>| shard.lock().shares.get(&importer_key(importer)).copied();
+        let own: usize = self.shards.iter().filter_map(share).sum();
+        own < REPLY_ROUTES_RESERVED || own + total < 2 * max
+    }
+
+    fn store(&self, subject: &[u8], route: ReplyRoute) {
+        let mut shard = self.shard(subject).lock();
+        // Under the lock, so that the route's removal cannot be counted first.
+        self.count.fetch_add(usize::from(shard.insert(subject.into(), route)), Ordering::Relaxed);
     }
 
     /// Adds a route under a new subject; `None` if there are too many. `exporter` is the account that owes the answer.
     fn insert(&self, exporter: &Arc<AccountState>, route: ReplyRoute, suffix: &[u8]) -> Option<Box<[u8]>> {
-        if self.count.fetch_add(1, Ordering::Relaxed) >= REPLY_ROUTES_MAX {
-            self.count.fetch_sub(1, Ordering::Relaxed);
+        if !self.has_room_for(&route.importer, REPLY_ROUTES_MAX) {
             return None;
         }
         let subject = new_reply_subject(exporter, suffix);
         if route.measured.is_some() {
             route.importer.awaited_replies.insert(&route.reply, exporter, &subject);
         }
-        self.shard(&subject).lock().insert(subject.clone(), route);
+        self.store(&subject, route);
         Some(subject)
     }
 
@@ -216,24 +273,23 @@ impl ReplyRoutes {
             [1, 2].map(|part| self.batch_secret.hash_one((part, route.importer.name.as_str(), &route.reply)));
         let mut subject = format!("{}{one:016X}{two:016X}.", reply_prefix(exporter)).into_bytes();
         subject.extend_from_slice(route.reply.rsplit(|byte| *byte == b'.').next()?);
-        let mut routes = self.shard(&subject).lock();
-        if !routes.contains_key(&*subject) && self.count.fetch_add(1, Ordering::Relaxed) >= REPLY_ROUTES_MAX {
-            self.count.fetch_sub(1, Ordering::Relaxed);
+        let is_known = || self.shard(&subject).lock().routes.contains_key(&*subject);
+        if !self.has_room_for(&route.importer, REPLY_ROUTES_MAX) && !is_known() {
             return None;
         }
-        routes.insert(subject.as_slice().into(), route);
+        self.store(&subject, route);
         Some(subject.into())
     }
 
     /// The route of a reply; it is taken out if no further reply may follow.
     fn follow(&self, subject: &[u8], is_last: bool, now: Moment) -> Option<Followed> {
         let route = {
-            let mut routes = self.shard(subject).lock();
-            let route = routes.get(subject)?.clone();
+            let mut shard = self.shard(subject).lock();
+            let route = shard.routes.get(subject)?.clone();
             if !(is_last || route.until <= now || route.terms.response == ResponseKind::Singleton) {
                 return Some(Followed::Route(route));
             }
-            routes.remove(subject);
+            shard.remove(subject);
             route
         };
         self.count.fetch_sub(1, Ordering::Relaxed);
@@ -253,7 +309,10 @@ impl ReplyRoutes {
     fn sweep(&self, now: Moment) -> Vec<Measured> {
         let mut overdue = Vec::new();
         for shard in &self.shards {
-            let removed: Vec<_> = shard.lock().extract_if(|_, route| route.until <= now).collect();
+            let mut shard = shard.lock();
+            let removed: Vec<_> = shard.routes.extract_if(|_, route| route.until <= now).collect();
+            removed.iter().for_each(|(_, route)| shard.release(route));
+            drop(shard);
             self.count.fetch_sub(removed.len(), Ordering::Relaxed);
             for (subject, route) in removed {
                 route.end(&subject);
@@ -278,15 +337,15 @@ impl ReplyRoutes {
 
     /// The account and the subject that a reply is passed to.
     fn next_hop(&self, subject: &[u8]) -> Option<(Arc<AccountState>, Arc<[u8]>)> {
-        let routes = subject.starts_with(REPLY_PREFIX).then(|| self.shard(subject).lock())?;
-        routes.get(subject).map(|route| (Arc::clone(&route.importer), Arc::clone(&route.reply)))
+        let shard = subject.starts_with(REPLY_PREFIX).then(|| self.shard(subject).lock())?;
+        shard.routes.get(subject).map(|route| (Arc::clone(&route.importer), Arc::clone(&route.reply)))
     }
 
     /// The replies that are waited for: their subjects here, who gets them, and under which subject.
     pub fn list(&self) -> Vec<OwedReply> {
         let mut owed = Vec::new();
         for shard in &self.shards {
-            owed.extend(shard.lock().iter().map(|(subject, route)| OwedReply {
+            owed.extend(shard.lock().routes.iter().map(|(subject, route)| OwedReply {
                 subject: String::from_utf8_lossy(subject).into_owned(),
                 importer: route.importer.name.clone(),
                 reply: String::from_utf8_lossy(&route.reply).into_owned(),
@@ -567,7 +626,8 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
     }
     let Some(import_chain) = ImportChain::answer(from) else { return false };
     // An answer may itself ask for one. Where too many are waited for, it arrives all the same.
-    let has_room = route.importer.reply_routes.len() < REPLIES_TO_ANSWERS_MAX;
+    let has_room =
+        !message.reply.is_empty() && route.importer.reply_routes.has_room_for(from.account, REPLIES_TO_ANSWERS_MAX);
     let reply = has_room.then(|| reply_in(batch, from, message, &route.importer, route.terms, None)).flatten();
     let reply = reply.unwrap_or_default();
     let subject = if place.is_empty() { Cow::Borrowed(&*route.reply) } else { [&*route.reply, place].concat().into() };

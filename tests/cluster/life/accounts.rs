@@ -80,6 +80,15 @@ fn the_streams_of_an_account_that_is_removed_and_added_by_reloads_continue() {
     };
     (0..3).for_each(|index| reload(index, "jetstream: enabled", "jetstream: disabled", 0));
     assert!((0..3).all(|index| stream_dir(&cluster, index, "R3").exists()));
+    for index in 0..3 {
+        wait_readyz(&cluster, index);
+        let is_warned = || {
+            let health = cluster.monitor(index, "/healthz")?;
+            let is_warned = health["status"] == "ok" && health["warnings"].to_string().contains("APP > R3");
+            Ok(is_warned.then_some(()).ok_or_else(|| health.to_string())?)
+        };
+        retry("a warning", is_warned).unwrap();
+    }
     (0..3).for_each(|index| reload(index, "jetstream: disabled", "jetstream: enabled", 1));
     for name in ["R1", "R3"] {
         publish(&cluster, name, 6..=7);

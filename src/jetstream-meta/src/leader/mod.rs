@@ -114,6 +114,13 @@ impl MetaLeader {
         if matches!(request, Request::RemoveServer(_) | Request::RescueStream { .. }) {
             self.handle_server_events(now);
         }
+        // A leader that removes itself cannot see the end, because its successor completes the change.
+        if let Request::RemoveServer(request) = request
+            && let Ok(server) = self.draft.metadata.find_server(request).map(|server| server.id)
+            && server != context.turn.own()
+        {
+            return self.replies.when_removed(server, revision, id, done);
+        }
         let waits = matches!(request, Request::Create(_) | Request::Update(_) | Request::CancelMove { .. });
         let awaited = done.streams.first().cloned().filter(|record| {
             let is_starting = matches!(record.phase, Phase::Bootstrapping { .. }) || self.replies.is_awaited(record.id);
@@ -231,6 +238,11 @@ impl MetaLeader {
             self.recoveries_due = now + RECOVERY_TICK;
             self.recoveries.handle_deadline(&mut self.draft, &mut self.replies, context);
         }
+    }
+
+    /// Responds to the removals of servers. `has_no_vote`: a quorum knows durably that the server is no voter.
+    pub(crate) fn review_removals(&mut self, has_no_vote: impl Fn(ServerId) -> bool) {
+        self.replies.review_removals(has_no_vote);
     }
 
     /// Proposes the queued entries in order, as far as `propose` accepts them.

@@ -33,6 +33,7 @@ pub(super) struct Replies {
     /// The latest revision for which waiting has ended.
     overdue: u64,
     waiting: BTreeMap<StreamId, Vec<Waiter>>,
+    removals: Vec<Removal>,
     /// The number of requests without a response.
     open: usize,
 }
@@ -46,6 +47,15 @@ struct Waiter {
     /// Whether the stream serves, and only replicas are missing.
     is_served: bool,
     done: Done,
+}
+
+/// A request that ends when a server no longer votes in the meta group.
+///
+/// Until then the server counts for the quorum, and an operator who stops the next one on the response could lose that.
+struct Removal {
+    server: ServerId,
+    revision: u64,
+    response: Effect,
 }
 
 impl Replies {
@@ -75,6 +85,18 @@ impl Replies {
         let waiter = Waiter { request, config_version, revision, deadline, is_served: false, done };
         self.open += 1;
         self.waiting.entry(record.id).or_default().push(waiter);
+    }
+
+    pub(super) fn when_removed(&mut self, server: ServerId, revision: u64, request: RequestId, done: Done) {
+        self.open += 1;
+        self.removals.push(Removal { server, revision, response: Effect::Respond(request, Ok(done)) });
+    }
+
+    /// Ends the removals of the servers for which `is_removed` holds.
+    pub(super) fn review_removals(&mut self, is_removed: impl Fn(ServerId) -> bool) {
+        for removal in self.removals.extract_if(.., |removal| is_removed(removal.server)) {
+            self.spread.entry(removal.revision).or_default().push(removal.response);
+        }
     }
 
     pub(super) fn is_awaited(&self, stream: StreamId) -> bool {
@@ -133,7 +155,7 @@ impl Replies {
             self.overdue = revision;
         }
         debug_assert!(
-            self.open == 0 || !self.spread.is_empty() || !self.waiting.is_empty(),
+            self.open == 0 || !self.spread.is_empty() || !self.waiting.is_empty() || !self.removals.is_empty(),
             "each open request waits for something"
         );
         debug_assert!(
@@ -156,6 +178,8 @@ impl Replies {
     pub(super) fn end(self, applied: u64) -> impl Iterator<Item = Effect> {
         let unknown = |request| Effect::Respond(request, Err(ErrorCode::ClusterNotAvail.error()));
         let spread = self.spread.into_iter().flat_map(|(revision, all)| all.into_iter().map(move |it| (revision, it)));
+        // No revision shows that a removal is complete.
+        let spread = spread.chain(self.removals.into_iter().map(|removal| (u64::MAX, removal.response)));
         let spread = spread.filter_map(move |(revision, effect)| match effect {
             effect if revision <= applied => Some(effect),
             Effect::Respond(request, _) => Some(unknown(request)),

@@ -537,6 +537,7 @@ impl Meta {
         let context = Context { settings: &self.settings, peers: &self.discovery.peers, turn };
         leader.share_metadata(&self.replica.metadata);
         leader.review(context, || self.replica.settled_members());
+        leader.review_removals(|server| self.replica.has_no_vote(server));
         let effects = leader.take_effects(context, self.replica.metadata.revision());
         let is_seal_due = self.seal_due.take_if(|due| turn.now.mono >= *due).is_some();
         if let Some(group) = self.replica.group_mut().filter(|group| is_seal_due && group.entries_in_flight() == 0) {

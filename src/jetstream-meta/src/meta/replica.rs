@@ -6,8 +6,9 @@ use std::sync::Arc;
 use clock::Rng;
 use level::Level;
 use raft_group::{
-    Assignment, BootstrapServer, CommittedMembership, GroupId, Incarnation, LocalPeer, LogPoint, LogTrust, Membership,
-    Payload, RaftGroup, RaftSnapshot, Recovered, Retention, ServerId, Settings, Store, StoredLog, StreamId,
+    Assignment, BootstrapServer, CommittedMembership, GroupId, Incarnation, LocalPeer, LogPoint, LogTrust, Member,
+    Membership, Payload, RaftGroup, RaftSnapshot, Recovered, Retention, Role, ServerId, Settings, Store, StoredLog,
+    StreamId,
 };
 
 use super::discovery::Discovery;
@@ -123,9 +124,18 @@ impl MetaReplica {
 
     /// Returns the servers of the members, once a quorum knows durably that there are no others.
     pub(super) fn settled_members(&self) -> Option<Vec<ServerId>> {
+        Some(self.settled_membership()?.members.iter().map(|member| member.server).collect())
+    }
+
+    /// Whether a quorum knows durably that a server does not vote.
+    pub(super) fn has_no_vote(&self, server: ServerId) -> bool {
+        let votes = |member: &Member| member.server == server && member.role != Role::Learner;
+        self.settled_membership().is_some_and(|membership| !membership.members.iter().any(votes))
+    }
+
+    fn settled_membership(&self) -> Option<&Membership> {
         let membership = self.group()?.membership();
-        let is_settled = self.reported.as_ref()?.membership == *membership;
-        is_settled.then(|| membership.members.iter().map(|member| member.server).collect())
+        (self.reported.as_ref()?.membership == *membership).then_some(membership)
     }
 
     pub(super) fn bootstrap(&mut self, group: GroupId) {

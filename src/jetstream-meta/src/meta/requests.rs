@@ -95,6 +95,9 @@ impl Meta {
         if successors.iter().any(|server| !turn.servers.avoids_leadership(*server)) {
             successors.retain(|server| !turn.servers.avoids_leadership(*server));
         }
+        if let Some(next) = group.status(turn.raft()).next_in_turn(|server| successors.contains(&server)) {
+            successors = vec![next];
+        }
         let successor = match self.replica.group_mut().filter(|_| !is_dry) {
             Some(group) => group.transfer_leadership(turn.raft(), |server| successors.contains(&server)),
             None => successors.first().copied().ok_or(Refusal::NoSuccessor),

@@ -76,8 +76,33 @@ impl Planner<'_> {
         if evicts {
             evict(&mut record, server);
         }
-        let record = self.put(record);
+        let lost = if evicts { self.abandoned_servers(&record) } else { Vec::new() };
+        let record = if lost.contains(&server) {
+            // The plan shows one step for a stream.
+            self.plan.steps.clear();
+            self.give_up(&record, &lost)?
+        } else {
+            self.put(record)
+        };
         Ok(self.done(vec![record]))
+    }
+
+    /// Returns the missing servers of a stream without a quorum, if an operator has scaled it down and removed them all by name.
+    ///
+    /// That is how nats-server continues a stream from a minority. No leader could carry the removals out, so they count as a
+    /// rescue. Removals alone do not: they are also used for servers that return, and must then lose no message.
+    fn abandoned_servers(&self, record: &StreamRecord) -> Vec<ServerId> {
+        let assignment = &record.assignment;
+        let Some(reported) = assignment.reported_membership() else { return Vec::new() };
+        let missing: Vec<_> =
+            assignment.servers_with_data.iter().copied().filter(|it| self.is_disconnected(*it)).collect();
+        let voters = || reported.members.iter().filter(|member| member.role == Role::Voter);
+        let is_abandoned = self.leader_of(record).is_none()
+            && record.replicas() < voters().count()
+            && !reported.has_quorum(|member| !missing.contains(&member.server))
+            && voters().any(|member| self.is_live(member.server))
+            && missing.iter().all(|server| assignment.evicted.contains(server));
+        if is_abandoned { missing } else { Vec::new() }
     }
 
     /// `ACCOUNT.STREAM.MOVE`: replaces one server or, if its cluster has no other, moves to another cluster.

@@ -10,11 +10,26 @@ use raft_group::ServerId;
 use super::{Planner, label};
 use crate::change::{Change, Head};
 use crate::message::Hello;
+use crate::metadata::ClusterMetadata;
 use crate::record::{Phase, ServerRecord, StreamRecord};
 use crate::request::Done;
 
 /// The voters of the meta group. Further servers are learners.
 pub(crate) const VOTERS_MAX: usize = 5;
+
+impl ClusterMetadata {
+    /// Returns the server that a request names.
+    pub(crate) fn find_server(&self, request: &ServerRemoveRequest) -> Result<&ServerRecord, ApiError> {
+        let is_named = |server: &&ServerRecord| {
+            if request.peer_id.is_empty() {
+                server.info.name == request.peer
+            } else {
+                server.peer_id() == request.peer_id
+            }
+        };
+        self.servers().find(is_named).ok_or_else(|| ErrorCode::ClusterServerNotMember.error())
+    }
+}
 
 impl Planner<'_> {
     /// Adds a server, or what has changed about it. It takes the place of a server with its name that is offline.
@@ -98,7 +113,7 @@ impl Planner<'_> {
 
     /// `SERVER.EVACUATE`. A stream for which no other server qualifies stays.
     pub(crate) fn evacuate_server(&mut self, request: &ServerRemoveRequest) -> Result<Done, ApiError> {
-        let server = self.find_server(request)?.id;
+        let server = self.metadata.find_server(request)?.id;
         let mut moved = Vec::new();
         for old in self.streams_on(server).iter().filter(|it| it.assignment.wants(server) && it.involves(server)) {
             let mut record = (**old).clone();
@@ -119,7 +134,7 @@ impl Planner<'_> {
 
     /// `SERVER.REMOVE`. A live server hands over its replicas first; those of a server that is offline count as lost.
     pub(crate) fn remove_server(&mut self, request: &ServerRemoveRequest) -> Result<Done, ApiError> {
-        let server = self.find_server(request)?.clone();
+        let server = self.metadata.find_server(request)?.clone();
         let (id, name) = (server.id, server.info.name.clone());
         let voters: Vec<_> = self.metadata.servers().filter(|it| it.is_voter && it.id != id).map(|it| it.id).collect();
         if voters.iter().filter(|voter| self.is_live(**voter)).count() * 2 <= voters.len() {
@@ -151,17 +166,6 @@ impl Planner<'_> {
             }
         }
         Ok(self.done(moved))
-    }
-
-    fn find_server(&self, request: &ServerRemoveRequest) -> Result<&ServerRecord, ApiError> {
-        let is_named = |server: &&ServerRecord| {
-            if request.peer_id.is_empty() {
-                server.info.name == request.peer
-            } else {
-                server.peer_id() == request.peer_id
-            }
-        };
-        self.metadata.servers().find(is_named).ok_or_else(|| ErrorCode::ClusterServerNotMember.error())
     }
 
     fn streams_on(&self, server: ServerId) -> Vec<Arc<StreamRecord>> {

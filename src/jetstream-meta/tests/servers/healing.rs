@@ -50,6 +50,40 @@ fn a_stream_that_has_lost_two_of_three_disks_begins_again_on_the_third() {
 }
 
 #[test]
+fn a_stream_without_a_quorum_continues_when_it_is_scaled_down_and_all_missing_peers_are_removed() {
+    let mut network = with_stream(10);
+    network.kill(0);
+    network.kill(1);
+    network.pass(2 * SECOND);
+    network.submit(Request::Update(stream_request(tagged("S", 1, &["a"]))));
+    let remove = |peer: &str| Request::RemovePeer { account: ACCOUNT.into(), stream: "S".into(), peer: peer.into() };
+    assert!(network.request(remove("n0")).unwrap().plan.risks.is_empty());
+    network.pass(10 * SECOND);
+    assert_eq!(network.stream_leader("S"), None);
+    assert_eq!(network.request(remove("n1")).unwrap().plan.risks.len(), 1);
+    let last = network.process(2).id();
+    network.until("one replica", |it| it.record("S").standalone_server() == Some(last));
+}
+
+#[test]
+fn a_server_that_crashed_before_it_had_a_log_deletes_a_released_replica_only_if_it_is_empty() {
+    let mut network = with_stream(11);
+    network.update(tagged("S", 1, &["a"])).unwrap();
+    network.settle();
+    let (metadata, record) = (network.metadata(), network.record("S"));
+    let server = (0..3).map(|at| network.process(at).id()).find(|server| record.releases(*server)).unwrap();
+    let (account, name, meta) = (ACCOUNT.to_owned(), "S".to_owned(), Ok((config("S", 3), record.created)));
+    let (unsupported, adoption, orphaned) = (None, None, None);
+    let files =
+        StoredStream { account, name, meta, unsupported, has_snapshot: false, is_empty: true, adoption, orphaned };
+    assert_eq!(files.decide(&metadata, server, false), FileAction::Delete);
+    assert!(matches!(
+        StoredStream { is_empty: false, ..files }.decide(&metadata, server, false),
+        FileAction::Orphan(_)
+    ));
+}
+
+#[test]
 fn a_stream_without_a_quorum_waits_for_its_servers_until_it_is_rescued() {
     let mut network = with_stream(3);
     assert_eq!(code(network.request(rescue("S"))), 10224);
@@ -277,8 +311,16 @@ fn the_last_replica_continues_from_its_log_although_a_power_failure_took_its_met
     network.settle();
     let (metadata, server) = (network.metadata(), network.record("S").standalone_server().expect("it has one replica"));
     let (account, name, meta) = (ACCOUNT.to_owned(), "S".to_owned(), Err("meta.inf is missing".to_owned()));
-    let files =
-        StoredStream { account, name, meta, unsupported: None, has_snapshot: false, adoption: None, orphaned: None };
+    let files = StoredStream {
+        account,
+        name,
+        meta,
+        unsupported: None,
+        has_snapshot: false,
+        is_empty: false,
+        adoption: None,
+        orphaned: None,
+    };
     assert_eq!(files.decide(&metadata, server, true), FileAction::Follow);
     assert!(matches!(files.decide(&metadata, server, false), FileAction::Offline(_)));
 }

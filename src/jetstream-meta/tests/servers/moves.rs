@@ -177,3 +177,32 @@ fn streams_follow_a_new_name_of_their_cluster() {
     network.update(config("S", 3)).unwrap();
     assert_eq!(holding(&mut network, "S"), [0, 1, 2]);
 }
+
+#[test]
+fn a_server_no_longer_counts_for_the_quorum_when_its_removal_is_confirmed() {
+    let mut network = Network::running(5, 10);
+    let leader = network.leader();
+    let gone = [(leader + 1) % 5, (leader + 2) % 5];
+    let ids = gone.map(|at| network.process(at).id());
+    gone.into_iter().for_each(|at| network.kill(at));
+    network.pass(Duration::from_secs(2));
+    for (at, id) in gone.into_iter().zip(ids) {
+        network.request(Request::RemoveServer(named(at))).unwrap();
+        let mut members = network.status(leader).group.unwrap().members.into_iter().map(|it| it.member);
+        assert!(members.all(|member| member.server != id || member.role == raft_group::Role::Learner));
+    }
+    network.kill(leader);
+    network.leader();
+}
+
+#[test]
+fn step_downs_of_the_meta_leader_reach_every_voter_in_turn() {
+    let mut network = Network::running(5, 11);
+    let mut leaders = std::collections::BTreeSet::new();
+    for _ in 0..5 {
+        leaders.insert(network.leader());
+        network.request(Request::StepDown(None)).unwrap();
+        network.pass(Duration::from_secs(1));
+    }
+    assert_eq!(leaders.len(), 5);
+}

@@ -81,8 +81,16 @@ impl Server {
     /// Has the files of the stream `id`.
     fn with_files(id: u64, has_snapshot: bool) -> Self {
         let (account, name, meta) = ("A".to_owned(), "S".to_owned(), Ok((config(), created(id))));
-        let files =
-            StoredStream { account, name, meta, unsupported: None, has_snapshot, adoption: None, orphaned: None };
+        let files = StoredStream {
+            account,
+            name,
+            meta,
+            unsupported: None,
+            has_snapshot,
+            is_empty: false,
+            adoption: None,
+            orphaned: None,
+        };
         Self { files: Some(files), has_logs: has_snapshot, ..Self::default() }
     }
 

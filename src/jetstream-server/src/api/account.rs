@@ -1,7 +1,8 @@
 //! Requests about an account as a whole.
 
-use jetstream_api::ErrorCode;
 use jetstream_api::response::{AccountInfoGiven, AccountPurged};
+use jetstream_api::{ApiError, ErrorCode};
+use store::StoreDirectory;
 
 use super::answer::Outcome;
 use super::call::Call;
@@ -22,14 +23,38 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Outcome<AccountPurged> {
     if name.contains(['\\', '/']) {
         return Err(ErrorCode::StreamGeneral.because("account name can not contain path separators"));
     }
+    let context = call.api.context();
+    // Until then, an account with streams looks like one without.
+    if !context.is_recovered() {
+        return Err(ErrorCode::ClusterNotAvail.error());
+    }
+    let opening = context.opening.lock();
     let account = call.api.account(name);
     let streams = account.as_ref().map_or(0, |account| account.stream_count());
     tracing::info!("Purge request for account {name} (streams: {streams}, hasAccount: {})", call.api.has_account(name));
     if let Some(account) = account {
+        drop(opening);
         let _changing = account.lock_changes()?;
         for owner in account.streams() {
             stream::remove(call, &account, owner.name())?;
         }
+        for offline in account.offline_streams().keys() {
+            stream::remove(call, &account, offline)?;
+        }
+    } else {
+        delete_files(&context.directory(), name)?;
     }
     Ok(AccountPurged { initiated: true }.into())
+}
+
+/// Deletes the streams of an account that was removed, or has no JetStream any more.
+fn delete_files(directory: &StoreDirectory, account: &str) -> Result<(), ApiError> {
+    let failed = |error: store::Error| ErrorCode::StreamDelete.because(error);
+    // A file system that ignores case would find the directory of another account.
+    if directory.accounts().map_err(failed)?.iter().any(|found| found == account) {
+        for stream in directory.streams(account).map_err(failed)? {
+            directory.delete_stream(account, &stream.name).map_err(failed)?;
+        }
+    }
+    Ok(())
 }

@@ -1,6 +1,9 @@
 //! [`ApiContext`]: what requests need of the server.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use parking_lot::Mutex;
 
 use super::queue::RequestQueue;
 use crate::cluster::Cluster;
@@ -12,12 +15,17 @@ pub(crate) struct ApiContext {
     streams: Arc<JetStreamContext>,
     pub(crate) requests: RequestQueue,
     cluster: Option<Arc<Cluster>>,
+    /// Whether a look for lost pull requests is scheduled.
+    pub(super) has_pull_review: AtomicBool,
+    /// Held while accounts open or close, and while the files of one that is not open are deleted.
+    pub(crate) opening: Mutex<()>,
 }
 
 impl ApiContext {
     /// Returns a context in which no request waits.
     pub(crate) fn new(streams: Arc<JetStreamContext>, cluster: Option<Arc<Cluster>>) -> Self {
-        Self { requests: RequestQueue::new(streams.queues), streams, cluster }
+        let requests = RequestQueue::new(streams.queues);
+        Self { requests, streams, cluster, has_pull_review: AtomicBool::new(false), opening: Mutex::default() }
     }
 
     /// What streams need of the server.

@@ -189,9 +189,14 @@ impl RequestQueue {
 
     /// Has an API thread complete a request that has waited for its stream. The number of those requests bounds these tasks.
     pub(super) fn complete(&self, run: impl FnOnce(&Arc<Api>, &mut Batch) + Send + 'static) {
+        self.complete_after(Duration::ZERO, run);
+    }
+
+    /// As [`Self::schedule`] for a task that must not be dropped. The caller bounds the number of these tasks.
+    pub(super) fn complete_after(&self, delay: Duration, run: impl FnOnce(&Arc<Api>, &mut Batch) + Send + 'static) {
         let mut waiting = self.waiting.lock();
         if !waiting.has_stopped {
-            waiting.tasks.insert(Duration::ZERO, Task { run: Box::new(run), bytes: 0 });
+            waiting.tasks.insert(delay, Task { run: Box::new(run), bytes: 0 });
             self.arrived.notify_one();
         }
     }

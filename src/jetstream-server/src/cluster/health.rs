@@ -1,11 +1,13 @@
 //! Whether this server does all that the cluster expects of it.
 
-use jetstream_meta::{MemberState, Phase};
-use jetstream_node::{Availability, Idle};
+use clock::Timestamp;
+use jetstream_meta::{MemberState, Phase, StreamRecord};
+use jetstream_node::{Availability, ClusterView, Idle, name_of};
 use raft_group::{GroupStatus, ServerId, StreamId};
 use server_core::Batch;
 
 use super::{Cluster, Orphan};
+use crate::account::JsAccounts;
 
 impl Cluster {
     /// Returns the streams on disk that the cluster does not assign to this server, also those that were moved aside.
@@ -29,6 +31,36 @@ impl Cluster {
     pub(crate) fn local_fault(&self, stream: StreamId) -> Option<String> {
         let metadata = self.metadata();
         self.reconciler.core().fault_of(metadata.stream(stream)?)
+    }
+
+    /// Whether a stream does not run because its account has expired, was deleted or has no JetStream. That is the state of a
+    /// tenant and equal on all servers, so it must not make probes take them away.
+    pub(crate) fn lacks_account(&self, record: &StreamRecord) -> bool {
+        let is_loading = self.context.upgrade().is_some_and(|context| self.reconciler.is_loading(context.clock.mono()));
+        !is_loading && self.reconciler.core().idle().get(&name_of(record)) == Some(&Idle::WithoutAccount)
+    }
+
+    /// Returns why a client of this server cannot reach a leader in its cluster.
+    ///
+    /// Replication has its own connections. After a partition, they may be open before the routes that carry messages.
+    pub(crate) fn check_routes(&self, accounts: &JsAccounts, now: Timestamp) -> Result<(), String> {
+        let (own, metadata) = (self.node.id(), self.metadata());
+        let cluster = metadata.server(own).map(|server| &server.info.cluster);
+        for (name, account) in accounts {
+            for record in metadata.streams_of(name).filter(|record| record.phase != Phase::Restoring) {
+                let leader = self.leader_of(record).filter(|leader| *leader != own).and_then(|it| metadata.server(it));
+                if let Some(leader) = leader.map(|it| &it.info).filter(|it| Some(&it.cluster) == cluster)
+                    && !account.state().interest.has_route_to(&leader.name, &record.config.subjects, now)
+                {
+                    return Err(format!(
+                        "JetStream stream '{name} > {}' has no route to {} yet",
+                        record.name(),
+                        leader.name
+                    ));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Returns why the meta replica does not run, if it has failed.
@@ -73,6 +105,7 @@ impl Cluster {
                 }
                 Some(Availability::Behind) => "is not current".to_owned(),
                 Some(Availability::Ended) => "has stopped".to_owned(),
+                None if self.lacks_account(record) => continue,
                 None => {
                     self.local_fault(record.id).map_or("is starting".to_owned(), |why| format!("is offline: {why}"))
                 }

@@ -22,6 +22,9 @@ pub(crate) trait ClusterListener: Send + Sync {
     /// The cluster has removed this server. JetStream stops next.
     fn handle_removal(&self, batch: &mut Batch);
 
+    /// Another server has connected, gone offline or restarted.
+    fn handle_servers_changed(&self);
+
     /// Another server has sent a control message.
     fn handle_control(&self, from: ServerId, control: Bytes);
 }

@@ -278,6 +278,7 @@ impl NodeListener for Cluster {
 
     fn handle_servers_changed(&self, _: &mut Batch) {
         self.meta.push(MetaInput::ServersChanged);
+        self.notify(|listener| listener.handle_servers_changed());
     }
 
     fn handle_report(&self, from: ServerId, stream: StreamId, report: Report, _: &mut Batch) {

@@ -3,8 +3,8 @@
 //! Names are independent of each other, so many are handled side by side, and their new files share a sync. `reconciliation`
 //! performs the actions for one name.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -43,6 +43,9 @@ const ROUND_MAX: usize = 256;
 /// How long the files of new replicas may wait for their sync. Their log rebuilds them after a crash.
 const COMMIT_DELAY: Duration = Duration::from_millis(50);
 
+/// How long a resolver may take to load the accounts of the streams that a server finds at its start.
+const LOADING_MAX: Duration = Duration::from_secs(3);
+
 /// A stream on disk that the cluster does not assign to this server.
 #[derive(Clone, Debug)]
 pub(crate) struct Orphan {
@@ -61,6 +64,8 @@ pub(super) struct ReconcilerOwner {
     reconciliation: Mutex<()>,
     pub(super) usage: SharedUsage,
     pub(super) load_account: AccountLoader,
+    /// When the first round ended.
+    started_at: OnceLock<Moment>,
 }
 
 impl ReconcilerOwner {
@@ -72,11 +77,17 @@ impl ReconcilerOwner {
             reconciliation: Mutex::default(),
             usage: SharedUsage::default(),
             load_account,
+            started_at: OnceLock::new(),
         }
     }
 
     pub(super) fn core(&self) -> MutexGuard<'_, Reconciler> {
         self.core.lock()
+    }
+
+    /// Whether an account that is missing may just not be loaded yet. The server is not ready without its replicas then.
+    pub(super) fn is_loading(&self, now: Moment) -> bool {
+        self.started_at.get().is_none_or(|at| now < *at + LOADING_MAX)
     }
 
     /// Passes the core an input, and wakes the thread.
@@ -233,6 +244,7 @@ impl Driver {
         }
         let has_consumers_to_create = cluster.take_over.lock().has_consumers_to_create();
         let has_adoption_ended = reconciler.core().finish_round(has_consumers_to_create);
+        reconciler.started_at.get_or_init(|| self.context.clock.mono());
         if has_adoption_ended {
             // If the file stays, the next start has nothing to offer and removes it.
             let _ = self.context.directory.set_adopting(false);

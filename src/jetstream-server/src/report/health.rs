@@ -204,7 +204,8 @@ impl Search<'_> {
             let is_expected = record.assignment.wants(cluster.node().id()) && record.phase != Phase::Restoring;
             if is_expected && cluster.owner(record.id).is_none() {
                 let reason = cluster.local_fault(record.id).unwrap_or_else(|| "starting".to_owned());
-                self.faults.push(stream_fault(&record.account, record.name(), &format!("is not current: {reason}")));
+                let findings = if cluster.lacks_account(record) { &mut self.warnings } else { &mut self.faults };
+                findings.push(stream_fault(&record.account, record.name(), &format!("is not current: {reason}")));
             }
         }
     }

@@ -82,6 +82,19 @@ pub struct GroupStatus {
     pub members: Vec<MemberStatus>,
 }
 
+impl GroupStatus {
+    /// On a leader: the current voter that follows it in the order of server IDs, among those that qualify.
+    ///
+    /// Repeated step-downs thus reach every replica. The most up-to-date voter would be the same one or two each time.
+    #[must_use]
+    pub fn next_in_turn(&self, qualifies: impl Fn(ServerId) -> bool) -> Option<ServerId> {
+        let leader = self.leader?;
+        let voters = self.members.iter().filter(|it| it.is_current && it.is_reachable && it.member.role.is_new_voter());
+        let servers = voters.map(|it| it.member.server).filter(|server| *server != leader && qualifies(*server));
+        servers.min_by_key(|server| server.0.wrapping_sub(leader.0))
+    }
+}
+
 /// A member as monitoring shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MemberStatus {

@@ -2,14 +2,19 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use account::{AccountName, PeerRules};
+use clock::Timestamp;
 
 use super::announced::{AnnouncedInterest, Audience, Source};
-use super::{Interest, InterestKey};
+use super::{Interest, InterestKey, Matches};
 use crate::batch::Batch;
 use crate::peer::{Peer, PeerKind};
 use crate::subscription::{Receiver, Subscription};
+
+/// How long a route may take to bring the interest of the other server.
+const NEW_ROUTE_AGE_MAX: Duration = Duration::from_secs(5);
 
 /// Which peers learn of a subject that this server wants without a subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -140,6 +145,21 @@ impl Interest {
         let announcer = self.announcer.lock();
         let audiences = announcer.announced.iter().flat_map(|announced| &announced.audiences);
         audiences.map(|audience| &audience.peer).filter(|peer| is_wanted(peer)).cloned().collect()
+    }
+
+    /// Whether a route carries this account to a server, and has brought that server's interest in `subjects`.
+    ///
+    /// Nothing marks the end of the interest that a new route brings. On an older one, what is missing is missing for another
+    /// reason, such as permissions, and does not count.
+    pub fn has_route_to(&self, server: &str, subjects: &[String], now: Timestamp) -> bool {
+        let routes = self.audiences(|peer| peer.kind == PeerKind::Route && peer.traits.name == server);
+        let Some(route) = routes.iter().find(|route| !route.is_closed()) else { return false };
+        let is_wanted = |subject: &String| {
+            let mut matches = Matches::default();
+            self.matches(subject.as_bytes(), &mut matches);
+            matches.remote.iter().any(|found| Arc::ptr_eq(&found.destination.peer, route))
+        };
+        now.since(route.connection.start) >= NEW_ROUTE_AGE_MAX || subjects.iter().all(is_wanted)
     }
 
     /// The route that carries this account to the server with a hash.

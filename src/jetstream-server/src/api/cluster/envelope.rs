@@ -32,6 +32,10 @@ pub(in crate::api) struct Envelope {
     /// The bytes of the stream that an update is about, according to its leader; 0 if they are unknown.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(in crate::api) stored_bytes: u64,
+    /// In a leader's copy of a pull request that it has taken, the reply subject. The copy itself has none, so a server that does
+    /// not know this field passes it back to the leader, which ignores it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(in crate::api) waiting: String,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
@@ -44,6 +48,11 @@ impl Envelope {
     pub(in crate::api) fn read(message: &InternalDelivery<'_>) -> Option<Self> {
         let text = store::header_value(message.headers, HEADER).filter(|_| message.arrival == Arrival::Relayed)?;
         serde_json::from_slice(text).ok()
+    }
+
+    /// Whether a request has the header, whoever has written it.
+    pub(in crate::api) fn is_in(message: &InternalDelivery<'_>) -> bool {
+        store::header_value(message.headers, HEADER).is_some()
     }
 
     /// The envelope of a request, which is a new one on the first server.

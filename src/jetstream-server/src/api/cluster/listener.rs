@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft_group::ServerId;
 use server_core::Batch;
 
-use super::{advisories, survey};
+use super::{advisories, pulls, survey};
 use crate::api::context::ApiContext;
 use crate::cluster::ClusterListener;
 use crate::stream_owner::StreamOwner;
@@ -26,6 +26,10 @@ impl ClusterListener for ApiContext {
 
     fn handle_removal(&self, batch: &mut Batch) {
         advisories::announce_removal(self, batch);
+    }
+
+    fn handle_servers_changed(&self) {
+        pulls::schedule_review(self);
     }
 
     fn handle_control(&self, from: ServerId, control: Bytes) {

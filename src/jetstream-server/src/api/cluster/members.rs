@@ -65,6 +65,9 @@ fn step_down(call: &mut Call<'_>, cluster: &Cluster, owner: &StreamOwner) -> Res
     let StepDownRequest { placement } = call.decode_optional()?;
     let (members, own) = (&record.assignment.voters, cluster.node().id());
     let successors = metadata.successors(members, own, placement.as_ref(), |server| cluster.is_live(server))?;
+    let is_willing = |server| successors.contains(&server) && !cluster.node().liveness().avoids_leadership(server);
+    let next = owner.replica_status(call.batch).and_then(|status| status.raft?.next_in_turn(is_willing));
+    let successors = next.map_or(successors, |next| vec![next]);
     let begun = owner.command(call.batch, |runner, shell| runner.step_down(|it| successors.contains(&it), shell));
     match begun.unwrap_or(Err(raft_group::Refusal::NoSuccessor)) {
         Ok(_) => Ok(()),

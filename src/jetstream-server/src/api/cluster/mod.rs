@@ -10,6 +10,7 @@ pub(super) mod info;
 mod listener;
 pub(super) mod lists;
 pub(super) mod members;
+mod pulls;
 pub(super) mod routing;
 pub(super) mod streams;
 pub(super) mod survey;

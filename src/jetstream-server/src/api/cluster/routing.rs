@@ -14,6 +14,7 @@ use jetstream_node::{ClusterView, Responder, Routing};
 use server_core::{Arrival, Batch, InternalDelivery, InternalMessage, relay};
 
 use super::envelope::{Envelope, Stage};
+use super::pulls;
 use crate::account::JsAccount;
 use crate::api::context::ApiContext;
 use crate::cluster::Cluster;
@@ -62,18 +63,37 @@ pub(crate) fn route(
     if routing.is_copy && routing.keeper_of_copy(responder) != own {
         return false;
     }
+    let is_pull = matches!(request, Some(ApiRequest::Consumer(ConsumerVerb::MsgNext, ..)));
     let server = match responder {
-        Responder::Anyone => return true,
-        Responder::Server(server) if server == own => return true,
-        Responder::Server(server) => cluster.node().server(server),
-        Responder::Nobody => None,
+        Responder::Server(server) if server != own => cluster.node().server(server),
+        Responder::Server(_) | Responder::Anyone | Responder::Nobody => None,
     };
+    let remember = |message: &InternalDelivery<'_>| {
+        if let Some(account) = account.filter(|_| is_pull) {
+            pulls::remember(context, account, message, server.as_ref().map(|it| (it.id, it.incarnation)));
+        }
+    };
+    if let Some(copy) = envelope.as_ref().filter(|envelope| !envelope.waiting.is_empty()) {
+        remember(&InternalDelivery { reply: copy.waiting.as_bytes(), ..*message });
+        return false;
+    }
+    if responder == Responder::Anyone || responder == Responder::Server(own) {
+        // A request that was relayed is remembered by the server that it came from, but one that was held may have come from none.
+        if is_pull && (message.arrival != Arrival::Relayed || envelope.is_some_and(|it| !it.held.is_zero())) {
+            copy_pull(context, cluster, batch, message);
+        }
+        return true;
+    }
     let send = |batch: &mut Batch, message: &InternalDelivery<'_>| {
         let to = server.as_ref().map(|server| (server.name.as_str(), server.cluster.as_str()));
-        to.is_some_and(|to| relay(batch, &context.published.view(), message, to))
+        let is_sent = to.is_some_and(|to| relay(batch, &context.published.view(), message, to));
+        if is_sent {
+            remember(message);
+        }
+        is_sent
     };
     // Most pull requests and direct gets take one hop, and need no envelope for it.
-    if is_traffic && message.arrival != Arrival::Relayed && send(batch, message) {
+    if is_traffic && message.arrival != Arrival::Relayed && !Envelope::is_in(message) && send(batch, message) {
         return false;
     }
     let mut envelope = envelope.unwrap_or_else(|| Envelope::of(context, message));
@@ -86,6 +106,23 @@ pub(crate) fn route(
         hold(context, account, message, envelope);
     }
     false
+}
+
+/// Has another server remember a pull request that this one takes, if its client would not notice the loss of this server: it is
+/// connected to a leafnode, or to a server without JetStream.
+fn copy_pull(context: &ApiContext, cluster: &Cluster, batch: &mut Batch, message: &InternalDelivery<'_>) {
+    if message.reply.is_empty() || message.from.is_none_or(|from| from.kind.peer_index().is_none()) {
+        return;
+    }
+    let envelope = Envelope { waiting: String::from_utf8_lossy(message.reply).into_owned(), ..Envelope::default() };
+    let copy = envelope.around(&InternalDelivery { reply: b"", headers: b"", ..*message });
+    let (metadata, view) = (cluster.metadata(), context.published.view());
+    for server in metadata.servers().filter(|it| it.id != cluster.id() && it.info.cluster == view.info.cluster) {
+        let to = (server.info.name.as_str(), server.info.cluster.as_str());
+        if cluster.is_live(server.id) && relay(batch, &view, &copy.as_delivery(), to) {
+            return;
+        }
+    }
 }
 
 /// Routes a request that has reached another stage, or has waited. If this server responds, it joins the queue of requests.
@@ -123,6 +160,9 @@ pub(in crate::api) fn hold(
     // A stream that is deleted stays deleted, whether or not its leader confirms it.
     if !matches!(envelope.stage, Stage::Deleted { .. }) {
         envelope.stage = Stage::Overdue;
+    }
+    if let Some(account) = account {
+        pulls::remember(context, account, message, None);
     }
     context.requests.push(account, &envelope.around(message).as_delivery());
 }

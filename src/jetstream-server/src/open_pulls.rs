@@ -1,0 +1,167 @@
+//! [`OpenPulls`]: the pull requests of one account that may still wait at leaders on other servers.
+//!
+//! Only a leader has its waiting requests. If it dies, its successor cannot end them, and the clients wait until they miss two
+//! heartbeats. So another server remembers each request. It does not see the responses, and therefore also keeps requests that
+//! have ended: each until it would expire, and only the latest ones of a connection.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use clock::Moment;
+use raft_group::{Incarnation, ServerId, StreamId};
+
+/// The requests of an account that wait, and those that are lost. The clients of further ones rely on their heartbeats.
+const PULLS_MAX: usize = 65_536;
+const REPLY_BYTES_MAX: usize = 512;
+
+/// The requests for one consumer from a client, and from another server, which speaks for many clients.
+const OF_CLIENT_MAX: usize = 64;
+const OF_PEER_MAX: usize = 1024;
+
+/// How often expired requests are removed.
+const SWEEP_PAUSE: Duration = Duration::from_secs(10);
+
+/// The process in which a request waits.
+pub(crate) type Holder = (ServerId, Incarnation);
+
+/// One pull request.
+#[derive(Debug)]
+pub(crate) struct Pull {
+    pub(crate) stream: StreamId,
+    pub(crate) reply: Box<[u8]>,
+    /// `None` if it has found no leader.
+    pub(crate) holder: Option<Holder>,
+    pub(crate) until: Moment,
+}
+
+/// A connection that pulls from one consumer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Puller {
+    pub(crate) connection: u64,
+    pub(crate) is_peer: bool,
+    /// Consumers whose subjects have the same hash only share a limit.
+    pub(crate) subject_hash: u64,
+}
+
+/// The requests of one account.
+#[derive(Debug, Default)]
+pub(crate) struct OpenPulls {
+    /// Oldest first.
+    waiting: BTreeMap<Puller, VecDeque<Pull>>,
+    waiting_count: usize,
+    /// The holders in `waiting`, so that finding none offline needs no look at the requests.
+    holders: Vec<Holder>,
+    /// Requests that wait for the next leader of their stream.
+    lost: Vec<Pull>,
+    sweep_at: Moment,
+}
+
+impl OpenPulls {
+    /// Adds a request. It replaces an earlier one with its reply subject, since one status makes a client pull again.
+    pub(crate) fn insert(&mut self, puller: Puller, pull: Pull, now: Moment, has_receiver: impl Fn(&[u8]) -> bool) {
+        if now >= self.sweep_at {
+            self.sweep_at = now + SWEEP_PAUSE;
+            self.extract(|pull| pull.until <= now);
+        }
+        if pull.reply.len() > REPLY_BYTES_MAX || self.waiting_count >= PULLS_MAX {
+            return;
+        }
+        let Some(holder) = pull.holder else { return self.keep_lost([pull]) };
+        if !self.holders.contains(&holder) {
+            self.holders.push(holder);
+        }
+        let pulls = self.waiting.entry(puller).or_default();
+        self.waiting_count -= pulls.len();
+        if let Some(earlier) = pulls.iter().rposition(|it| it.reply == pull.reply) {
+            pulls.remove(earlier);
+        }
+        let max = if puller.is_peer { OF_PEER_MAX } else { OF_CLIENT_MAX };
+        if pulls.len() >= max {
+            // A quarter becomes free, so that few requests pay for the lookups.
+            pulls.retain(|it| it.until > now && has_receiver(&it.reply));
+            pulls.drain(..pulls.len().saturating_sub(max / 4 * 3));
+        }
+        pulls.push_back(pull);
+        self.waiting_count += pulls.len();
+    }
+
+    /// Takes out the requests that are lost, now or since an earlier call.
+    pub(crate) fn take_lost(&mut self, is_running: impl Fn(Holder) -> bool) -> Vec<Pull> {
+        let gone: Vec<_> = self.holders.extract_if(.., |holder| !is_running(*holder)).collect();
+        if !gone.is_empty() {
+            let lost = self.extract(|pull| pull.holder.is_some_and(|holder| gone.contains(&holder)));
+            self.keep_lost(lost);
+        }
+        std::mem::take(&mut self.lost)
+    }
+
+    /// Keeps lost requests for the next call of [`Self::take_lost`].
+    pub(crate) fn keep_lost(&mut self, pulls: impl IntoIterator<Item = Pull>) {
+        let room = PULLS_MAX.saturating_sub(self.lost.len());
+        self.lost.extend(pulls.into_iter().take(room));
+    }
+
+    fn extract(&mut self, is_taken: impl Fn(&Pull) -> bool) -> Vec<Pull> {
+        let mut taken = Vec::new();
+        self.waiting.retain(|_, pulls| {
+            if pulls.iter().any(&is_taken) {
+                let (gone, kept): (VecDeque<_>, _) = std::mem::take(pulls).into_iter().partition(&is_taken);
+                taken.extend(gone);
+                *pulls = kept;
+            }
+            !pulls.is_empty()
+        });
+        self.waiting_count -= taken.len();
+        taken
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CLIENT: Puller = Puller { connection: 1, is_peer: false, subject_hash: 0 };
+
+    fn pull(reply: &str, server: u64) -> Pull {
+        let (holder, until) = (Some((ServerId(server), Incarnation(1))), Moment::default() + SWEEP_PAUSE);
+        Pull { stream: StreamId(1), reply: reply.as_bytes().into(), holder, until }
+    }
+
+    fn lost_with(pulls: &mut OpenPulls, server: u64) -> Vec<String> {
+        let lost = pulls.take_lost(|holder| holder.0 != ServerId(server));
+        lost.iter().map(|pull| String::from_utf8_lossy(&pull.reply).into_owned()).collect()
+    }
+
+    #[test]
+    fn a_request_is_lost_once_and_only_with_the_server_of_its_latest_repetition() {
+        let mut pulls = OpenPulls::default();
+        for (reply, server) in [("a", 1), ("b", 1), ("a", 2), ("b", 1)] {
+            pulls.insert(CLIENT, pull(reply, server), Moment::default(), |_| true);
+        }
+        assert!(lost_with(&mut pulls, 3).is_empty());
+        assert_eq!(lost_with(&mut pulls, 1), ["b"]);
+        assert!(lost_with(&mut pulls, 1).is_empty());
+        assert_eq!(lost_with(&mut pulls, 2), ["a"]);
+    }
+
+    #[test]
+    fn requests_that_have_ended_do_not_displace_one_that_waits() {
+        let mut pulls = OpenPulls::default();
+        for number in 0..10 * OF_CLIENT_MAX {
+            pulls.insert(CLIENT, pull(&number.to_string(), 1), Moment::default(), |reply| reply == b"0");
+        }
+        let lost = lost_with(&mut pulls, 1);
+        assert!(lost.len() <= OF_CLIENT_MAX && lost[0] == "0", "{lost:?}");
+    }
+
+    #[test]
+    fn the_table_is_bounded_and_expired_requests_make_room() {
+        let mut pulls = OpenPulls::default();
+        for connection in 0..=PULLS_MAX as u64 {
+            pulls.insert(Puller { connection, ..CLIENT }, pull("old", 1), Moment::default(), |_| true);
+        }
+        assert_eq!(pulls.waiting.len(), PULLS_MAX);
+        pulls.insert(CLIENT, pull("new", 1), Moment::default() + SWEEP_PAUSE, |_| true);
+        assert_eq!(lost_with(&mut pulls, 1), ["new"]);
+    }
+}

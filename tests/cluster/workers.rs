@@ -1,0 +1,98 @@
+//! Pull requests that wait while their leader is lost.
+
+use serde_json::{Value, json};
+use support::{Client, Cluster, Implementation, retry};
+
+const PULL: &str = "$JS.API.CONSUMER.MSG.NEXT.S.C";
+
+/// Longer than any test, so that neither the expiry nor a heartbeat responds.
+const REQUEST: &[u8] = br#"{"batch":500,"expires":3000000000000,"idle_heartbeat":1500000000000}"#;
+
+/// Creates the stream `S` with the consumer `C`, and returns their leader.
+fn create(cluster: &Cluster, replicas: usize) -> usize {
+    let config = json!({"name": "S", "num_replicas": replicas});
+    cluster.create_stream(&config).unwrap();
+    cluster.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
+    cluster.stream_leader("S").unwrap()
+}
+
+/// Sends a pull request, and returns its reply subject when `count` requests wait.
+fn pull(cluster: &Cluster, client: &mut Client, count: usize) -> String {
+    let reply = client.send_request(PULL, &[], REQUEST).unwrap();
+    let waits = || {
+        let info = cluster.api("CONSUMER.INFO.S.C", &Value::Null)?;
+        Ok((info["num_waiting"] == count).then_some(()).ok_or_else(|| info.to_string())?)
+    };
+    retry("the pull request", waits).unwrap();
+    reply
+}
+
+#[track_caller]
+fn expect_status(client: &mut Client, reply: &str, status: &str) {
+    client.set_patience(std::time::Duration::from_mins(1));
+    let headers = client.response(reply).unwrap().headers;
+    assert!(headers.contains(status), "{headers}");
+}
+
+#[test]
+fn waiting_requests_end_when_a_leader_that_was_killed_or_hangs_has_a_successor() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    create(&cluster, 3);
+    for hangs in [false, true] {
+        let leader = cluster.stream_leader("S").unwrap();
+        let mut workers = Vec::new();
+        for step in 1..=2 {
+            let mut client = cluster.client((leader + step) % 3).unwrap();
+            workers.push((pull(&cluster, &mut client, step), client));
+        }
+        if hangs { cluster.pause(leader) } else { cluster.kill(leader) }.unwrap();
+        for (reply, client) in &mut workers {
+            expect_status(client, reply, "409 Leadership Change");
+        }
+        if hangs { cluster.resume(leader) } else { cluster.restart(leader) }.unwrap();
+        cluster.wait_ready().unwrap();
+        cluster.wait_current("S").unwrap();
+    }
+}
+
+#[test]
+fn requests_that_reached_the_leader_through_a_server_without_jetstream_end_too() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 4).without_jetstream(3).start().unwrap();
+    let leader = create(&cluster, 3);
+    let mut client = cluster.client(3).unwrap();
+    retry("the interest of JetStream", || {
+        Ok(serde_json::from_slice::<Value>(&client.request("$JS.API.INFO", &[], b"")?.payload)?)
+    })
+    .unwrap();
+    // Each goes to a random server, so some go straight to the leader.
+    let replies: Vec<_> = (1..=20).map(|count| pull(&cluster, &mut client, count)).collect();
+    // The responses follow the leader's copies of the requests.
+    for index in 0..3 {
+        cluster.client(index).unwrap().api("CONSUMER.INFO.S.C", &Value::Null).unwrap();
+    }
+    cluster.kill(leader).unwrap();
+    for reply in &replies {
+        expect_status(&mut client, reply, "409 Leadership Change");
+    }
+}
+
+#[test]
+fn requests_end_when_the_only_replica_returns_also_those_that_came_meanwhile() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let home = create(&cluster, 1);
+    let mut client = cluster.client(cluster.other_than(home)).unwrap();
+    let before = pull(&cluster, &mut client, 1);
+    cluster.kill(home).unwrap();
+    let is_offline = || {
+        let health = cluster.monitor(cluster.other_than(home), "/healthz")?.to_string();
+        Ok(health.contains(&format!("'{}' is offline", Cluster::name(home))).then_some(()).ok_or(health)?)
+    };
+    retry("the loss of the server", is_offline).unwrap();
+    let meanwhile = client.send_request(PULL, &[], REQUEST).unwrap();
+    expect_status(&mut client, &meanwhile, "503");
+    assert!(client.take_unread().unwrap().is_empty(), "a client that pulled again now would find no leader");
+    cluster.restart(home).unwrap();
+    for reply in [before, meanwhile] {
+        expect_status(&mut client, &reply, "409 Leadership Change");
+    }
+}
