@@ -31,6 +31,9 @@ pub const MESSAGES_STREAM: &str = "$MQTT_msgs";
 /// The header with the subject of an unreleased message.
 pub const UNRELEASED_TOPIC: &str = "Nmqtt-Subject";
 
+/// What a shared subscription starts with: `$share/<group>/<filter>`. The queue group of a filter with wildcards has this form.
+pub const SHARE_PREFIX: &str = "$share/";
+
 /// The subjects that end with a topic.
 const OF_TOPICS: [&str; 2] = [MESSAGES, RETAINED];
 /// The subjects that carry messages of any topic, or decide which ones a session receives.
@@ -45,6 +48,18 @@ pub fn topic_of(subject: &[u8]) -> Option<&[u8]> {
 /// Whether a subject belongs to sessions, and does not show which topics it concerns.
 pub(crate) fn is_of_sessions(subject: &[u8]) -> bool {
     OF_SESSIONS.iter().any(|prefix| subject.starts_with(prefix.as_bytes()))
+}
+
+/// Whether an import of `imported` takes a subject that it matches. A wide one, such as `>`, has each message under its topic
+/// already; the copies would repeat it, and put it into the streams and sessions of the other account.
+#[inline]
+pub(crate) fn is_imported_by(imported: &str, subject: &[u8]) -> bool {
+    !subject.starts_with(RESERVED.as_bytes()) || imported.starts_with(RESERVED)
+}
+
+/// The group in the name of a shared subscription's queue group.
+pub(crate) fn group_of(queue: &[u8]) -> Option<&[u8]> {
+    queue.strip_prefix(SHARE_PREFIX.as_bytes())?.split(|byte| *byte == b'/').next()
 }
 
 /// Whether a filter matches some of these subjects.

@@ -6,13 +6,15 @@ use subject::overlap::filters_overlap;
 use subject::subject::is_literal;
 
 use crate::error::PermissionError;
-use crate::permissions::{Permissions, PermissionsConfig, SubjectPermission, SubscribeVerdict};
+use crate::permissions::{Permissions, PermissionsConfig, SubjectPermission, SubscribeVerdict, passes_allow_lists};
 
 /// Permissions that must all allow a subject.
 #[derive(Clone, Debug, Default)]
 pub struct PeerRules {
     /// Each has the same subjects for publishing and subscribing.
     parts: Vec<Arc<Permissions>>,
+    /// Whether allow lists apply to the subjects of MQTT sessions.
+    restricts_sessions: bool,
 }
 
 impl PeerRules {
@@ -29,29 +31,51 @@ impl PeerRules {
         Ok(self)
     }
 
+    /// Applies allow lists to the subjects of MQTT sessions, unless the permissions of the leafnode's user reach JetStream.
+    #[must_use]
+    pub fn of_leafnode_user(self, user: &PermissionsConfig) -> Self {
+        Self { restricts_sessions: !user.reaches_jetstream(), ..self }
+    }
+
+    /// The verdict on a subject of MQTT to which only deny rules apply; `None` for all others.
+    #[inline]
+    fn allow_mqtt(&self, subject: &[u8], queue: Option<&[u8]>) -> Option<bool> {
+        passes_allow_lists(subject, || !self.restricts_sessions)
+            .then(|| !self.parts.iter().any(|part| part.is_denied(subject, queue)))
+    }
+
     /// Whether a message may cross, for a queue group or for plain subscriptions.
     #[must_use]
     pub fn allow_message(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
+        if let Some(is_allowed) = self.allow_mqtt(subject, queue) {
+            return is_allowed;
+        }
         self.parts
             .iter()
             .all(|part| if queue.is_some() { part.may_deliver(subject, queue) } else { part.may_publish(subject) })
     }
 
-    /// Whether a deny rule matches a subject. Allow lists do not count.
+    /// Whether the topic in the subject of a stored MQTT message may not cross.
     #[must_use]
-    pub fn deny(&self, subject: &[u8]) -> bool {
-        self.parts.iter().any(|part| part.is_denied(subject, None))
+    pub fn withhold(&self, stored: &[u8]) -> bool {
+        self.parts.iter().any(|part| part.is_withheld(stored, None))
     }
 
     /// Whether interest may cross a route: it must lie within the allowed subjects.
     #[must_use]
     pub fn allow_interest(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
+        if let Some(is_allowed) = self.allow_mqtt(subject, queue) {
+            return is_allowed;
+        }
         self.parts.iter().all(|part| part.may_subscribe(subject, queue) != SubscribeVerdict::Denied)
     }
 
     /// Whether interest may cross a leafnode connection: it must include an allowed subject.
     #[must_use]
     pub fn allow_part_of(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
+        if let Some(is_allowed) = self.allow_mqtt(subject, queue) {
+            return is_allowed;
+        }
         self.parts.iter().all(|part| {
             let mut allowed = part.config().subscribe.iter().flat_map(|rules| rules.allow.iter().flatten());
             part.may_deliver(subject, queue)
@@ -64,6 +88,7 @@ impl PeerRules {
 
 impl PartialEq for PeerRules {
     fn eq(&self, other: &Self) -> bool {
-        self.parts.iter().map(|part| part.config()).eq(other.parts.iter().map(|part| part.config()))
+        self.restricts_sessions == other.restricts_sessions
+            && self.parts.iter().map(|part| part.config()).eq(other.parts.iter().map(|part| part.config()))
     }
 }

@@ -7,6 +7,7 @@ use subject::overlap::{filters_overlap, is_subset};
 use subject::subject::{is_literal, is_valid_subject};
 
 use crate::error::PermissionError;
+use crate::mqtt_subjects;
 use crate::permissions::SubjectRule;
 use crate::trie::Trie;
 
@@ -118,6 +119,9 @@ impl RuleSet {
 }
 
 /// Whether a rule's queue, which may hold wildcards, takes a queue. `*` and `>` may also be the queue's own letters.
+///
+/// A rule names a shared subscription of MQTT by its group.
 fn queue_matches(pattern: &[u8], queue: &[u8]) -> bool {
-    pattern == queue || is_subset(queue, pattern)
+    let takes = |queue: &[u8]| pattern == queue || is_subset(queue, pattern);
+    takes(queue) || mqtt_subjects::group_of(queue).is_some_and(takes)
 }

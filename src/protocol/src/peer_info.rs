@@ -250,6 +250,9 @@ pub struct PeerConnect {
     /// As `proto` in [`PeerInfo`].
     #[serde(skip_serializing_if = "is_default")]
     pub protocol: i64,
+    /// The leafnode's account uses the JetStream of a hub without a domain. nats-server ignores this, and always lets it.
+    #[serde(skip_serializing_if = "is_default")]
+    pub uses_hub_jetstream: bool,
 }
 
 impl std::fmt::Debug for PeerConnect {

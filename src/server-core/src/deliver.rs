@@ -355,6 +355,9 @@ impl Delivery<'_> {
             return false;
         }
         let import = importing.import.load();
+        if !import.carries(self.message.subject) {
+            return false;
+        }
         let subject = import.local_subject(self.message.subject);
         let Some(subject) = Word::required(&*subject) else { return false };
         let mut from = *self.from;

@@ -402,6 +402,9 @@ pub(crate) fn send_request(
     message: &Message<'_>,
     route: &ServiceRoute,
 ) -> bool {
+    if !route.import.carries(message.subject) {
+        return false;
+    }
     let Some(import_chain) = ImportChain::request(from, &route.import) else { return false };
     let subject = route.import.remote_subject(message.subject);
     let measured = latency::begin(batch, from, message, route);

@@ -41,6 +41,13 @@ pub struct ImportedService {
 }
 
 impl ImportedService {
+    /// Whether it takes a local subject that it matches. Those below `$MQTT.` need an import that names them.
+    #[must_use]
+    #[inline]
+    pub fn carries(&self, local: &[u8]) -> bool {
+        crate::mqtt_subjects::is_imported_by(&self.local, local)
+    }
+
     /// Compiles the local subject of an import; the exporter's may be a pattern.
     pub(super) fn compile(
         account: &AccountName,
@@ -120,6 +127,13 @@ impl ImportedStream {
             Correspondence::Fixed => Cow::Borrowed(self.local.as_bytes()),
             Correspondence::Translated(translation) => Cow::Owned(translation.translate(remote)),
         }
+    }
+
+    /// Whether it takes a subject of the exporting account that it matches. Those below `$MQTT.` need an import that names them.
+    #[must_use]
+    #[inline]
+    pub fn carries(&self, remote: &[u8]) -> bool {
+        crate::mqtt_subjects::is_imported_by(&self.remote, remote)
     }
 
     /// What a local subscription has to be subscribed to in the exporting account; `None` if it concerns other subjects.

@@ -46,7 +46,7 @@ impl Permissions {
 
 impl Rules {
     #[inline]
-    fn withholds(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
+    pub(super) fn withholds(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
         subject.starts_with(RESERVED.as_bytes()) && self.withholds_reserved(subject, queue)
     }
 

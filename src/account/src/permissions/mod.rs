@@ -2,9 +2,10 @@
 //!
 //! Every path that publishes, subscribes or delivers asks the same three functions of [`Permissions`]. Deny always
 //! wins: over every allow rule, for queue subscriptions as for plain ones, and, where a subscription holds more than its
-//! user may see, at the delivery of each message. For clients, `clients.rs` adds the subjects that carry MQTT messages.
+//! user may see, at the delivery of each message. `clients.rs` and `leafnodes.rs` add the subjects that carry MQTT messages.
 
 mod clients;
+mod leafnodes;
 
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use subject::subject::{is_literal, tokens};
 
 use crate::error::PermissionError;
 use crate::rule_set::RuleSet;
+pub(crate) use leafnodes::passes_allow_lists;
 
 /// One subject of a rule; subscribe rules may name a queue (`"orders.> workers"`).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -133,12 +135,6 @@ impl Permissions {
                 let is_denied = |subject: &[u8]| deny.matches_plain(subject);
                 !is_denied(subject) && !short_form(subject).is_some_and(|short| is_denied(&short))
             })
-    }
-
-    /// Whether a deny rule for publishing matches a subject. The allow list does not count.
-    #[must_use]
-    pub fn denies_publishing(&self, subject: &[u8]) -> bool {
-        self.publish.deny.as_ref().is_some_and(|deny| deny.matches_plain(subject))
     }
 
     /// Whether the user may subscribe to a subject, which may hold wildcards, alone or in a queue.

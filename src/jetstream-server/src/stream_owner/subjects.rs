@@ -47,7 +47,7 @@ struct ImportReceiver {
 impl InternalReceiver for ImportReceiver {
     fn receive(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
         // A trace ends at the border of the account.
-        if message.trace.is_some_and(|trace| trace.is_only()) {
+        if message.trace.is_some_and(|trace| trace.is_only()) || !self.import.carries(message.subject) {
             return;
         }
         let local = self.import.local_subject(message.subject);

@@ -55,6 +55,18 @@ impl Matches {
         self.redirect = None;
     }
 
+    /// A number for each plain subscription here, and for each connection to another server with such interest.
+    pub fn receivers(&self) -> impl Iterator<Item = u64> {
+        let local = self.plain.iter().map(|subscription| Arc::as_ptr(subscription).addr() as u64);
+        local.chain(self.remote_plain().iter().map(|found| found.destination.peer.connection.id.0))
+    }
+
+    /// Whether a queue group has a member, here or elsewhere.
+    #[must_use]
+    pub fn has_group(&self, queue: &str) -> bool {
+        self.groups().any(|(name, ..)| name == queue)
+    }
+
     /// Whether no other server is concerned.
     #[inline]
     pub(crate) fn is_local(&self) -> bool {

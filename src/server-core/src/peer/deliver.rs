@@ -9,6 +9,7 @@ use protocol::{PeerMessage, Queues, QueuesBuf, Word};
 use smallvec::SmallVec;
 use subject::subject::token_at;
 
+use super::mqtt_topics::without_qos;
 use super::{Destination, Ingress, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply, stored_subject};
 use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher, grant_reply};
@@ -155,7 +156,9 @@ impl<'a> Delivery<'a> {
         let Some(import) = &to.import else { return to_peer(batch, self.from, self.message, &to.peer, queues) };
         let subject = import.local_subject(self.message.subject);
         let Some(subject) = Word::required(&*subject) else { return false };
-        let message = self.message.moved_to(subject);
+        let lowered = without_qos(self.message);
+        let message =
+            Message { body: lowered.as_deref().unwrap_or(self.message.body), ..self.message.moved_to(subject) };
         let Some(trace) = self.from.trace else { return to_peer(batch, self.from, &message, &to.peer, queues) };
         // The leafnode would publish its trace in the importing account, so the trace ends here.
         trace.stream_export(batch.now.wall, &to.peer.connection, subject);

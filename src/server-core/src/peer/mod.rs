@@ -186,6 +186,9 @@ impl Destination {
 
     /// Whether the peer's permissions let a message through that is published to `subject`.
     pub(crate) fn permits(&self, subject: &[u8], queue: Option<&str>) -> bool {
+        if self.import.as_ref().is_some_and(|import| !import.carries(subject)) {
+            return false;
+        }
         let imported = self.import.as_ref().map(|import| import.local_subject(subject));
         let subject = gateway_reply::without_prefix(imported.as_deref().unwrap_or(subject));
         self.peer.may_receive.load().allow_message(subject, queue.map(str::as_bytes)) && !self.denies_topic_of(subject)

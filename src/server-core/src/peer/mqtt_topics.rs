@@ -1,10 +1,10 @@
-//! MQTT messages on leafnode connections: a rule that denies a topic also denies its copies below `$MQTT.`.
+//! MQTT messages on leafnode connections: the rules about a topic also decide about its copies below `$MQTT.`.
 //!
-//! A client with such a rule gets none of the subjects of sessions. A leafnode needs them if its sessions are stored on the
+//! A client with rules gets none of the subjects of sessions. A leafnode needs them if its sessions are stored on the
 //! other side, so each message is judged by the topic that it carries.
 
 use account::mqtt_subjects::{
-    MESSAGE_DELIVERIES, MESSAGES_STREAM, RESERVED, RESPONSES, UNRELEASED, UNRELEASED_TOPIC, topic_of,
+    MESSAGE_DELIVERIES, MESSAGES, MESSAGES_STREAM, RESERVED, RESPONSES, UNRELEASED, UNRELEASED_TOPIC, topic_of,
 };
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{SEQUENCE, SUBJECT};
@@ -21,20 +21,36 @@ use crate::interest::{Interest, Matches};
 /// The kinds of responses that contain stored messages.
 const LOADING_RESPONSES: [&[u8]; 2] = [b"ML", b"MG"];
 
-/// Whether a message of MQTT carries a topic that `is_denied`. Deliveries to other subjects, as those to mirrors, never do.
+/// How the headers of a message from an MQTT client start. Its QoS follows.
+const PUBLISHED: &[u8] = b"NATS/1.0\r\nNmqtt-Pub:";
+
+/// Whether a message of MQTT carries a topic whose stored subject `is_denied`. Deliveries to other subjects, as those to
+/// mirrors, never do.
 #[inline]
 pub(super) fn has_denied_topic(message: &Message<'_>, is_denied: impl Fn(&[u8]) -> bool) -> bool {
     if !message.subject.starts_with(RESERVED.as_bytes()) {
         return false;
     }
+    let unreleased;
     let in_header = if message.subject.starts_with(UNRELEASED.as_bytes()) {
-        headers_of(message).get(UNRELEASED_TOPIC)
+        unreleased = headers_of(message).get(UNRELEASED_TOPIC).map(|topic| [MESSAGES.as_bytes(), topic].concat());
+        unreleased.as_deref()
     } else if message.subject.starts_with(RESPONSES.as_bytes()) {
-        headers_of(message).appended(SUBJECT).and_then(topic_of)
+        headers_of(message).appended(SUBJECT)
     } else {
         None
     };
-    [topic_of(message.subject), topic_of(message.shown), in_header].into_iter().flatten().any(is_denied)
+    let subjects: [&[u8]; 3] = [message.subject, message.shown, in_header.unwrap_or_default()];
+    subjects.into_iter().any(|stored| topic_of(stored).is_some() && is_denied(stored))
+}
+
+/// The body with QoS 0, for a message with a higher one that leaves its account. MQTT subscribers behind the leafnode would
+/// otherwise wait for a stored copy, which stays in this account.
+#[inline]
+pub(super) fn without_qos(message: &Message<'_>) -> Option<Vec<u8>> {
+    let qos = message.body[..message.header_length?].strip_prefix(PUBLISHED)?.first()?;
+    (*qos != b'0' && !message.shown.starts_with(RESERVED.as_bytes()))
+        .then(|| [PUBLISHED, b"0", &message.body[PUBLISHED.len() + 1..]].concat())
 }
 
 fn headers_of<'a>(message: &Message<'a>) -> HeaderBlock<'a> {
@@ -44,7 +60,7 @@ fn headers_of<'a>(message: &Message<'a>) -> HeaderBlock<'a> {
 impl Destination {
     /// Whether it is on a leafnode connection whose rules deny the topic in the subject of a stored message.
     pub(crate) fn denies_topic_of(&self, subject: &[u8]) -> bool {
-        self.peer.kind.is_leafnode() && topic_of(subject).is_some_and(|topic| self.peer.may_receive.load().deny(topic))
+        self.peer.kind.is_leafnode() && topic_of(subject).is_some() && self.peer.may_receive.load().withhold(subject)
     }
 }
 
@@ -65,7 +81,7 @@ impl Delivery<'_> {
         if self.is_loaded_for_this_side() {
             return true;
         }
-        if !has_denied_topic(self.message, |topic| to.peer.may_receive.load().deny(topic)) {
+        if !has_denied_topic(self.message, |stored| to.peer.may_receive.load().withhold(stored)) {
             return false;
         }
         if self.message.subject.starts_with(RESPONSES.as_bytes()) {
@@ -78,6 +94,9 @@ impl Delivery<'_> {
             // A session on this server would acknowledge it too. Otherwise, denied messages would fill `max_ack_pending`.
             let from = Publisher { may_command: true, ..Publisher::server(self.from.account, self.from.view) };
             deliver_matching(batch, &from, &Message::new(self.message.reply, Word::EMPTY, None, b"\r\n"));
+            // The session gets its number alone, so that it does not take the delivery for a lost one.
+            let empty = Message::new(self.message.subject, self.message.reply, None, b"\r\n");
+            to_peer(batch, self.from, &empty, &to.peer, queues);
         }
         true
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use account::mqtt_subjects::topic_of;
+use account::mqtt_subjects::{RESERVED, topic_of};
 use account::{AccountView, Mapped, PeerRules};
 use monitor_api::message_trace::{TRACE_DESTINATION, TRACE_ORIGIN_ACCOUNT, TraceIngress};
 use protocol::{PeerMessage, Word, queue_names};
@@ -129,7 +129,7 @@ impl PeerPublisher {
             message.is_claimed |= !may_publish(context, message.shown);
         }
         // Without an error, because nats-server does not know this rule.
-        if peer.kind.is_leafnode() && has_denied_topic(&message, |topic| denies_topic(context, topic)) {
+        if peer.kind.is_leafnode() && has_denied_topic(&message, |stored| denies_topic(context, stored)) {
             return Ok(());
         }
         let mut ingress = Ingress { queues: Some(sent.queues), ..Ingress::plain(peer) };
@@ -251,18 +251,19 @@ fn deliver_cached(
 fn may_publish(context: &PeerContext<'_>, subject: &[u8]) -> bool {
     user_may_publish(context.peer, subject)
         && context.may_send.allow_message(subject, None)
-        && !topic_of(subject).is_some_and(|topic| denies_topic(context, topic))
+        && !(topic_of(subject).is_some() && denies_topic(context, subject))
 }
 
-/// Whether the peer is on a leafnode connection, and may not send MQTT messages with a topic.
-fn denies_topic(context: &PeerContext<'_>, topic: &[u8]) -> bool {
+/// Whether the peer is on a leafnode connection, and may not send the topic in the subject of a stored MQTT message.
+fn denies_topic(context: &PeerContext<'_>, stored: &[u8]) -> bool {
     let user = &context.peer.connection.permissions;
     context.peer.kind.is_leafnode()
-        && (context.may_send.deny(topic) || user.load().as_ref().is_some_and(|user| user.denies_publishing(topic)))
+        && (context.may_send.withhold(stored)
+            || user.load().as_ref().is_some_and(|user| user.withholds_publishing(stored)))
 }
 
 fn user_may_publish(peer: &Peer, subject: &[u8]) -> bool {
-    peer.connection.permissions.load().as_ref().is_none_or(|permissions| permissions.may_publish(subject))
+    peer.connection.permissions.load().as_ref().is_none_or(|permissions| permissions.leafnode_may_publish(subject))
 }
 
 /// Whether a message of a leafnode or gateway is delivered. Only a breach of its user's permissions is an error: the
@@ -289,6 +290,10 @@ fn admit(
     if !user_may_publish(context.peer, subject)
         && !permits.lock().as_mut().is_some_and(|permits| permits.spend(subject, batch.now.mono))
     {
+        // A nats-server sends these whatever the allow list says.
+        if subject.starts_with(RESERVED.as_bytes()) {
+            return Ok(false);
+        }
         return Err(PublishDenied(String::from_utf8_lossy(sent.subject).into_owned()));
     }
     let mut queues = std::iter::once(None).chain(queue_names(sent.queues).map(Some));

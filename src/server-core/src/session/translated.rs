@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use account::{Login, Mapped, SubscribeVerdict};
+use account::{Grant, Login, Mapped, SubscribeVerdict};
 use clock::Now;
 use jwt::Claims;
 use jwt::claims::User;
@@ -57,6 +57,12 @@ impl ClientSession {
     #[must_use]
     pub fn account(&self) -> Option<&Arc<AccountState>> {
         self.identity.account.as_ref()
+    }
+
+    /// What the login has given the client.
+    #[must_use]
+    pub fn grant(&self) -> Option<&Grant> {
+        self.identity.grant.as_deref()
     }
 
     /// The name of the configured user, or else the one that the client has sent.

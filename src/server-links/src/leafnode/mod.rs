@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use account::{AccountLimits, AccountName, Grant, PermissionError, ReplyPermits, SubjectPermission};
+use account::{AccountLimits, AccountName, Grant, PermissionError, PermissionsConfig, ReplyPermits, SubjectPermission};
 use options::{Compression, RemoteLeafOptions};
 use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
 use server_core::{
@@ -43,6 +43,8 @@ pub(crate) struct Leafnode {
     has_sent_connect: bool,
     /// The subjects that an accepted leafnode does not want.
     unwanted: Vec<String>,
+    /// Whether an accepted leafnode sends its JetStream requests here without a domain.
+    uses_hub_jetstream: bool,
     interest: Option<LeafInterest>,
     limits: AccountLimits,
 }
@@ -161,6 +163,7 @@ impl Leafnode {
             compress_mode: wire.compression.compressor.level_name().to_owned(),
             remote_account: local_account(remote).to_string(),
             protocol: PROTOCOL,
+            uses_hub_jetstream: rules::has_empty_default_domain(&wire.settings.options, &local_account(remote)),
             ..PeerConnect::default()
         };
         if let Some(credentials) = self.credentials.take() {
@@ -210,6 +213,7 @@ impl Leafnode {
             ..PeerInfo::default()
         });
         self.unwanted.clone_from(&connect.deny_pub);
+        self.uses_hub_jetstream = connect.uses_hub_jetstream;
         if !wire.compression.has_begun && connect.compress_mode == Level::Off.name() {
             wire.compression.compressor.set_level(Level::Off);
         }
@@ -335,15 +339,23 @@ impl Leafnode {
     ) -> Result<(LeafRules, account::PeerRules), PermissionError> {
         let user = wire.connection.permissions.load_full().unwrap_or_default();
         let user = user.config();
-        let rules = LeafRules::of_jetstream(&wire.settings.options, &wire.view, account, &self.info.domain)?;
+        let rules = LeafRules::of_jetstream(
+            &wire.settings.options,
+            &wire.view,
+            account,
+            &self.info.domain,
+            self.uses_hub_jetstream,
+        )?;
         let rules = match &self.remote {
-            None => rules.and(user.subscribe.as_ref(), None)?.and(Some(&denying(&self.unwanted)), None)?,
-            Some(remote) => rules
-                .and(
-                    self.info.export.as_ref().map(from_wire).as_ref(),
-                    self.info.import.as_ref().map(from_wire).as_ref(),
-                )?
-                .and(Some(&denying(&remote.denials.exports)), Some(&denying(&remote.denials.imports)))?,
+            None => rules.and(user.subscribe.as_ref(), None)?.and(Some(&denying(&self.unwanted)), None)?.of_user(user),
+            Some(remote) => {
+                let [publish, subscribe] = [&self.info.export, &self.info.import].map(|it| it.as_ref().map(from_wire));
+                let own = PermissionsConfig { publish, subscribe, responses: None };
+                rules
+                    .and(own.publish.as_ref(), own.subscribe.as_ref())?
+                    .and(Some(&denying(&remote.denials.exports)), Some(&denying(&remote.denials.imports)))?
+                    .of_user(&own)
+            }
         };
         // A user who may respond needs the interest in reply subjects, which no allow list names.
         let published = user
@@ -373,11 +385,12 @@ impl Leafnode {
             );
             return Err(Failure::sent(ClosedReason::ProtocolViolation, text).retry_after(MISCONFIGURED_DELAY));
         }
-        // Wider interest is accepted, since each message is checked.
+        // Wider interest and that of MQTT sessions is accepted, since each message is checked.
         if weight > 0
             && peer.kind == PeerKind::Spoke
             && is_literal(key.subject)
             && !is_link_subject(key.subject)
+            && !key.subject.starts_with(account::mqtt_subjects::RESERVED)
             && let Some(user) = &*wire.connection.permissions.load()
             && !user.may_deliver(key.subject.as_bytes(), None)
             && !user.may_deliver(key.subject.as_bytes(), key.queue.map(str::as_bytes))

@@ -1,6 +1,6 @@
 //! Which subjects cross a leafnode connection.
 
-use account::{PeerRules, PermissionError, SubjectPermission};
+use account::{AccountName, PeerRules, PermissionError, PermissionsConfig, SubjectPermission};
 use options::Options;
 use server_core::{AccountState, ServerView};
 
@@ -16,6 +16,11 @@ pub(super) struct LeafRules {
     pub(super) from_peer: PeerRules,
 }
 
+/// Whether `default_js_domain` lets the JetStream requests of an account cross leafnode connections without a domain.
+pub(super) fn has_empty_default_domain(options: &Options, account: &AccountName) -> bool {
+    options.accounts.default_js_domains.get(account).is_some_and(String::is_empty)
+}
+
 impl LeafRules {
     /// What JetStream denies in an account.
     pub(super) fn of_jetstream(
@@ -23,17 +28,26 @@ impl LeafRules {
         view: &ServerView,
         account: &std::sync::Arc<AccountState>,
         peer_domain: &str,
+        peer_uses_own: bool,
     ) -> Result<Self, PermissionError> {
         let mut denied = JETSTREAM_SUBJECTS.to_vec();
         if view.is_system_account(account) {
             denied.extend(REPLICATION_SUBJECTS);
-        } else if options.accounts.default_js_domains.get(&account.name).is_some_and(String::is_empty) {
+        } else if has_empty_default_domain(options, &account.name) {
             return Ok(Self::default());
+        } else if peer_uses_own && view.info.domain.is_empty() {
+            // Observed: nats-server 2.15.1 needs `default_js_domain` only on the leafnode.
+            return Self::default().and(Some(&denying(&denied)), None);
         }
         let domain = &view.info.domain;
         let own_domain =
             (!domain.is_empty() && domain != peer_domain).then(|| denying(&[format!("$JS.{domain}.API.>")]));
         Self::default().and(Some(&denying(&denied)), Some(&denying(&denied)))?.and(own_domain.as_ref(), None)
+    }
+
+    /// Lets the permissions of the connection's user decide whether MQTT sessions pass the allow lists.
+    pub(super) fn of_user(self, user: &PermissionsConfig) -> Self {
+        Self { to_peer: self.to_peer.of_leafnode_user(user), from_peer: self.from_peer.of_leafnode_user(user) }
     }
 
     pub(super) fn and(
