@@ -114,7 +114,11 @@ class Device:
         self.send(packets.subscribe(id, filters, self.level, **properties))
         response = self.expect(SUBACK)
         same(response.id, id)
+        self.await_interest()
         return response.codes
+
+    def await_interest(self):
+        """Waits until all servers know the subscriptions. One server knows them at once."""
 
     def subscribe(self, topic, options=0, **properties):
         same(self.try_subscribe((topic, options), **properties), [options & 3], topic)

@@ -61,7 +61,11 @@ class NatsClient:
         self.subscriptions += 1
         self.transport.sendall(f"SUB {subject} {queue} {self.subscriptions}\r\n".encode())
         self.flush()
+        self.await_interest()
         return self
+
+    def await_interest(self):
+        """Waits until all servers know the subscriptions. One server knows them at once."""
 
     def publish(self, subject, payload=b"", reply="", headers=()):
         block = "".join(f"{name}: {value}\r\n" for name, value in headers)

@@ -1,6 +1,6 @@
 """Runs the MQTT tests in cases/, side by side: those for MQTT 3.1.1 on nats-server and on nats-rs, those for MQTT 5 on nats-rs.
 
-    NATS_RS_BIN=… NATS_SERVER=… NODE=… NPM=… tests/mqtt/run.py [--side SERVER] [--jobs COUNT] [PART_OF_A_NAME]...
+    NATS_RS_BIN=… NATS_SERVER=… NODE=… NPM=… tests/mqtt/run.py [--side SERVER] [--cluster] [--jobs COUNT] [PART_OF_A_NAME]...
 
 A test that fails on nats-server is a fault of the test, and fails the run too.
 """
@@ -18,18 +18,21 @@ sys.dont_write_bytecode = True
 
 from broker import GO, OURS, command  # noqa: E402
 from scene import CASES, Scene  # noqa: E402
+from three_servers import NeedsOneServer  # noqa: E402
 
 LOG_LINES = 12
 
 
-def run(case, is_verbose):
-    """Runs a test, and returns whether it has passed."""
+def run(case, is_verbose, is_clustered=False):
+    """Runs a test, and returns whether it has passed; `None` if it cannot run in a cluster."""
     begin, report = time.monotonic(), ""
-    with Scene(case.side) as scene:
+    with Scene(case.side, is_clustered) as scene:
         try:
             case.function(scene, *case.arguments)
             for broker in scene.brokers:
                 assert "panic" not in broker.log(), "the server logs a panic"
+        except NeedsOneServer:
+            return None
         except Exception:
             report = "\n" + traceback.format_exc(limit=-6)
             for broker in scene.brokers:
@@ -51,13 +54,14 @@ def passes_on_nats_server(case):
 def main():
     parser = argparse.ArgumentParser(description="Runs the MQTT tests on nats-server and on nats-rs.")
     parser.add_argument("--side", choices=[GO, OURS], help="only this server")
+    parser.add_argument("--cluster", action="store_true", help="on three nats-rs servers, each client on the next one")
     parser.add_argument("--jobs", type=int, default=8, help="tests at the same time")
     parser.add_argument("--verbose", action="store_true", help="also list the tests that pass")
     parser.add_argument("names", nargs="*", metavar="NAME", help="only tests whose names contain this")
     asked = parser.parse_args()
     for path in sorted(pathlib.Path(__file__).with_name("cases").glob("*.py")):
         importlib.import_module(f"cases.{path.stem}")
-    cases = [case for case in CASES if asked.side in (None, case.side)]
+    cases = [case for case in CASES if (OURS if asked.cluster else asked.side) in (None, case.side)]
     cases = [case for case in cases if any(name in case.name for name in asked.names or [""])]
     if not cases:
         parser.error("there is no such test")
@@ -66,10 +70,11 @@ def main():
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     with concurrent.futures.ThreadPoolExecutor(asked.jobs) as pool:
-        failures = [case for case, passed in zip(cases, pool.map(lambda case: run(case, asked.verbose), cases)) if not passed]
+        outcomes = list(pool.map(lambda case: run(case, asked.verbose, asked.cluster), cases))
+    failures = [case for case, passed in zip(cases, outcomes) if passed is False]
     failed = sum(not passes_on_nats_server(case) for case in failures)
     counts = ", ".join(f"{sum(case.side == side for case in cases)} on {side}" for side in (GO, OURS))
-    print(f"MQTT tests: {counts}; {failed} failed")
+    print(f"MQTT tests: {counts}; {failed} failed" + (f", {outcomes.count(None)} need one server" * asked.cluster))
     sys.exit(failed > 0)
 
 

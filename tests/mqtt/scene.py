@@ -7,6 +7,7 @@ import socket
 import tempfile
 
 from broker import GO, HOST, OURS, Broker
+from three_servers import NeedsOneServer, ThreeServers
 
 
 @dataclasses.dataclass
@@ -49,8 +50,9 @@ def ours_with(*values):
 class Scene(contextlib.ExitStack):
     """The directory, ports, servers and connections of a test. They end with it."""
 
-    def __init__(self, side):
+    def __init__(self, side, is_clustered=False):
         super().__init__()
+        self.is_clustered = is_clustered
         self.side, self.is_ours, self.brokers = side, side == OURS, []
         self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="mqtt-")))
 
@@ -63,6 +65,11 @@ class Scene(contextlib.ExitStack):
 
     def prepare(self, config="", side=None, **parts):
         """Returns a server that has not started."""
+        if self.is_clustered:
+            raise NeedsOneServer
+        return self.add(config, side, **parts)
+
+    def add(self, config, side=None, **parts):
         broker = Broker(self, f"S{len(self.brokers) + 1}", side or self.side)
         self.brokers.append(broker)
         self.callback(broker.kill)
@@ -70,6 +77,8 @@ class Scene(contextlib.ExitStack):
         return broker
 
     def start(self, config="", **parts):
+        if self.is_clustered:
+            return ThreeServers(self, config, **parts)
         broker = self.prepare(config, **parts)
         broker.start()
         return broker
