@@ -8,7 +8,8 @@ use parking_lot::Mutex;
 use server_core::{AccountState, Batch, Receiver, Subscription, SubscriptionRef};
 
 use crate::directory::{Directory, RecordWatch};
-use crate::names::{MESSAGES, RESPONSES, SESSIONS};
+use crate::location::Location;
+use crate::names::{MESSAGES, RESPONSES};
 use crate::offline::OfflineSession;
 use crate::offline_memory::OfflineMemory;
 use crate::service::Server;
@@ -21,12 +22,9 @@ pub(crate) struct AccountSessions {
     pub(crate) server: Arc<Server>,
     pub(crate) state: Arc<AccountState>,
     pub(crate) directory: Arc<Directory>,
-    /// `$JS.API.`, or the same in a domain.
-    pub(crate) api_prefix: String,
-    /// The subject of a session record, without the hash.
-    pub(crate) record_prefix: String,
-    /// Whether the streams are in another domain, so behind a leafnode connection.
-    is_remote: bool,
+    pub(crate) location: Location,
+    /// Whether the streams may be on another server, so that a request or a delivery can be lost with it.
+    pub(crate) may_lose_requests: bool,
     /// Whether the streams are known to exist.
     pub(crate) has_streams: AtomicBool,
     /// Whether the search for sessions that an earlier start has left has begun.
@@ -39,12 +37,8 @@ pub(crate) struct AccountSessions {
 
 impl AccountSessions {
     pub(crate) fn new(server: Arc<Server>, state: Arc<AccountState>) -> Self {
-        let options = server.options();
-        let of_account = options.accounts.default_js_domains.get(&state.name).map(String::as_str);
-        let chosen = of_account.filter(|domain| !domain.is_empty()).or(options.mqtt.jetstream_domain.as_deref());
-        let domain = chosen.or(of_account).or(options.jetstream.domain.as_deref()).unwrap_or_default();
-        let token = |domain: &str| if domain.is_empty() { String::new() } else { format!("{domain}.") };
-        let directory = Arc::new(Directory::new(&server.hash, domain));
+        let location = Location::of(&server, &state.name);
+        let directory = Arc::new(Directory::new(&server.hash, &location.domain));
         let subscriptions = [
             (format!("{RESPONSES}{}.>", server.hash), Receiver::Internal(Arc::<Directory>::clone(&directory))),
             (format!("{RESPONSES}*.SP.*.*"), Receiver::Internal(Arc::new(RecordWatch(Arc::clone(&directory))))),
@@ -54,10 +48,8 @@ impl AccountSessions {
             state.interest.insert(subscription);
         }
         Self {
-            api_prefix: format!("$JS.{}API.", token(chosen.unwrap_or_default())),
-            record_prefix: format!("{SESSIONS}{}", token(domain)),
-            is_remote: !options.jetstream.is_enabled
-                || chosen.is_some_and(|chosen| Some(chosen) != options.jetstream.domain.as_deref()),
+            may_lose_requests: location.is_remote || server.is_clustered(),
+            location,
             server,
             state,
             directory,
@@ -72,7 +64,7 @@ impl AccountSessions {
     /// Whether the leafnode connection to the streams denies a topic, so that no response to storing it would come.
     #[inline]
     pub(crate) fn cannot_store(&self, topic: &[u8]) -> bool {
-        self.is_remote && self.state.interest.is_topic_denied(&[MESSAGES.as_bytes(), topic].concat())
+        self.location.is_remote && self.state.interest.is_topic_denied(&[MESSAGES.as_bytes(), topic].concat())
     }
 
     pub(crate) fn sweep(self: &Arc<Self>, batch: &mut Batch) {

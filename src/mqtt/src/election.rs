@@ -1,11 +1,15 @@
-//! [`ElectionWait`]: a packet waits while the stream that must store it has no leader.
+//! What a session knows of the leaders of the streams. [`ElectionWait`] lets a packet wait while its stream has none, and
+//! [`Leaders`] notices that they have changed.
 //!
-//! Only a leader subscribes to the subjects of its stream. A message that is published without one is lost, later messages
-//! overtake it, and its client is disconnected after `js_api_timeout`.
+//! Only a leader subscribes to the subjects of its stream. A message that is published without one, or to one that has failed,
+//! is lost. No later message may overtake it.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
 use clock::Moment;
+use server_core::Matches;
+use subject::Shard;
 
 use crate::account_sessions::AccountSessions;
 use crate::codec::{AckKind, Packet, Qos};
@@ -29,7 +33,7 @@ impl ElectionWait {
     #[inline]
     pub(crate) fn check(&mut self, packet: &Packet<'_>, account: &AccountSessions, now: Moment) -> Option<Moment> {
         let subjects = subjects_of(packet);
-        if subjects.is_empty() || !account.server.is_clustered() {
+        if subjects.is_empty() || !account.may_lose_requests {
             return None;
         }
         if subjects.iter().all(|subject| account.state.interest.has_interest(subject.as_bytes())) {
@@ -38,6 +42,52 @@ impl ElectionWait {
         }
         (now < *self.0.get_or_insert(now) + WAIT_MAX).then(|| now + PAUSE)
     }
+}
+
+/// The receivers that the subjects of the streams had when the oldest request without a response was sent.
+#[derive(Debug, Default)]
+pub(crate) struct Leaders {
+    /// Changes with any interest below `$MQTT`, and is cheap to read.
+    generation: Option<u64>,
+    receivers: u64,
+}
+
+impl Leaders {
+    /// Notes the leaders, before a request that follows no other.
+    #[inline]
+    pub(crate) fn note(&mut self, account: &AccountSessions) {
+        if self.may_have_changed(account) {
+            (self.generation, self.receivers) = (Some(generation(account)), receivers(account));
+        }
+    }
+
+    /// `false` if a request would go the same way as those since [`Self::note`].
+    #[inline]
+    pub(crate) fn may_have_changed(&self, account: &AccountSessions) -> bool {
+        account.may_lose_requests && self.generation != Some(generation(account))
+    }
+
+    /// Whether the subjects have other receivers than at the last look.
+    pub(crate) fn have_changed(&mut self, account: &AccountSessions) -> bool {
+        let now = receivers(account);
+        std::mem::replace(&mut self.receivers, now) != now
+    }
+}
+
+fn generation(account: &AccountSessions) -> u64 {
+    account.state.interest.generation(Shard::of(OF_MESSAGES))
+}
+
+fn receivers(account: &AccountSessions) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    for subject in [OF_MESSAGES, OF_RETAINED, OF_UNRELEASED, OF_RELEASES] {
+        let mut matches = Matches::default();
+        account.state.interest.matches(subject.as_bytes(), &mut matches);
+        let mut receivers: Vec<_> = matches.receivers().collect();
+        receivers.sort_unstable();
+        receivers.hash(&mut hasher);
+    }
+    hasher.finish()
 }
 
 /// Returns a subject of each stream that a packet is stored in.

@@ -24,7 +24,7 @@ pub(crate) enum Mail {
     StoredElsewhere(u64),
     /// The delivery with this acknowledgement subject needs no acknowledgement from the client.
     Settled(Box<[u8]>),
-    /// A delivery has begun to wait.
+    /// A delivery has begun to wait, or is missing.
     Held,
     /// The PUBREL with this packet ID is stored.
     Release(u16),

@@ -4,7 +4,7 @@
 
 pub(crate) use account::mqtt_subjects::{
     MESSAGE_DELIVERIES, MESSAGES, MESSAGES_STREAM, OUT, RELEASE_DELIVERIES, RESERVED, RESPONSES, RETAINED, SESSIONS,
-    UNRELEASED,
+    SHARE_PREFIX, UNRELEASED,
 };
 
 pub(crate) const SESSIONS_STREAM: &str = "$MQTT_sess";
@@ -41,6 +41,12 @@ pub(crate) mod header {
     pub(crate) const RETAINED_SOURCE: &str = "Nmqtt-RSource";
     /// The message was published with RETAIN.
     pub(crate) const RETAIN: &str = "Nmqtt-Retain";
+    /// The cluster of the server that has stored a retained message.
+    pub(crate) const RETAINED_CLUSTER: &str = "Nmqtt-RCluster";
+    /// Servers add it to a message that passes a service import.
+    pub(crate) const REQUEST_INFO: &str = "Nats-Request-Info";
+    /// Of a will that waits: the sequence of its session's record, its time, QoS, expiry interval and user.
+    pub(crate) const WILL: &str = "Nmqtt-Will";
     /// The session hash of the publisher, for No Local.
     pub(crate) const FROM: &str = "Nmqtt-From";
     /// Of a PUBREL: the acknowledgement subject of its message.

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use account::{DenyReason, Grant, Renewal};
 use clock::{Moment, Timestamp};
 use parking_lot::Mutex;
 use server_core::{Batch, Owner};
@@ -13,12 +14,13 @@ use crate::account_sessions::AccountSessions;
 use crate::codec::{Qos, Version};
 use crate::directory::SavedSessionState;
 use crate::mailbox::{Mail, Reader};
-use crate::offline_memory::Reservation;
+use crate::offline_memory::{Kept, Reservation};
 use crate::properties;
 use crate::publication::Publication;
-use crate::requests::{Purpose, Requests};
+use crate::requests::{Error, Purpose, Requests};
 use crate::stored::publications::{Publications, Receipt};
 use crate::stored::record::Record;
+use crate::stored::will::StoredWill;
 use crate::stored::{Failure, StoredSession};
 
 /// The message that is published when a connection ends without DISCONNECT.
@@ -33,6 +35,8 @@ pub(crate) struct Will {
     pub(crate) payload: Vec<u8>,
     /// Only a will that can outlive its connection has one.
     pub(crate) reservation: Option<Box<Reservation>>,
+    /// The login of its client, if it can outlive the connection. After a restart, only the user's name is known.
+    pub(crate) grant: Option<Box<Grant>>,
 }
 
 /// About what a session without a connection takes beside its will and its client ID.
@@ -43,6 +47,67 @@ impl Will {
     pub(crate) fn len_bytes(&self, client_id: &str) -> usize {
         SESSION_BYTES + client_id.len() + self.subject.capacity() + self.lines.capacity() + self.payload.capacity()
     }
+
+    /// Whether its user still exists and may publish it. A JWT that has only expired meanwhile withdraws nothing.
+    fn is_permitted(&self, account: &AccountSessions, user: &str, now: Timestamp) -> bool {
+        let view = account.server.published.view();
+        let Some(grant) = &self.grant else {
+            return self.reservation.is_none() || view.authenticator.may_still_publish(user, &self.subject);
+        };
+        match view.authenticator.renew_jwt(grant, now).unwrap_or_else(|| view.authenticator.renew(grant)) {
+            Renewal::Stays(grant) => grant.permissions.client_may_publish(&self.subject),
+            Renewal::Denied(reason) => reason == DenyReason::UserExpired,
+            Renewal::Moved => false,
+        }
+    }
+
+    fn message(&self) -> Publication<'_> {
+        let Self { subject, qos, is_retained, lines, payload, .. } = self;
+        Publication { subject, qos: *qos, is_retained: *is_retained, lines, payload }
+    }
+}
+
+/// For how many times `ack_wait` an offline session keeps its claims. They count towards `max_ack_pending` of their group, so
+/// members that never return would stop it.
+const CLAIM_ACK_WAITS: u32 = 10;
+
+/// The deliveries of shared subscriptions that an offline session keeps from the other members.
+#[derive(Debug)]
+pub(crate) struct Claims {
+    subjects: Vec<Box<[u8]>>,
+    renew_at: Moment,
+    until: Moment,
+    /// Whether the session ends then, and its messages with it.
+    ends_session: bool,
+}
+
+impl Claims {
+    /// The claims with these acknowledgement subjects, of a session that ends after `lifetime`.
+    pub(crate) fn new(subjects: Vec<Box<[u8]>>, lifetime: Duration, ack_wait: Duration, now: Moment) -> Option<Self> {
+        let longest = ack_wait.saturating_mul(CLAIM_ACK_WAITS);
+        let (until, ends_session) = (now + lifetime.min(longest), lifetime <= longest);
+        (!subjects.is_empty()).then_some(Self { subjects, renew_at: now, until, ends_session })
+    }
+
+    /// Does what is due; `true` if they have ended.
+    fn advance(&mut self, batch: &mut Batch, requests: &Requests) -> bool {
+        let now = batch.now.mono;
+        if self.until <= now && self.ends_session {
+            self.subjects.iter().for_each(|subject| requests.acknowledge(batch, subject, None, b""));
+        } else if self.renew_at <= now {
+            requests.renew_claims(batch, &self.subjects);
+            self.renew_at = now + requests.account.server.claim_pause();
+        }
+        self.until <= now
+    }
+}
+
+/// The check before a will that its client has not connected to another server, which this one may have missed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum HolderCheck {
+    None,
+    Due,
+    Running,
 }
 
 /// What happens to the stored session when its requests have ended.
@@ -55,6 +120,10 @@ pub(crate) enum Duty {
     },
     /// Delete it if the loaded record still has this sequence.
     Expire(u64),
+    /// Keep the will of an earlier start if the loaded record still has this sequence.
+    Restore(u64),
+    /// Restore the loaded will, and load the next one. Then survey the records up to this sequence.
+    SurveyWills(u64),
     /// Note when the loaded record expires, and load the next one up to this sequence.
     Survey(u64),
 }
@@ -68,6 +137,9 @@ pub(crate) struct Offline {
     pub(crate) publications: Publications,
     /// Mapped and permitted already.
     pub(crate) will: Option<(Moment, Box<Will>)>,
+    pub(crate) is_will_stored: bool,
+    pub(crate) claims: Option<Claims>,
+    pub(crate) holder_check: HolderCheck,
     pub(crate) duty: Duty,
     pub(crate) saved_state: SavedSessionState,
 }
@@ -93,10 +165,35 @@ impl OfflineSession {
         }
     }
 
-    /// Looks for sessions up to the sequence `last` whose removal an earlier start has not finished.
+    /// Continues the delay of a will that an earlier start has stored, unless its client is here again.
+    fn restore(batch: &mut Batch, account: &Arc<AccountSessions>, hash: &str, stored: &StoredWill<'_>) {
+        let Publication { subject, qos, is_retained, lines, payload } = stored.message;
+        let mut will = Box::new(Will {
+            subject: subject.to_vec(),
+            qos,
+            is_retained,
+            lines: lines.to_vec(),
+            expiry_seconds: stored.expiry_seconds,
+            delay: stored.due.since(batch.now.wall).min(Duration::from_secs(u32::MAX.into())),
+            payload: payload.to_vec(),
+            reservation: None,
+            grant: None,
+        });
+        will.reservation = Reservation::new(account, Kept::DelayedWill, will.len_bytes(""));
+        let mut offline = Offline::new(batch, account, hash, Duty::Restore(stored.record_seq));
+        if will.reservation.is_some() && account.directory.claim_if_free(hash, &offline.stored.requests.mailbox) {
+            offline.publications = Publications::new(Version::V5, stored.user);
+            (offline.will, offline.is_will_stored) = (Some((batch.now.mono + will.delay, will)), true);
+            offline.holder_check = if account.may_lose_requests { HolderCheck::Due } else { HolderCheck::None };
+            offline.stored.load_record();
+            Self::start(batch, offline);
+        }
+    }
+
+    /// Looks for the wills of an earlier start, and for sessions up to the sequence `last` whose removal it has not finished.
     pub(crate) fn survey(batch: &mut Batch, account: &Arc<AccountSessions>, last: u64) {
-        let mut offline = Offline::new(batch, account, "", Duty::Survey(last));
-        offline.stored.load_next_record(1);
+        let mut offline = Offline::new(batch, account, "", Duty::SurveyWills(last));
+        offline.stored.load_next_will(1);
         Self::start(batch, offline);
     }
 }
@@ -118,7 +215,16 @@ impl Offline {
     fn new(batch: &mut Batch, account: &Arc<AccountSessions>, hash: &str, duty: Duty) -> Self {
         let stored = StoredSession::new(Requests::new(batch, Arc::clone(account), Reader::Unknown), hash.to_owned());
         let publications = Publications::new(Version::V3, "");
-        Self { stored, publications, will: None, duty, saved_state: SavedSessionState::default() }
+        Self {
+            stored,
+            publications,
+            will: None,
+            is_will_stored: false,
+            claims: None,
+            holder_check: HolderCheck::None,
+            duty,
+            saved_state: SavedSessionState::default(),
+        }
     }
 
     /// Does what is due; `true` if nothing is left.
@@ -128,10 +234,23 @@ impl Offline {
             self.report(failure);
         }
         let now = batch.now.mono;
-        let overdue = [self.stored.check_deadline(now), self.publications.check_deadline(now, &self.stored.requests)];
+        let overdue = [self.stored.check_deadline(now), self.publications.check_deadline(batch, &self.stored.requests)];
         overdue.into_iter().for_each(|result| self.report(result.err()));
-        if let Some((_, will)) = self.will.take_if(|(at, _)| *at <= now) {
-            self.publish_will(batch, *will);
+        if self.stored.is_superseded() {
+            // The new connection may have published already, and the will must not follow that.
+            (self.will, self.duty, self.saved_state) = (None, Duty::None, SavedSessionState::default());
+            self.claims = None;
+            self.publications.end_repeats();
+            self.stored.abandon();
+        }
+        self.claims.take_if(|claims| claims.advance(batch, &self.stored.requests));
+        if !matches!(self.duty, Duty::Restore(_)) && (self.holder_check == HolderCheck::None || self.stored.is_idle()) {
+            if self.holder_check == HolderCheck::Due && self.will.as_ref().is_some_and(|(at, _)| *at <= now) {
+                self.holder_check = HolderCheck::Running;
+                self.stored.check_holder();
+            } else if let Some((_, will)) = self.will.take_if(|(at, _)| *at <= now) {
+                self.publish_will(batch, *will);
+            }
         }
         self.publications.write_receipts(&mut Vec::new(), |_| {});
         if self.stored.is_idle() && self.publications.is_empty() {
@@ -143,34 +262,42 @@ impl Offline {
                 }
                 Duty::Close { is_changed } => self.close(batch, is_changed),
                 Duty::Expire(seq) => self.expire(seq),
+                Duty::Restore(seq) => self.restore(batch, seq),
+                Duty::SurveyWills(last) => self.survey_wills(batch, last),
                 Duty::Survey(last) => self.survey(batch, last),
+            }
+            if self.stored.is_idle() {
+                self.store_will(batch);
             }
         }
         self.stored.advance(batch);
-        self.stored.is_idle() && self.publications.is_empty() && self.will.is_none()
+        self.stored.is_idle() && self.publications.is_empty() && self.will.is_none() && self.claims.is_none()
     }
 
     fn handle_mail(&mut self, batch: &mut Batch, mail: Mail) -> Option<Failure> {
         match mail {
             Mail::Response(response) if response.tag.0 == Purpose::Step => {
-                return self.stored.handle_response(&response).err();
+                let failure = self.stored.handle_response(&response, batch.now.mono).err();
+                return failure.filter(|failure| !matches!(failure.source, Error::Conflict));
             }
             Mail::Response(response) => {
                 return Some(self.publications.handle_response(batch, &self.stored.requests, &response)?.failure);
             }
-            Mail::TakenOver { is_clean } => self.end_will_delay(is_clean, batch.now.mono),
-            Mail::StoredElsewhere(seq) if seq > self.stored.seq => {
-                self.end_will_delay(false, batch.now.mono);
-                (self.duty, self.saved_state) = (Duty::None, SavedSessionState::default());
-            }
+            Mail::TakenOver { is_clean } => self.handle_takeover(is_clean, batch.now.mono),
+            Mail::StoredElsewhere(seq) => self.stored.note_stored_elsewhere(seq),
             Mail::Settled(subject) => self.stored.requests.acknowledge(batch, &subject, None, b""),
-            Mail::StoredElsewhere(_) | Mail::Granted | Mail::Held | Mail::Release(_) => {}
+            Mail::Granted | Mail::Held | Mail::Release(_) => {}
         }
         None
     }
 
-    /// A client that returns to its session cancels a delayed will; one that discards the session causes it.
-    pub(crate) fn end_will_delay(&mut self, is_clean: bool, now: Moment) {
+    /// A client that returns to its session cancels a delayed will, and takes the claims over. One that discards the session
+    /// causes the will.
+    pub(crate) fn handle_takeover(&mut self, is_clean: bool, now: Moment) {
+        if let Some(claims) = &mut self.claims {
+            claims.ends_session = is_clean || (claims.ends_session && claims.until <= now);
+            claims.until = now;
+        }
         self.will = self.will.take().filter(|(at, _)| is_clean || *at <= now).map(|(_, will)| (now, will));
     }
 
@@ -184,13 +311,57 @@ impl Offline {
     }
 
     fn publish_will(&mut self, batch: &mut Batch, mut will: Will) {
+        if !will.is_permitted(&self.stored.requests.account, self.publications.user(), batch.now.wall) {
+            return;
+        }
         properties::add_expiry(&mut will.lines, will.expiry_seconds, batch.now.wall);
-        let Will { subject, qos, is_retained, lines, payload, .. } = &will;
-        let message = Publication { subject, qos: *qos, is_retained: *is_retained, lines, payload };
+        let message @ Publication { subject, payload, .. } = will.message();
         if !self.stored.requests.account.cannot_store(subject) {
             self.publications.store(batch, &self.stored, &message, Receipt::None, None);
         }
         self.stored.requests.announce(batch, subject, |out| message.write_live(out), payload);
+    }
+
+    /// Stores a will that waits, and removes one that has ended. The record must have its final sequence.
+    fn store_will(&mut self, batch: &Batch) {
+        let (account, now) = (&self.stored.requests.account, batch.now);
+        match &self.will {
+            Some((at, will)) if !self.is_will_stored && *at > now.mono && !account.cannot_store(&will.subject) => {
+                let (record_seq, due, user) =
+                    (self.stored.seq, now.wall + at.since(now.mono), self.publications.user());
+                let (message, expiry_seconds) = (will.message(), will.expiry_seconds);
+                self.stored.replace_will(Some(&StoredWill { message, record_seq, due, expiry_seconds, user }));
+                self.is_will_stored = true;
+            }
+            None if self.is_will_stored => {
+                self.stored.replace_will(None);
+                self.is_will_stored = false;
+            }
+            Some(_) | None => {}
+        }
+    }
+
+    fn restore(&mut self, batch: &Batch, seq: u64) {
+        let message = self.stored.take_findings().message.filter(|message| message.seq == seq);
+        let Some(record) = message.and_then(|message| Record::read(&message.data).ok()) else {
+            self.will = None;
+            return;
+        };
+        self.stored.seq = seq;
+        let left = time_left(&record, &self.stored.requests.account, batch.now.wall);
+        self.saved_state.expiry = left.map(|left| (batch.now.mono + left, seq));
+    }
+
+    fn survey_wills(&mut self, batch: &mut Batch, last: u64) {
+        let Some(message) = self.stored.take_findings().message else {
+            self.duty = Duty::Survey(last);
+            return self.stored.load_next_record(1);
+        };
+        if let Some((hash, will)) = StoredWill::read(&message) {
+            OfflineSession::restore(batch, &self.stored.requests.account, hash, &will);
+        }
+        self.stored.load_next_will(message.seq + 1);
+        self.duty = Duty::SurveyWills(last);
     }
 
     fn close(&mut self, batch: &Batch, is_changed: bool) {
@@ -224,7 +395,7 @@ impl Offline {
         let account = &self.stored.requests.account;
         if let Ok(record) = Record::read(&message.data)
             && let Some(left) = time_left(&record, account, batch.now.wall)
-            && let Some(hash) = message.subject.strip_prefix(&account.record_prefix)
+            && let Some(hash) = message.subject.strip_prefix(&account.location.record_prefix)
         {
             account.directory.note_expiry(hash, (batch.now.mono + left, message.seq));
         }

@@ -53,20 +53,34 @@ impl Publication<'_> {
     }
 
     /// For the consumers of subscriptions. `released` is its sequence among the unreleased messages, which keeps a
-    /// repeated release from storing it twice.
-    pub(crate) fn write_stored(&self, out: &mut Vec<u8>, from: Option<&str>, released: Option<u64>, now: Timestamp) {
+    /// repeated release from storing it twice, and the domain of that sequence: the message also reaches the streams of
+    /// other domains, which have the same sequences.
+    pub(crate) fn write_stored(
+        &self,
+        out: &mut Vec<u8>,
+        from: Option<&str>,
+        released: Option<(u64, &str)>,
+        now: Timestamp,
+    ) {
         self.begin(out);
         if let Some(hash) = from {
             add(out, header::FROM, hash.as_bytes());
         }
-        if let Some(seq) = released {
-            add(out, MSG_ID, format!("q2-{seq}").as_bytes());
+        if let Some((seq, domain)) = released {
+            let separator = if domain.is_empty() { "" } else { "-" };
+            add(out, MSG_ID, format!("q2-{seq}{separator}{domain}").as_bytes());
         }
         self.end_stored(out, now);
     }
 
     /// For the stream of retained messages. Without a payload, it marks the retained message as deleted.
-    pub(crate) fn write_retained(&self, out: &mut Vec<u8>, server_hash: &str, user: &str, now: Timestamp) {
+    pub(crate) fn write_retained(
+        &self,
+        out: &mut Vec<u8>,
+        (server_hash, cluster): (&str, Option<&str>),
+        user: &str,
+        now: Timestamp,
+    ) {
         let mut topic = Vec::new();
         topic::from_subject(self.subject, &mut topic);
         out.extend_from_slice(FIRST_LINE);
@@ -76,6 +90,7 @@ impl Publication<'_> {
         add(out, header::RETAINED_ORIGIN, server_hash.as_bytes());
         if !user.is_empty() && !user.contains(char::is_control) {
             add(out, header::RETAINED_SOURCE, user.as_bytes());
+            cluster.iter().for_each(|name| add(out, header::RETAINED_CLUSTER, name.as_bytes()));
         }
         out.extend_from_slice(self.lines);
         self.end_stored(out, now);
@@ -129,6 +144,8 @@ pub(crate) struct Marks<'a> {
     pub(crate) qos: Qos,
     pub(crate) is_retained: bool,
     pub(crate) is_expired: bool,
+    /// Whether it has passed a service import, on this server or another.
+    pub(crate) is_imported: bool,
     /// The session hash of its publisher, if that is noted.
     pub(crate) from: &'a [u8],
     /// The subject of its response topic.
@@ -155,6 +172,7 @@ impl<'a> Marks<'a> {
                 }
                 header::RETAIN => marks.is_retained = true,
                 header::EXPIRES => marks.is_expired = properties::seconds_left(value, now).is_none(),
+                header::REQUEST_INFO => marks.is_imported = true,
                 header::FROM => marks.from = value,
                 header::RESPONSE => marks.response = value,
                 _ => {}

@@ -1,8 +1,9 @@
 //! The requests of a session to JetStream. They are the server's own, so no permission of the client applies.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use jetstream_api::ApiError;
+use jetstream_api::{ApiError, ErrorCode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use server_core::{Batch, Message, publish_all};
@@ -11,6 +12,9 @@ use crate::account_sessions::AccountSessions;
 use crate::mailbox::{Mailbox, Reader};
 use crate::names::RESPONSES;
 use crate::properties::{LINE_END, number};
+
+/// The wait until a request that may have been lost with a leader is sent again.
+pub(crate) const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 
 /// What a request is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,11 +80,23 @@ pub(crate) enum Error {
     Refused(ApiError),
     #[error("JetStream has not responded within js_api_timeout")]
     Timeout,
+    #[error("another server or a user has changed its record")]
+    Conflict,
     #[error("JetStream has responded with the status {0}")]
     Status(u16),
     #[error("JetStream has responded with invalid JSON: {0}")]
     Json(#[from] serde_json::Error),
 }
+
+impl Error {
+    /// Whether a stream that keeps one message for each subject has rejected a second one.
+    pub(crate) fn is_subject_taken(&self) -> bool {
+        matches!(self, Self::Refused(error)
+            if error.is(ErrorCode::StreamStoreFailed) && error.description.contains("per subject"))
+    }
+}
+
+const NO_RESPONDERS: u16 = 503;
 
 impl Response {
     /// The code in the first line of the headers.
@@ -104,9 +120,44 @@ impl Response {
         serde_json::from_slice::<Outcome>(&self.payload)?.error.map_or(Ok(()), |error| Err(Error::Refused(error)))
     }
 
+    /// Whether the response is an error that an election causes, and that ends with it.
+    pub(crate) fn is_temporary_error(&self) -> bool {
+        const CODES: [ErrorCode; 5] = [
+            ErrorCode::ClusterNotAvail,
+            ErrorCode::ClusterNotLeader,
+            ErrorCode::StreamOffline,
+            ErrorCode::ConsumerOffline,
+            ErrorCode::StreamExpectedLastSeqPerSubjectNotReady,
+        ];
+        match self.check() {
+            // The code is also that of errors that stay, such as a subject that cannot be stored.
+            Err(Error::Refused(error)) if error.is(ErrorCode::StreamStoreFailed) => {
+                error.description.contains("leader has stopped")
+            }
+            Err(Error::Refused(error)) => CODES.into_iter().any(|code| error.is(code)),
+            Err(Error::Status(status)) => status == NO_RESPONDERS,
+            Ok(()) | Err(Error::Timeout | Error::Conflict | Error::Json(_)) => false,
+        }
+    }
+
     pub(crate) fn decode<T: DeserializeOwned>(&self) -> Result<T, Error> {
         self.check()?;
         Ok(serde_json::from_slice(&self.payload)?)
+    }
+}
+
+/// A message for JetStream: subject, reply subject, headers, payload and CR LF.
+#[derive(Clone, Debug)]
+pub(crate) struct Request {
+    bytes: Vec<u8>,
+    subject_end: usize,
+    reply_end: usize,
+    header_length: Option<usize>,
+}
+
+impl Request {
+    pub(crate) fn subject(&self) -> &[u8] {
+        &self.bytes[..self.subject_end]
     }
 }
 
@@ -126,7 +177,7 @@ impl Requests {
 
     /// Calls the JetStream API; `request` is the subject after `$JS.API.`.
     pub(crate) fn call(&self, batch: &mut Batch, request: &str, reply: Reply<'_>, body: &[u8]) {
-        self.send(batch, [self.account.api_prefix.as_bytes(), request.as_bytes()], reply, |_| {}, body);
+        self.send(batch, [self.account.location.api_prefix.as_bytes(), request.as_bytes()], reply, |_| {}, body);
     }
 
     /// Deletes a message from a stream.
@@ -140,6 +191,11 @@ impl Requests {
         self.send(batch, [subject, b""], tag.map(|tag| ("MA", tag)), |_| {}, body);
     }
 
+    /// Keeps consumers from giving the deliveries with these acknowledgement subjects to other members of their groups.
+    pub(crate) fn renew_claims(&self, batch: &mut Batch, claimed: &[Box<[u8]>]) {
+        claimed.iter().for_each(|subject| self.acknowledge(batch, subject, None, b"+WPI"));
+    }
+
     /// Publishes to a subject in two parts. `write_headers` appends a header block, or nothing.
     pub(crate) fn send(
         &self,
@@ -149,7 +205,29 @@ impl Requests {
         write_headers: impl FnOnce(&mut Vec<u8>),
         payload: &[u8],
     ) {
-        self.publish(batch, subject, reply, write_headers, payload, true);
+        let request = self.prepare(batch, subject, reply, write_headers, payload);
+        self.publish(batch, &request, true);
+        batch.pool.put(request.bytes);
+    }
+
+    /// As [`Self::send`]. Returns a copy for [`Self::repeat`] if the request can be lost.
+    pub(crate) fn send_repeatable(
+        &self,
+        batch: &mut Batch,
+        subject: [&[u8]; 2],
+        reply: Reply<'_>,
+        write_headers: impl FnOnce(&mut Vec<u8>),
+        payload: &[u8],
+    ) -> Option<Request> {
+        let request = self.prepare(batch, subject, reply, write_headers, payload);
+        self.publish(batch, &request, true);
+        let copy = self.account.may_lose_requests.then(|| request.clone());
+        batch.pool.put(request.bytes);
+        copy
+    }
+
+    pub(crate) fn repeat(&self, batch: &mut Batch, request: &Request) {
+        self.publish(batch, request, true);
     }
 
     /// Publishes to a subject that a client has chosen, so that JetStream and the system account do not obey it.
@@ -160,18 +238,20 @@ impl Requests {
         write_headers: impl FnOnce(&mut Vec<u8>),
         payload: &[u8],
     ) {
-        self.publish(batch, [subject, b""], None, write_headers, payload, false);
+        let message = self.prepare(batch, [subject, b""], None, write_headers, payload);
+        self.publish(batch, &message, false);
+        batch.pool.put(message.bytes);
     }
 
-    fn publish(
+    #[inline]
+    fn prepare(
         &self,
         batch: &mut Batch,
         subject: [&[u8]; 2],
         reply: Reply<'_>,
         write_headers: impl FnOnce(&mut Vec<u8>),
         payload: &[u8],
-        is_request: bool,
-    ) {
+    ) -> Request {
         let server = &self.account.server;
         let mut bytes = batch.pool.take();
         subject.iter().for_each(|part| bytes.extend_from_slice(part));
@@ -190,11 +270,15 @@ impl Requests {
         let header_length = Some(bytes.len() - reply_end).filter(|length| *length > 0);
         bytes.extend_from_slice(payload);
         bytes.extend_from_slice(LINE_END);
+        Request { bytes, subject_end, reply_end, header_length }
+    }
+
+    fn publish(&self, batch: &mut Batch, request: &Request, is_request: bool) {
+        let &Request { ref bytes, subject_end, reply_end, header_length } = request;
         let message =
             Message::checked(&bytes[..subject_end], &bytes[subject_end..reply_end], header_length, &bytes[reply_end..]);
-        let (published, messages) = (&server.published, message.into_iter().zip([is_request]));
+        let (published, messages) = (&self.account.server.published, message.into_iter().zip([is_request]));
         publish_all(batch, &published.counters, &published.view(), &self.account.state, messages);
-        batch.pool.put(bytes);
     }
 }
 

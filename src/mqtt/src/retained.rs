@@ -22,7 +22,7 @@ use crate::codec::Qos;
 use crate::names::{RETAINED, RETAINED_STREAM, header};
 use crate::outgoing::{Item, Outgoing, Rule};
 use crate::properties::number;
-use crate::requests::{Error, Purpose, Requests, Response, Tag};
+use crate::requests::{Error, Purpose, REPEAT_PAUSE, Requests, Response, Tag};
 
 const PAGE_MESSAGES_MAX: usize = 1024;
 const PAGE_BYTES_MAX: usize = 256 * 1024;
@@ -77,6 +77,8 @@ pub(crate) struct RetainedScans {
     page: VecDeque<Retained>,
     /// With its deadline.
     request: Option<(Request, Moment)>,
+    /// When it is sent again, and its body, if it can be lost.
+    repeat: Option<(Moment, String)>,
     number: u64,
     not_before: Option<Moment>,
     /// The last sequence of the leader, and until when the replica may take to reach it.
@@ -95,7 +97,8 @@ impl RetainedScans {
     }
 
     pub(crate) fn deadline(&self) -> Option<Moment> {
-        self.request.map(|(_, at)| at).or(self.not_before)
+        let repeat_at = self.repeat.as_ref().map(|(at, _)| *at);
+        self.request.map(|(_, at)| repeat_at.map_or(at, |repeat_at| repeat_at.min(at))).or(self.not_before)
     }
 
     pub(crate) fn start(&mut self, rule: Arc<Rule>) {
@@ -131,8 +134,16 @@ impl RetainedScans {
         error
     }
 
-    pub(crate) fn check_deadline(&mut self, now: Moment) -> Result<(), Error> {
-        if self.request.is_some_and(|(_, at)| at <= now) { Err(self.abandon(Error::Timeout)) } else { Ok(()) }
+    /// Repeats a request that may have been lost, and ends all scans if its response is overdue.
+    pub(crate) fn check_deadline(&mut self, batch: &mut Batch, requests: &Requests) -> Result<(), Error> {
+        let (Some((request, deadline)), now) = (self.request, batch.now.mono) else { return Ok(()) };
+        if deadline <= now {
+            return Err(self.abandon(Error::Timeout));
+        }
+        if let Some((_, body)) = self.repeat.take_if(|(at, _)| *at <= now) {
+            self.call(batch, requests, request, body);
+        }
+        Ok(())
     }
 
     /// Sends what the client takes, and requests more.
@@ -183,9 +194,14 @@ impl RetainedScans {
     fn send(&mut self, batch: &mut Batch, requests: &Requests, request: Request, body: &serde_json::Value) {
         self.number += 1;
         self.request = Some((request, batch.now.mono + requests.account.server.timeout));
+        self.call(batch, requests, request, body.to_string());
+    }
+
+    fn call(&mut self, batch: &mut Batch, requests: &Requests, request: Request, body: String) {
         let reply = Some(("MG", Tag(Purpose::Page, self.number)));
         let verb = if request == Request::LeaderSequence { "STREAM.MSG.GET" } else { "DIRECT.GET" };
-        requests.call(batch, &format!("{verb}.{RETAINED_STREAM}"), reply, body.to_string().as_bytes());
+        requests.call(batch, &format!("{verb}.{RETAINED_STREAM}"), reply, body.as_bytes());
+        self.repeat = requests.account.may_lose_requests.then(|| (batch.now.mono + REPEAT_PAUSE, body));
     }
 
     /// Takes a message or the end of a page. After an error, all scans have ended.
@@ -205,6 +221,9 @@ impl RetainedScans {
         let headers = HeaderBlock::new(&response.headers);
         let (status, seq) = (response.status(), headers.appended(SEQUENCE).and_then(number::<u64>));
         if !matches!(status, Some(END_OF_BATCH | NOT_FOUND)) && seq.is_none() {
+            if self.repeat.is_some() && response.is_temporary_error() {
+                return Ok(());
+            }
             return Err(self.abandon(response.check().err().unwrap_or(Error::Status(status.unwrap_or_default()))));
         }
         if request == Request::LastSequence {
@@ -219,8 +238,10 @@ impl RetainedScans {
         }
         let Some(scan) = self.scans.front_mut() else { return Ok(()) };
         if let Some(seq) = seq {
-            scan.next_seq = seq.saturating_add(1);
-            if scan.last_seq.is_some_and(|last| seq <= last) && self.page.len() < PAGE_MESSAGES_MAX {
+            // A repeated request returns messages a second time.
+            let is_new = seq >= scan.next_seq;
+            scan.next_seq = scan.next_seq.max(seq.saturating_add(1));
+            if is_new && scan.last_seq.is_some_and(|last| seq <= last) && self.page.len() < PAGE_MESSAGES_MAX {
                 self.page.extend(read(response, requests));
             }
             return Ok(());
@@ -248,20 +269,24 @@ struct Legacy {
 fn read(response: Response, requests: &Requests) -> Option<Retained> {
     let Response { headers, mut payload, .. } = response;
     let subject = HeaderBlock::new(&headers).appended(SUBJECT)?.strip_prefix(RETAINED.as_bytes())?.to_vec();
-    let (mut flags, mut origin, mut user) = (None, None, None);
+    let (mut flags, mut origin, mut cluster, mut user) = (None, None, None, None);
     for (name, value) in HeaderBlock::new(&headers).fields() {
         match std::str::from_utf8(name).unwrap_or_default() {
             header::RETAINED_FLAGS => flags = std::str::from_utf8(value).ok(),
             header::RETAINED_ORIGIN => origin = Some(value),
+            header::RETAINED_CLUSTER => cluster = std::str::from_utf8(value).ok(),
             header::RETAINED_SOURCE => user = std::str::from_utf8(value).ok(),
             _ => {}
         }
     }
     let server = &requests.account.server;
-    if let Some(user) = user.filter(|_| origin == Some(server.hash.as_bytes())) {
+    let view = server.published.view();
+    // The servers of a cluster have the same users; a leafnode or another cluster may have others under the same names.
+    let knows_user = origin == Some(server.hash.as_bytes()) || (cluster.is_some() && cluster == view.cluster());
+    if let Some(user) = user.filter(|_| knows_user) {
         // A certificate is published for the topic of its birth message.
         let published = subject.strip_prefix(crate::sparkplug::CERTIFICATES).unwrap_or(&subject);
-        server.published.view().authenticator.may_still_publish(user, published).then_some(())?;
+        view.authenticator.may_still_publish(user, published).then_some(())?;
     }
     let flags = match flags {
         Some(flags) => u8::from_str_radix(flags, 16).ok()?,

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use server_core::{AccountState, Batch, Published};
 
 use crate::account_sessions::AccountSessions;
+use crate::location::Location;
 use crate::offline_memory::OfflineMemory;
 
 /// Lines that may wait for the log; more are dropped.
@@ -88,7 +89,10 @@ impl Mqtt {
     pub(crate) fn account(&self, state: &Arc<AccountState>) -> (Arc<AccountSessions>, bool) {
         let mut accounts = self.accounts.lock();
         // An account that was removed and added again has another state.
-        if let Some(known) = accounts.get(&state.name).filter(|known| Arc::ptr_eq(&known.state, state)) {
+        if let Some(known) = accounts.get(&state.name).filter(|known| Arc::ptr_eq(&known.state, state))
+            // A reload of its mappings applies when it has no sessions.
+            && (Arc::strong_count(known) > 1 || known.location == Location::of(&self.server, &state.name))
+        {
             return (Arc::clone(known), false);
         }
         let new = Arc::new(AccountSessions::new(Arc::clone(&self.server), Arc::clone(state)));
@@ -100,6 +104,11 @@ impl Mqtt {
 impl Server {
     pub(crate) fn options(&self) -> Guard<Arc<Options>> {
         self.options.load()
+    }
+
+    /// How often a session renews its claims on deliveries, so that they never reach `ack_wait`.
+    pub(crate) fn claim_pause(&self) -> Duration {
+        (self.options().mqtt.ack_wait / 3).max(Duration::from_millis(10))
     }
 
     /// Whether this server has routes, so that streams may have replicas that lag.

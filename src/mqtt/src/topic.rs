@@ -1,4 +1,5 @@
 //! Topics as subjects, and back: `/` becomes `.`, `.` becomes `//`, an empty level `/`, `+` becomes `*`, `#` becomes `>`.
+//! A space becomes `/%20`, which no other topic has in its subject: there, a slash is doubled or a whole token.
 //!
 //! Source: NATS documentation, "MQTT": topics and wildcards.
 
@@ -9,9 +10,11 @@ const SUBJECT_BYTES_MAX: usize = 48 * 1024;
 
 const GROUP_BYTES_MAX: usize = 255;
 
+const SPACE: &[u8] = b"/%20";
+
 /// Replaces the content of `subject` with the subject of a topic; `false` if it has none.
 ///
-/// White space would change the meaning of a protocol line, and no stream stores a subject with a control character.
+/// A control character could change the meaning of a protocol line, and no stream stores a subject with one.
 #[inline]
 pub fn to_subject(topic: &str, subject: &mut Vec<u8>) -> bool {
     convert(topic, false, subject)
@@ -29,7 +32,7 @@ pub fn filter_to_subject(filter: &str) -> Option<String> {
 
 /// Whether a shared subscription can have this name, which becomes that of a queue group.
 pub(crate) fn is_group(group: &str) -> bool {
-    group.len() <= GROUP_BYTES_MAX && to_subject(group, &mut Vec::new())
+    group.len() <= GROUP_BYTES_MAX && !group.contains(' ') && to_subject(group, &mut Vec::new())
 }
 
 #[inline]
@@ -42,9 +45,10 @@ fn convert(topic: &str, is_filter: bool, subject: &mut Vec<u8>) -> bool {
             b'/' if is_level_empty => subject.extend_from_slice(b"/."),
             b'/' => subject.push(b'.'),
             b'.' => subject.extend_from_slice(b"//"),
+            b' ' => subject.extend_from_slice(SPACE),
             b'+' if is_filter => subject.push(b'*'),
             b'#' if is_filter => subject.push(b'>'),
-            b'+' | b'#' | 0..=b' ' | 0x7f => return false,
+            b'+' | b'#' | 0..b' ' | 0x7f => return false,
             _ => subject.push(byte),
         }
         is_level_empty = byte == b'/';
@@ -67,6 +71,9 @@ pub fn from_subject(subject: &[u8], topic: &mut Vec<u8>) -> bool {
             token = &token[slash + 1..];
             if let Some(rest) = token.strip_prefix(b"/") {
                 topic.push(b'.');
+                token = rest;
+            } else if let Some(rest) = token.strip_prefix(&SPACE[1..]) {
+                topic.push(b' ');
                 token = rest;
             }
         }
@@ -93,6 +100,7 @@ mod tests {
     fn topics_have_the_subjects_of_nats_server() {
         let pairs =
             [("a/b", "a.b"), ("/a", "/.a"), ("a/", "a./"), ("a//b", "a./.b"), ("/", "/./"), ("a.b/.", "a//b.//")];
+        let pairs = pairs.into_iter().chain([("a b/ ", "a/%20b./%20"), (".%20", "//%20")]);
         for (topic, expected) in pairs {
             let mut subject = Vec::new();
             assert!(to_subject(topic, &mut subject));
@@ -106,8 +114,9 @@ mod tests {
     fn every_short_topic_comes_back_from_its_subject() {
         let (mut subject, mut back) = (Vec::new(), Vec::new());
         for length in 1..=7 {
-            for number in 0..3_usize.pow(length) {
-                let topic: String = (0..length).map(|place| ['a', '/', '.'][number / 3_usize.pow(place) % 3]).collect();
+            for number in 0..4_usize.pow(length) {
+                let topic: String =
+                    (0..length).map(|place| ["%20", "/", ".", " "][number / 4_usize.pow(place) % 4]).collect();
                 assert!(to_subject(&topic, &mut subject) && is_valid_shape(&subject), "{topic}");
                 assert!(from_subject(&subject, &mut back));
                 assert_eq!(back, topic.as_bytes());
@@ -117,7 +126,7 @@ mod tests {
 
     #[test]
     fn nothing_that_ends_a_word_of_the_protocol_enters_a_subject() {
-        for topic in ["", "a b", "a\r\nPUB", "\t", "\x0b", "\x7f", "\0", &".".repeat(30_000)] {
+        for topic in ["", "a\r\nPUB", "\t", "\x0b", "\x7f", "\0", &".".repeat(30_000)] {
             assert!(!to_subject(topic, &mut Vec::new()) && filter_to_subject(topic).is_none(), "{topic:?}");
         }
         assert!(!to_subject("a/+", &mut Vec::new()) && !from_subject(b"a.\xff", &mut Vec::new()));

@@ -1,4 +1,4 @@
-"""The subjects below `$MQTT.` give no access to a topic that is denied, to NATS clients and over leafnodes."""
+"""The subjects below `$MQTT.` give no access to a topic that is denied, to NATS clients, over leafnodes and imports."""
 
 import json
 
@@ -127,3 +127,77 @@ def sessions_on_the_hub_work_beside_denied_topics(scene, rule):
     far.publish("open/up", END, 2)
     same(subscriber.payloads(), [])
     same(hub.nats().stored("$MQTT_rmsgs"), 2)
+
+
+def with_allow_lists(scene, publish, **parts):
+    """The leafnode's user may subscribe to `site.>`, and publish to it and to `publish`."""
+    port, probes = scene.reserve_port(), "probe_INBOX.>"
+    rules = {"publish": {"allow": ["site.>", probes, *publish]}, "subscribe": {"allow": ["site.>", probes]}}
+    hub = scene.start(
+        USERS.replace(json.dumps(DENIED), json.dumps(rules))
+        + f'\nleafnodes {{ listen: "{HOST}:{port}", authorization {{ timeout: 50 }} }}',
+        jetstream='jetstream { store_dir: "@DIR@", domain: hub }',
+    )
+    hub.connect()
+    leaf = scene.start(f'leafnodes {{ remotes: [{{ url: "nats://limited:p@{HOST}:{port}" }}] }}', **parts)
+    await_interest(leaf, hub)
+    return hub, leaf
+
+
+@ours_with("own JetStream", "js_domain")
+def allow_lists_decide_by_the_topic(scene, storage):
+    if storage == "js_domain":
+        hub, leaf = with_allow_lists(scene, ["$JS.hub.API.>", "$JS.ACK.>"], jetstream="", mqtt="js_domain: hub")
+    else:
+        hub, leaf = with_allow_lists(scene, [], jetstream='jetstream { store_dir: "@DIR@", domain: leaf }')
+    subscribers = {hub: hub.connect().subscribe("+/up", 2), leaf: leaf.connect().subscribe("+/down", 2)}
+    for source, target, level in [(leaf, hub, "up"), (hub, leaf, "down")]:
+        await_interest(source, target)
+        publisher = source.connect()
+        for topic, payload, qos in [("other", b"x", 1), ("site", b"1", 1), ("other", b"x", 2), ("site", END, 2)]:
+            publisher.publish(f"{topic}/{level}", payload, qos, retain=True)
+        same(subscribers[target].payloads(), [b"1"])
+    same([message.topic for message in hub.retained("+/up", 1)], ["site/up"])
+
+
+@ours
+def a_leafnode_that_may_not_use_jetstream_does_not_reach_sessions(scene):
+    hub, leaf = with_allow_lists(scene, [], jetstream="")
+    interest = json.dumps(leaf.monitor("/leafz?subs=1"))
+    assert "$MQTT.msgs.>" in interest and "$MQTT.sess." not in interest, interest
+
+
+@ours_with("stream", "service")
+def a_wide_import_takes_each_message_once(scene, kind):
+    ends = f'exports: [{{ {kind}: "*.*.t.x" }}]', f'imports: [{{ {kind}: {{ account: @, subject: "*.*.t.x" }} }}]'
+    of_a, of_b = (ends[0], ends[1].replace("@", "A")) if kind == "stream" else (ends[1].replace("@", "B"), ends[0])
+    broker = scene.start(f"""accounts {{
+        A {{ jetstream: enabled, users: [{{ user: a, password: p }}], {of_a} }}
+        B {{ jetstream: enabled, users: [{{ user: b, password: p }}], {of_b} }}
+    }}""")
+    subscriber = broker.connect(user="b", password="p").subscribe("t/x", 1)
+    listener, publisher = broker.nats(**{"user": "b", "pass": "p"}).subscribe("*.*.t.x"), broker.connect(user="a", password="p")
+    publisher.publish("t/x", b"not imported", 1, retain=True)
+    publisher.publish("a/b/t/x", END, 1)
+    same(listener.receive().subject, "a.b.t.x")
+    subscriber.publish("t/x", END, 1)
+    same(subscriber.payloads(), [])
+
+
+@ours_with("mappings", "default_js_domain")
+def an_account_without_jetstream_uses_that_of_the_hub(scene, way):
+    port, is_mapped = scene.reserve_port(), way == "mappings"
+    hub = scene.start(
+        f'leafnodes {{ listen: "{HOST}:{port}", authorization {{ timeout: 50 }} }}',
+        jetstream=f'jetstream {{ store_dir: "@DIR@", {"domain: hub" if is_mapped else ""} }}',
+    )
+    mappings = 'mappings { "$JS.API.>": "$JS.hub.API.>", "$MQTT.sess.leaf.>": "$MQTT.sess.hub.>" }'
+    leaf = scene.start(
+        f'leafnodes {{ remotes: [{{ url: "nats://{HOST}:{port}" }}] }}\naccounts {{ OWN {{ jetstream: enabled }} }}\n'
+        + (mappings if is_mapped else 'default_js_domain { "$G": "" }'),
+        jetstream='jetstream { store_dir: "@DIR@", domain: leaf }',
+    )
+    hub.connect("c", clean=False).subscribe("t", 1).disconnect()
+    hub.connect().publish("t", b"missed", 1)
+    await_interest(leaf, hub)
+    same(leaf.resume("c").receive().payload, b"missed")

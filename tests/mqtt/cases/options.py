@@ -92,7 +92,8 @@ def max_ack_pending_limits_the_messages_in_flight(scene, qos):
 @both
 def the_subscriptions_of_a_session_share_65535_packet_ids(scene):
     device = scene.start(mqtt="max_ack_pending: 20000").connect()
-    same(device.try_subscribe(("a/#", 1), ("b", 1), ("c", 1), ("d", 0)), [1, 1, 0x80, 0])
+    # nats-rs lets deliveries wait for a packet ID, and needs no limit.
+    same(device.try_subscribe(("a/#", 1), ("b", 1), ("c", 1), ("d", 0)), [1, 1, 1 if scene.is_ours else 0x80, 0])
     device.unsubscribe("b")
     device.subscribe("c", 1)
 

@@ -259,6 +259,66 @@ def a_shared_subscription_delivers_each_message_once_per_group(scene, qos):
         same(int(members[1].receive().payload), number)
 
 
+@ours_with(0, 1)
+def shared_subscriptions_with_one_name_and_different_filters_share_nothing(scene, qos):
+    rules = '{ user: member, password: p, permissions: { subscribe: { allow: ["t app", "t.> app"] } } }'
+    broker = scene.start(f"authorization {{ timeout: 50, users: [{{ user: u }}, {rules}] }}\nno_auth_user: u")
+    filters = ["t/+", "t/a", "t/#"]
+    members = [connect(broker, user="member", password="p").subscribe(f"$share/app/{it}", qos) for it in filters]
+    publisher = connect(broker)
+    for payload in [b"1", b"2", END]:
+        publisher.publish("t/a", payload, qos)
+    same([member.payloads() for member in members], [[b"1", b"2"]] * 3)
+
+
+@ours_with("before", "after")
+def a_filter_with_wildcards_shares_its_messages_with_nats_members(scene, order):
+    broker = scene.start()
+    worker = broker.nats()
+
+    def queues():
+        details = broker.monitor("/connz?subs=detail&mqtt_client=member")["connections"][0]["subscriptions_list_detail"]
+        return [one["qgroup"] for one in details if one["subject"] == "t.*"]
+
+    if order == "before":
+        worker.subscribe("t.*", "workers")
+    connect(broker, "member").subscribe("$share/workers/t/+")
+    same(queues(), ["workers" if order == "before" else "$share/workers/t.*"])
+    worker.subscribe("t.*", "workers")
+    wait_until("both are in one queue group", lambda: queues() == ["workers"])
+
+
+@ours_with("resumes", "starts over", "has no session")
+def a_shared_message_with_qos_2_stays_with_its_member(scene, first_member):
+    """4.8.2."""
+    broker = scene.start(mqtt='ack_wait: "1h"')
+    expiry = 0 if first_member == "has no session" else HOUR
+    first, publisher = connect(broker, "first", session_expiry=expiry).subscribe("$share/g/t", 2), connect(broker)
+    publisher.publish("t", b"claimed", 2)
+    sent = first.expect(PUBLISH)
+    other, admin = connect(broker).subscribe("$share/g/t", 2), broker.nats()
+    first.vanish()
+    if first_member == "resumes":
+        first = resume(broker, "first")
+        again = first.receive()
+        same((again.payload, again.id), (b"claimed", sent.id))
+        first.unsubscribe("$share/g/t")
+    elif first_member == "starts over":
+        connect(broker, "first")
+    wait_until("the message is settled", lambda: admin.stored("$MQTT_msgs") == 0)
+    publisher.publish("t", END, 2)
+    same(other.payloads(), [])
+
+
+@ours
+def a_member_renews_its_claim_on_a_message_with_qos_2(scene):
+    broker = scene.start(mqtt='ack_wait: "300ms"')
+    listener, member = broker.nats().subscribe("$JS.ACK.>"), connect(broker).subscribe("$share/g/t", 2)
+    connect(broker).publish("t", b"claimed", 2)
+    member.expect(PUBLISH)
+    wait_until("the consumer is asked to wait", lambda: listener.receive().payload == b"+WPI")
+
+
 @ours
 def a_shared_subscription_keeps_messages_for_its_sessions(scene):
     broker = scene.start(mqtt='ack_wait: "1s"')
@@ -417,6 +477,16 @@ def connack_has_the_limits_of_the_server(scene):
 
 
 @ours
+def a_packet_of_the_announced_size_does_not_cost_the_connection(scene):
+    device = connect(scene.start("max_payload: 4000"))
+    most = device.connack.properties["maximum_packet_size"]
+    usual = {"content_type": "application/json", "message_expiry": 60, "response_topic": "r", "correlation_data": bytes(16)}
+    for properties, code in [(usual, 0), ({"correlation_data": bytes(1000)}, QUOTA_EXCEEDED)]:
+        size = len(packets.publish("t", b"x" * 200, 1, 1, level=5, **properties)) - 200
+        same(device.publish("t", b"x" * (most - size), 1, **properties).code, code)
+
+
+@ours
 def max_keep_alive_limits_the_keep_alive(scene):
     """3.2.2.3.14."""
     broker = scene.start()
@@ -486,7 +556,7 @@ def acknowledgements_have_reason_codes(scene):
     rules = 'permissions: { publish: { deny: "denied" }, subscribe: { deny: "denied" } }'
     device = connect(scene.start(f"authorization {{ users: [{{ user: u, password: p, {rules} }}] }}\nno_auth_user: u"))
     same([device.publish("denied", b"x", qos).code for qos in (1, 2)], [NOT_AUTHORIZED] * 2)
-    same(device.try_subscribe(("denied", 1), ("a b", 1), ("t", 2)), [NOT_AUTHORIZED, 0x8F, 2])
+    same(device.try_subscribe(("denied", 1), ("a\tb", 1), ("t", 2)), [NOT_AUTHORIZED, 0x8F, 2])
     same(device.unsubscribe("t", "t", "other"), [0, 0x11, 0x11])
     same(device.respond(packets.PUBREL, 99, packets.PUBCOMP).code, 0x92)
 
@@ -553,7 +623,7 @@ def a_bad_packet_gets_disconnect(scene):
         device = broker.open(5)
         device.send(packets.connect("c", 5, **properties))
         assert [packet.code for packet in device.until_closed()] in ([], [MALFORMED], [PROTOCOL_ERROR]), properties
-    same(broker.connack("a b", level=5), 0x85)
+    same(broker.connack("a\tb", level=5), 0x85)
     filters = ["$share/g", "$share//t", "$share/g/", "$share/+/t", "$share/a b/t", "$share/a\r\nb/t"]
     same(connect(broker).try_subscribe(*[(topic, 1) for topic in filters]), [0x8F] * len(filters))
 
@@ -586,6 +656,54 @@ def a_delayed_will_waits_for_the_client_or_the_end_of_its_session(scene):
     connect(broker, will=Will("will", END, properties={"will_delay": 3}), session_expiry=HOUR).vanish()
     assert watcher.payloads() == [] or not is_in_time
     assert time.monotonic() - begin >= 2.9
+
+
+@ours
+def a_delayed_will_outlasts_a_restart(scene):
+    broker = scene.start()
+    admin = broker.nats()
+
+    def vanish(name, delay):
+        properties = {"will_delay": delay, "content_type": "text"}
+        connect(broker, name, will=Will(f"will/{name}", name, qos=1, properties=properties), session_expiry=HOUR).vanish()
+
+    def await_wills(count):
+        wait_until(f"{count} wills are stored", lambda: admin.stored("$MQTT_qos2in") == count)
+
+    connect(broker, "watcher", session_expiry=HOUR).subscribe("will/+", 1).disconnect()
+    vanish("returns", HOUR)
+    await_wills(1)
+    resume(broker, "returns").disconnect()
+    await_wills(0)
+    vanish("cancelled", HOUR)
+    await_wills(1)
+    vanish("due", 2)
+    wait_until("the will is stored or published", lambda: admin.stored("$MQTT_qos2in") == 2 or admin.stored("$MQTT_msgs"))
+    broker.restart(killed=True)
+    watcher, admin = resume(broker, "watcher"), broker.nats()
+    message = watcher.receive()
+    same((message.topic, message.payload, message.qos, message.properties), ("will/due", b"due", 1, {"content_type": "text"}))
+    await_wills(1)
+    resume(broker, "cancelled").publish("will/end", END, 1)
+    assert b"cancelled" not in watcher.payloads()
+
+
+@ours
+def a_delayed_will_ends_with_its_user_or_its_permission(scene):
+    def config(*users):
+        entries = ", ".join(f"{{ user: {user}, password: p }}" for user in users)
+        return f"authorization {{ timeout: 50, users: [{{ user: u }}, {entries}] }}\nno_auth_user: u"
+
+    broker, names = scene.start(config("removed", "denied", "stays")), ["removed", "denied", "stays"]
+    watcher = connect(broker).subscribe("will")
+    for name in names:
+        will = Will("will", END if name == "stays" else name, properties={"will_delay": HOUR})
+        connect(broker, name, user=name, password="p", will=will, session_expiry=HOUR).vanish()
+    broker.reload(config=config('denied, permissions: { publish: { deny: "will" } }', "stays"))
+    # A clean start causes the will at once.
+    for name in names:
+        connect(broker, name)
+    same(watcher.payloads(), [])
 
 
 @ours

@@ -27,7 +27,7 @@ impl Key {
 }
 
 /// FNV-1a, which is the same after a restart.
-fn name_hash(name: &str) -> u64 {
+pub(super) fn name_hash(name: &str) -> u64 {
     name.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }
 
@@ -203,15 +203,30 @@ impl InFlight {
         }
     }
 
+    /// The acknowledgement subjects of the claimed deliveries, oldest first: those of shared subscriptions with QoS 2. The
+    /// client may have their messages, so no other member may get them.
+    ///
+    /// Source: MQTT 5, section 4.8.2.
+    pub(crate) fn claimed(&self) -> Vec<Box<[u8]>> {
+        let deliveries = self.sent.values().filter(|sent| sent.qos == Qos::ExactlyOnce);
+        let mut claimed: Vec<_> = deliveries
+            .filter_map(|sent| sent.delivery.as_ref())
+            .filter(|(key, _)| key.is_shared)
+            .map(|(key, ack)| (key.seq, ack.clone()))
+            .collect();
+        claimed.sort_unstable();
+        claimed.into_iter().map(|(_, ack)| ack).collect()
+    }
+
     /// What the next connection needs to use the same IDs, and the deliveries that other members of a group can take.
     pub(super) fn park(self) -> (Option<Self>, Vec<Box<[u8]>>) {
         let (mut parked, mut shared) = (Self { last_id: self.last_id, ..Self::default() }, Vec::new());
         let released = self.releases.into_iter().filter(|(_, release)| !release.is_sent).map(|(id, release)| {
             (id, Sent { delivery: release.delivery, qos: Qos::ExactlyOnce, is_parked: true, is_received: true })
         });
-        for (id, Sent { delivery, qos, is_received, .. }) in released.chain(self.sent) {
+        for (id, Sent { delivery, qos, .. }) in released.chain(self.sent) {
             match delivery {
-                Some((key, ack)) if key.is_shared => shared.extend((!is_received).then_some((key.seq, ack))),
+                Some((key, ack)) if key.is_shared && qos != Qos::ExactlyOnce => shared.push((key.seq, ack)),
                 Some((key, _)) if !parked.sent.contains_key(&id) => {
                     parked.ids.insert(key, id);
                     parked.sent.insert(id, Sent { delivery, qos, is_parked: true, is_received: false });

@@ -4,6 +4,7 @@
 //! consumer. Those wait here while the client has as many unacknowledged ones as it may.
 
 mod in_flight;
+mod order;
 mod reply_inbox;
 mod writer;
 
@@ -13,6 +14,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use hashbrown::{HashMap, HashSet};
+use jetstream_api::StoredMessage;
 use jetstream_api::api_subjects::{ACK_PREFIX, AckSubject};
 use parking_lot::{Mutex, MutexGuard};
 use protocol::HeaderBlock;
@@ -28,6 +30,7 @@ use crate::stored::record::Target;
 use crate::{properties, topic};
 pub(crate) use in_flight::{InFlight, Received};
 use in_flight::{Key, Stage};
+use order::Order;
 pub(crate) use reply_inbox::ReplyInbox;
 pub(crate) use writer::{ALIASES_MAX, trace_publish};
 use writer::{Packets, Writer};
@@ -141,6 +144,7 @@ pub(crate) struct Outgoing(Mutex<Deliveries>);
 #[derive(Debug)]
 pub(crate) struct Deliveries {
     pub(crate) in_flight: InFlight,
+    pub(crate) order: Order,
     /// Messages in flight at most.
     pub(crate) window: usize,
     mailbox: Arc<Mailbox>,
@@ -157,14 +161,22 @@ pub(crate) struct Deliveries {
     waiting_bytes: usize,
     /// Retained messages are being sent, and newer ones have to follow them.
     is_paused: bool,
-    /// A delivery found no room. Later ones are dropped too, to keep the order, until the consumers start over.
-    has_dropped: bool,
+    /// Set if a delivery is missing. Later ones are dropped, to keep the order, until the consumers start over.
+    gap: Option<Gap>,
+}
+
+/// Why a delivery is missing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Gap {
+    NoRoom,
+    Lost,
 }
 
 impl Outgoing {
     pub(crate) fn new(limits: Limits, mailbox: Arc<Mailbox>, session_hash: &str) -> Self {
         Self(Mutex::new(Deliveries {
             in_flight: InFlight::default(),
+            order: Order::default(),
             window: limits.receive_max.into(),
             mailbox,
             session_hash: session_hash.into(),
@@ -176,7 +188,7 @@ impl Outgoing {
             deferred: VecDeque::new(),
             waiting_bytes: 0,
             is_paused: false,
-            has_dropped: false,
+            gap: None,
         }))
     }
 
@@ -202,14 +214,14 @@ impl Translator for Outgoing {
                         && !rule.hides(message.subject)
                         && deliveries.live(batch, &mut packets, to, rule, &item)
                 }
-                Source::Stored(rule) => item.subject.strip_prefix(MESSAGES.as_bytes()).is_some_and(|subject| {
-                    deliveries.stored(
-                        batch,
-                        &mut packets,
-                        (rule, to.offer),
-                        &Item { subject, reply: b"", ack: item.reply, ..item },
-                    )
-                }),
+                Source::Stored(rule) => {
+                    // A delivery whose topic a leafnode connection denies has only its number.
+                    deliveries.check_order(batch, item.reply);
+                    item.subject.strip_prefix(MESSAGES.as_bytes()).is_some_and(|subject| {
+                        let item = Item { subject, reply: b"", ack: item.reply, ..item };
+                        deliveries.stored(batch, &mut packets, (rule, to.offer), &item)
+                    })
+                }
                 Source::Releases => deliveries.release(batch, &item).is_some(),
                 Source::Replies(inbox) => deliveries.reply(batch, &mut packets, inbox, &item).is_some(),
             };
@@ -277,7 +289,7 @@ impl Deliveries {
         let marks = Marks::read(item.headers, batch.now.wall);
         let has_consumer = rule.options.qos.is_acknowledged() || rule.group.is_some();
         // A message of another account is not stored in this one.
-        let comes_again = marks.qos.is_acknowledged() && has_consumer && !to.is_imported;
+        let comes_again = marks.qos.is_acknowledged() && has_consumer && !to.is_imported && !marks.is_imported;
         if comes_again || (rule.options.no_local && to.is_publisher) {
             return false;
         }
@@ -297,6 +309,14 @@ impl Deliveries {
         self.waiting_bytes > connection.outbound.pending_max() / 4
     }
 
+    #[inline]
+    fn check_order(&mut self, batch: &mut Batch, ack: &[u8]) {
+        if self.gap.is_none() && !self.order.accept(ack) {
+            self.gap = Some(Gap::Lost);
+            self.mailbox.post(batch, Mail::Held);
+        }
+    }
+
     fn stored(
         &mut self,
         batch: &mut Batch,
@@ -306,8 +326,8 @@ impl Deliveries {
     ) -> bool {
         let Some((key, is_repeated)) = Key::of(item.ack) else { return false };
         let is_in_flight = matches!(self.in_flight.stage(key), Stage::Sent(_) | Stage::Released(_));
-        if !is_in_flight && (self.has_dropped || self.held_keys.contains(&key)) {
-            return !self.has_dropped;
+        if !is_in_flight && (self.gap.is_some() || self.held_keys.contains(&key)) {
+            return self.gap.is_none();
         }
         let may_go = is_in_flight || (self.held.is_empty() && self.has_room() && !has_backlog(packets.connection));
         if key.is_shared {
@@ -324,7 +344,7 @@ impl Deliveries {
             self.mailbox.post(batch, Mail::Held);
         }
         if self.is_full(packets.connection) {
-            self.has_dropped |= !key.is_shared;
+            self.gap = self.gap.or((!key.is_shared).then_some(Gap::NoRoom));
             return false;
         }
         let queued_message = QueuedMessage::new(item, rule, batch.now.mono);
@@ -385,6 +405,32 @@ impl Deliveries {
         }
         self.mailbox.post(batch, Mail::Settled(item.ack.into()));
         true
+    }
+
+    /// Repeats a claimed delivery of an earlier connection. `loaded` is the deliver subject of its consumer, and its message.
+    /// Without these or without room, the claim ends.
+    pub(crate) fn repeat_claimed(
+        &mut self,
+        batch: &mut Batch,
+        connection: &Arc<Connection>,
+        ack: &[u8],
+        loaded: Option<(&str, &StoredMessage)>,
+    ) {
+        let Some((key, _)) = Key::of(ack) else { return };
+        let Stage::Parked(id) = self.in_flight.stage(key) else { return };
+        if let Some((sid, message)) = loaded
+            && let Some(Source::Stored(rule)) = self.sources.get(sid.as_bytes()).cloned()
+            && let Some(subject) = message.subject.as_bytes().strip_prefix(MESSAGES.as_bytes())
+            && self.in_flight.len() < self.window
+            && !has_backlog(connection)
+        {
+            let item = Item { subject, reply: b"", headers: &message.headers, payload: &message.data, ack };
+            let mut packets = Packets::new(batch, connection);
+            self.send_stored(batch, &mut packets, &rule, &item, (key, true));
+            packets.finish(batch);
+        } else {
+            self.in_flight.remove(id);
+        }
     }
 
     fn release(&mut self, batch: &mut Batch, item: &Item<'_>) -> Option<()> {
@@ -499,14 +545,21 @@ impl Deliveries {
         (!self.held.is_empty() && self.has_room()).then(|| batch.now.mono + BACKLOG_PAUSE)
     }
 
-    /// Whether deliveries were dropped and all earlier ones are acknowledged, so that the consumers can start over.
+    /// Whether the consumers have to start over now. If room was lacking, the client first acknowledges all earlier deliveries.
     pub(crate) fn needs_restart(&self) -> bool {
-        self.has_dropped && self.held.is_empty() && self.in_flight.len() == 0
+        self.held.is_empty() && self.gap.is_some_and(|gap| gap == Gap::Lost || self.in_flight.len() == 0)
+    }
+
+    /// Has the consumers start over if they have not repeated the unacknowledged messages.
+    pub(crate) fn check_redeliveries(&mut self) {
+        if self.order.misses_redeliveries() && self.held.is_empty() && self.in_flight.len() == 0 {
+            self.gap = Some(Gap::Lost);
+        }
     }
 
     /// The consumers have started over.
     pub(crate) fn end_dropping(&mut self) {
-        self.has_dropped = false;
+        self.gap = None;
     }
 
     /// Ends all deliveries. Returns the packet IDs for the next connection, and what other members of groups can take.

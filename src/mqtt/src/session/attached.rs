@@ -1,16 +1,18 @@
 //! A client that has logged in, with its stored session: packets, responses and deadlines.
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Moment;
+use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::short_hash;
 use protocol::{ClosedReason, Word};
 use server_core::{Batch, ClientSession, LogLine};
 
 use super::connect::Hello;
 use super::publish::{Topics, Workspace};
+use super::releases::Releases;
+use super::shared::SharedSubscriptions;
 use super::subscribe::Subscribing;
 use super::{Refusal, trace};
 use crate::account_sessions::AccountSessions;
@@ -18,15 +20,13 @@ use crate::codec::{AckKind, Packet, Reason, Version, encode};
 use crate::directory::SavedSessionState;
 use crate::election::ElectionWait;
 use crate::mailbox::{Mail, Reader};
-use crate::names::{RELEASES, header};
-use crate::offline::{Duty, Offline, OfflineSession};
+use crate::offline::{Claims, Duty, HolderCheck, Offline, OfflineSession};
 use crate::offline_memory::{Kept, Reservation};
 use crate::outgoing::{Outgoing, Received};
-use crate::properties::{FIRST_LINE, LINE_END, add};
-use crate::requests::{Error, Purpose, Requests, Response, Tag};
+use crate::requests::{Error, Purpose, REPEAT_PAUSE, Requests, Response, Tag};
 use crate::retained::RetainedScans;
 use crate::stored::publications::{Publications, Receipt};
-use crate::stored::{Failure, StoredSession};
+use crate::stored::{Failure, Findings, StoredSession};
 
 /// Has a consumer deliver a message again, to any member of its group.
 pub(super) const NAK: &[u8] = b"-NAK";
@@ -34,17 +34,8 @@ pub(super) const NAK: &[u8] = b"-NAK";
 /// A delivery of a shared subscription that has waited this long is offered to the whole group again.
 const SHARED_WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// In a cluster, the acknowledgement before a PUBREL may be lost with a leader. It is repeated at this interval, so often.
-const CONFIRM_PAUSE: Duration = Duration::from_millis(500);
-const CONFIRM_REPEATS_MAX: u8 = 30;
-
-/// A PUBREL that waits until the acknowledgement of its message is durable.
-#[derive(Debug)]
-struct Confirming {
-    id: u16,
-    deadline: Moment,
-    repeats_left: u8,
-}
+/// How often a login starts over because another server has changed the record meanwhile.
+const RELOADS_MAX: u8 = 8;
 
 /// What the session is in the middle of. Without a deadline of its own, a task continues when the requests have ended.
 #[derive(Debug)]
@@ -74,6 +65,8 @@ pub(super) enum Task {
     Releasing(u16),
     /// The consumers with these deliver subjects start over, because deliveries were dropped.
     Restarting(Vec<String>),
+    /// The claimed deliveries of an earlier connection are repeated, from the last one here. Its message is being loaded.
+    Reclaiming(Vec<Box<[u8]>>),
 }
 
 /// Whether a packet has been handled, or has to be decoded again later.
@@ -102,8 +95,11 @@ pub(super) struct Attached {
     pub(super) topics: Topics,
     /// What happens to the stored session at the end.
     pub(super) duty: Duty,
-    /// In the order of their deadlines.
-    confirming: VecDeque<Confirming>,
+    pub(super) shared: SharedSubscriptions,
+    releases: Releases,
+    reloads: u8,
+    /// When the consumers of a resumed session must have repeated its messages.
+    redelivery_check_at: Option<Moment>,
     /// When waiting deliveries are looked at.
     held_check_at: Option<Moment>,
     last_input: Moment,
@@ -127,7 +123,10 @@ impl Attached {
             retained: RetainedScans::default(),
             topics: Topics::default(),
             duty: Duty::None,
-            confirming: VecDeque::new(),
+            shared: SharedSubscriptions::default(),
+            releases: Releases::default(),
+            reloads: 0,
+            redelivery_check_at: None,
             held_check_at: None,
             last_input: batch.now.mono,
             election: ElectionWait::default(),
@@ -151,6 +150,7 @@ impl Attached {
                 | Task::Unsubscribing(_)
                 | Task::Releasing(_)
                 | Task::Restarting(_)
+                | Task::Reclaiming(_)
         )
     }
 
@@ -171,9 +171,19 @@ impl Attached {
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         let of_task =
             if let Task::Flapping(at) | Task::Claiming(at) | Task::Electing(at) = self.task { Some(at) } else { None };
-        let confirming = self.confirming.front().map(|waiting| waiting.deadline);
-        let of_requests = [self.stored.deadline(), self.publications.deadline(), self.retained.deadline(), confirming];
-        of_requests.into_iter().chain([of_task, self.held_check_at, self.silence_deadline()]).flatten().min()
+        let of_requests =
+            [self.stored.deadline(), self.publications.deadline(), self.retained.deadline(), self.releases.deadline()];
+        of_requests
+            .into_iter()
+            .chain([
+                of_task,
+                self.held_check_at,
+                self.redelivery_check_at,
+                self.shared.deadline(),
+                self.silence_deadline(),
+            ])
+            .flatten()
+            .min()
     }
 
     #[inline]
@@ -189,6 +199,12 @@ impl Attached {
             return Ok(Taken::Later);
         }
         if let Packet::Publish(publish) = &packet {
+            if (publish.qos.is_acknowledged() || publish.is_retained)
+                && self.publications.could_be_overtaken(&self.stored.requests.account)
+            {
+                self.task = Task::Draining;
+                return Ok(Taken::Later);
+            }
             return self.handle_publish(batch, client, workspace, publish).map(|()| Taken::Yes);
         }
         workspace.deliver(batch, client);
@@ -252,47 +268,19 @@ impl Attached {
     fn handle_received(&mut self, batch: &mut Batch, client: &ClientSession, id: u16) {
         let received = self.outgoing.lock().in_flight.handle_received(id);
         match received {
-            Received::Store(ack) => {
-                let headers = |out: &mut Vec<u8>| {
-                    out.extend_from_slice(FIRST_LINE);
-                    add(out, header::RELEASE, itoa::Buffer::new().format(id).as_bytes());
-                    if !ack.is_empty() {
-                        add(out, header::ACK, &ack);
-                    }
-                    out.extend_from_slice(LINE_END);
-                };
-                let (subject, tag) =
-                    ([RELEASES.as_bytes(), self.stored.hash.as_bytes()], Tag(Purpose::Release, id.into()));
-                self.stored.requests.send(batch, subject, Some(("MS", tag)), headers, b"");
-            }
+            Received::Store(ack) => self.releases.store(batch, &self.stored, id, &ack),
             Received::Wait => {}
             Received::Repeat => self.write_release(batch, client, id, Reason::Success),
             Received::Unknown => self.write_release(batch, client, id, Reason::PacketIdNotFound),
         }
     }
 
-    /// Acknowledges the message of a stored PUBREL. After the PUBREL, the client would take a repetition for a new
-    /// message, so that waits until no restart can cause one.
-    fn confirm(&mut self, batch: &mut Batch, client: &ClientSession, id: u16) {
-        let (message, requests) = (self.outgoing.lock().in_flight.released_message(id), &self.stored.requests);
-        let waits = message.is_some() && !self.stored.record.is_clean;
-        if let Some(subject) = message {
-            requests.acknowledge(batch, &subject, waits.then_some(Tag(Purpose::Confirmation, id.into())), b"");
-        }
-        if !waits {
-            self.send_release(batch, client, id);
-        } else if !self.confirming.iter().any(|waiting| waiting.id == id) {
-            let server = &requests.account.server;
-            let (wait, repeats_left) =
-                if server.is_clustered() { (CONFIRM_PAUSE, CONFIRM_REPEATS_MAX) } else { (server.timeout, 0) };
-            self.confirming.push_back(Confirming { id, deadline: batch.now.mono + wait, repeats_left });
-        }
-    }
-
-    fn send_release(&self, batch: &mut Batch, client: &ClientSession, id: u16) {
-        let was_sent = self.outgoing.lock().in_flight.note_release_sent(id);
-        if was_sent.is_some_and(|was_sent| !was_sent || self.version() == Version::V3) {
-            self.write_release(batch, client, id, Reason::Success);
+    fn send_releases(&mut self, batch: &mut Batch, client: &ClientSession) {
+        while let Some(id) = self.releases.pop_ready() {
+            let was_sent = self.outgoing.lock().in_flight.note_release_sent(id);
+            if was_sent.is_some_and(|was_sent| !was_sent || self.version() == Version::V3) {
+                self.write_release(batch, client, id, Reason::Success);
+            }
         }
     }
 
@@ -317,17 +305,17 @@ impl Attached {
                     Ok(())
                 }
                 Mail::TakenOver { is_clean } => self.yield_session(client, is_clean, "another connection"),
-                Mail::StoredElsewhere(seq) if seq > self.stored.seq && self.duty != Duty::None => {
-                    self.duty = Duty::None;
-                    self.yield_session(client, false, "a connection to another server")
+                Mail::StoredElsewhere(seq) => {
+                    self.stored.note_stored_elsewhere(seq);
+                    Ok(())
                 }
-                Mail::StoredElsewhere(_) | Mail::Held => Ok(()),
+                Mail::Held => Ok(()),
                 Mail::Settled(subject) => {
                     self.stored.requests.acknowledge(batch, &subject, None, b"");
                     Ok(())
                 }
                 Mail::Release(id) => {
-                    self.confirm(batch, client, id);
+                    self.releases.handle_delivered(batch, &self.stored, &self.outgoing, id);
                     Ok(())
                 }
             });
@@ -354,7 +342,16 @@ impl Attached {
     ) -> Result<(), Refusal> {
         let requests = &self.stored.requests;
         match response.tag {
-            Tag(Purpose::Step, _) => self.stored.handle_response(&response)?,
+            Tag(Purpose::Step, _) => match self.stored.handle_response(&response, batch.now.mono) {
+                Err(Failure { source: Error::Conflict, .. })
+                    if matches!(self.task, Task::Saving { .. }) && self.reloads < RELOADS_MAX =>
+                {
+                    self.reloads += 1;
+                    self.task = self.load();
+                }
+                Err(Failure { source: Error::Conflict, .. }) if self.stored.is_superseded() => {}
+                result => result?,
+            },
             Tag(Purpose::Message | Purpose::Retained | Purpose::Unreleased | Purpose::Deletion, _) => {
                 match self.publications.handle_response(batch, requests, &response) {
                     Some(problem) if problem.is_fatal => return Err(problem.failure.into()),
@@ -362,17 +359,8 @@ impl Attached {
                     None => {}
                 }
             }
-            Tag(Purpose::Release, _) => {
-                response.check().map_err(|source| Failure { action: "store a PUBREL".to_owned(), source })?;
-            }
-            // "No responders" during an election confirms nothing.
-            Tag(Purpose::Confirmation, _) if response.status().is_some() && requests.account.server.is_clustered() => {}
-            Tag(Purpose::Confirmation, number) => {
-                let place = self.confirming.iter().position(|waiting| u64::from(waiting.id) == number);
-                if let Some(Confirming { id, .. }) = place.and_then(|place| self.confirming.remove(place)) {
-                    self.send_release(batch, client, id);
-                }
-            }
+            Tag(Purpose::Release, _) => self.releases.handle_stored(&response, &self.stored)?,
+            Tag(Purpose::Confirmation, _) => self.releases.handle_confirmed(&response, &self.stored),
             Tag(Purpose::Page, _) => {
                 log_scan(client, self.retained.handle_response(response, requests, batch.now.mono))
             }
@@ -383,21 +371,15 @@ impl Attached {
     pub(super) fn handle_deadline(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<(), Refusal> {
         let now = batch.now.mono;
         self.stored.check_deadline(now)?;
-        self.publications.check_deadline(now, &self.stored.requests)?;
-        log_scan(client, self.retained.check_deadline(now));
-        // A consumer does not respond if it has forgotten the delivery in a kill, and has not repeated it yet.
-        while let Some(Confirming { id, repeats_left, .. }) = self.confirming.pop_front_if(|it| it.deadline <= now) {
-            let message = self.outgoing.lock().in_flight.released_message(id);
-            if let Some((subject, repeats_left)) = message.zip(repeats_left.checked_sub(1)) {
-                self.stored.requests.acknowledge(batch, &subject, Some(Tag(Purpose::Confirmation, id.into())), b"");
-                self.confirming.push_back(Confirming { id, deadline: now + CONFIRM_PAUSE, repeats_left });
-            } else {
-                self.send_release(batch, client, id);
-            }
+        self.publications.check_deadline(batch, &self.stored.requests)?;
+        self.releases.check_deadline(batch, &self.stored, &self.outgoing)?;
+        self.shared.check_deadline(batch, client, &self.stored, &self.outgoing);
+        log_scan(client, self.retained.check_deadline(batch, &self.stored.requests));
+        if self.redelivery_check_at.take_if(|at| *at <= now).is_some() {
+            self.outgoing.lock().check_redeliveries();
         }
         if self.retained.is_empty() {
             self.outgoing.lock().release_memory();
-            self.confirming.shrink_to_fit();
         }
         if matches!(self.task, Task::Flapping(at) if at <= now) {
             self.task = self.end_flapping(batch)?;
@@ -420,18 +402,25 @@ impl Attached {
     /// Sends what is due, and continues the task if its requests have ended.
     pub(super) fn advance(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<(), Refusal> {
         self.send_receipts(batch, client);
+        if self.stored.is_superseded() && self.duty != Duty::None {
+            // The new connection may have published already, and the will must not follow that.
+            (self.duty, self.hello.will) = (Duty::None, None);
+            return self.yield_session(client, false, "a connection to another server");
+        }
         while self.stored.is_idle() && self.continue_task(batch, client)? {}
         self.stored.advance(batch);
         if !self.is_connected() {
             return Ok(());
         }
         self.send_receipts(batch, client);
+        self.send_releases(batch, client);
         let (requests, connection) = (&self.stored.requests, client.connection());
         let settings = requests.account.server.options();
         self.outgoing.lock().window = self.hello.limits.receive_max.min(settings.mqtt.ack_pending_max).into();
         self.retained.advance(batch, requests, &self.outgoing, connection);
         let (mut deliveries, mut returned) = (self.outgoing.lock(), Vec::new());
-        let retry_at = deliveries.advance(batch, connection, self.retained.is_empty());
+        let ends_pause = self.retained.is_empty() && !matches!(self.task, Task::Reclaiming(_));
+        let retry_at = deliveries.advance(batch, connection, ends_pause);
         let mut return_at =
             deliveries.shared_held_since().map(|since| since + SHARED_WAIT_MAX.min(settings.mqtt.ack_wait / 2));
         if return_at.take_if(|at| *at <= batch.now.mono).is_some() {
@@ -456,8 +445,28 @@ impl Attached {
             .filter(|subject| self.outgoing.lock().has_source(subject))
             .collect();
         subjects.iter().for_each(|subject| client.unsubscribe(batch, subject));
-        self.stored.resume(batch);
+        self.stored.resume();
         self.task = Task::Restarting(subjects);
+    }
+
+    /// Takes what the steps have found out, and follows the deliveries of the consumers from there.
+    pub(super) fn take_findings(&mut self) -> Findings {
+        let (findings, is_remote) = (self.stored.take_findings(), self.stored.requests.account.location.is_remote);
+        findings.positions.iter().for_each(|position| self.outgoing.lock().order.expect(position, is_remote));
+        findings
+    }
+
+    fn load_claimed(&mut self, claimed: Vec<Box<[u8]>>) -> Task {
+        let Some(ack) = claimed.last().and_then(|ack| parse_ack(ack)) else { return Task::Serving };
+        self.stored.load_message(ack.stream_seq);
+        Task::Reclaiming(claimed)
+    }
+
+    fn repeat_claimed(&mut self, batch: &mut Batch, client: &ClientSession, ack: &[u8]) {
+        let (message, name) = (self.stored.take_findings().message, parse_ack(ack).map(|ack| ack.consumer));
+        let config = self.stored.record.consumers().find(|config| Some(config.durable_name.as_str()) == name);
+        let loaded = config.map(|config| config.deliver_subject.as_str()).zip(message.as_ref());
+        self.outgoing.lock().repeat_claimed(batch, client.connection(), ack, loaded);
     }
 
     /// Takes the next step of the task; `false` if it has none now.
@@ -469,12 +478,24 @@ impl Attached {
             Task::Starting => self.claim(batch)?,
             Task::Loading => self.open(batch)?,
             &mut Task::Saving { is_present } => {
-                self.stored.resume(batch);
+                self.stored.resume();
                 Task::Resuming { is_present }
             }
             &mut Task::Resuming { is_present } => {
+                // The redeliveries may go to the session's last server, if that has not closed its connection yet.
+                let may_miss = is_present && self.stored.requests.account.may_lose_requests;
+                self.redelivery_check_at = may_miss.then(|| batch.now.mono + REPEAT_PAUSE);
                 self.accept(batch, client, is_present);
-                Task::Serving
+                let mut claimed = self.outgoing.lock().in_flight.claimed();
+                claimed.reverse();
+                self.load_claimed(claimed)
+            }
+            Task::Reclaiming(claimed) => {
+                let mut claimed = std::mem::take(claimed);
+                if let Some(ack) = claimed.pop() {
+                    self.repeat_claimed(batch, client, &ack);
+                }
+                self.load_claimed(claimed)
             }
             Task::Subscribing(subscribing) => {
                 let subscribing = std::mem::take(subscribing);
@@ -487,10 +508,14 @@ impl Attached {
                 Task::Serving
             }
             Task::Restarting(subjects) => {
-                self.stored.take_findings();
+                let subjects = std::mem::take(subjects);
+                self.take_findings();
                 self.outgoing.lock().end_dropping();
                 subjects.iter().for_each(|subject| client.subscribe_unchecked(batch, subject, None));
                 Task::Serving
+            }
+            Task::Releasing(_) if self.publications.could_be_overtaken(&self.stored.requests.account) => {
+                return Ok(false);
             }
             &mut Task::Releasing(id) => {
                 self.finish_release(batch, client, id);
@@ -517,8 +542,9 @@ impl Attached {
     }
 
     /// Hands the stored session and the will over to the account.
-    pub(super) fn detach(mut self, batch: &mut Batch, client: &mut ClientSession) {
+    pub(super) fn detach(mut self, batch: &mut Batch, client: &mut ClientSession, closed: ClosedReason) {
         self.send_receipts(batch, client);
+        self.publications.end_repeats();
         let (in_flight, shared) = self.outgoing.lock().close();
         shared.iter().for_each(|subject| self.stored.requests.acknowledge(batch, subject, None, NAK));
         let was_replaced = matches!(self.ending, Ending::TakenOver { .. });
@@ -528,6 +554,7 @@ impl Attached {
         let lifetime = if record.is_clean { 0 } else { record.expiry_seconds.unwrap_or(u32::MAX) };
         let will = self.hello.will.filter(|_| has_will).and_then(|mut will| {
             will.subject = super::publish::admit(batch, client, Word::new(&will.subject)?, Word::EMPTY).ok()?.to_vec();
+            will.grant = client.grant().filter(|_| will.reservation.is_some()).cloned().map(Box::new);
             Some((now + will.delay.min(Duration::from_secs(lifetime.into())), will))
         });
         // Without its packet IDs, a session continues as after a restart of the server.
@@ -536,14 +563,33 @@ impl Attached {
             in_flight.reservation = Some(Reservation::new(account, Kept::PacketIds, in_flight.len_bytes())?);
             Some(in_flight)
         });
+        let claims = in_flight.as_ref().and_then(|in_flight| {
+            let server = &self.stored.requests.account.server;
+            Claims::new(in_flight.claimed(), Duration::from_secs(lifetime.into()), server.options().mqtt.ack_wait, now)
+        });
         let saved_state = SavedSessionState { in_flight, expiry: None, was_replaced };
-        let mut offline =
-            Offline { stored: self.stored, publications: self.publications, will, duty: self.duty, saved_state };
+        // A server that stops cannot wait for a response.
+        let checks_holder = self.stored.requests.account.may_lose_requests && closed != ClosedReason::ServerShutdown;
+        let holder_check = if checks_holder { HolderCheck::Due } else { HolderCheck::None };
+        let mut offline = Offline {
+            stored: self.stored,
+            publications: self.publications,
+            will,
+            is_will_stored: false,
+            claims,
+            holder_check,
+            duty: self.duty,
+            saved_state,
+        };
         if let Ending::TakenOver { is_clean } = self.ending {
-            offline.end_will_delay(is_clean, now);
+            offline.handle_takeover(is_clean, now);
         }
         OfflineSession::start(batch, offline);
     }
+}
+
+fn parse_ack(subject: &[u8]) -> Option<AckSubject<'_>> {
+    AckSubject::parse(std::str::from_utf8(subject).ok()?)
 }
 
 /// A subscription continues without its retained messages if they cannot be read.

@@ -16,7 +16,7 @@ use crate::directory::{Claim, FLAPPING_PAUSE};
 use crate::names::ID_LENGTH;
 use crate::offline::{Duty, OfflineSession, Will};
 use crate::offline_memory::{Kept, Reservation};
-use crate::outgoing::{ALIASES_MAX, Limits};
+use crate::outgoing::{ALIASES_MAX, InFlight, Limits};
 use crate::stored::publications::IN_PROGRESS_MAX;
 use crate::stored::record::Record;
 use crate::{properties, topic};
@@ -24,17 +24,17 @@ use crate::{properties, topic};
 /// For how many request timeouts a client waits until the last holder of its ID has ended.
 const CLAIM_TIMEOUTS: u32 = 4;
 
-/// What `max_payload` has to leave for the headers that every message gets. Properties may need more.
-const ADDED_HEADER_BYTES: usize = 64;
+/// What `max_payload` has to leave for the headers that the server adds, and for the names of those that properties become.
+const ADDED_HEADER_BYTES: usize = 512;
 
 /// The server's Maximum Packet Size.
 pub(super) fn announced_size(payload_max: usize) -> usize {
     payload_max.saturating_sub(ADDED_HEADER_BYTES).max(payload_max / 2).max(1)
 }
 
-/// A client ID becomes a token of subjects, and a part of their length.
+/// A client ID becomes a part of subjects and of log lines.
 pub(crate) fn is_valid_client_id(id: &str) -> bool {
-    (1..=32 * 1024).contains(&id.len()) && !id.bytes().any(|byte| matches!(byte, 0..=b' ' | 0x7f | b'.' | b'*' | b'>'))
+    (1..=32 * 1024).contains(&id.len()) && !id.bytes().any(|byte| byte.is_ascii_control())
 }
 
 /// A checked CONNECT, without the credentials.
@@ -72,7 +72,7 @@ impl Hello {
             }
             Some(id) if is_valid_client_id(id) => id.to_owned(),
             Some(_) | None => {
-                let text = "a client ID must be UTF-8 without white space, control characters, '.', '*' and '>'";
+                let text = "a client ID must be UTF-8 without control characters, and at most 32 KiB long";
                 return Err(Refusal::new(Reason::ClientIdInvalid, text));
             }
         };
@@ -123,6 +123,7 @@ fn will(message: &Publish<'_>, settings: &MqttOptions) -> Result<Box<Will>, Refu
         delay: Duration::from_secs(asked.will_delay.into()),
         payload: message.payload.to_vec(),
         reservation: None,
+        grant: None,
     }))
 }
 
@@ -151,7 +152,9 @@ impl Attached {
         Err(Refusal { reason: Reason::SessionTakenOver, closed: ClosedReason::DuplicateClientId, text })
     }
 
+    /// Starts the login, or starts it over.
     pub(super) fn load(&mut self) -> Task {
+        (self.stored.record, self.stored.seq, self.duty) = (Record::default(), 0, Duty::None);
         self.stored.load_record();
         Task::Loading
     }
@@ -184,6 +187,8 @@ impl Attached {
         if let Some(mut in_flight) = account.directory.take_saved_state(&self.stored.hash).filter(|_| is_present) {
             in_flight.reservation = None;
             self.outgoing.lock().in_flight = in_flight;
+        } else if !is_present {
+            self.outgoing.lock().in_flight = InFlight::default();
         }
         record.origin.clone_from(&account.server.hash);
         record.client_id.clone_from(&self.hello.client_id);
@@ -215,7 +220,7 @@ impl Attached {
         encode::fixed_property(&mut granted, property::PACKET_BYTES_MAX, packet_bytes_max.to_be_bytes());
         // Subscribed before the client learns of its session, but nothing may overtake CONNACK.
         self.outgoing.lock().pause();
-        let findings = self.stored.take_findings();
+        let findings = self.take_findings();
         findings.refused.iter().for_each(|(_, failure)| client.log(LogLine::Error(failure.to_string())));
         findings.settled.iter().for_each(|consumer| self.outgoing.lock().in_flight.forget(consumer, true));
         self.restore_subscriptions(batch, client);

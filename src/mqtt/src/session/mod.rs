@@ -3,6 +3,8 @@
 mod attached;
 mod connect;
 mod publish;
+mod releases;
+mod shared;
 mod subscribe;
 
 use std::sync::Arc;
@@ -209,7 +211,7 @@ impl MqttSession {
         let subscriptions = self.client.handle_closed(batch);
         if let Phase::Attached(attached) = std::mem::replace(&mut self.phase, Phase::Closed) {
             is_connected = attached.is_connected();
-            attached.detach(batch, &mut self.client);
+            attached.detach(batch, &mut self.client, closed);
         }
         self.rest = Vec::new();
         let (reason, text) = match self.refusal.as_deref() {

@@ -65,7 +65,7 @@ impl Topics {
         let alias = publish.properties.as_ref().and_then(|properties| properties.topic_alias);
         if (alias.is_none() || !publish.topic.is_empty()) && !topic::to_subject(publish.topic, subject) {
             let reason = if publish.topic.is_empty() { Reason::ProtocolError } else { Reason::TopicNameInvalid };
-            let text = "a topic must not be empty or longer than 48 KiB, or contain white space, control characters, '+' or '#'";
+            let text = "a topic must not be empty or longer than 48 KiB, or contain control characters, '+' or '#'";
             return Err(Refusal::new(reason, text));
         }
         let Some(alias) = alias else { return Ok(()) };
@@ -99,6 +99,14 @@ pub(super) fn admit<'a>(
         Admission::Mapped(subject) => Ok(Cow::Owned(subject)),
         Admission::Dropped => Err(Reason::Success),
         Admission::Denied => Err(Reason::NotAuthorized),
+    }
+}
+
+fn receipt(qos: Qos, id: u16, reason: Reason) -> Receipt {
+    match qos {
+        Qos::AtMostOnce => Receipt::None,
+        Qos::AtLeastOnce => Receipt::Ack(AckKind::Acknowledged, id, reason),
+        Qos::ExactlyOnce => Receipt::Ack(AckKind::Received, id, reason),
     }
 }
 
@@ -142,7 +150,15 @@ impl Attached {
         let header_length = write_body(&message, bodies);
         let (size, max) = (header_length + payload.len(), client.payload_max());
         if size > max {
-            return Err(Refusal::new(Reason::PacketTooLarge, format!("maximum payload exceeded: {size} vs {max}")));
+            let text = format!("maximum payload exceeded: {size} vs {max}");
+            if self.version() == Version::V3 {
+                return Err(Refusal::new(Reason::PacketTooLarge, text));
+            }
+            // The packet has the announced size; only the encoding of its properties has made the message longer.
+            bodies.truncate(start);
+            client.log(LogLine::Error(text));
+            self.publications.respond(receipt(qos, id, Reason::QuotaExceeded));
+            return Ok(());
         }
         let live = Message::checked(subject, &reply, Some(header_length), &bodies[start..])
             .ok_or_else(|| Refusal::new(Reason::TopicNameInvalid, "the topic is not valid"))?;
@@ -163,11 +179,7 @@ impl Attached {
         live: &Message<'_>,
         id: u16,
     ) -> Result<(), Refusal> {
-        let receipt = |reason| match message.qos {
-            Qos::AtMostOnce => Receipt::None,
-            Qos::AtLeastOnce => Receipt::Ack(AckKind::Acknowledged, id, reason),
-            Qos::ExactlyOnce => Receipt::Ack(AckKind::Received, id, reason),
-        };
+        let receipt = |reason| receipt(message.qos, id, reason);
         if message.qos == Qos::ExactlyOnce {
             self.check_exactly_once(id)?;
         }

@@ -8,13 +8,10 @@ use server_core::{Batch, ClientSession, LogLine};
 use super::attached::{Attached, NAK, Task};
 use super::{Refusal, trace};
 use crate::codec::{Qos, Reason, RetainHandling, SubscriptionOptions, Version, encode};
-use crate::names::RESERVED;
+use crate::names::{RESERVED, SHARE_PREFIX};
 use crate::outgoing::{Rule, Source};
-use crate::stored::record::{Record, subscription_key, targets};
+use crate::stored::record::{CONSUMERS_MAX, Record, subscription_key, targets};
 use crate::topic;
-
-/// A shared subscription is `$share/<group>/<filter>`.
-const SHARE_PREFIX: &str = "$share/";
 
 /// A SUBSCRIBE whose requests are running.
 #[derive(Debug, Default)]
@@ -31,8 +28,8 @@ struct Granted {
 }
 
 /// The key of the subscription to a topic filter, and whether it is shared.
-fn key_of(filter: &str, version: Version) -> Result<(String, bool), Reason> {
-    let (group, filter) = match filter.strip_prefix(SHARE_PREFIX).filter(|_| version == Version::V5) {
+fn key_of(filter: &str) -> Result<(String, bool), Reason> {
+    let (group, filter) = match filter.strip_prefix(SHARE_PREFIX) {
         Some(rest) => {
             rest.split_once('/').map(|(group, filter)| (Some(group), filter)).ok_or(Reason::TopicFilterInvalid)?
         }
@@ -76,7 +73,7 @@ impl Attached {
         let settings = self.stored.requests.account.server.options();
         let (mut record, mut results, mut added) = (self.stored.record.clone(), Vec::new(), 0);
         for &(filter, mut options) in filters {
-            let found = key_of(filter, self.version());
+            let found = key_of(filter);
             if options.no_local && matches!(found, Ok((_, true))) {
                 return Err(Refusal::new(Reason::ProtocolError, "a shared subscription cannot have No Local"));
             }
@@ -88,8 +85,9 @@ impl Attached {
                 let count = if is_new { targets(&key).count() } else { 0 };
                 check(client, &key, added + count)?;
                 if !record.subscribe(&key, options, &settings.mqtt, &mut batch.rng) {
-                    let text =
-                        format!("unable to subscribe to {key:?}: max_ack_pending of all consumers would exceed 65535");
+                    let text = format!(
+                        "unable to subscribe to {key:?}: the session would have more than {CONSUMERS_MAX} consumers"
+                    );
                     client.log(LogLine::Error(text));
                     return Err(Reason::QuotaExceeded);
                 }
@@ -114,7 +112,7 @@ impl Attached {
         client: &mut ClientSession,
         mut subscribing: Box<Subscribing>,
     ) -> Task {
-        let refused = self.stored.take_findings().refused;
+        let refused = self.take_findings().refused;
         if !refused.is_empty() {
             refused.iter().for_each(|(_, failure)| client.log(LogLine::Error(failure.to_string())));
             let is_refused = |name: &str| refused.iter().any(|(other, _)| other == name);
@@ -157,7 +155,7 @@ impl Attached {
     ) {
         trace(client.connection(), "<<-", "UNSUBSCRIBE", || format!("[{}] pi={id}", filters.join(", ")));
         let mut record = self.stored.record.clone();
-        let keys: Vec<_> = filters.iter().map(|filter| key_of(filter, self.version()).map(|(key, _)| key)).collect();
+        let keys: Vec<_> = filters.iter().map(|filter| key_of(filter).map(|(key, _)| key)).collect();
         let result = |key: &Result<String, Reason>| match key {
             Ok(key) if record.unsubscribe(key) => Reason::Success,
             Ok(_) => Reason::NoSubscriptionExisted,
@@ -187,6 +185,7 @@ impl Attached {
                 deliveries.remove_source(&config.deliver_subject);
                 // In MQTT 5, they count towards the client's limit until it acknowledges them.
                 deliveries.in_flight.forget(&config.durable_name, self.hello.limits.version == Version::V5);
+                deliveries.order.forget(&config.durable_name);
                 let shared = deliveries.drop_held(&target.id);
                 drop(deliveries);
                 shared.iter().for_each(|subject| self.stored.requests.acknowledge(batch, subject, None, NAK));
@@ -226,10 +225,11 @@ impl Attached {
 
     fn listen(&mut self, batch: &mut Batch, client: &mut ClientSession, key: &str, wants_retained: bool) {
         let Some(options) = self.stored.record.subscription(key) else { return };
+        let queue = self.shared.start(key, &self.stored, batch.now.mono);
         for target in targets(key) {
             let rule = Arc::new(Rule::new(&target, options));
             self.outgoing.lock().add_source(&target.id, Source::Live(Arc::clone(&rule)));
-            client.subscribe(batch, target.subject, target.group, &target.id);
+            client.subscribe(batch, target.subject, queue.as_deref(), &target.id);
             if let Some(config) = self.stored.record.consumer(&target) {
                 self.outgoing.lock().add_source(&config.deliver_subject, Source::Stored(Arc::clone(&rule)));
                 client.subscribe_unchecked(batch, &config.deliver_subject, target.group);

@@ -2,31 +2,41 @@
 //!
 //! The record says what should exist. A consumer is created after the record names it, and deleted before the record
 //! drops it. So a kill leaves no consumer without a record, and a missing one is created when the session is resumed.
+//!
+//! A request that may have been lost with a leader is sent again, so each must do no harm if it is carried out twice or late.
+//! The record is only replaced if it is still the one that was read, which decides between two servers with one client ID.
 
 mod consumer;
 pub(crate) mod publications;
 pub(crate) mod record;
 mod streams;
+pub(crate) mod will;
 
 use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::api_subjects::ACK_PREFIX;
 use jetstream_api::headers::EXPECTED_LAST_SUBJECT_SEQUENCE;
-use jetstream_api::{ErrorCode, PubAck, StoredMessage};
+use jetstream_api::{ErrorCode, PubAck, StoredMessage, short_hash};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use server_core::Batch;
 
 use crate::names::{MESSAGES_STREAM, OUT, RELEASES_STREAM, SESSIONS_STREAM, UNRELEASED, UNRELEASED_STREAM};
 use crate::properties::{FIRST_LINE, LINE_END, add};
-use crate::requests::{Error, Purpose, Requests, Response, Tag};
+use crate::requests::{Error, Purpose, REPEAT_PAUSE, Requests, Response, Tag};
 use consumer::Consumer;
 use record::Record;
+use will::StoredWill;
 
 /// For how many further timeouts a request may wait behind those of other sessions.
 const EXTENSIONS_MAX: u8 = 24;
+
+/// The wait after an error that an election causes.
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// One request.
 #[derive(Debug)]
@@ -36,9 +46,18 @@ enum Step {
     UpdateStream(&'static str, Value),
     /// Reads one message into [`Findings::message`].
     Load(&'static str, Value),
-    Purge(&'static str, String),
+    /// Finds the last message of a filter, so that a purge which arrives late spares the newer ones.
+    FindPurged(&'static str, String),
+    /// Removes the messages of a filter, if given only those below a sequence.
+    Purge(&'static str, String, Option<u64>),
     SaveRecord,
+    /// Finds out who has written the record after it was refused: this session in an earlier attempt, or another server.
+    VerifyRecord,
+    /// Finds out whether another server has the session by now.
+    CheckHolder,
     DeleteRecord,
+    /// Stores the headers and the payload of a will.
+    SaveWill(Box<[Vec<u8>; 2]>),
     /// Creates the consumer unless it exists.
     FindConsumer(Box<Consumer>),
     CreateConsumer(Box<Consumer>),
@@ -59,8 +78,10 @@ impl Step {
                 format!("prepare the stream {name}")
             }
             Self::Load(name, _) => format!("read from {name}"),
-            Self::Purge(name, _) => format!("purge from {name}"),
-            Self::SaveRecord | Self::Join(_) => "store the session".to_owned(),
+            Self::FindPurged(name, _) | Self::Purge(name, ..) => format!("purge from {name}"),
+            Self::SaveRecord | Self::VerifyRecord | Self::Join(_) => "store the session".to_owned(),
+            Self::CheckHolder => format!("read from {SESSIONS_STREAM}"),
+            Self::SaveWill(_) => "store the delayed will".to_owned(),
             Self::DeleteRecord => "delete the session".to_owned(),
             Self::FindConsumer(config) | Self::CreateConsumer(config) => {
                 format!("create the consumer for {:?}", config.filter_subject)
@@ -89,8 +110,33 @@ pub(crate) struct Findings {
     pub(crate) refused: Vec<(String, Failure)>,
     /// Consumers that have no unacknowledged message.
     pub(crate) settled: Vec<String>,
+    /// The session's own consumers of messages, if deliveries can be lost.
+    pub(crate) positions: Vec<Position>,
     /// The last sequence of the session records, if their stream was looked up and has some.
     pub(crate) last_record: Option<u64>,
+}
+
+/// How far a consumer was before the session subscribed to it.
+#[derive(Debug)]
+pub(crate) struct Position {
+    pub(crate) consumer: String,
+    pub(crate) consumer_seq: u64,
+    pub(crate) unacknowledged: u64,
+}
+
+impl Findings {
+    fn note_consumer(&mut self, config: &Consumer, info: &Value, may_lose_deliveries: bool) {
+        if may_lose_deliveries && !is_shared(config) && stream_of(config) == MESSAGES_STREAM {
+            let [consumer_seq, unacknowledged] =
+                [&info["delivered"]["consumer_seq"], &info["num_ack_pending"]].map(|it| it.as_u64().unwrap_or(0));
+            self.positions.push(Position { consumer: config.durable_name.clone(), consumer_seq, unacknowledged });
+        }
+    }
+}
+
+#[derive(Deserialize)]
+struct Loaded {
+    message: StoredMessage,
 }
 
 #[derive(Debug)]
@@ -101,10 +147,16 @@ pub(crate) struct StoredSession {
     pub(crate) record: Record,
     /// The sequence of the stored record; 0 if there is none.
     pub(crate) seq: u64,
+    /// The highest sequence under which another server has stored the record.
+    seq_elsewhere: u64,
     findings: Option<Box<Findings>>,
     /// The first one is running if there is a deadline.
     steps: VecDeque<Step>,
     deadline: Option<Moment>,
+    /// When the running step is sent again; without a deadline, when the first one may start.
+    send_at: Option<Moment>,
+    /// How often steps have had to pause since the session was last idle.
+    retries: u32,
     /// How often the deadline of the running step has been extended.
     extensions: u8,
     number: u64,
@@ -118,10 +170,45 @@ fn is_shared(config: &Consumer) -> bool {
     !config.deliver_group.is_empty()
 }
 
+/// The subject of a client's unreleased messages, without the packet ID.
+///
+/// An ID that is not one token has its hash there, and one more token, so that it cannot be taken for another ID.
+fn unreleased_prefix(client_id: &str) -> String {
+    if client_id.is_empty() || client_id.bytes().any(|byte| matches!(byte, 0..=b' ' | 0x7f | b'.' | b'*' | b'>')) {
+        return format!("{UNRELEASED}{}.hash.", short_hash(client_id));
+    }
+    format!("{UNRELEASED}{client_id}.")
+}
+
+fn is_refused(response: &Response, code: ErrorCode) -> bool {
+    matches!(response.check(), Err(Error::Refused(error)) if error.is(code))
+}
+
+/// The message that a request has read, if it exists.
+fn loaded(response: &Response) -> Result<Option<StoredMessage>, Error> {
+    if is_refused(response, ErrorCode::NoMessageFound) {
+        return Ok(None);
+    }
+    Ok(Some(response.decode::<Loaded>()?.message))
+}
+
 impl StoredSession {
     pub(crate) fn new(requests: Requests, hash: String) -> Self {
         let (record, steps) = (Record::default(), VecDeque::new());
-        Self { requests, hash, record, seq: 0, findings: None, steps, deadline: None, extensions: 0, number: 0 }
+        Self {
+            requests,
+            hash,
+            record,
+            seq: 0,
+            seq_elsewhere: 0,
+            findings: None,
+            steps,
+            deadline: None,
+            send_at: None,
+            retries: 0,
+            extensions: 0,
+            number: 0,
+        }
     }
 
     pub(crate) fn is_idle(&self) -> bool {
@@ -129,7 +216,35 @@ impl StoredSession {
     }
 
     pub(crate) fn deadline(&self) -> Option<Moment> {
-        self.deadline
+        self.deadline.into_iter().chain(self.send_at).min()
+    }
+
+    pub(crate) fn note_stored_elsewhere(&mut self, seq: u64) {
+        self.seq_elsewhere = self.seq_elsewhere.max(seq);
+    }
+
+    /// Whether another server has stored the record after this one. While this one stores it, the outcome of that decides.
+    #[inline]
+    pub(crate) fn is_superseded(&self) -> bool {
+        self.seq_elsewhere > self.seq
+            && !self.steps.iter().any(|step| matches!(step, Step::SaveRecord | Step::VerifyRecord))
+    }
+
+    /// Makes sure of [`Self::is_superseded`], for a server that may have missed the other one's record.
+    pub(crate) fn check_holder(&mut self) {
+        self.steps.push_back(Step::CheckHolder);
+    }
+
+    /// Drops the steps, which would remove what the session's next server creates. Other members of a group keep their consumer.
+    pub(crate) fn abandon(&mut self) {
+        let restores = |step: &Step| matches!(step, Step::FindMember { is_deleted: true, .. });
+        if !self.steps.iter().take(2).any(restores) {
+            self.clear();
+        }
+    }
+
+    fn clear(&mut self) {
+        (self.steps, self.deadline, self.send_at, self.retries) = (VecDeque::new(), None, None, 0);
     }
 
     pub(crate) fn take_findings(&mut self) -> Findings {
@@ -142,27 +257,54 @@ impl StoredSession {
         if !account.has_streams.load(Ordering::Relaxed) {
             self.steps.extend(streams::ALL.map(Step::FindStream));
         }
-        let subject = format!("{}{}", account.record_prefix, self.hash);
-        self.steps.push_back(Step::Load(SESSIONS_STREAM, json!({"last_by_subj": subject})));
+        self.steps.push_back(Step::Load(SESSIONS_STREAM, self.record_request()));
+    }
+
+    fn record_request(&self) -> Value {
+        json!({"last_by_subj": format!("{}{}", self.requests.account.location.record_prefix, self.hash)})
     }
 
     /// Loads the first record of any session from a sequence on.
     pub(crate) fn load_next_record(&mut self, seq: u64) {
-        let filter = format!("{}*", self.requests.account.record_prefix);
+        let filter = format!("{}*", self.requests.account.location.record_prefix);
         self.steps.push_back(Step::Load(SESSIONS_STREAM, json!({"seq": seq, "next_by_subj": filter})));
     }
 
+    pub(crate) fn load_message(&mut self, seq: u64) {
+        self.steps.push_back(Step::Load(MESSAGES_STREAM, json!({"seq": seq})));
+    }
+
+    /// Loads the first will that this server has stored, from a sequence on.
+    pub(crate) fn load_next_will(&mut self, seq: u64) {
+        let filter = will::subject("*", &self.requests.account.server.hash);
+        self.steps.push_back(Step::Load(UNRELEASED_STREAM, json!({"seq": seq, "next_by_subj": filter})));
+    }
+
+    /// Replaces or removes the session's stored will.
+    pub(crate) fn replace_will(&mut self, new: Option<&StoredWill<'_>>) {
+        let subject = will::subject(&self.hash, &self.requests.account.server.hash);
+        self.steps.push_back(Step::Purge(UNRELEASED_STREAM, subject, None));
+        self.steps.extend(new.map(|new| Step::SaveWill(Box::new([new.headers(), new.message.payload.to_vec()]))));
+    }
+
     pub(crate) fn load_unreleased(&mut self, id: u16) {
-        let subject = format!("{UNRELEASED}{}.{id}", self.record.client_id);
+        let subject = format!("{}{id}", unreleased_prefix(&self.record.client_id));
         self.steps.push_back(Step::Load(UNRELEASED_STREAM, json!({"last_by_subj": subject})));
     }
 
     /// Removes the client's unreleased messages, which would be taken for later ones with the same packet IDs.
     pub(crate) fn purge_unreleased(&mut self) {
-        let client_id = &self.record.client_id;
-        if crate::session::is_valid_client_id(client_id) {
-            self.steps.push_back(Step::Purge(UNRELEASED_STREAM, format!("{UNRELEASED}{client_id}.*")));
+        if crate::session::is_valid_client_id(&self.record.client_id) {
+            self.purge(UNRELEASED_STREAM, format!("{}*", unreleased_prefix(&self.record.client_id)));
         }
+    }
+
+    fn purge(&mut self, stream: &'static str, filter: String) {
+        self.steps.push_back(if self.requests.account.may_lose_requests {
+            Step::FindPurged(stream, filter)
+        } else {
+            Step::Purge(stream, filter, None)
+        });
     }
 
     /// Stores another record, and deletes and creates the consumers in which it differs.
@@ -193,7 +335,7 @@ impl StoredSession {
     fn leave(&mut self, config: &Consumer) {
         let config = Box::new(config.clone());
         if is_shared(&config) {
-            self.steps.push_back(Step::Purge(SESSIONS_STREAM, self.member_subject(&config, &self.hash)));
+            self.purge(SESSIONS_STREAM, self.member_subject(&config, &self.hash));
             self.steps.push_back(Step::FindMember { config, is_deleted: false });
         } else {
             self.steps.push_back(Step::DeleteConsumer(config));
@@ -201,9 +343,7 @@ impl StoredSession {
     }
 
     /// Creates the consumers that are missing, and has the others deliver again what is not acknowledged.
-    pub(crate) fn resume(&mut self, batch: &mut Batch) {
-        // The lookup that follows makes sure that this has taken effect before new messages are delivered.
-        self.redeliver(batch);
+    pub(crate) fn resume(&mut self) {
         for config in self.record.consumers() {
             if is_shared(config) {
                 self.steps.push_back(Step::Join(Box::new(config.clone())));
@@ -212,45 +352,80 @@ impl StoredSession {
         }
     }
 
-    /// Has the session's own consumers deliver again what is not acknowledged. A nats-server waits for `ack_wait` instead.
-    fn redeliver(&self, batch: &mut Batch) {
-        for config in self.record.consumers().filter(|config| !is_shared(config)) {
-            let subject = format!("{ACK_PREFIX}{}.{}.0.0.0.0.0", stream_of(config), config.durable_name);
-            self.requests.acknowledge(batch, subject.as_bytes(), None, jetstream::REDELIVER_ALL);
-        }
+    /// Has the consumer of PUBRELs deliver again what is not acknowledged.
+    pub(crate) fn redeliver_releases(&self, batch: &mut Batch) {
+        self.record.releases.iter().for_each(|config| self.redeliver(batch, config));
+    }
+
+    /// Has a consumer deliver again what is not acknowledged. A nats-server waits for `ack_wait` instead.
+    fn redeliver(&self, batch: &mut Batch, config: &Consumer) {
+        let subject = format!("{ACK_PREFIX}{}.{}.0.0.0.0.0", stream_of(config), config.durable_name);
+        self.requests.acknowledge(batch, subject.as_bytes(), None, jetstream::REDELIVER_ALL);
     }
 
     fn member_subject(&self, config: &Consumer, member: &str) -> String {
-        format!("{}share.{}.{member}", self.requests.account.record_prefix, config.durable_name)
+        format!("{}share.{}.{member}", self.requests.account.location.record_prefix, config.durable_name)
     }
 
-    /// Starts the next request, unless one is running.
+    /// Starts the next request unless one is running, and repeats one that may have been lost.
     pub(crate) fn advance(&mut self, batch: &mut Batch) {
-        let Some(step) = self.steps.front().filter(|_| self.deadline.is_none()) else { return };
+        let (account, now) = (&self.requests.account, batch.now.mono);
+        let is_running = self.deadline.is_some();
+        if self.steps.is_empty() || self.send_at.map_or(is_running, |at| at > now) {
+            return;
+        }
+        self.send_at = account.may_lose_requests.then(|| now + REPEAT_PAUSE);
+        if !is_running {
+            self.deadline = Some(now + account.server.timeout);
+            (self.number, self.extensions) = (self.number + 1, 0);
+        } else if self.extensions == 0 && now.since(account.directory.last_step_response()) < REPEAT_PAUSE {
+            // It is probably waiting for its turn, and copies would only lengthen the queue.
+            return;
+        } else if self.extensions > 0 {
+            self.send_at = None;
+        }
+        self.send(batch);
+    }
+
+    fn send(&self, batch: &mut Batch) {
+        let Some(step) = self.steps.front() else { return };
         let (requests, account) = (&self.requests, &self.requests.account);
-        self.deadline = Some(batch.now.mono + account.server.timeout);
-        (self.number, self.extensions) = (self.number + 1, 0);
         let tag = Tag(Purpose::Step, self.number);
+        let load = |stream: &str, request: Value| ("ML", format!("STREAM.MSG.GET.{stream}"), Some(request));
         let of_consumer = |verb, config| format!("CONSUMER.{verb}.{}.{}", stream_of(config), config.durable_name);
         let (kind, request, body) = match step {
             Step::FindStream(name) => ("SL", format!("STREAM.INFO.{name}"), None),
             Step::CreateStream(name) => ("SC", format!("STREAM.CREATE.{name}"), Some(streams::config(name, account))),
             Step::UpdateStream(name, config) => ("SU", format!("STREAM.UPDATE.{name}"), Some(config.clone())),
-            Step::Load(name, request) => ("ML", format!("STREAM.MSG.GET.{name}"), Some(request.clone())),
-            Step::Purge(name, filter) => ("MD", format!("STREAM.PURGE.{name}"), Some(json!({"filter": filter}))),
-            Step::FindConsumer(config) => ("CL", of_consumer("INFO", config), None),
+            Step::Load(name, request) => load(name, request.clone()),
+            Step::VerifyRecord | Step::CheckHolder => load(SESSIONS_STREAM, self.record_request()),
+            Step::FindPurged(name, filter) => load(name, json!({"last_by_subj": filter})),
+            Step::Purge(name, filter, below) => {
+                ("MD", format!("STREAM.PURGE.{name}"), Some(json!({"filter": filter, "seq": below.unwrap_or(0)})))
+            }
+            Step::FindConsumer(config) => {
+                // The response makes sure that this has taken effect before new messages are delivered.
+                if !is_shared(config) {
+                    self.redeliver(batch, config);
+                }
+                ("CL", of_consumer("INFO", config), None)
+            }
             Step::CreateConsumer(config) => {
                 let body = json!({"stream_name": stream_of(config), "config": config});
                 ("CC", of_consumer("DURABLE.CREATE", config), Some(body))
             }
             Step::DeleteConsumer(config) => ("CD", of_consumer("DELETE", config), None),
             Step::FindMember { config, .. } => {
-                let body = json!({"last_by_subj": self.member_subject(config, "*")});
-                ("ML", format!("STREAM.MSG.GET.{SESSIONS_STREAM}"), Some(body))
+                load(SESSIONS_STREAM, json!({"last_by_subj": self.member_subject(config, "*")}))
             }
             Step::Join(config) => {
                 let subject = self.member_subject(config, &self.hash);
                 return requests.send(batch, [subject.as_bytes(), b""], Some(("MS", tag)), |_| {}, b"{}");
+            }
+            Step::SaveWill(parts) => {
+                let (subject, [headers, payload]) = (will::subject(&self.hash, &account.server.hash), &**parts);
+                let write_headers = |out: &mut Vec<u8>| out.extend_from_slice(headers);
+                return requests.send(batch, [subject.as_bytes(), b""], Some(("MS", tag)), write_headers, payload);
             }
             Step::DeleteRecord => return requests.delete_message(batch, SESSIONS_STREAM, self.seq, Some(tag)),
             Step::SaveRecord => return self.save(batch, tag),
@@ -262,28 +437,37 @@ impl StoredSession {
     fn save(&self, batch: &mut Batch, tag: Tag) {
         let body = serde_json::to_vec(&self.record).expect("texts, numbers and times can always be written");
         let guard = |out: &mut Vec<u8>| {
-            if self.seq > 0 {
-                out.extend_from_slice(FIRST_LINE);
-                add(out, EXPECTED_LAST_SUBJECT_SEQUENCE, self.seq.to_string().as_bytes());
-                out.extend_from_slice(LINE_END);
-            }
+            out.extend_from_slice(FIRST_LINE);
+            add(out, EXPECTED_LAST_SUBJECT_SEQUENCE, self.seq.to_string().as_bytes());
+            out.extend_from_slice(LINE_END);
         };
-        let subject = [self.requests.account.record_prefix.as_bytes(), self.hash.as_bytes()];
+        let subject = [self.requests.account.location.record_prefix.as_bytes(), self.hash.as_bytes()];
         // Other servers see the hash in the response, and close their connection with the same client ID.
         self.requests.send(batch, subject, Some((&format!("SP.{}", self.hash), tag)), guard, &body);
     }
 
     /// Takes the response to the running request. After a failure, the other steps are dropped.
-    pub(crate) fn handle_response(&mut self, response: &Response) -> Result<(), Failure> {
+    pub(crate) fn handle_response(&mut self, response: &Response, now: Moment) -> Result<(), Failure> {
         if response.tag.1 != self.number || self.deadline.take().is_none() {
             return Ok(());
         }
+        self.send_at = None;
+        if self.requests.account.may_lose_requests && response.is_temporary_error() && self.pause(now) {
+            return Ok(());
+        }
         let Some(step) = self.steps.pop_front() else { return Ok(()) };
-        let result = self.complete(&step, response).map_err(|source| self.fail(&step, source));
+        let result = self.complete(&step, response, now).map_err(|source| self.fail(&step, source));
         if self.steps.is_empty() {
-            self.steps = VecDeque::new();
+            self.clear();
         }
         result
+    }
+
+    /// Delays the next step; `false` if the pauses have taken `js_api_timeout`.
+    fn pause(&mut self, now: Moment) -> bool {
+        self.retries += 1;
+        self.send_at = (RETRY_PAUSE * self.retries <= self.requests.account.server.timeout).then(|| now + RETRY_PAUSE);
+        self.send_at.is_some()
     }
 
     /// Fails an overdue request. While JetStream responds to other sessions, this one is probably waiting for its turn.
@@ -292,24 +476,44 @@ impl StoredSession {
         let extended = account.directory.last_step_response() + account.server.timeout;
         if self.deadline.is_some_and(|at| at <= now) && extended > now && self.extensions < EXTENSIONS_MAX {
             (self.deadline, self.extensions) = (Some(now + account.server.timeout), self.extensions + 1);
+            self.send_at = account.may_lose_requests.then_some(now);
         }
         let overdue = self.deadline.take_if(|at| *at <= now).and_then(|_| self.steps.pop_front());
         overdue.map_or(Ok(()), |step| Err(self.fail(&step, Error::Timeout)))
     }
 
     fn fail(&mut self, step: &Step, source: Error) -> Failure {
-        self.steps.clear();
-        self.requests.account.has_streams.store(false, Ordering::Relaxed);
+        self.clear();
+        self.requests.account.has_streams.fetch_and(matches!(source, Error::Conflict), Ordering::Relaxed);
         Failure { action: step.action(), source }
     }
 
-    fn complete(&mut self, step: &Step, response: &Response) -> Result<(), Error> {
-        #[derive(Deserialize)]
-        struct Loaded {
-            message: StoredMessage,
+    /// Notes a record that another server has stored. Returns whether it is equal to this session's.
+    fn compare_record(&mut self, message: &StoredMessage) -> bool {
+        let record = Record::read(&message.data).unwrap_or_default();
+        if record.origin != self.requests.account.server.hash {
+            self.note_stored_elsewhere(message.seq);
         }
-        let is_refused = |code| matches!(response.check(), Err(Error::Refused(error)) if error.is(code));
-        let has_streams = &self.requests.account.has_streams;
+        record == self.record
+    }
+
+    fn verify_record(&mut self, message: Option<&StoredMessage>, now: Moment) -> Result<(), Error> {
+        let seq = message.map_or(0, |message| message.seq);
+        if seq == self.seq && self.pause(now) {
+            // The record that was in the way is not committed yet, or never will be.
+            self.steps.push_front(Step::SaveRecord);
+        } else if seq != self.seq && message.is_some_and(|message| self.compare_record(message)) {
+            self.seq = seq;
+        } else {
+            return Err(Error::Conflict);
+        }
+        Ok(())
+    }
+
+    fn complete(&mut self, step: &Step, response: &Response, now: Moment) -> Result<(), Error> {
+        let is_refused = |code| is_refused(response, code);
+        let account = Arc::clone(&self.requests.account);
+        let has_streams = &account.has_streams;
         let findings = self.findings.get_or_insert_default();
         let mut next = Vec::new();
         match step {
@@ -333,26 +537,40 @@ impl StoredSession {
                 next.extend(streams::ALL.map(Step::FindStream));
                 next.push(Step::Load(SESSIONS_STREAM, request.clone()));
             }
-            Step::Load(..) if is_refused(ErrorCode::NoMessageFound) => {}
-            Step::Load(..) => findings.message = Some(response.decode::<Loaded>()?.message),
+            Step::Load(..) => findings.message = loaded(response)?,
+            Step::FindPurged(name, filter) => {
+                next.extend(loaded(response)?.map(|last| Step::Purge(name, filter.clone(), Some(last.seq + 1))));
+            }
+            Step::SaveRecord
+                if is_refused(ErrorCode::StreamWrongLastSequence)
+                    || is_refused(ErrorCode::StreamWrongLastSequenceConstant) =>
+            {
+                next.push(Step::VerifyRecord);
+            }
             Step::SaveRecord => self.seq = response.decode::<PubAck>()?.seq,
+            Step::VerifyRecord => self.verify_record(loaded(response)?.as_ref(), now)?,
+            Step::CheckHolder => _ = loaded(response)?.map(|message| self.compare_record(&message)),
             // It fails if the record is gone, or another server has replaced it.
-            Step::DeleteRecord => self.seq = 0,
+            Step::DeleteRecord => (self.seq, self.seq_elsewhere) = (0, 0),
             Step::FindConsumer(config) if is_refused(ErrorCode::ConsumerNotFound) => {
                 findings.settled.push(config.durable_name.clone());
                 next.push(Step::CreateConsumer(config.clone()));
             }
             Step::FindConsumer(config) => {
-                if response.decode::<Value>()?["num_ack_pending"] == 0 {
+                let info: Value = response.decode()?;
+                findings.note_consumer(config, &info, account.may_lose_requests);
+                if info["num_ack_pending"] == 0 {
                     findings.settled.push(config.durable_name.clone());
                 }
             }
-            Step::CreateConsumer(config) => {
-                if let Err(source) = response.check() {
+            Step::CreateConsumer(config) => match response.check() {
+                Ok(()) if account.may_lose_requests => findings.note_consumer(config, &response.decode()?, true),
+                Ok(()) => {}
+                Err(source) => {
                     has_streams.fetch_and(!is_refused(ErrorCode::StreamNotFound), Ordering::Relaxed);
                     findings.refused.push((config.durable_name.clone(), Failure { action: step.action(), source }));
                 }
-            }
+            },
             Step::DeleteConsumer(_)
                 if is_refused(ErrorCode::ConsumerNotFound) || is_refused(ErrorCode::StreamNotFound) => {}
             Step::FindMember { config, is_deleted } if is_refused(ErrorCode::NoMessageFound) => {
@@ -365,7 +583,9 @@ impl StoredSession {
                 response.check()?;
                 next.extend(is_deleted.then(|| Step::FindConsumer(config.clone())));
             }
+            Step::SaveWill(_) if response.check().is_err_and(|error| error.is_subject_taken()) => {}
             Step::CreateStream(_)
+            | Step::SaveWill(_)
             | Step::UpdateStream(..)
             | Step::Purge(..)
             | Step::DeleteConsumer(_)

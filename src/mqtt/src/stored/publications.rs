@@ -1,22 +1,30 @@
 //! The messages of a client on their way into streams. They are acknowledged in order, each when it is stored.
+//!
+//! When a leader changes, those without a response are sent again in order, and the client's next ones wait for them.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::{ErrorCode, PubAck};
 use server_core::Batch;
 
-use super::{Failure, StoredSession};
+use super::{Failure, StoredSession, unreleased_prefix};
+use crate::account_sessions::AccountSessions;
 use crate::codec::{AckKind, Reason, Version, encode};
-use crate::names::{MESSAGES, RETAINED, RETAINED_STREAM, UNRELEASED, UNRELEASED_STREAM};
+use crate::election::Leaders;
+use crate::names::{MESSAGES, RETAINED, RETAINED_STREAM, UNRELEASED_STREAM};
 use crate::publication::Publication;
-use crate::requests::{Error, Purpose, Requests, Response, Tag};
+use crate::requests::{Error, Purpose, Request, Requests, Response, Tag};
 use crate::sparkplug;
 
 /// Publications in progress at most; then the client's bytes wait. Also the Receive Maximum of MQTT 5.
 pub(crate) const IN_PROGRESS_MAX: u16 = 1024;
 const IN_PROGRESS_BYTES_MAX: usize = 4 << 20;
+
+/// How often the leaders are looked at while a response is missing.
+const CHECK_PAUSE: Duration = Duration::from_millis(250);
 
 /// What the client receives in turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +43,32 @@ struct Pending {
     payload_bytes: usize,
     /// The sequence among the unreleased messages, to be deleted when the rest is stored.
     released: Option<u64>,
+    /// The requests that store it, if they can be lost.
+    requests: Vec<(Purpose, Request)>,
+    /// When a missing response is looked into.
+    check_at: Option<Moment>,
+}
+
+impl Pending {
+    fn new(receipt: Receipt) -> Self {
+        let (deadline, requests) = (Moment::default(), Vec::new());
+        Self { receipt, awaited: 0, deadline, payload_bytes: 0, released: None, requests, check_at: None }
+    }
+
+    /// Waits for the response to a request that has just been sent.
+    fn expect(&mut self, purpose: Purpose, request: Option<Request>, account: &AccountSessions, now: Moment) {
+        self.awaited |= bit(purpose);
+        self.requests.extend(request.map(|request| (purpose, request)));
+        self.deadline = now + account.server.timeout;
+        self.check_at = account.may_lose_requests.then(|| now + CHECK_PAUSE);
+    }
+
+    /// Deletes the released message, if there is one.
+    fn delete_released(&self, batch: &mut Batch, requests: &Requests, number: u64) {
+        if let Some(seq) = self.released {
+            requests.delete_message(batch, UNRELEASED_STREAM, seq, Some(Tag(Purpose::Deletion, number)));
+        }
+    }
 }
 
 const fn bit(purpose: Purpose) -> u8 {
@@ -58,6 +92,9 @@ pub(crate) struct Publications {
     /// The number of the first one.
     first: u64,
     pending_bytes: usize,
+    leaders: Leaders,
+    /// Whether the leaders have changed, or one has rejected a request for its election, since the requests were last sent.
+    may_be_lost: bool,
     /// The packet IDs with QoS 2 that the client has used on this connection and not released.
     pub(crate) unreleased: BTreeSet<u16>,
 }
@@ -65,7 +102,20 @@ pub(crate) struct Publications {
 impl Publications {
     pub(crate) fn new(version: Version, user: &str) -> Self {
         let (pending, unreleased) = (VecDeque::new(), BTreeSet::new());
-        Self { version, user: user.into(), pending, first: 0, pending_bytes: 0, unreleased }
+        Self {
+            version,
+            user: user.into(),
+            pending,
+            first: 0,
+            pending_bytes: 0,
+            leaders: Leaders::default(),
+            may_be_lost: false,
+            unreleased,
+        }
+    }
+
+    pub(crate) fn user(&self) -> &str {
+        &self.user
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -78,7 +128,19 @@ impl Publications {
     }
 
     pub(crate) fn deadline(&self) -> Option<Moment> {
-        self.pending.iter().find(|pending| pending.awaited != 0).map(|pending| pending.deadline)
+        let oldest = self.pending.iter().find(|pending| pending.awaited != 0)?;
+        Some(oldest.check_at.map_or(oldest.deadline, |at| at.min(oldest.deadline)))
+    }
+
+    /// Whether another message could reach a new leader, and overtake those that were lost with the old one.
+    #[inline]
+    pub(crate) fn could_be_overtaken(&self, account: &AccountSessions) -> bool {
+        !self.pending.is_empty() && (self.may_be_lost || self.leaders.may_have_changed(account))
+    }
+
+    /// Sends none of the present messages again. The client does that, and a late copy would follow its newer ones.
+    pub(crate) fn end_repeats(&mut self) {
+        self.pending.iter_mut().for_each(|pending| pending.requests = Vec::new());
     }
 
     /// Whether a release of this packet ID is in progress.
@@ -88,8 +150,16 @@ impl Publications {
 
     /// Queues a receipt for which nothing is stored.
     pub(crate) fn respond(&mut self, receipt: Receipt) {
-        let pending = Pending { receipt, awaited: 0, deadline: Moment::default(), payload_bytes: 0, released: None };
-        self.pending.push_back(pending);
+        self.pending.push_back(Pending::new(receipt));
+    }
+
+    /// Starts a publication whose requests are about to be sent.
+    fn begin(&mut self, account: &AccountSessions, receipt: Receipt) -> Pending {
+        if self.pending.iter().all(|pending| pending.awaited == 0) {
+            self.leaders.note(account);
+            self.may_be_lost = false;
+        }
+        Pending::new(receipt)
     }
 
     fn tag(&self, purpose: Purpose) -> Option<(&'static str, Tag)> {
@@ -110,7 +180,8 @@ impl Publications {
         receipt: Receipt,
         released: Option<u64>,
     ) {
-        let (requests, now, mut awaited) = (&session.requests, batch.now.wall, 0);
+        let (requests, now) = (&session.requests, batch.now.wall);
+        let mut pending = self.begin(&requests.account, receipt);
         let certificate;
         let mut retained = message.is_retained.then_some(*message);
         if sparkplug::is_birth(message.subject) {
@@ -123,21 +194,25 @@ impl Publications {
             }
         }
         if let Some(retained) = retained {
+            let server = &requests.account.server;
+            let view = server.published.view();
             let headers =
-                |out: &mut Vec<u8>| retained.write_retained(out, &requests.account.server.hash, &self.user, now);
+                |out: &mut Vec<u8>| retained.write_retained(out, (&server.hash, view.cluster()), &self.user, now);
             let subject = [RETAINED.as_bytes(), retained.subject];
-            requests.send(batch, subject, self.tag(Purpose::Retained), headers, message.payload);
-            awaited |= bit(Purpose::Retained);
+            let request =
+                requests.send_repeatable(batch, subject, self.tag(Purpose::Retained), headers, message.payload);
+            pending.expect(Purpose::Retained, request, &requests.account, batch.now.mono);
         }
         if message.qos.is_acknowledged() {
             let from = (self.version == Version::V5).then_some(session.hash.as_str());
-            let headers = |out: &mut Vec<u8>| message.write_stored(out, from, released, now);
+            let id = released.map(|seq| (seq, requests.account.location.domain.as_str()));
+            let headers = |out: &mut Vec<u8>| message.write_stored(out, from, id, now);
             let subject = [MESSAGES.as_bytes(), message.subject];
-            requests.send(batch, subject, self.tag(Purpose::Message), headers, message.payload);
-            awaited |= bit(Purpose::Message);
+            let request =
+                requests.send_repeatable(batch, subject, self.tag(Purpose::Message), headers, message.payload);
+            pending.expect(Purpose::Message, request, &requests.account, batch.now.mono);
         }
-        let deadline = batch.now.mono + requests.account.server.timeout;
-        self.push(Pending { receipt, awaited, deadline, payload_bytes: message.payload.len(), released });
+        self.push(Pending { payload_bytes: message.payload.len(), released, ..pending });
     }
 
     /// Stores a message with QoS 2 until its release. The stream rejects a repeated one.
@@ -148,30 +223,22 @@ impl Publications {
         (message, original): (&Publication<'_>, &[u8]),
         id: u16,
     ) {
-        let (requests, name) = (&session.requests, format!("{}.{id}", session.record.client_id));
+        let (requests, subject) = (&session.requests, format!("{}{id}", unreleased_prefix(&session.record.client_id)));
+        let mut pending = self.begin(&requests.account, Receipt::Ack(AckKind::Received, id, Reason::Success));
         let headers = |out: &mut Vec<u8>| message.write_unreleased(out, original);
-        requests.send(
-            batch,
-            [UNRELEASED.as_bytes(), name.as_bytes()],
-            self.tag(Purpose::Unreleased),
-            headers,
-            message.payload,
-        );
+        let tag = self.tag(Purpose::Unreleased);
+        let request = requests.send_repeatable(batch, [subject.as_bytes(), b""], tag, headers, message.payload);
+        pending.expect(Purpose::Unreleased, request, &requests.account, batch.now.mono);
         self.unreleased.insert(id);
-        self.push(Pending {
-            receipt: Receipt::Ack(AckKind::Received, id, Reason::Success),
-            awaited: bit(Purpose::Unreleased),
-            deadline: batch.now.mono + requests.account.server.timeout,
-            payload_bytes: message.payload.len(),
-            released: None,
-        });
+        self.push(Pending { payload_bytes: message.payload.len(), ..pending });
     }
 
     /// Deletes an unreleased message without publishing it.
     pub(crate) fn discard(&mut self, batch: &mut Batch, requests: &Requests, seq: u64, receipt: Receipt) {
-        requests.delete_message(batch, UNRELEASED_STREAM, seq, self.tag(Purpose::Deletion).map(|(_, tag)| tag));
-        let deadline = batch.now.mono + requests.account.server.timeout;
-        self.push(Pending { receipt, awaited: bit(Purpose::Deletion), deadline, payload_bytes: 0, released: None });
+        let mut pending = Pending { released: Some(seq), ..self.begin(&requests.account, receipt) };
+        pending.delete_released(batch, requests, self.first + self.pending.len() as u64);
+        pending.expect(Purpose::Deletion, None, &requests.account, batch.now.mono);
+        self.push(pending);
     }
 
     pub(crate) fn handle_response(
@@ -183,7 +250,13 @@ impl Publications {
         let Tag(purpose, number) = response.tag;
         let index = usize::try_from(number.checked_sub(self.first)?).ok()?;
         let pending = self.pending.get_mut(index).filter(|pending| pending.awaited & bit(purpose) != 0)?;
+        let is_kept = pending.requests.iter().any(|(of_request, _)| *of_request == purpose);
+        if (is_kept || (purpose == Purpose::Deletion && pending.check_at.is_some())) && response.is_temporary_error() {
+            self.may_be_lost |= is_kept;
+            return None;
+        }
         pending.awaited &= !bit(purpose);
+        pending.requests.retain(|(of_request, _)| *of_request != purpose);
         let mut problem = None;
         match response.check() {
             Ok(()) if purpose == Purpose::Retained && pending.payload_bytes == 0 => {
@@ -193,7 +266,8 @@ impl Publications {
                 }
             }
             Ok(()) => {}
-            Err(Error::Refused(error)) if is_harmless(purpose, &error) => {}
+            Err(error) if purpose == Purpose::Unreleased && error.is_subject_taken() => {}
+            Err(Error::Refused(error)) if purpose == Purpose::Deletion && is_gone(&error) => {}
             Err(source) => {
                 // A reason code would free the packet ID, and the next message with that ID would release this one.
                 let is_open = matches!(&source, Error::Refused(error) if error.leaves_outcome_open());
@@ -214,20 +288,44 @@ impl Publications {
                 problem = Some(Problem { failure: Failure { action: action.to_owned(), source }, is_fatal });
             }
         }
-        if let Some(seq) = pending.released.take_if(|_| pending.awaited == 0) {
-            requests.delete_message(batch, UNRELEASED_STREAM, seq, Some(Tag(Purpose::Deletion, number)));
-            (pending.awaited, pending.deadline) =
-                (bit(Purpose::Deletion), batch.now.mono + requests.account.server.timeout);
+        if pending.awaited == 0 && pending.released.is_some() && purpose != Purpose::Deletion {
+            pending.delete_released(batch, requests, number);
+            pending.expect(Purpose::Deletion, None, &requests.account, batch.now.mono);
         }
         problem
     }
 
-    /// Drops all publications if a response is overdue.
-    pub(crate) fn check_deadline(&mut self, now: Moment, requests: &Requests) -> Result<(), Failure> {
+    /// Sends again what may have been lost. A message is only repeated after an election, because the same leader would store it
+    /// twice.
+    fn repeat(&mut self, batch: &mut Batch, requests: &Requests) {
+        let account = &requests.account;
+        self.may_be_lost |= self.leaders.have_changed(account);
+        let mut all = self.pending.iter().flat_map(|pending| &pending.requests);
+        let repeats =
+            self.may_be_lost && all.all(|(_, request)| account.state.interest.has_interest(request.subject()));
+        self.may_be_lost &= !repeats;
+        for (number, pending) in (self.first..).zip(&mut self.pending) {
+            for (_, request) in pending.requests.iter().filter(|_| repeats) {
+                requests.repeat(batch, request);
+            }
+            if pending.awaited == bit(Purpose::Deletion) {
+                pending.delete_released(batch, requests, number);
+            }
+            pending.check_at = Some(batch.now.mono + CHECK_PAUSE);
+        }
+    }
+
+    /// Repeats the requests that may have been lost, or drops all publications if a response is overdue.
+    pub(crate) fn check_deadline(&mut self, batch: &mut Batch, requests: &Requests) -> Result<(), Failure> {
+        let now = batch.now.mono;
         if self.pending.is_empty() {
             self.pending = VecDeque::new();
         }
-        if self.deadline().is_none_or(|at| at > now) {
+        let Some(oldest) = self.pending.iter().find(|pending| pending.awaited != 0) else { return Ok(()) };
+        if oldest.deadline > now {
+            if oldest.check_at.is_some_and(|at| at <= now) {
+                self.repeat(batch, requests);
+            }
             return Ok(());
         }
         self.first += self.pending.len() as u64;
@@ -251,10 +349,8 @@ impl Publications {
     }
 }
 
-/// Whether an error only says that the request has been carried out before.
-fn is_harmless(purpose: Purpose, error: &jetstream_api::ApiError) -> bool {
-    let is_repeated = error.is(ErrorCode::StreamStoreFailed) && error.description.contains("per subject");
-    let is_gone = error.is(ErrorCode::SequenceNotFound)
-        || (error.is(ErrorCode::StreamMsgDeleteFailed) && error.description.contains("no message found"));
-    (purpose == Purpose::Unreleased && is_repeated) || (purpose == Purpose::Deletion && is_gone)
+/// Whether an error only says that the message has been deleted before.
+fn is_gone(error: &jetstream_api::ApiError) -> bool {
+    error.is(ErrorCode::SequenceNotFound)
+        || (error.is(ErrorCode::StreamMsgDeleteFailed) && error.description.contains("no message found"))
 }

@@ -8,15 +8,21 @@ use clock::{Rng, Timestamp};
 use jetstream_api::short_hash;
 use options::MqttOptions;
 use serde::{Deserialize, Serialize};
-use subject::subject::is_valid_subject;
+use subject::subject::{is_literal, is_valid_subject};
 
 use super::consumer::Consumer;
 use crate::codec::{Qos, SubscriptionOptions};
 use crate::names::{
     ID_LENGTH, MESSAGE_DELIVERIES, MESSAGES, PARENT_SUFFIX, RELEASE_DELIVERIES, RELEASES, RELEASES_CONSUMER, RESERVED,
-    SHARED_CONSUMER,
+    SHARE_PREFIX, SHARED_CONSUMER,
 };
 use crate::topic;
+
+/// The consumers of a session, at most. It may have more while their `max_ack_pending` adds up to 65,535, as with nats-server.
+pub(crate) const CONSUMERS_MAX: usize = 1000;
+
+/// A longer subject has its hash in the name of a queue group.
+const QUEUE_SUBJECT_BYTES_MAX: usize = 255;
 
 /// Separates subject and group in the key of a shared subscription.
 const GROUP_MARK: &str = " share:";
@@ -79,8 +85,18 @@ pub(crate) fn subscription_key(subject: String, group: Option<&str>) -> String {
 }
 
 /// The subject and the group in a key.
-fn split_key(key: &str) -> (&str, Option<&str>) {
+pub(crate) fn split_key(key: &str) -> (&str, Option<&str>) {
     key.split_once(GROUP_MARK).map_or((key, None), |(subject, group)| (subject, Some(group)))
+}
+
+/// The name of a queue group for this shared subscription alone, if its filter has wildcards and so can overlap another.
+pub(crate) fn separate_queue(key: &str) -> Option<String> {
+    let (subject, group) = split_key(key);
+    let group = group.filter(|_| !is_literal(subject))?;
+    Some(match subject.len() {
+        ..=QUEUE_SUBJECT_BYTES_MAX => format!("{SHARE_PREFIX}{group}/{subject}"),
+        _ => format!("{SHARE_PREFIX}{group}/{}", short_hash(subject)),
+    })
 }
 
 /// Whether a SUBSCRIBE can have made this key, for a shared subscription or for another one.
@@ -158,8 +174,7 @@ impl Record {
         std::iter::once(&self.releases).chain(of_subscriptions).filter_map(Option::as_deref)
     }
 
-    /// Adds or changes a subscription. `false`, without a change, if its consumers could have more messages in flight
-    /// than there are packet IDs.
+    /// Adds or changes a subscription. `false`, without a change, if it would exceed [`CONSUMERS_MAX`].
     pub(crate) fn subscribe(
         &mut self,
         key: &str,
@@ -176,7 +191,7 @@ impl Record {
         let limits = self.consumers().map(|config| usize::try_from(config.max_ack_pending).unwrap_or(0));
         let added = count * usize::from(settings.ack_pending_max);
         let total = limits.take_while(|_| count > 0).fold(added, usize::saturating_add);
-        if total > u16::MAX.into() {
+        if total > u16::MAX.into() && self.consumers().count() + count > CONSUMERS_MAX {
             return false;
         }
         let hash = short_hash(&self.client_id);
@@ -245,10 +260,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_consumers_of_a_session_stay_within_the_packet_ids() {
+    fn the_consumers_of_a_session_have_a_limit() {
         let settings = MqttOptions { ack_pending_max: 20_000, ..MqttOptions::default() };
         let (mut record, mut rng) = (Record { client_id: "sub1".to_owned(), ..Record::default() }, Rng::seeded(1));
-        let mut subscribe = |record: &mut Record, key, qos| {
+        let mut subscribe = |record: &mut Record, key: &str, qos| {
             record.subscribe(key, SubscriptionOptions { qos, ..SubscriptionOptions::default() }, &settings, &mut rng)
         };
         assert!(subscribe(&mut record, "a.>", Qos::ExactlyOnce));
@@ -256,7 +271,9 @@ mod tests {
         assert_eq!(json["subs"], serde_json::json!({"a.>": 2}));
         assert_eq!(json["cons"]["a fwc"]["filter_subject"], "$MQTT.msgs.a");
         assert_eq!(json["pubrel"]["durable_name"], "$MQTT_PUBREL_UH4PAlxE");
-        assert!(!subscribe(&mut record, "b", Qos::AtLeastOnce));
+        let mut full = record.clone();
+        assert!((3..CONSUMERS_MAX).all(|number| subscribe(&mut full, &number.to_string(), Qos::AtLeastOnce)));
+        assert!(!subscribe(&mut full, "b", Qos::AtLeastOnce));
         assert_eq!(Record::read(json.to_string().as_bytes()).unwrap(), record);
         assert!(subscribe(&mut record, "a.>", Qos::AtMostOnce) && subscribe(&mut record, "b", Qos::AtLeastOnce));
         assert_eq!(record.consumers().count(), 2);

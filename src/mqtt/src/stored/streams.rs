@@ -14,7 +14,7 @@ pub(super) const ALL: [&str; 5] =
 /// The configuration of a new stream.
 pub(super) fn config(name: &str, account: &AccountSessions) -> Value {
     let (prefix, mut config) = match name {
-        SESSIONS_STREAM => (account.record_prefix.as_str(), json!({"max_msgs_per_subject": 1})),
+        SESSIONS_STREAM => (account.location.record_prefix.as_str(), json!({"max_msgs_per_subject": 1})),
         MESSAGES_STREAM => (MESSAGES, json!({"retention": "interest"})),
         RELEASES_STREAM => (OUT, json!({"retention": "interest"})),
         UNRELEASED_STREAM => {

@@ -1,0 +1,192 @@
+//! [`Releases`]: the PUBRELs for a subscriber, which it receives in the order of its PUBRECs.
+//!
+//! A PUBREL is stored, comes back from its consumer, and waits until the acknowledgement of its message is durable: after the
+//! PUBREL, the client would take a repetition for a new message. Each of these steps can be lost with a leader.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use clock::Moment;
+use jetstream_api::headers::MSG_ID;
+use server_core::Batch;
+
+use crate::election::Leaders;
+use crate::names::{RELEASES, header};
+use crate::outgoing::Outgoing;
+use crate::properties::{FIRST_LINE, LINE_END, add};
+use crate::requests::{Error, Purpose, Request, Response, Tag};
+use crate::stored::{Failure, StoredSession};
+
+/// How often the waiting PUBRELs are looked at.
+const CHECK_PAUSE: Duration = Duration::from_millis(500);
+
+/// For how long an acknowledgement is repeated if it can be lost.
+const CONFIRM_WAIT: Duration = Duration::from_secs(15);
+
+#[derive(Debug)]
+enum Stage {
+    /// It has not come back. The request is kept until its response, if it can be lost.
+    Storing(Option<Request>),
+    Confirming,
+    Ready,
+}
+
+#[derive(Debug)]
+struct Waiting {
+    id: u16,
+    stage: Stage,
+    since: Moment,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Releases {
+    waiting: VecDeque<Waiting>,
+    check_at: Option<Moment>,
+    leaders: Leaders,
+    /// The PUBRELs that were stored, for their message IDs.
+    count: u64,
+}
+
+fn failure(source: Error) -> Failure {
+    Failure { action: "store a PUBREL".to_owned(), source }
+}
+
+impl Releases {
+    pub(super) fn deadline(&self) -> Option<Moment> {
+        self.check_at
+    }
+
+    /// The next PUBREL that the client may receive.
+    #[inline]
+    pub(super) fn pop_ready(&mut self) -> Option<u16> {
+        self.waiting.pop_front_if(|waiting| matches!(waiting.stage, Stage::Ready)).map(|waiting| waiting.id)
+    }
+
+    fn push(&mut self, id: u16, stage: Stage, now: Moment) {
+        self.waiting.push_back(Waiting { id, stage, since: now });
+        self.check_at.get_or_insert(now + CHECK_PAUSE);
+    }
+
+    fn find(&mut self, id: u64) -> Option<&mut Waiting> {
+        self.waiting.iter_mut().find(|waiting| u64::from(waiting.id) == id && !matches!(waiting.stage, Stage::Ready))
+    }
+
+    /// Stores a PUBREL, with the acknowledgement subject of its message if it has one.
+    pub(super) fn store(&mut self, batch: &mut Batch, session: &StoredSession, id: u16, ack: &[u8]) {
+        let requests = &session.requests;
+        if self.waiting.is_empty() {
+            self.leaders.note(&requests.account);
+        }
+        self.count += 1;
+        let headers = |out: &mut Vec<u8>| {
+            out.extend_from_slice(FIRST_LINE);
+            add(out, header::RELEASE, itoa::Buffer::new().format(id).as_bytes());
+            if !ack.is_empty() {
+                add(out, header::ACK, ack);
+            }
+            if requests.account.may_lose_requests {
+                add(out, MSG_ID, format!("{:x}-{}", requests.mailbox.id, self.count).as_bytes());
+            }
+            out.extend_from_slice(LINE_END);
+        };
+        let (subject, tag) = ([RELEASES.as_bytes(), session.hash.as_bytes()], Tag(Purpose::Release, id.into()));
+        let request = requests.send_repeatable(batch, subject, Some(("MS", tag)), headers, b"");
+        self.push(id, Stage::Storing(request), batch.now.mono);
+    }
+
+    /// Takes the response to storing a PUBREL.
+    pub(super) fn handle_stored(&mut self, response: &Response, session: &StoredSession) -> Result<(), Failure> {
+        if session.requests.account.may_lose_requests && response.is_temporary_error() {
+            return Ok(());
+        }
+        response.check().map_err(failure)?;
+        if session.requests.account.may_lose_requests
+            && let Some(Waiting { stage: Stage::Storing(request), .. }) = self.find(response.tag.1)
+        {
+            *request = None;
+        }
+        Ok(())
+    }
+
+    /// Acknowledges the message of a PUBREL that its consumer has delivered.
+    pub(super) fn handle_delivered(
+        &mut self,
+        batch: &mut Batch,
+        session: &StoredSession,
+        outgoing: &Outgoing,
+        id: u16,
+    ) {
+        let (message, now) = (outgoing.lock().in_flight.released_message(id), batch.now.mono);
+        let waits = message.is_some() && !session.record.is_clean;
+        if let Some(subject) = message {
+            session.requests.acknowledge(batch, &subject, waits.then_some(Tag(Purpose::Confirmation, id.into())), b"");
+        }
+        let stage = if waits { Stage::Confirming } else { Stage::Ready };
+        match self.find(id.into()) {
+            Some(Waiting { stage: Stage::Confirming, .. }) if waits => {}
+            Some(waiting) => (waiting.stage, waiting.since) = (stage, now),
+            None => {
+                if !self.waiting.iter().any(|waiting| waiting.id == id) {
+                    self.push(id, stage, now);
+                }
+            }
+        }
+    }
+
+    /// Takes the response to the acknowledgement of a message.
+    pub(super) fn handle_confirmed(&mut self, response: &Response, session: &StoredSession) {
+        // "No responders" during an election confirms nothing.
+        if (response.status().is_none() || !session.requests.account.may_lose_requests)
+            && let Some(waiting) =
+                self.find(response.tag.1).filter(|waiting| matches!(waiting.stage, Stage::Confirming))
+        {
+            waiting.stage = Stage::Ready;
+        }
+    }
+
+    /// Repeats what may have been lost, and fails if a PUBREL has not come back in time.
+    pub(super) fn check_deadline(
+        &mut self,
+        batch: &mut Batch,
+        session: &StoredSession,
+        outgoing: &Outgoing,
+    ) -> Result<(), Failure> {
+        let (requests, now) = (&session.requests, batch.now.mono);
+        if self.check_at.take_if(|at| *at <= now).is_none() {
+            return Ok(());
+        }
+        if self.waiting.is_empty() {
+            self.waiting = VecDeque::new();
+            return Ok(());
+        }
+        self.check_at = Some(now + CHECK_PAUSE);
+        let (may_be_lost, timeout) = (requests.account.may_lose_requests, requests.account.server.timeout);
+        let (has_new_leader, mut redelivers) = (may_be_lost && self.leaders.have_changed(&requests.account), false);
+        for waiting in &mut self.waiting {
+            let waited = now.since(waiting.since);
+            match &waiting.stage {
+                Stage::Storing(_) if waited >= timeout => return Err(failure(Error::Timeout)),
+                Stage::Storing(request) if has_new_leader || (may_be_lost && waited >= timeout / 2) => match request {
+                    Some(request) => requests.repeat(batch, request),
+                    None => redelivers = true,
+                },
+                // A consumer does not respond if it has forgotten the delivery in a kill, and has not repeated it yet.
+                Stage::Confirming if waited >= if may_be_lost { CONFIRM_WAIT } else { timeout } => {
+                    waiting.stage = Stage::Ready;
+                }
+                Stage::Confirming if may_be_lost && waited >= CHECK_PAUSE => {
+                    let (message, tag) = (
+                        outgoing.lock().in_flight.released_message(waiting.id),
+                        Tag(Purpose::Confirmation, waiting.id.into()),
+                    );
+                    message.iter().for_each(|subject| requests.acknowledge(batch, subject, Some(tag), b""));
+                }
+                Stage::Storing(_) | Stage::Confirming | Stage::Ready => {}
+            }
+        }
+        if redelivers {
+            session.redeliver_releases(batch);
+        }
+        Ok(())
+    }
+}
