@@ -133,7 +133,7 @@ impl MetaPair {
 
     /// The checksum that `meta.inf` has after [`MetaPair::repair`].
     pub(crate) fn checksum_if_repaired(&self) -> Result<Option<Checksum>> {
-        Ok(self.read_fitting()?.ok().map(|(inf, _)| self.hasher().checksum(&[&inf])))
+        self.read_fitting()?.map_or_else(|_| self.checksum(), |(inf, _)| Ok(Some(self.hasher().checksum(&[&inf]))))
     }
 
     /// Reads the metadata, from the second copy if the files do not fit each other. Writes nothing.

@@ -234,11 +234,15 @@ impl FileConsumerStore {
         let pair = location.meta_pair();
         let file = format!("{}/meta.inf", location.name);
         let meta: Meta = pair.read()?.map_err(|problem| Error::Meta { file, problem })?;
-        if meta.is_restored {
-            pair.repair()?;
+        // On a full disk the consumer runs from the second copy, or it would stay offline until a restart.
+        if meta.is_restored
+            && let Err(error) = pair.repair()
+            && !error.is_disk_full()
+        {
+            return Err(error);
         }
         let codec = LogCodec::new(&location.stream, &location.name, meta.key.clone());
-        let found = recover(&location, &codec, meta.key.as_ref(), pair.checksum()?)?;
+        let found = recover(&location, &codec, meta.key.as_ref(), pair.checksum_if_repaired()?)?;
         create_dir_durably(&*location.disk, &location.own_dir)?;
         let is_sealing = location.keys.is_some() && meta.is_plain;
         let mut store = Self::with_state(location, config, meta.key.clone(), found.state);
@@ -383,7 +387,7 @@ impl FileConsumerStore {
         let state_file = self.location.read(&self.location.dir.join(STATE))?.filter(|bytes| !bytes.is_empty());
         let head = Head {
             state_file: state_file.map(|bytes| stamp(&self.location, &bytes)).transpose()?,
-            meta: self.location.meta_pair().checksum()?,
+            meta: self.location.meta_pair().checksum_if_repaired()?,
             config: self.config,
             has_wall_times: true,
             state: self.state.clone(),

@@ -516,6 +516,25 @@ fn a_full_disk_keeps_changes_and_a_failed_sync_refuses_them() {
 }
 
 #[test]
+fn a_consumer_runs_from_the_second_copy_of_its_metadata_while_the_disk_is_full() {
+    let (disk, config) = (SimDisk::new(1), ConsumerStoreConfig::new(AckPolicy::Explicit));
+    let mut store = create(&disk, config);
+    deliver(&mut store, &[(1, 1, 1)]);
+    sync(&mut store).expect("there is space");
+    drop(store);
+    let meta = Path::new("/js/A/streams/S/obs/C/meta.inf");
+    disk.insert(meta, b"");
+    disk.set_capacity(Some(0));
+    let (mut store, _) = open(&disk, config);
+    disk.heal();
+    deliver(&mut store, &[(2, 2, 1)]);
+    sync(&mut store).expect("there is space again");
+    drop(store);
+    assert_eq!(open(&disk, config).0.state().delivered.consumer_seq, 2);
+    assert_eq!(disk.contents(meta).expect("it is repaired"), META);
+}
+
+#[test]
 fn maintenance_folds_a_long_log_and_a_change_of_configuration_keeps_the_state() {
     let (disk, config) = (SimDisk::new(1), ConsumerStoreConfig::new(AckPolicy::Explicit));
     let mut store = create(&disk, config);

@@ -122,10 +122,12 @@ impl StoreDirectory {
     pub fn set_aside(&self, account: &str, stream: &str) -> Result<PathBuf> {
         check_name(account)?;
         check_name(stream)?;
-        let mut aside = self.clone();
+        let (mut aside, has_own) = (self.clone(), self.disk.exists(&self.own_stream_dir(account, stream))?);
         for number in 1_u64.. {
             aside.root = self.root.join(SET_ASIDE).join(number.to_string()).into();
-            if !self.disk.exists(&aside.streams_dir(account).join(stream))? {
+            // A crash between the two moves leaves our own files there. The rest follows them, unless there are new ones by now.
+            let is_taken = has_own && self.disk.exists(&aside.own_stream_dir(account, stream))?;
+            if !is_taken && !self.disk.exists(&aside.streams_dir(account).join(stream))? {
                 break;
             }
         }
@@ -157,5 +159,32 @@ impl StoreDirectory {
             }
         }
         Ok(found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+    use std::sync::Arc;
+
+    use disk::{CrashOutcome, SimDisk};
+
+    use super::*;
+
+    #[test]
+    fn a_stream_is_set_aside_after_a_crash_at_any_step_of_the_first_attempt() {
+        for steps in 0..20 {
+            let open = |disk: &SimDisk| StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), None);
+            let disk = SimDisk::new(0);
+            open(&disk).create_stream("A", "S", b"{}").unwrap();
+            disk.crash_at(disk.changes() + steps);
+            let _fails_at_the_crash = open(&disk).set_aside("A", "S");
+            let directory = open(&disk.after_crash(CrashOutcome::Kept));
+            if directory.stream("A", "S").unwrap().is_some() {
+                directory.set_label("A", "S", Label::Orphan, Some("unknown")).unwrap();
+                directory.set_aside("A", "S").unwrap();
+            }
+            assert_eq!(directory.streams_set_aside().unwrap().len(), 1, "after {steps} steps");
+        }
     }
 }
