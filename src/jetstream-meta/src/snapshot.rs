@@ -27,6 +27,8 @@ use crate::metadata::{ClusterMetadata, Position};
 const SNAPSHOT: &str = "mark";
 /// A snapshot that another thread writes. It is renamed only if no newer one was installed meanwhile.
 const STAGED: &str = "mark.next";
+/// The snapshot that the leader has sent, until Raft installs it.
+const RECEIVED: &str = "mark.received";
 const FILE_BYTES_MAX: u64 = 16 << 30;
 const PLAIN: u8 = 1;
 const ENCRYPTED: u8 = 2;
@@ -134,16 +136,34 @@ impl MetaFiles {
 
     /// Replaces the snapshot durably, and returns its size.
     pub(crate) fn write(&self, snapshot: &RaftSnapshot, metadata: &ClusterMetadata) -> Result<u64, Error> {
+        self.write_as(SNAPSHOT, snapshot, metadata)
+    }
+
+    /// Writes the snapshot that the leader has sent beside the present one, and returns its size.
+    pub(crate) fn write_received(&self, snapshot: &RaftSnapshot, metadata: &ClusterMetadata) -> Result<u64, Error> {
+        self.write_as(RECEIVED, snapshot, metadata)
+    }
+
+    fn write_as(&self, name: &str, snapshot: &RaftSnapshot, metadata: &ClusterMetadata) -> Result<u64, Error> {
         let bytes = self.encode(snapshot, metadata)?;
         self.disk.create_dir_all(&self.directory)?;
-        self.disk.replace(&self.directory.join(SNAPSHOT), &bytes)?;
+        self.disk.replace(&self.directory.join(name), &bytes)?;
         self.directory.parent().map_or(Ok(()), |parent| self.disk.sync_dir(parent))?;
         Ok(bytes.len() as u64)
     }
 
     /// Makes the file of a [`SnapshotJob`] the snapshot.
     pub(crate) fn accept_staged(&self) -> Result<(), Error> {
-        self.disk.rename(&self.directory.join(STAGED), &self.directory.join(SNAPSHOT))?;
+        self.accept(STAGED)
+    }
+
+    /// Makes the file of [`Self::write_received`] the snapshot.
+    pub(crate) fn accept_received(&self) -> Result<(), Error> {
+        self.accept(RECEIVED)
+    }
+
+    fn accept(&self, name: &str) -> Result<(), Error> {
+        self.disk.rename(&self.directory.join(name), &self.directory.join(SNAPSHOT))?;
         Ok(self.disk.sync_dir(&self.directory)?)
     }
 

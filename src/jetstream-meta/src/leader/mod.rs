@@ -17,7 +17,7 @@ use raft_group::{Message, Report, ServerId, StreamId};
 use subject::Sublist;
 
 use self::draft::Draft;
-use self::offers::Offers;
+use self::offers::{Offers, Refusals};
 use self::recoveries::QuorumRecoveries;
 use self::replies::Replies;
 use self::watch::Watch;
@@ -50,6 +50,7 @@ pub(crate) struct MetaLeader {
     recoveries: QuorumRecoveries,
     recoveries_due: Moment,
     offers: Offers,
+    refusals: Refusals,
     /// When a request first had to wait for the streams of a new server.
     offers_awaited_at: Option<Moment>,
     watch: Watch,
@@ -66,6 +67,7 @@ impl MetaLeader {
             recoveries: QuorumRecoveries::default(),
             recoveries_due: now,
             offers: Offers::default(),
+            refusals: Refusals::default(),
             offers_awaited_at: None,
             watch: Watch::new(now),
             has_server_events: true,
@@ -196,8 +198,10 @@ impl MetaLeader {
         if self.draft.metadata.server(from).is_none_or(|server| server.is_leaving) {
             return;
         }
+        let Some(incarnation) = context.peers.hello(from).map(|hello| hello.incarnation) else { return };
         let check = |planner: &mut Planner<'_>, subjects: &Sublist<u64>| planner.check_offer(from, offer, subjects);
         let checked = self.draft.try_out(context, Some(&offer.account), check).0;
+        let checked = self.refusals.settle((from, incarnation, request), checked, context.turn.now.mono);
         if checked == Ok(false) {
             let best = self.offers.add(from, offer, context.turn.now.mono);
             let Some(bootstrap_server) = best.and_then(|best| context.peers.bootstrap_server(best, context.turn))
@@ -233,6 +237,7 @@ impl MetaLeader {
             self.watch.review_slowly(&mut self.draft, context);
             self.replies.awaited().into_iter().for_each(|stream| self.review_waiting(context, stream));
             self.offers.expire(now);
+            self.refusals.expire(now);
         }
         if now >= self.recoveries_due {
             self.recoveries_due = now + RECOVERY_TICK;

@@ -1,4 +1,4 @@
-//! [`Offers`]: the replicas of a stream from nats-server, collected until the best one is known.
+//! [`Offers`]: the replicas of a stream from nats-server, collected until the best one is known; and [`Refusals`].
 //!
 //! Servers that have an inventory choose among themselves (`take_over`). This is for stores that were converted without one.
 
@@ -6,9 +6,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clock::{Moment, Timestamp};
-use raft_group::ServerId;
+use jetstream_api::ApiError;
+use raft_group::{Incarnation, ServerId};
 
-use crate::request::Offer;
+use crate::request::{Offer, RequestId};
 
 /// After this time a majority of the replicas is enough, since one of them has every acknowledged message.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -23,6 +24,31 @@ struct Gathering {
     first: Moment,
     last: Moment,
     last_sequences: BTreeMap<ServerId, u64>,
+}
+
+/// The offers that this leader has refused, each with the time of its last repetition.
+///
+/// A server repeats its offer until the response arrives, and the reason for a refusal can end meanwhile, for example because the
+/// other stream of the name is deleted. The server sets its files aside when it gets the refusal. If a repetition were adopted, the
+/// stream would start empty. So an offer gets the same response each time.
+#[derive(Default)]
+pub(super) struct Refusals(BTreeMap<(ServerId, Incarnation, RequestId), (ApiError, Moment)>);
+
+impl Refusals {
+    /// Returns the earlier refusal of an offer, or else the result of its check.
+    pub(super) fn settle<T>(
+        &mut self,
+        offer: (ServerId, Incarnation, RequestId),
+        checked: Result<T, ApiError>,
+        now: Moment,
+    ) -> Result<T, ApiError> {
+        let result = self.0.remove(&offer).map_or(checked, |(error, _)| Err(error));
+        result.inspect_err(|error| _ = self.0.insert(offer, (error.clone(), now)))
+    }
+
+    pub(super) fn expire(&mut self, now: Moment) {
+        self.0.retain(|_, (_, last)| now < *last + SILENCE_MAX);
+    }
 }
 
 impl Offers {
@@ -46,5 +72,27 @@ impl Offers {
 
     pub(super) fn expire(&mut self, now: Moment) {
         self.0.retain(|_, gathering| now < gathering.last + SILENCE_MAX);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use jetstream_api::ErrorCode;
+
+    use super::*;
+
+    #[test]
+    fn a_refused_offer_stays_refused_while_it_is_repeated() {
+        let (mut refusals, offer) = (Refusals::default(), |request| (ServerId(1), Incarnation(1), RequestId(request)));
+        let (refused, mut now) = (Err(ErrorCode::StreamNameExist.error()), Moment::default());
+        assert_eq!(refusals.settle(offer(1), refused.clone(), now), refused);
+        for _ in 0..3 {
+            now = now + SILENCE_MAX / 2;
+            refusals.expire(now);
+            assert_eq!(refusals.settle(offer(1), Ok(()), now), refused);
+        }
+        assert_eq!(refusals.settle(offer(2), Ok(()), now), Ok(()));
+        refusals.expire(now + SILENCE_MAX);
+        assert!(refusals.0.is_empty());
     }
 }

@@ -82,9 +82,14 @@ impl Replies {
         now: Moment,
     ) {
         let (config_version, deadline) = (record.config_version, now + SERVING_MAX);
-        let waiter = Waiter { request, config_version, revision, deadline, is_served: false, done };
+        let mut waiter = Waiter { request, config_version, revision, deadline, is_served: false, done };
+        let waiters = self.waiting.entry(record.id).or_default();
+        // A leader reports each version once. A repeated creation that comes after the report would wait for it in vain.
+        if let Some(first) = waiters.iter().find(|it| it.is_served && it.config_version >= config_version) {
+            (waiter.is_served, waiter.deadline, waiter.done.responder) = (true, first.deadline, first.done.responder);
+        }
         self.open += 1;
-        self.waiting.entry(record.id).or_default().push(waiter);
+        waiters.push(waiter);
     }
 
     pub(super) fn when_removed(&mut self, server: ServerId, revision: u64, request: RequestId, done: Done) {

@@ -343,6 +343,8 @@ impl Meta {
             MetaMessage::Offer { request, offer } => {
                 self.leader.iter_mut().for_each(|leader| leader.handle_offer(context, from, request, &offer));
             }
+            // The next leader may have got the offer by now, and may adopt it.
+            MetaMessage::Adopted { error: Some(_), .. } if !self.outbox.is_addressed_to(from) => {}
             MetaMessage::Adopted { request, error } => {
                 let record = |offer: &Offer| self.replica.metadata.find(&offer.account, &offer.config.name).cloned();
                 let is_shown = self.shown.revision == Some(self.replica.metadata.revision());
@@ -369,7 +371,8 @@ impl Meta {
         entry: &[u8],
         snapshot: Option<RaftSnapshot>,
     ) {
-        match self.transfers.handle_piece((transfer, number), entry, snapshot, self.settings.tuning.level) {
+        let write = |snapshot: &RaftSnapshot, metadata: &ClusterMetadata| self.replica.receive(snapshot, metadata);
+        match self.transfers.handle_piece((transfer, number), entry, snapshot, self.settings.tuning.level, write) {
             Ok(true) => {
                 if let (Some(group), Some(snapshot)) = (self.replica.group_mut(), self.transfers.fetched()) {
                     group.handle_snapshot_fetched(snapshot.clone());
@@ -377,7 +380,10 @@ impl Meta {
                 self.send(from, MetaMessage::Received { transfer, number });
             }
             Ok(false) => {}
-            Err(error) => self.leave(MemberState::Failed(Error::from(error).to_string())),
+            Err(Error::Disk(error)) if error.is_disk_full() => {
+                tracing::warn!("JetStream cluster cannot write its metadata, and fetches it again: {error}");
+            }
+            Err(error) => self.leave(MemberState::Failed(error.to_string())),
         }
     }
 
@@ -422,7 +428,7 @@ impl Meta {
                     .transfers
                     .take_fetched(&snapshot)
                     .expect("the group installs only the snapshot that it was given");
-                self.replica.install(snapshot, metadata)?;
+                self.replica.install_received(snapshot, metadata)?;
                 self.discovery.has_metadata = true;
                 None
             }

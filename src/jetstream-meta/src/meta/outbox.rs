@@ -61,6 +61,11 @@ impl Outbox {
         !self.offers.is_empty()
     }
 
+    /// Whether `server` is the one that gets the repetitions.
+    pub(super) fn is_addressed_to(&self, server: ServerId) -> bool {
+        self.leader == Some(server)
+    }
+
     /// Removes an offer if it `is_settled`, and returns it.
     pub(super) fn take_offer(
         &mut self,

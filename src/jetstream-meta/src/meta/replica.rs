@@ -41,6 +41,8 @@ struct Snapshots {
     files: MetaFiles,
     durable: Option<RaftSnapshot>,
     bytes: u64,
+    /// The size of the snapshot that waits for its installation.
+    received_bytes: u64,
     is_writing: bool,
     /// The log needs space.
     is_wanted: bool,
@@ -76,7 +78,15 @@ impl MetaReplica {
         let store = durable.clone().map_or(Store::WithoutSnapshot, Store::WithSnapshot);
         let settings = Arc::new(Settings { syncs_entries: true, ..settings.clone() });
         let local_peer = LocalPeer::new(settings, log_trust, assignment.clone(), Recovered { store, logs }, rng);
-        let snapshots = Snapshots { files, durable, bytes, is_writing: false, is_wanted: false, has_failed: false };
+        let snapshots = Snapshots {
+            files,
+            durable,
+            bytes,
+            received_bytes: 0,
+            is_writing: false,
+            is_wanted: false,
+            has_failed: false,
+        };
         let local_peer = Some(local_peer);
         Ok(Self {
             local_peer,
@@ -203,6 +213,26 @@ impl MetaReplica {
     /// Replaces the metadata, durably.
     pub(super) fn install(&mut self, snapshot: RaftSnapshot, metadata: ClusterMetadata) -> Result<(), Error> {
         self.snapshots.bytes = self.snapshots.files.write(&snapshot, &metadata)?;
+        self.replace(snapshot, metadata);
+        Ok(())
+    }
+
+    /// Writes the metadata that the leader has sent, before Raft learns of it. Raft cannot undo an installation, so a full disk
+    /// at that point would end this server's part in the meta group. Here it only makes the leader send the metadata again.
+    pub(super) fn receive(&mut self, snapshot: &RaftSnapshot, metadata: &ClusterMetadata) -> Result<(), Error> {
+        self.snapshots.received_bytes = self.snapshots.files.write_received(snapshot, metadata)?;
+        Ok(())
+    }
+
+    /// Replaces the metadata, durably, by the last one that [`Self::receive`] has written.
+    pub(super) fn install_received(&mut self, snapshot: RaftSnapshot, metadata: ClusterMetadata) -> Result<(), Error> {
+        self.snapshots.files.accept_received()?;
+        self.snapshots.bytes = self.snapshots.received_bytes;
+        self.replace(snapshot, metadata);
+        Ok(())
+    }
+
+    fn replace(&mut self, snapshot: RaftSnapshot, metadata: ClusterMetadata) {
         self.snapshots.durable = Some(snapshot);
         let old = std::mem::replace(&mut self.metadata, metadata);
         if let Some(changed) = &mut self.changed {
@@ -211,7 +241,6 @@ impl MetaReplica {
             changed.extend(differing.chain(offline).map(|record| record.id));
         }
         self.record_level(old.level());
-        Ok(())
     }
 
     /// Returns the streams that have changed since the last call; the first time, all.

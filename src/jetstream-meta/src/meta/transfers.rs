@@ -12,7 +12,7 @@ use level::Level;
 use raft_group::{Member, PeerId, RaftSnapshot, ServerId};
 
 use crate::change::{Change, EntryWriter, decode_entry};
-use crate::codec::Decoded;
+use crate::error::Error;
 use crate::message::MetaMessage;
 use crate::metadata::{ClusterMetadata, Position};
 
@@ -111,14 +111,16 @@ impl Transfers {
         std::mem::take(&mut self.ended)
     }
 
-    /// Takes a piece, and returns whether this server has it.
+    /// Takes a piece, and returns whether this server has it. After the last one, `write` stores the metadata; if that fails,
+    /// the transfer is forgotten.
     pub(super) fn handle_piece(
         &mut self,
         (transfer, number): (u64, u64),
         entry: &[u8],
         snapshot: Option<RaftSnapshot>,
         supported: Level,
-    ) -> Decoded<bool> {
+        write: impl FnOnce(&RaftSnapshot, &ClusterMetadata) -> Result<(), Error>,
+    ) -> Result<bool, Error> {
         if number == 1 && self.incoming.as_ref().is_none_or(|incoming| incoming.transfer != transfer) {
             self.incoming = Some(Incoming { transfer, pieces: 0, metadata: ClusterMetadata::default() });
         }
@@ -127,7 +129,12 @@ impl Transfers {
             decode_entry(entry, supported)?.into_iter().for_each(|change| incoming.metadata.apply(change));
             incoming.pieces = number;
             if let Some(snapshot) = snapshot {
-                self.fetched = Some((snapshot, std::mem::take(&mut incoming.metadata)));
+                let metadata = std::mem::take(&mut incoming.metadata);
+                if let Err(error) = write(&snapshot, &metadata) {
+                    self.incoming = None;
+                    return Err(error);
+                }
+                self.fetched = Some((snapshot, metadata));
             }
         }
         Ok(number <= incoming.pieces)

@@ -23,6 +23,18 @@ fn rescue(stream: &str) -> Request {
 }
 
 #[test]
+fn a_server_whose_disk_is_full_when_it_receives_the_metadata_joins_without_a_restart() {
+    let mut network = Network::running(3, 1);
+    let at = (network.leader() + 1) % 3;
+    network.replace(at);
+    network.servers[at].files.disk.set_capacity(Some(0));
+    network.pass(2 * SECOND);
+    assert!(network.process(at).metadata.is_none());
+    network.servers[at].files.disk.set_capacity(None);
+    network.until("the metadata", |network| network.process(at).metadata.is_some());
+}
+
+#[test]
 fn a_server_with_an_empty_disk_takes_the_place_of_its_name() {
     let mut network = Network::running(3, 1);
     (0..6).for_each(|number| _ = network.create(config(&format!("S{number}"), 1 + number % 2 * 2)).unwrap());

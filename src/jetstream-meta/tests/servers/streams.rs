@@ -48,6 +48,18 @@ fn a_response_comes_when_the_stream_serves_and_all_servers_know_it() {
 }
 
 #[test]
+fn a_creation_that_is_repeated_at_any_moment_gets_its_response() {
+    for steps in 0..40 {
+        let mut network = Network::running(3, 1);
+        let create = || Request::Create(stream_request(config("S", 3)));
+        let first = network.submit(create());
+        (0..steps).for_each(|_| network.step());
+        let second = network.submit(create());
+        assert_eq!([first, second].map(|request| code(network.response(request))), [0, 0], "after {steps} steps");
+    }
+}
+
+#[test]
 fn requests_are_checked_against_those_in_progress() {
     let mut network = Network::running(3, 2);
     let delete = || Request::Delete { account: ACCOUNT.into(), stream: "D".into() };
