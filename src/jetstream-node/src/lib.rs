@@ -25,7 +25,7 @@ pub use reconciler::{
     Action, ChosenConsumers, Idle, LocalState, MemoryStream, NO_STORE, ReconcileRound, Reconciler, Reconciliation,
     RunningStream, StaleLogs, StreamName, TakeOver, admit_restored, creation_report, name_of,
 };
-pub use route::{ClusterView, Responder, Routing, Stage, visible};
+pub use route::{ClusterView, HOLD_TIMEOUT, HOPS_MAX, Responder, Routing, Stage, pause_after, visible};
 pub use runner::{Ending, Fate, Progress, Receipt, RunnerInput, StreamRunner, Tenure, not_leading};
 pub use standalone::{MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep};
 pub use waiters::{Answer, Waiter};

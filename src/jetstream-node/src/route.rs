@@ -13,6 +13,7 @@
 //! A request that finds no server in time becomes `Overdue`, unless it is `Deleted`.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use jetstream_api::api_subjects::{ApiRequest, StreamVerb, SystemVerb};
 use jetstream_api::recovery::StreamHashRequest;
@@ -21,6 +22,20 @@ use raft_group::{ServerId, StreamId};
 use serde::{Deserialize, Serialize};
 
 use crate::Availability;
+
+/// After so many relays, servers disagree about a leader, and the request waits. A request for a stream that was just created
+/// in another cluster needs four.
+pub const HOPS_MAX: u8 = 4;
+
+/// How long a request waits for a leader. The official clients wait for 5 s.
+pub const HOLD_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Returns the pause before a request that was `held` so long is routed again. Most waits are short, and long ones must not keep
+/// the API threads busy.
+#[must_use]
+pub fn pause_after(held: Duration) -> Duration {
+    (held / 4).clamp(Duration::from_millis(1), Duration::from_millis(40))
+}
 
 /// How far a request has come. Servers and streams are named by their IDs. Servers exchange it as JSON.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -150,8 +165,15 @@ impl<V: ClusterView> Routing<'_, V> {
         match stage {
             Stage::Restoring { server } => return Responder::Server(ServerId(server)),
             Stage::Deleted { stream, leader: Some(leader) } if self.cluster.is_live(ServerId(leader)) => {
-                let is_ending = leader == own.0 && self.cluster.availability(StreamId(stream)).is_some();
-                return if is_ending { Responder::Nobody } else { Responder::Server(ServerId(leader)) };
+                // A server that has not learned of the deletion yet could still start the stream.
+                let stream = StreamId(stream);
+                let has_ended =
+                    || self.metadata.dropped(stream).is_some() && self.cluster.availability(stream).is_none();
+                return if leader == own.0 && !has_ended() {
+                    Responder::Nobody
+                } else {
+                    Responder::Server(ServerId(leader))
+                };
             }
             Stage::Overdue | Stage::Deleted { .. } => return Responder::Anyone,
             Stage::New | Stage::ChecksConsumers | Stage::Checked | Stage::Done { .. } => {}

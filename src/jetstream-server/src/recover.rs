@@ -81,8 +81,9 @@ pub(super) fn side_by_side<T: Sync>(
 fn recover_stream(context: &Arc<JetStreamContext>, account: &Arc<JsAccount>, found: &FoundAsset, batch: &mut Batch) {
     let opened =
         check_standalone(context, account, &found.name).and_then(|()| open_found(context, account, found, batch));
-    if let Err(offline) = opened {
-        keep_offline(account, &found.name, *offline);
+    match opened {
+        Ok(owner) => owner.subjects().subscribe(&owner, &owner.config().subjects),
+        Err(offline) => keep_offline(account, &found.name, *offline),
     }
 }
 
@@ -97,7 +98,7 @@ fn check_standalone(context: &JetStreamContext, account: &JsAccount, name: &str)
     Err(Box::new(OfflineStream { config: stored.meta.ok().map(|(config, _)| config), reason: reason.to_owned() }))
 }
 
-/// Opens a stream that was found on disk.
+/// Opens a stream that was found on disk, and enters it in its account. Its subjects do not lead to it yet.
 ///
 /// # Errors
 /// It cannot be run.
@@ -117,7 +118,10 @@ pub(super) fn open_found(
     if found.is_from_copy {
         repair(context, account, &found.name);
     }
-    open(context, account, (config.clone(), created), batch).map_err(|error| offline(Some(config), error.to_string()))
+    let opened = open_unlisted(context, account, (config.clone(), created), batch);
+    let owner = opened.map_err(|error| offline(Some(config), error.to_string()))?;
+    account.insert(Arc::clone(&owner));
+    Ok(owner)
 }
 
 fn repair(context: &JetStreamContext, account: &JsAccount, name: &str) {
@@ -130,19 +134,6 @@ fn repair(context: &JetStreamContext, account: &JsAccount, name: &str) {
 fn keep_offline(account: &JsAccount, name: &str, offline: OfflineStream) {
     tracing::warn!("  Stream '{} > {name}' stays offline: {}", account.name(), offline.reason);
     account.insert_offline(name, offline);
-}
-
-/// Opens a stream as [`open_unlisted`] does, enters it in its account and lets its subjects lead to it.
-fn open(
-    context: &Arc<JetStreamContext>,
-    account: &Arc<JsAccount>,
-    stream: (StreamConfig, Timestamp),
-    batch: &mut Batch,
-) -> Result<Arc<StreamOwner>, store::Error> {
-    let owner = open_unlisted(context, account, stream, batch)?;
-    account.insert(Arc::clone(&owner));
-    owner.subjects().subscribe(&owner, &owner.config().subjects);
-    Ok(owner)
 }
 
 /// Opens a stream whose files are there, with its consumers.

@@ -21,7 +21,8 @@ pub const NO_STORE: &str = "error creating store for stream";
 pub enum Action {
     /// Run [`StreamRunner::open_replica`](crate::StreamRunner::open_replica), and start the runner.
     OpenReplica(Arc<StreamRecord>, StreamSpec),
-    /// Run [`StreamRunner::open_standalone`](crate::StreamRunner::open_standalone) with the configuration on disk. `Update` follows.
+    /// Run [`StreamRunner::open_standalone`](crate::StreamRunner::open_standalone) with the configuration on disk. The runner
+    /// starts with the `Update` that follows: the deletion of a stream must find it before it takes any message.
     Open(Arc<StreamRecord>),
     /// Create an empty standalone stream, and start it. After the commit of the journal, send its [`creation_report`].
     Create(Arc<StreamRecord>),

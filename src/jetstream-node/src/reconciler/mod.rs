@@ -23,6 +23,7 @@
 
 mod action;
 mod reconciliation;
+mod reservations;
 mod take_over;
 #[cfg(test)]
 mod tests;
@@ -33,11 +34,12 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::{ApiError, ErrorCode};
-use jetstream_meta::{ClusterMetadata, Phase, StreamRecord};
+use jetstream_meta::{ClusterMetadata, Phase, StreamRecord, StreamReport};
 use raft_group::{ServerId, StreamId};
 
 pub use action::{Action, LocalState, NO_STORE, RunningStream, creation_report};
 pub use reconciliation::Reconciliation;
+use reservations::Reservations;
 pub use take_over::{ChosenConsumers, MemoryStream, TakeOver};
 
 /// How often streams that could not start are tried again, and lost quorums are looked for.
@@ -80,10 +82,18 @@ pub struct Reconciler {
     /// The metadata of the last round.
     metadata: Arc<ClusterMetadata>,
     idle: BTreeMap<StreamName, Idle>,
-    /// The names that are being reconciled, each with the response to its offer if that has come meanwhile.
-    in_progress: BTreeMap<StreamName, Option<Result<(), ApiError>>>,
+    /// The names that are being reconciled.
+    in_progress: BTreeMap<StreamName, Deferred>,
+    reservations: Reservations,
     waits_until: Option<Moment>,
     retry_at: Moment,
+}
+
+/// The inputs for a name that have come during its reconciliation. They take effect after it, or its outcome would overwrite them.
+#[derive(Debug, Default)]
+struct Deferred {
+    offer_response: Option<Result<(), ApiError>>,
+    has_failed: bool,
 }
 
 /// Each set has an element at most once, so the streams and accounts bound it.
@@ -101,6 +111,8 @@ pub struct ReconcileRound {
     pub stale_logs: Option<StaleLogs>,
     /// Whether to call [`QuorumWatch::review`](crate::QuorumWatch::review).
     pub reviews_quorums: bool,
+    /// The reports to send to the meta leader.
+    pub reports: Vec<(StreamId, StreamReport)>,
     /// The names to reconcile.
     pub names: Vec<StreamName>,
 }
@@ -153,13 +165,30 @@ impl Reconciler {
 
     /// Takes [`Event::Failed`](crate::Event::Failed) of a stream that is not retired. The next retry opens it again.
     pub fn handle_stream_failure(&mut self, name: StreamName) {
+        if let Some(deferred) = self.in_progress.get_mut(&name) {
+            deferred.has_failed = true;
+            return;
+        }
         self.idle.insert(name, Idle::Faulty("its replica has stopped after a fault".to_owned()));
+    }
+
+    /// Returns the record under which server `own` may begin to receive the backup of a stream. The caller then reports that it
+    /// is in place or has failed.
+    ///
+    /// Returns `None` if the name was deleted since the request has reserved it; it may be reserved for another restore by now.
+    pub fn take_reservation(
+        &mut self,
+        metadata: &ClusterMetadata,
+        own: ServerId,
+        (account, stream): (&str, &str),
+    ) -> Option<Arc<StreamRecord>> {
+        metadata.find(account, stream).filter(|record| self.reservations.take(record, own)).cloned()
     }
 
     /// Takes the response to an [`Action::Offer`].
     pub fn handle_offer_response(&mut self, name: StreamName, response: Result<(), ApiError>) {
-        if let Some(early) = self.in_progress.get_mut(&name) {
-            *early = Some(response);
+        if let Some(deferred) = self.in_progress.get_mut(&name) {
+            deferred.offer_response = Some(response);
             return;
         }
         if let (Err(error), Some(idle @ Idle::Offered(_))) = (response, self.idle.get_mut(&name)) {
@@ -221,6 +250,7 @@ impl Reconciler {
         let (metadata, mut names) = (&self.metadata, work.names);
         // The metadata may be newer than the list of changes, so a stream may be in neither this metadata nor the last one.
         names.extend(work.streams.iter().copied().filter_map(running));
+        self.reservations.follow(metadata, &work.streams, (own, now));
         let changed = work.streams.iter().filter_map(|id| metadata.stream(*id).or_else(|| last.stream(*id)));
         for record in changed.chain(work.accounts.iter().flat_map(|account| metadata.streams_of(account))) {
             let is_involved = |it: &ClusterMetadata| it.stream(record.id).is_some_and(|it| may_have_data(it, own));
@@ -247,13 +277,14 @@ impl Reconciler {
             stale_logs: is_retry.then(|| StaleLogs { metadata: Arc::clone(metadata), own }),
             // At the start, the other servers may not be connected yet.
             reviews_quorums: is_retry && self.has_started,
+            reports: self.reservations.expire(now),
             names: names.into_iter().collect(),
         }
     }
 
     /// Begins to reconcile a name. `metadata` is the latest: a restore may have entered a stream that the round's does not know.
     pub fn begin(&mut self, name: StreamName, metadata: Arc<ClusterMetadata>) -> Reconciliation {
-        let other = self.in_progress.insert(name.clone(), None);
+        let other = self.in_progress.insert(name.clone(), Deferred::default());
         debug_assert!(other.is_none(), "two reconciliations of one name would share a directory");
         let before = self.idle.get(&name).cloned();
         Reconciliation::new(name, metadata, before, self.is_adopting)
@@ -261,18 +292,19 @@ impl Reconciler {
 
     /// Notes why no stream runs under the name, if one should or has files.
     pub fn finish(&mut self, reconciliation: Reconciliation) {
-        let (name, before, idle) = reconciliation.into_outcome();
-        // Otherwise a failure that was noted meanwhile stays.
-        if idle != before {
-            match idle {
-                Some(idle) => _ = self.idle.insert(name.clone(), idle),
-                None => _ = self.idle.remove(&name),
-            }
+        let (name, idle) = reconciliation.into_outcome();
+        match idle {
+            Some(idle) => _ = self.idle.insert(name.clone(), idle),
+            None => _ = self.idle.remove(&name),
         }
-        let early = self.in_progress.remove(&name);
-        debug_assert!(early.is_some(), "this reconciler has begun it");
-        if let Some(response) = early.flatten() {
-            self.handle_offer_response(name, response);
+        let deferred = self.in_progress.remove(&name);
+        debug_assert!(deferred.is_some(), "this reconciler has begun it");
+        let Deferred { offer_response, has_failed } = deferred.unwrap_or_default();
+        if let Some(response) = offer_response {
+            self.handle_offer_response(name.clone(), response);
+        }
+        if has_failed {
+            self.handle_stream_failure(name);
         }
     }
 

@@ -32,6 +32,8 @@ pub struct Reconciliation {
     metadata: Arc<ClusterMetadata>,
     before: Option<Idle>,
     is_adopting: bool,
+    /// Whether it has stopped a stream, and left its files.
+    has_stopped: bool,
     stage: Stage,
     actions: VecDeque<Action>,
     /// What the meta leader must learn if one of the actions fails.
@@ -64,7 +66,7 @@ impl Reconciliation {
         is_adopting: bool,
     ) -> Self {
         let (stage, actions) = (Stage::Running, VecDeque::new());
-        Self { name, metadata, before, is_adopting, stage, actions, on_failure: None, idle: None }
+        Self { name, metadata, before, is_adopting, has_stopped: false, stage, actions, on_failure: None, idle: None }
     }
 
     /// Returns the name.
@@ -102,10 +104,10 @@ impl Reconciliation {
         (self.stage, self.idle) = (Stage::Done, Some(Idle::Faulty(reason)));
     }
 
-    /// Returns the name, and why it was idle before and is now.
-    pub(super) fn into_outcome(self) -> (StreamName, Option<Idle>, Option<Idle>) {
+    /// Returns the name, and why it is idle now.
+    pub(super) fn into_outcome(self) -> (StreamName, Option<Idle>) {
         debug_assert!(self.stage == Stage::Done && self.actions.is_empty(), "all its actions were taken");
-        (self.name, self.before, self.idle)
+        (self.name, self.idle)
     }
 
     fn log_outcome(&self) {
@@ -159,6 +161,7 @@ impl Reconciliation {
         let is_deleted = dropped.is_some_and(|it| it.releases(own))
             || record.is_some_and(|it| it.releases_unseen(own) || is_deleted_early(it, own));
         let id = record.map(|record| record.id).or(dropped.map(|dropped| dropped.id));
+        self.has_stopped = !is_deleted;
         self.actions.push_back(if is_deleted { Action::Delete(id) } else { Action::Stop(id) });
     }
 
@@ -177,6 +180,12 @@ impl Reconciliation {
         let mut decided = stored.decide(&self.metadata, local.id(), has_taken_part);
         if Bug::UnknownFilesDeleted.is_on() && matches!(decided, FileAction::Orphan(_)) {
             decided = FileAction::Delete;
+        }
+        if matches!(decided, FileAction::SetAside | FileAction::Orphan(_)) && self.may_have_open_offer(&stored) {
+            decided = FileAction::Offer;
+        }
+        if matches!(decided, FileAction::Offline(_)) && stored.meta.is_err() && self.has_never_run(local) {
+            decided = FileAction::SetAside;
         }
         match decided {
             FileAction::Follow => {
@@ -201,6 +210,30 @@ impl Reconciliation {
         Ok(())
     }
 
+    /// Whether the stream of this name was placed here since this server has started, and this is the first attempt to start it.
+    ///
+    /// Files whose metadata cannot be read may be the only copy of a standalone stream, and keep it offline. But a power failure
+    /// also leaves such files of a new replica. If that was deleted, they must not block the next stream of the name.
+    fn has_never_run(&self, local: &impl LocalState) -> bool {
+        let own = BootstrapServer { server: local.id(), incarnation: local.incarnation() };
+        self.record().is_some_and(|record| record.assignment.bootstrap_server == own)
+            && self.before.is_none()
+            && !self.has_stopped
+            && local.has_account()
+    }
+
+    /// Whether the cluster may still adopt these files, although this metadata has another stream under their name.
+    ///
+    /// The meta leader decides about an offer with newer metadata, in which that stream may be deleted already. If the files were set
+    /// aside meanwhile, the adopted stream would start empty. So they get their label before they are offered, and keep their place
+    /// until the cluster has refused them. The label also reveals an offer from before a restart.
+    fn may_have_open_offer(&self, stored: &StoredStream) -> bool {
+        let is_other = |created| self.record().is_some_and(|record| record.created != created);
+        stored.adoption.as_ref().is_some_and(Vec::is_empty)
+            && stored.unsupported.is_none()
+            && stored.meta.as_ref().is_ok_and(|(_, created)| is_other(*created))
+    }
+
     fn keep_as_orphan(&mut self, reason: String) {
         self.actions.push_back(Action::Label(Label::Orphan, Some(reason.clone())));
         self.idle = Some(Idle::Orphan(reason));
@@ -221,7 +254,12 @@ impl Reconciliation {
         } else if let Some(Idle::Refused(reason)) = &self.before {
             let reason = format!("the cluster has refused it: {reason}");
             self.actions.push_back(Action::Label(Label::Adopt, None));
-            self.keep_as_orphan(reason);
+            if self.record().is_some() {
+                // The other stream may need the name.
+                self.stage = Stage::Files;
+            } else {
+                self.keep_as_orphan(reason);
+            }
             return Ok(());
         }
         // An operator who adopts one replica gives it a label without servers.
@@ -241,6 +279,8 @@ impl Reconciliation {
                 if offer.servers.len() > 1 {
                     offer.last_sequence = local.last_sequence(&offer.config)?;
                 }
+                self.actions
+                    .extend(stored.adoption.is_none().then(|| Action::Label(Label::Adopt, Some(String::new()))));
                 self.offer(Box::new(offer), local);
             }
         }
@@ -265,7 +305,8 @@ impl Reconciliation {
     }
 
     fn offer(&mut self, offer: Box<Offer>, local: &impl LocalState) {
-        debug_assert!(self.record().is_none(), "only streams that the cluster does not know are offered");
+        let is_known = self.record().is_some_and(|record| record.created == offer.created);
+        debug_assert!(!is_known, "only streams that the cluster does not know are offered");
         tracing::info!("Offering stream '{} > {}' to the cluster for adoption", self.name.0, self.name.1);
         self.actions.push_back(Action::Offer(offer));
         self.idle = Some(Idle::Offered(local.now()));

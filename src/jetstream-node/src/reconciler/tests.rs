@@ -110,6 +110,8 @@ impl Server {
                 reconciliation.handle_failure("the disk is full".to_owned());
             } else if matches!(action, Action::Delete(_) | Action::DeleteFiles | Action::SetAside) {
                 self.files = None;
+            } else if let (Action::Label(store::Label::Adopt, text), Some(files)) = (&action, &mut self.files) {
+                files.adoption = text.as_ref().map(|_| Vec::new());
             }
             assert!(!matches!(action, Action::Report(_, StreamReport::Serving { .. })), "only a commit allows that");
             done.extend((kind != "Label").then_some(kind));
@@ -212,12 +214,41 @@ fn a_successor_of_the_same_name_never_gets_the_old_files() {
 }
 
 #[test]
+fn unreadable_files_keep_a_standalone_stream_offline_only_if_they_can_be_its_own() {
+    let damaged = |mut server: Server| {
+        server.files.iter_mut().for_each(|files| files.meta = Err("meta.inf is missing".to_owned()));
+        Server { has_logs: false, ..server }
+    };
+    let (new, mut old) = (listing(record(5, &[1])), record(5, &[1]));
+    Arc::make_mut(&mut old.assignment).bootstrap_server.incarnation = Incarnation(0);
+    assert_eq!(damaged(Server::with_files(4, false)).reconcile(&new), "SetAside Create");
+    assert_eq!(damaged(Server::with_files(5, false)).reconcile(&listing(old)), "");
+    let mut server = damaged(Server::with_replica(5));
+    server.running.iter_mut().for_each(|running| running.has_ended = true);
+    assert_eq!(server.reconcile(&new), "Stop");
+    server.running = None;
+    assert_eq!(server.reconcile(&new), "");
+}
+
+#[test]
 fn a_replica_that_has_failed_is_opened_again_unless_the_log_has_failed() {
     for (has_log_failed, expected) in [(false, "Stop OpenReplica"), (true, "Update")] {
         let mut server = Server { has_log_failed, ..Server::with_replica(5) };
         server.running.iter_mut().for_each(|running| running.has_ended = true);
         assert_eq!(server.reconcile(&listing(record(5, &[1, 2, 3]))), expected);
     }
+}
+
+#[test]
+fn a_replica_that_fails_again_while_it_is_opened_is_retried() {
+    let (mut server, metadata) = (Server::with_files(5, true), listing(record(5, &[1, 2, 3])));
+    assert!(server.is_due_after(0, &metadata));
+    server.reconciler.handle_stream_failure(name());
+    let mut reconciliation = server.reconciler.begin(name(), Arc::clone(&metadata));
+    while reconciliation.next_action(&mut server).is_some() {}
+    server.reconciler.handle_stream_failure(name());
+    server.reconciler.finish(reconciliation);
+    assert!(matches!(server.idle(), Some(Idle::Faulty(_))) && server.is_due_after(5, &metadata));
 }
 
 #[test]
@@ -296,4 +327,38 @@ fn a_round_finds_a_running_stream_that_no_metadata_has_shown() {
         server.reconciler.plan((OWN.server, server.now + RETRY_INTERVAL), metadata, |_| Some(name()), Vec::new());
     assert_eq!(round.names, [name()]);
     assert!(round.stale_logs.is_some_and(|stale| stale.contains(StreamId(5)) && !stale.contains(StreamId(6))));
+}
+
+#[test]
+fn a_reservation_is_given_back_unless_a_restore_takes_it() {
+    let reserved = |id| StreamRecord {
+        config: Arc::new(StreamConfig { name: format!("S{id}"), ..config() }),
+        phase: Phase::Restoring,
+        ..record(id, &[1])
+    };
+    let (metadata, mut reconciler) =
+        (Arc::new(ClusterMetadata::of(vec![reserved(1), reserved(2)], Vec::new())), Reconciler::default());
+    reconciler.handle_metadata([StreamId(1), StreamId(2)]);
+    assert!(reconciler.take_reservation(&metadata, ServerId(2), ("A", "S1")).is_none());
+    assert!(reconciler.take_reservation(&metadata, OWN.server, ("A", "S1")).is_some());
+    let mut given_back = |seconds| {
+        let now = Moment::default() + Duration::from_secs(seconds);
+        let round = reconciler.plan((OWN.server, now), Arc::clone(&metadata), |_| None, Vec::new());
+        round.reports.into_iter().map(|(stream, _)| stream.0).collect::<Vec<_>>()
+    };
+    assert_eq!([0, 2, 5, 10].map(&mut given_back), [vec![], vec![], vec![2], vec![]]);
+    assert!(["S1", "S2"].iter().all(|name| reconciler.take_reservation(&metadata, OWN.server, ("A", name)).is_none()));
+}
+
+#[test]
+fn offered_files_keep_their_place_until_the_cluster_refuses_them() {
+    let other = Arc::new(ClusterMetadata::of(vec![record(2, &[1])], Vec::new()));
+    let mut server = Server::with_files(1, false);
+    assert_eq!(server.reconcile(&Arc::default()), "Offer");
+    assert_eq!(server.reconcile(&other), "");
+    // A restart.
+    server.reconciler = Reconciler::default();
+    assert_eq!(server.reconcile(&other), "Offer");
+    server.reconciler.handle_offer_response(name(), Err(ErrorCode::StreamNameExist.error()));
+    assert_eq!(server.reconcile(&other), "SetAside Create");
 }

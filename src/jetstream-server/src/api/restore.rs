@@ -140,15 +140,10 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     if !matches!(call.envelope.stage, Stage::Restoring { .. }) {
         return Answer::unless_deferred::<RestoreStarted>(reserve(call, cluster, name));
     }
-    let metadata = cluster.metadata();
-    // The name may have been deleted since, and reserved for a restore on another server.
-    let is_awaited = |record: &&Arc<StreamRecord>| {
-        record.phase == Phase::Restoring && record.assignment.bootstrap_server.server == cluster.node().id()
-    };
-    let Some(record) = metadata.find(call.state().name.as_str(), name).filter(is_awaited) else {
+    let Some(record) = cluster.take_reservation(call.state().name.as_str(), name) else {
         return Answer::unless_deferred::<RestoreStarted>(Err(ErrorCode::ClusterNotAvail.error()));
     };
-    let started = start(call, (*record.config).clone(), Some(Arc::clone(record)));
+    let started = start(call, (*record.config).clone(), Some(Arc::clone(&record)));
     if let Err(error) = &started {
         cluster.report(record.id, StreamReport::Failed(error.clone()));
     }

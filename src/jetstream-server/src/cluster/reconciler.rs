@@ -127,6 +127,11 @@ impl Cluster {
         self.reconciler.input(|core| core.handle_account(account));
     }
 
+    /// See [`Reconciler::take_reservation`].
+    pub(crate) fn take_reservation(&self, account: &str, stream: &str) -> Option<Arc<StreamRecord>> {
+        self.reconciler.core().take_reservation(&self.metadata(), self.node.id(), (account, stream))
+    }
+
     /// Lets `place` put a restored stream under its name, and enters it. It serves when the meta group has noted that.
     ///
     /// [`admit_restored`] explains the order of the steps.
@@ -201,6 +206,8 @@ impl Driver {
                 fault.report("some streams may not follow the cluster's assignments");
                 self.batch.recover();
                 self.cluster.reconciler.core().finish_round(true);
+                // The work that has caused the fault may still be due, and would keep the thread busy.
+                std::thread::sleep(TICK);
             }
         }
     }
@@ -230,6 +237,7 @@ impl Driver {
         if let Some(stale) = &round.stale_logs {
             self.remove_logs(stale);
         }
+        round.reports.into_iter().for_each(|(stream, report)| cluster.report(stream, report));
         if round.reviews_quorums {
             let lost = self.quorums.review(&cluster.metadata(), &*cluster);
             for owner in lost.into_iter().filter_map(|stream| cluster.owner(stream)) {

@@ -6,10 +6,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use jetstream_node::visible;
+use jetstream_node::{HOLD_TIMEOUT, pause_after, visible};
 use server_core::{Batch, InternalDelivery, InternalMessage, Matches, Message, OtherReceivers, publish_all};
 
-use super::routing::{TIMEOUT, pause_after};
 use crate::account::JsAccount;
 use crate::api::call::Api;
 use crate::api::context::ApiContext;
@@ -47,7 +46,7 @@ impl HeldAck {
     }
 
     fn retry(self, api: &Api, held: Duration, batch: &mut Batch) {
-        if held < TIMEOUT && !self.has_leader() {
+        if held < HOLD_TIMEOUT && !self.has_leader() {
             self.wait(&api.context(), held);
             return;
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
 use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{ClusterMetadata, StreamRecord};
-use jetstream_node::{ClusterView, Responder, Routing};
+use jetstream_node::{ClusterView, HOLD_TIMEOUT, HOPS_MAX, Responder, Routing, pause_after};
 use server_core::{Arrival, Batch, InternalDelivery, InternalMessage, relay};
 
 use super::envelope::{Envelope, Stage};
@@ -19,19 +19,8 @@ use crate::account::JsAccount;
 use crate::api::context::ApiContext;
 use crate::cluster::Cluster;
 
-/// How long a request waits for a leader. The official clients wait for 5 s.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(2);
-
 /// How long a request waits for an election or a new replica if it can also get its response without them.
 pub(super) const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// The shortest and the longest pause before a held request is routed again.
-const PAUSE_MIN: Duration = Duration::from_millis(1);
-const PAUSE_MAX: Duration = Duration::from_millis(40);
-
-/// After so many relays, servers disagree about a leader, and the request waits. A request for a stream that was just created
-/// in another cluster needs four.
-const HOPS_MAX: u8 = 4;
 
 /// Returns whether this server responds to a request. If not, the request has been relayed or is held. Never waits.
 ///
@@ -145,7 +134,7 @@ pub(in crate::api) fn hold(
     message: &InternalDelivery<'_>,
     mut envelope: Envelope,
 ) {
-    if envelope.held < TIMEOUT {
+    if envelope.held < HOLD_TIMEOUT {
         let pause = pause_after(envelope.held);
         (envelope.held, envelope.hops) = (envelope.held + pause, 0);
         let (account, held) = (account.cloned(), envelope.around(message));
@@ -165,11 +154,6 @@ pub(in crate::api) fn hold(
         pulls::remember(context, account, message, None);
     }
     context.requests.push(account, &envelope.around(message).as_delivery());
-}
-
-/// The pause before the next look for a leader. Most waits are short, and long ones must not keep the API threads busy.
-pub(super) fn pause_after(held: Duration) -> Duration {
-    (held / 4).clamp(PAUSE_MIN, PAUSE_MAX)
 }
 
 /// The error for a request that has waited in vain.
