@@ -17,12 +17,12 @@ use std::fmt;
 
 use clock::Timestamp;
 use jetstream::{
-    Delivered, Footprint, Input, InputKind, OpenedStream, Stream, StreamContext, StreamOnDisk, TraceResult,
-    store_config,
+    ConsumerParts, Delivered, Footprint, Input, InputKind, OpenedStream, Stream, StreamContext, StreamOnDisk,
+    TraceResult, consumer_store_config, store_config,
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec, WorkDone, log_problems};
-use raft_group::{HostInput, Refusal, ServerId, StreamId};
+use raft_group::{Bug, HostInput, Refusal, ServerId, StreamId};
 use store::{Position, ScrubStep, StoreConfig, StoreDirectory, SyncOutcome};
 
 use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
@@ -432,6 +432,13 @@ impl StreamRunner {
                 leader.add_consumer(new.config, context.now.wall, context)?;
                 replicated.replica.propose_now();
             }
+            Role::Replicated(replicated) if Bug::ConsumerAddedInEarlierRole.is_on() => {
+                let (leader, context) = (replicated.leader(host).ok_or_else(not_leading)?, &mut host.context());
+                let store =
+                    store::MemoryConsumerStore::new(consumer_store_config(&new.config, store::Durability::Written));
+                let parts = ConsumerParts { config: new.config, created: context.now.wall, store: Box::new(store) };
+                leader.stream().add_consumer(parts, context)?;
+            }
             Role::Ended(_) if self.logged_as.is_none() => return Err(Reason::Closed.error()),
             Role::Standalone(_) | Role::Replicated(_) | Role::Ended(_) => return Err(not_leading()),
         }
@@ -639,6 +646,10 @@ impl StreamRunner {
         if must_wait {
             return Progress::Waits;
         }
+        if Bug::DeletedStreamRuns.is_on() && self.logged_as.is_none() && self.tenure != Tenure::default() {
+            // The caller took it for the replica that it was a moment ago, and finds nothing to do.
+            return Progress::Done(Ending { result: Ok(()), files: None });
+        }
         host.perform(Effect::CloseFiles);
         let (mut result, mut has_files) = (Ok(()), fate == Fate::Delete && self.storage == StorageType::File);
         match std::mem::replace(&mut self.role, Role::Ended(Reason::Closed)) {
@@ -705,6 +716,21 @@ impl StreamRunner {
         host.perform(Effect::Unsubscribe);
         host.perform(Effect::Count(self.storage, Footprint::default()));
         host.perform(Effect::Unregister);
+    }
+}
+
+/// The role, for the checks of the simulation. The program is built without this feature.
+#[cfg(feature = "simulation")]
+impl StreamRunner {
+    /// Returns its replica.
+    #[must_use]
+    pub fn replica(&self) -> Option<&jetstream_replica::StreamReplica> {
+        if let Role::Replicated(replicated) = &self.role { Some(&replicated.replica) } else { None }
+    }
+
+    /// Returns its standalone stream.
+    pub fn standalone(&mut self) -> Option<&mut Stream> {
+        if let Role::Standalone(standalone) = &mut self.role { Some(&mut standalone.stream) } else { None }
     }
 }
 

@@ -32,6 +32,9 @@ pub enum Bug {
     ExpiresByOwnClock,
     UnknownFilesDeleted,
     LeavingReplicaDeleted,
+    DeletedStreamRuns,
+    ConsumerAddedInEarlierRole,
+    PositionZeroIsNoState,
 }
 
 impl Bug {

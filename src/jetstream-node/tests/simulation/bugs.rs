@@ -1,6 +1,6 @@
 //! Known bugs that are put back one at a time, to prove that the simulation finds them.
 //!
-//! Each is found by its recorded seed. When a change of the cores has moved it, the test searches all seeds of the normal run
+//! Each is found by its recorded seed. When a change of the cores has moved it, the test searches all short seeds
 //! and prints the one to record.
 
 use raft_group::Bug;
@@ -9,45 +9,49 @@ use crate::{SEEDS, attempt, side_by_side};
 
 /// A bug, a seed that finds it, and the violations of which one must result. Two more do no harm that clients see here, and are
 /// found by the simulation of `raft-group`.
-const BUGS: [(Bug, u64, &[&str]); 23] = [
+const BUGS: [(Bug, u64, &[&str]); 28] = [
     (Bug::RespondsBeforeSync, 0, &["before its sync"]),
     (Bug::VoteNotStored, 0, &["vote before its sync"]),
     (Bug::CommitNotStored, 0, &["no quorum knows"]),
-    (Bug::DistrustIgnored, 12, &["should be in doubt"]),
-    (Bug::OfflineLeaderIgnored, 0, &["too late"]),
-    (Bug::ReadsWithoutQuorum, 4, &["a read of key"]),
+    (Bug::DistrustIgnored, 7, &["should be in doubt"]),
+    (Bug::OfflineLeaderIgnored, 7, &["too late"]),
+    (Bug::ReadsWithoutQuorum, 74, &["a read of key"]),
     (Bug::ServesBeforeOwnTerm, 9, &["is lost", "assigned twice", "is back"]),
     (Bug::ServesBeforeReport, 0, &["before it is placed"]),
     (Bug::JointStateKept, 0, &["too late"]),
     (Bug::ReportsTooEarly, 0, &["no quorum knows"]),
     (Bug::CompactsBeyondSnapshot, 9, &["doubt without a cause"]),
-    (Bug::ClosingNotStored, 11, &["closing is reported before", "that it has closed"]),
-    (Bug::BootstrapsWithoutClosing, 11, &["is still open"]),
-    (Bug::ShortestLogBootstraps, 18, &["is lost", "assigned twice"]),
-    (Bug::TailNotApplied, 16, &["is lost", "assigned twice"]),
-    (Bug::ServesWithoutQuorum, 30, &["without a quorum"]),
-    (Bug::DeletesBeforeReport, 1, &["without evidence"]),
+    (Bug::ClosingNotStored, 1, &["closing is reported before", "that it has closed"]),
+    (Bug::BootstrapsWithoutClosing, 1, &["is still open"]),
+    (Bug::ShortestLogBootstraps, 1, &["is lost", "assigned twice"]),
+    (Bug::TailNotApplied, 7, &["is lost", "assigned twice"]),
+    (Bug::ServesWithoutQuorum, 25, &["without a quorum"]),
+    (Bug::DeletesBeforeReport, 3, &["without evidence"]),
     (Bug::OlderMetadataFollowed, 0, &["older table"]),
-    (Bug::CompactsBeforeSnapshotIsDurable, 53, &["doubt without a cause"]),
-    (Bug::IdsNotInSnapshot, 87, &["stored twice"]),
+    (Bug::CompactsBeforeSnapshotIsDurable, 3, &["doubt without a cause"]),
+    (Bug::IdsNotInSnapshot, 33, &["stored twice"]),
     (Bug::ConsumersNotInSnapshot, 0, &["replicas differ", "consumer is lost"]),
     (Bug::AcknowledgementsNotApplied, 0, &["is forgotten"]),
-    (Bug::ExpiresByOwnClock, 0, &["replicas differ"]),
+    (Bug::ExpiresByOwnClock, 1, &["replicas differ"]),
+    (Bug::UnknownFilesDeleted, 14, &["without evidence"]),
+    (Bug::LeavingReplicaDeleted, 3, &["without evidence"]),
+    (Bug::DeletedStreamRuns, 29, &["keeps running"]),
+    (Bug::ConsumerAddedInEarlierRole, 30, &["consumer is lost"]),
+    (Bug::PositionZeroIsNoState, 15, &["is not delivered by d"]),
 ];
 
 #[test]
 fn every_known_bug_is_found() {
     let only = std::env::var("CLUSTER_BUG").ok();
-    let is_chosen =
-        |(bug, ..): &&(Bug, u64, &[&str])| only.as_ref().is_none_or(|only| only.contains(&format!("{bug:?}")));
+    let is_chosen = |(bug, ..): &&(Bug, u64, &[&str])| only.as_ref().is_none_or(|only| *only == format!("{bug:?}"));
     let bugs: Vec<_> = BUGS.iter().filter(is_chosen).collect();
     let found = side_by_side(0..bugs.len() as u64, |place| {
         let (bug, recorded, symptoms) = *bugs[place as usize];
-        let fails_with = |bug, seed| {
-            Bug::put_back(bug);
+        let fails_with = |seed| {
+            Bug::put_back(Some(bug));
             attempt(seed, false).is_err_and(|violation| symptoms.iter().any(|symptom| violation.contains(symptom)))
         };
-        let seed = [recorded].into_iter().chain(0..SEEDS).find(|seed| fails_with(Some(bug), *seed));
+        let seed = [recorded].into_iter().chain(0..SEEDS).find(|seed| fails_with(*seed));
         if seed != Some(recorded) {
             eprintln!("{bug:?} is found by seed {seed:?}");
         }

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation};
 use jetstream_meta::{Phase, StreamRecord};
+use jetstream_node::{Fate, Progress};
 use raft_group::{HostInput, Incarnation, LogChange, RaftLog, StreamId};
 
-use crate::owner::Held;
 use crate::server::{Files, Input};
 use crate::world::{Event, MS, World};
 
@@ -88,20 +88,22 @@ impl World {
         }
     }
 
-    /// Makes a disk fail until its server restarts, which follows soon.
+    /// Fills a disk for a while, or makes it fail until its server restarts, which follows soon.
     fn break_disk(&mut self, slot: usize) -> &'static str {
         let (kind, skip, span) = (self.below(4), self.between(0, 3), self.between(200 * MS, 1500 * MS));
-        self.schedule(span, Event::Ambush(slot));
+        let is_freed = kind == 2 && !self.one_in(3);
+        self.schedule(span, if is_freed { Event::FreeSpace(slot) } else { Event::Ambush(slot) });
         let server = &mut self.servers[slot];
         if kind < 2 {
             server.files.log.fail_next_sync();
             return "failed sync of the log";
         }
-        (server.is_disk_bad, server.has_disk_failed) = (true, true);
+        server.is_disk_bad = true;
         if kind == 2 {
             server.files.disk.set_capacity(Some(0));
             return "full disk";
         }
+        server.has_disk_failed = true;
         let path_part = String::new();
         server.files.disk.add_fault(Fault {
             operation: Operation::Sync,
@@ -147,13 +149,12 @@ impl World {
         if !self.may_lose(slot, Loss::Memory) {
             return self.process(slot).liveness.set_avoids_leadership(false);
         }
-        for stream in Vec::from_iter(self.process(slot).owners.keys().copied()) {
-            self.with_owner(slot, stream, |owner, _, context| match &mut owner.held {
-                Held::Replica(replica) => replica.stop(context),
-                Held::Standalone(standalone) if owner.syncs == 0 => drop(standalone.stop(context)),
-                Held::Standalone(_) => {}
-            });
-            self.flush_owner(slot, stream);
+        // A server waits for its disk only for a minute.
+        let is_overdue = self.chaos.contains(&self.now) && self.one_in(4);
+        for id in self.running_owners(slot) {
+            while matches!(self.end(slot, id, Fate::Stop, is_overdue), Progress::Waits) && !self.has_crashed(slot) {
+                assert!(self.hasten_job(slot, id), "a stream that stops waits for nothing");
+            }
         }
         self.with_meta(slot, |meta, _| meta.stop());
         let _fails_on_a_bad_disk = self.process(slot).journal.close();
@@ -216,24 +217,33 @@ impl World {
                 false if self.profile.syncs_entries => Loss::Files,
                 false => Loss::Cache,
             };
-            let is_new = matches!(record.phase, Phase::Bootstrapping { .. });
+            let is_new = matches!(record.phase, Phase::Restoring | Phase::Bootstrapping { is_empty: true });
+            let is_new = is_new
+                && self
+                    .histories
+                    .get(&record.id)
+                    .is_none_or(|it| it.publishes.iter().all(|it| it.attempts == 0) && it.consumers.is_empty());
             loss < kept_in || is_new || self.slots().any(|other| other != slot && self.has_copy(other, record))
         };
-        self.records().iter().all(|record| is_safe(record)) && (loss < Loss::Files || self.is_meta_group_complete())
+        let keeps_files = || self.is_meta_group_complete() && self.servers[slot].brought.is_none();
+        self.records().iter().all(|record| is_safe(record)) && (loss < Loss::Files || keeps_files())
     }
 
     pub(crate) fn may_kill(&self, slot: usize) -> bool {
         self.may_lose(slot, Loss::Memory)
     }
 
+    /// The removal of a server that is offline, or is by the time the request takes effect, gives up its replicas.
+    pub(crate) fn may_remove(&self, slot: usize) -> bool {
+        self.servers.len() > 3 && self.operator.leaving.is_none() && self.may_lose(slot, Loss::Files)
+    }
+
     /// Whether a server that the quorum recovery would ask holds everything that any replica has applied.
     pub(crate) fn has_copy(&self, slot: usize, record: &StreamRecord) -> bool {
         let server = &self.servers[slot];
-        let Some(owner) = server.owner(record.id).filter(|_| record.assignment.wants(server.id) && !server.is_disk_bad)
-        else {
-            return false;
-        };
-        let Some(replica) = owner.replica() else { return record.is_standalone };
+        let stays = record.assignment.wants(server.id) && self.operator.leaving != Some((slot, server.id));
+        let Some(owner) = server.owner(record.id).filter(|_| stays && !server.is_disk_bad) else { return false };
+        let Some(replica) = owner.runner.replica() else { return record.is_standalone };
         let Some((group, applied)) = replica.local_peer().and_then(|it| it.group()).zip(replica.applied()) else {
             return false;
         };
@@ -277,10 +287,7 @@ impl World {
         let (kind, is_remembered) = (self.below(10), self.is_remembered(slot));
         let logs = self.servers[slot].files.log.states().into_iter().filter(|state| state.last > state.start.index);
         let (log, id) = (self.pick(logs), self.servers[slot].id);
-        if kind >= 7
-            && !self.operator.has_shrunk
-            && self.slots().all(|other| other == slot || !self.servers[other].is_disk_bad)
-        {
+        if kind >= 7 && self.slots().all(|other| other == slot || !self.servers[other].is_disk_bad) {
             return self.damage_file(slot);
         }
         self.kill(slot);
@@ -319,6 +326,7 @@ impl World {
     pub(crate) fn empty_disk(&mut self, slot: usize) {
         let server = &mut self.servers[slot];
         (server.files, server.image, server.is_disk_bad) = (Files::empty(), None, false);
+        server.brought = None;
         server.ids.clear();
     }
 
@@ -333,7 +341,11 @@ impl World {
             ("raft/doubt", "damaged record of doubt"),
         ][self.below(6)];
         let disk = self.servers[slot].files.disk.clone();
-        let is_target = |(path, bytes): &(PathBuf, Vec<u8>)| path.to_string_lossy().contains(part) && !bytes.is_empty();
+        let spared: Vec<_> = self.operator.single_copies.iter().map(|name| format!("/{name}/")).collect();
+        let is_target = |(path, bytes): &(PathBuf, Vec<u8>)| {
+            let path = path.to_string_lossy();
+            path.contains(part) && !bytes.is_empty() && !spared.iter().any(|name| path.contains(name))
+        };
         let Some((path, bytes)) = self.pick(disk.files().into_iter().filter(is_target)) else {
             return "damage without a file";
         };

@@ -5,16 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jetstream_api::{RetentionPolicy, StreamConfig};
-use raft_group::{GroupId, Term};
+use jetstream_api::{ConsumerConfig, RetentionPolicy, StreamConfig};
+use raft_group::{GroupId, StreamId, Term};
 
-use crate::world::MS;
+use crate::consumers::{ConsumerHistory, number_of_consumer};
 
 /// A leadership. Later ones are greater.
 pub(crate) type Epoch = (GroupId, Term);
-
-/// How long a leader that is cut off may still deliver: a second of its clock, and the time that a server heartbeat takes.
-const STALE_DELIVERY_MAX: u64 = 1200 * MS;
 
 /// What a publish requires of the stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,8 +24,10 @@ pub(crate) enum Condition {
 }
 
 /// One message, however often it is sent. Its number is its place in [`History::publishes`], its ID and its payload.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Publish {
+    /// The stream that it was sent to. A backup takes it to another one.
+    origin: StreamId,
     pub(crate) key: u64,
     pub(crate) condition: Condition,
     /// The floor at the first attempt.
@@ -39,7 +38,7 @@ pub(crate) struct Publish {
 }
 
 /// The result of a read of a key's last message.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Read {
     key: u64,
     floor: u64,
@@ -47,7 +46,7 @@ struct Read {
     found: u64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct History {
     pub(crate) publishes: Vec<Publish>,
     /// The number at each sequence that a client has seen or a replica has applied.
@@ -64,21 +63,8 @@ pub(crate) struct History {
     pub(crate) ruined: BTreeSet<u64>,
     /// Messages whose removal was confirmed.
     pub(crate) removed: BTreeMap<u64, Epoch>,
-    /// Who has confirmed that the consumer exists.
-    pub(crate) consumer: Option<Epoch>,
-    /// The reply subject of the last delivery of each message that the client has not acknowledged since.
-    pub(crate) delivered: BTreeMap<u64, String>,
-    /// Messages for which the client has sent an acknowledgement.
-    pub(crate) processed: BTreeSet<u64>,
-    /// Whether an acknowledgement covers all earlier messages.
-    pub(crate) acks_all: bool,
-    pub(crate) deliver_max: Option<u64>,
-    /// The count and the time of the last delivery of each message by each leader.
-    counts: BTreeMap<(u64, Epoch), (u64, u64)>,
-    /// The time before which the deliveries of each leader are known to be committed.
-    committed_before: BTreeMap<Epoch, u64>,
-    /// Who has confirmed an acknowledgement, and when.
-    confirmed: BTreeMap<u64, (Epoch, u64)>,
+    /// By their numbers: all that a leader has begun to create.
+    pub(crate) consumers: Vec<ConsumerHistory>,
     /// The lowest limits that the stream has had: of all messages, and of those of a key.
     limits: [Option<u64>; 2],
     is_work_queue: bool,
@@ -100,6 +86,47 @@ impl History {
         }
         self.is_work_queue = config.retention != RetentionPolicy::Limits;
         self.has_max_age |= !config.max_age.to_duration().is_zero();
+    }
+
+    /// Returns the history of a stream that starts with these messages and consumers of this one, and nothing else.
+    pub(crate) fn successor<'a>(
+        &self,
+        messages: impl IntoIterator<Item = (u64, &'a [u8])>,
+        consumers: &[ConsumerConfig],
+    ) -> Self {
+        let unsent = |it: &Publish| Publish { condition: Condition::None, floor: 0, attempts: 0, seq: None, ..*it };
+        let version =
+            |number| consumers.iter().find(|it| number_of_consumer(it) == number).map(|it| it.max_ack_pending);
+        let mut next = Self {
+            publishes: self.publishes.iter().map(unsent).collect(),
+            consumers: self.consumers.iter().enumerate().map(|(number, it)| it.backed_up(version(number))).collect(),
+            first_repeatable: self.publishes.len(),
+            ..Self::default()
+        };
+        for (seq, payload) in messages {
+            let number = self.number_of(payload);
+            next.publishes[number].attempts = 1;
+            next.acknowledge(seq, number, Epoch::default(), 0);
+        }
+        next
+    }
+
+    pub(crate) fn payload(&self, number: usize) -> String {
+        format!("{number} {} {}", self.publishes[number].origin.0, "x".repeat(number * 37 % 150))
+    }
+
+    /// Returns the number of the publish that a payload belongs to, after checking all its bytes.
+    pub(crate) fn number_of(&self, bytes: &[u8]) -> usize {
+        let text = String::from_utf8_lossy(bytes);
+        let number = text.split(' ').next().and_then(|word| word.parse().ok());
+        let number = number.filter(|number| *number < self.publishes.len() && self.payload(*number) == text);
+        number.unwrap_or_else(|| panic!("a damaged message, or one of another stream, is served: {text}"))
+    }
+
+    /// Returns the number of the last consumer of a name, if clients take it to exist.
+    pub(crate) fn known_consumer(&self, name: &str) -> Option<usize> {
+        let last = self.consumers.iter().rposition(|it| it.name == name && !it.versions.is_empty());
+        last.filter(|number| self.consumers[*number].is_known())
     }
 
     pub(crate) fn floor(&self) -> u64 {
@@ -128,8 +155,8 @@ impl History {
         self.keys.range((key, seq + 1)..(key + 1, 0)).map(|(_, seq)| *seq)
     }
 
-    pub(crate) fn add_publish(&mut self, key: u64, condition: Condition) -> usize {
-        self.publishes.push(Publish { key, condition, floor: self.floor(), attempts: 0, seq: None });
+    pub(crate) fn add_publish(&mut self, origin: StreamId, key: u64, condition: Condition) -> usize {
+        self.publishes.push(Publish { origin, key, condition, floor: self.floor(), attempts: 0, seq: None });
         self.publishes.len() - 1
     }
 
@@ -168,7 +195,7 @@ impl History {
         let key = self.publishes[self.numbers[&seq]].key;
         self.has_max_age
             || self.doomed.contains(&seq)
-            || (self.is_work_queue && self.processed.contains(&seq))
+            || (self.is_work_queue && self.consumers.iter().any(|it| it.processed.contains(&seq)))
             || self.limits[0].is_some_and(|limit| self.last_seq() - seq >= limit)
             || self.limits[1].is_some_and(|limit| self.seqs_of(key, seq).nth(limit as usize - 1).is_some())
     }
@@ -200,60 +227,24 @@ impl History {
         self.seqs_of(key, found).take_while(|seq| *seq <= floor).find(|seq| is_kept || !self.may_be_gone(*seq))
     }
 
-    /// Notes a delivery. With a limit on deliveries, the client never acknowledges some messages.
-    pub(crate) fn record_delivery(&mut self, (seq, number): (u64, usize), reply: String, epoch: Epoch, now: u64) {
-        self.record_stored(seq, number);
-        if let Some((confirmer, time)) = self.confirmed.get(&seq) {
-            assert!(epoch < *confirmer, "a confirmed acknowledgement is forgotten: {seq} is delivered again");
-            assert!(now - time <= STALE_DELIVERY_MAX, "a leader that was replaced long ago delivers {seq}");
-        }
-        if self.deliver_max.is_none() || !seq.is_multiple_of(4) {
-            self.delivered.insert(seq, reply);
-        }
-    }
-
-    /// Checks how often a delivery says that its message was delivered.
-    pub(crate) fn record_delivery_count(&mut self, seq: u64, count: u64, epoch: Epoch, now: u64) {
-        assert!(self.deliver_max.is_none_or(|max| count <= max), "{seq} is delivered {count} times, above the limit");
-        // A new leader repeats the deliveries that were not committed.
-        for ((_, by), (earlier, time)) in self.counts.range((seq, Epoch::default())..=(seq, epoch)) {
-            let is_known = *by == epoch || self.committed_before.get(by).is_some_and(|before| time < before);
-            assert!(
-                count > *earlier || !is_known,
-                "a delivery is forgotten: {seq} has the count {count} after {earlier}"
-            );
-        }
-        self.counts.insert((seq, epoch), (count, now));
-    }
-
-    /// Whether the client has acknowledged a message, or has got it for the last time.
-    pub(crate) fn is_finished(&self, seq: u64) -> bool {
-        self.processed.contains(&seq) || self.is_exhausted(seq)
-    }
-
-    fn is_exhausted(&self, seq: u64) -> bool {
-        let mut counts = self.counts.range((seq, Epoch::default())..(seq + 1, Epoch::default()));
-        counts.any(|(_, (count, _))| Some(*count) == self.deliver_max)
-    }
-
-    /// Returns the messages that an acknowledgement of `seq` covers.
-    pub(crate) fn covered_by(&self, seq: u64) -> std::ops::RangeInclusive<u64> {
-        (if self.acks_all { 1 } else { seq })..=seq
-    }
-
-    /// Notes the confirmation of an acknowledgement that the client has sent at `sent`.
-    pub(crate) fn record_confirmed(&mut self, seq: u64, sent: u64, epoch: Epoch, now: u64) {
-        self.covered_by(seq).for_each(|seq| _ = self.confirmed.entry(seq).or_insert((epoch, now)));
-        let before = self.committed_before.entry(epoch).or_default();
-        *before = sent.max(*before);
+    /// Returns a message that a consumer has still to deliver.
+    pub(crate) fn owed_by(&self, consumer: usize) -> Option<u64> {
+        let consumer = &self.consumers[consumer];
+        let is_owed = |seq: &u64| self.numbers[seq] >= consumer.first_owed && !consumer.is_finished(*seq);
+        self.acknowledged.keys().copied().find(|seq| is_owed(seq) && !self.may_be_gone(*seq))
     }
 
     /// Checks that a work queue, or a stream with interest retention, has removed what was acknowledged.
     pub(crate) fn check_consumed(&self, contains: impl Fn(u64) -> bool) {
-        // As in nats-server, `AckAll` does not cover earlier messages that the consumer has given up.
-        let is_covered = |seq: u64| !(self.acks_all && self.is_exhausted(seq));
-        let kept = self.confirmed.keys().find(|seq| self.is_work_queue && contains(**seq) && is_covered(**seq));
-        assert!(kept.is_none(), "an acknowledged message stays in the stream: {kept:?}");
+        self.consumers.iter().filter(|_| self.is_work_queue).for_each(|it| it.check_consumed(&contains));
+    }
+
+    /// Checks the consumers of a leader, or of any replica at the end, against what leaders before `epoch` have promised.
+    pub(crate) fn check_consumers(&self, epoch: Epoch, found: &[ConsumerConfig]) {
+        assert!(found.iter().all(|it| number_of_consumer(it) < self.consumers.len()), "a consumer of another stream");
+        for (number, consumer) in self.consumers.iter().enumerate() {
+            consumer.check_found(epoch, found.iter().find(|config| number_of_consumer(config) == number));
+        }
     }
 
     /// Checks the messages of a leader, or of any replica at the end, against what leaders before `epoch` have promised.

@@ -3,17 +3,23 @@
 //! `CLUSTER_SEEDS=10000` runs more seeds, from `CLUSTER_FIRST_SEED` on. `CLUSTER_SEED=7` runs only that one, with its log.
 //! `CLUSTER_TRIALS=10000` runs more of the seeds that have a [`Trial`].
 
+mod api;
+mod backups;
 mod bugs;
 mod clients;
+mod commands;
+mod consumers;
 mod faults;
 mod history;
+mod manager;
 mod network;
 mod operator;
 mod oracle;
 mod owner;
-mod reconciliation;
+mod reconciler;
 mod scenario;
 mod server;
+mod shell;
 mod trials;
 mod world;
 
@@ -25,21 +31,45 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use scenario::{Outcome, run};
 use trials::{FIRST_TRIAL_SEED, Trial};
 
+/// The seeds below this one are short, and each known bug must be found by one of them.
 const SEEDS: u64 = 200;
+/// How many of them the normal run has time for.
+const SAMPLE: u64 = 100;
 const TRIALS: u64 = Trial::ALL.len() as u64;
 
 /// What the seeds must reach often, or they prove little.
-const PATHS: [&str; 10] = [
+const PATHS: [&str; 31] = [
+    "actions that wait for a stream",
+    "adoptions",
+    "all replicas of a memory stream restarted",
     "closings",
     "confirmed acknowledgements",
+    "confirmed deletions",
+    "consumers checked in an earlier tenure",
+    "consumers created again",
+    "consumers deleted",
+    "consumers updated",
+    "deletions of streams that have left their group",
     "doubts",
     "duplicates",
+    "groups begun by standalone streams",
     "groups ended",
+    "held requests",
+    "jobs of ended streams",
     "joint changes",
+    "late effects",
     "linearizable reads",
     "marks installed",
+    "move",
+    "new leaders with consumers of memory streams",
+    "orphans",
     "reads of old entries",
+    "relayed requests",
     "replicas deleted",
+    "restores",
+    "standalone streams opened",
+    "stopped replicas",
+    "successors",
 ];
 
 /// What 1,000 trials must reach 50 times.
@@ -92,15 +122,16 @@ fn side_by_side<T: Send>(numbers: Range<u64>, each: impl Fn(u64) -> T + Sync) ->
 #[test]
 fn every_seed_keeps_the_invariants() {
     let (only, first) = (variable("CLUSTER_SEED"), variable("CLUSTER_FIRST_SEED").unwrap_or(0));
-    let seeds = only.map_or(first..first + variable("CLUSTER_SEEDS").unwrap_or(SEEDS), |seed| seed..seed + 1);
+    let seeds = only.map_or(first..first + variable("CLUSTER_SEEDS").unwrap_or(SAMPLE), |seed| seed..seed + 1);
     if only.is_some() {
         tracing_subscriber::fmt().without_time().with_ansi(false).with_writer(std::io::stderr).init();
     }
     let counts = run_all(seeds.clone(), only.is_some());
     let upgrades = counts.get("finished upgrades").copied().unwrap_or(0);
     assert!(seeds.end - seeds.start < 1000 || upgrades >= (seeds.end - seeds.start) / 5, "few upgrades finish");
-    for path in PATHS.iter().filter(|_| seeds.end - seeds.start >= SEEDS) {
-        assert!(counts.get(path).is_some_and(|count| *count >= 10), "the seeds hardly reach: {path}");
+    let times_min = if seeds.end - seeds.start >= SEEDS { 10 } else { 2 };
+    for path in PATHS.iter().filter(|_| seeds.end - seeds.start >= SAMPLE) {
+        assert!(counts.get(path).is_some_and(|count| *count >= times_min), "the seeds hardly reach: {path}");
     }
 }
 

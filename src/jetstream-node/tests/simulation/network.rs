@@ -43,12 +43,16 @@ impl World {
         encode_frame(&[item], &mut frame);
         // Its length and checksum. Blocks are left out: erased records are filled from the system's random source.
         self.mix_bytes(if lane == Lane::Log { &frame[..8] } else { &[] });
-        let delay = if self.links[from][to].is_slow { self.between(MS, 150 * MS) } else { self.between(100, 2 * MS) };
+        let delay = self.network_delay(from, to);
         let link = &mut self.links[from][to];
         let arrival = &mut link.last_arrival[usize::from(lane == Lane::Bulk)];
         *arrival = (self.now + delay).max(*arrival);
         let (delay, connection) = (*arrival - self.now, link.connection);
         self.schedule(delay, Event::Arrive { from, to, connection, frame: frame.into() });
+    }
+
+    pub(crate) fn network_delay(&mut self, from: usize, to: usize) -> u64 {
+        if self.links[from][to].is_slow { self.between(MS, 150 * MS) } else { self.between(100, 2 * MS) }
     }
 
     pub(crate) fn arrive(&mut self, from: usize, to: usize, connection: u64, frame: Bytes) {

@@ -1,20 +1,20 @@
 //! Requests to the meta group: streams are created, changed, scaled, moved and deleted.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use jetstream_api::request::{ServerRemoveRequest, StreamConfigRequest, StreamMoveRequest};
-use jetstream_api::{ApiError, StreamConfig};
-use jetstream_meta::{Done, Phase, Request, RequestId, StreamRecord, StreamRequest};
-use raft_group::StreamId;
+use jetstream_api::{RetentionPolicy, StreamConfig};
+use jetstream_meta::{ClusterMetadata, Phase, Request, StreamRecord, StreamRequest};
+use raft_group::{ServerId, StreamId};
 
-use crate::clients::ClientRequest;
-use crate::server::Input;
+use crate::api::Command;
+use crate::backups::Backup;
+use crate::consumers::IDLE;
+use crate::manager::NAMES;
 use crate::world::{Event, MS, World};
 
 pub(crate) const ACCOUNT: &str = "A";
-
-/// The stream that is deleted and created again.
-const TRANSIENT: &str = "T";
 
 /// The kinds of streams.
 pub(crate) const KINDS: [(&str, &str); 8] = [
@@ -30,84 +30,58 @@ pub(crate) const KINDS: [(&str, &str); 8] = [
 
 #[derive(Default)]
 pub(crate) struct Operator {
-    last_request: u64,
-    /// Requests without a response: the server with its run, and whether it is a create.
-    open: BTreeMap<RequestId, (usize, u64, bool)>,
+    pub(crate) last_request: u64,
+    /// Each request that changes something holds a clone while it is under way.
+    pub(crate) under_way: Arc<()>,
     /// The streams whose creation was confirmed.
     pub(crate) created: BTreeSet<StreamId>,
     /// The server whose removal was requested.
-    leaving: Option<usize>,
-    deletes: bool,
-    /// Whether a stream was scaled to one replica. Later damage would take its only copy.
-    pub(crate) has_shrunk: bool,
-    /// Whether servers were given up that may return.
-    pub(crate) has_rescued: bool,
+    pub(crate) leaving: Option<(usize, ServerId)>,
+    /// The deletions of each name that were requested, and have not taken effect.
+    deletions: BTreeMap<&'static str, u64>,
+    /// The names under which a stream may have only one replica. Damage would take its only copy.
+    pub(crate) single_copies: BTreeSet<String>,
     /// The stream that a rescue of the meta group may not know.
     pub(crate) may_forget: Option<&'static str>,
 }
 
 impl Operator {
-    /// Whether a stream may leave the metadata. One that never ran is dropped when its creation times out.
-    pub(crate) fn may_be_deleted(&self, record: &StreamRecord) -> bool {
-        (self.deletes && record.name() == TRANSIENT)
-            || self.may_forget == Some(record.name())
-            || (matches!(record.phase, Phase::Bootstrapping { .. }) && !self.created.contains(&record.id))
+    /// Returns whether a stream may leave the metadata. One that never ran is dropped when its creation or restore fails.
+    pub(crate) fn account_for_deletion(&mut self, record: &StreamRecord) -> bool {
+        let is_unconfirmed = record.phase != Phase::Running || record.is_standalone;
+        self.may_forget == Some(record.name())
+            || (is_unconfirmed && record.phase != Phase::Closing && !self.created.contains(&record.id))
+            || self.take_deletion(record.name())
     }
-}
 
-fn stream_request(config: StreamConfig) -> Box<StreamRequest> {
-    let (account, name, client_cluster) = (ACCOUNT.to_owned(), config.name.clone(), "C".to_owned());
-    let body = StreamConfigRequest { config, pedantic: false };
-    Box::new(StreamRequest { account, name, body, client_cluster, ..StreamRequest::default() })
+    /// Returns whether a deletion was requested that has not taken effect yet.
+    pub(crate) fn take_deletion(&mut self, name: &str) -> bool {
+        self.deletions.get_mut(name).filter(|count| **count > 0).map(|count| *count -= 1).is_some()
+    }
 }
 
 impl World {
-    /// Sends a request to all servers that take themselves for the meta leader.
-    pub(crate) fn submit(&mut self, request: &Request) {
-        for slot in self.slots() {
-            if self.servers[slot].process.as_ref().is_some_and(|process| process.is_meta_leader) {
-                self.submit_to(slot, request);
-            }
+    /// Takes the confirmation of a creation.
+    pub(crate) fn note_creation(&mut self, record: &StreamRecord, is_new: bool) {
+        self.operator.created.insert(record.id);
+        let is_known = |it: &Arc<ClusterMetadata>| it.stream(record.id).is_some() || it.dropped(record.id).is_some();
+        assert!(self.metadata.as_ref().is_some_and(is_known), "a creation is confirmed before it is committed");
+        if is_new && self.profile.manages && record.config.retention == RetentionPolicy::Limits {
+            self.request(record, Command::AddConsumer(IDLE));
         }
     }
 
-    pub(crate) fn submit_to(&mut self, slot: usize, request: &Request) {
-        self.operator.last_request += 1;
-        let (id, delay) = (RequestId(self.operator.last_request), self.between(100, 3 * MS));
-        self.operator.open.insert(id, (slot, self.servers[slot].run, matches!(request, Request::Create(_))));
-        self.schedule_input(slot, delay, Input::Submit(id, request.clone()));
-    }
-
-    pub(crate) fn take_response(&mut self, id: RequestId, response: Result<Done, ApiError>) {
-        let (.., is_create) = self.operator.open.remove(&id).expect("a request gets two responses");
-        self.count(if response.is_ok() {
-            "requests to the meta group done"
-        } else {
-            "requests to the meta group rejected"
-        });
-        for record in response.iter().flat_map(|done| &done.streams).filter(|_| is_create) {
-            self.operator.created.insert(record.id);
-            let is_known = self
-                .metadata
-                .as_ref()
-                .is_some_and(|it| it.stream(record.id).is_some() || it.dropped(record.id).is_some());
-            assert!(is_known, "a creation is confirmed before it is committed");
-        }
+    pub(crate) fn ask_meta(&mut self, name: &str, request: Request) {
+        self.submit(name, Command::Meta(request));
     }
 
     /// Puts a new server in the place of one that was removed. The cluster must no longer need its disk.
     pub(crate) fn replace_removed(&mut self, slot: usize) {
-        assert!(self.operator.leaving == Some(slot), "a server is removed without a request");
+        assert!(self.operator.leaving.is_some_and(|it| it.0 == slot), "a server is removed without a request");
         self.count("servers removed");
         self.kill(slot);
         self.empty_disk(slot);
         self.schedule(100 * MS, Event::Start(slot));
-    }
-
-    /// Returns a request that a server which still runs has not responded to.
-    pub(crate) fn unanswered(&self) -> Option<String> {
-        let mut open = self.operator.open.iter().filter(|(_, (slot, run, _))| self.servers[*slot].run == *run);
-        open.next().map(|(id, (slot, ..))| format!("s{slot} has not responded to {id:?}"))
     }
 
     pub(crate) fn create_stream(&mut self, (name, fields): (&str, &str), replicas: usize) {
@@ -115,14 +89,37 @@ impl World {
         let json = format!(
             r#"{{"name":"{name}","subjects":["{name}.*"],"num_replicas":{replicas},"allow_direct":true,{fields}{window}}}"#
         );
-        self.submit(&Request::Create(stream_request(serde_json::from_str(&json).expect("a configuration"))));
+        let request = self.stream_request(serde_json::from_str(&json).expect("a configuration"));
+        self.ask_meta(name, Request::Create(request));
+    }
+
+    pub(crate) fn restore(&mut self, backup: Arc<Backup>, replicas: usize) {
+        let request = self.stream_request(StreamConfig { num_replicas: replicas as i64, ..(*backup.config).clone() });
+        self.submit(&request.name.clone(), Command::Restore(Request::Restore(request), backup));
+    }
+
+    pub(crate) fn delete_stream(&mut self, name: &'static str) {
+        *self.operator.deletions.entry(name).or_default() += 1;
+        self.ask_meta(name, Request::Delete { account: ACCOUNT.to_owned(), stream: name.to_owned() });
     }
 
     pub(crate) fn scale(&mut self, record: &StreamRecord, replicas: usize) {
-        self.submit(&Request::Update(stream_request(StreamConfig {
-            num_replicas: replicas as i64,
-            ..(*record.config).clone()
-        })));
+        let request = self.stream_request(StreamConfig { num_replicas: replicas as i64, ..(*record.config).clone() });
+        self.request(record, Command::Meta(Request::Update(request)));
+    }
+
+    pub(crate) fn move_stream(&mut self, record: &StreamRecord) {
+        let member = self.pick(record.assignment.voters.clone()).and_then(|id| self.slot_of(id));
+        let request = StreamMoveRequest { server: format!("s{}", member.unwrap_or(0)), ..StreamMoveRequest::default() };
+        let (account, stream) = (ACCOUNT.to_owned(), record.name().to_owned());
+        self.ask_meta(record.name(), Request::Move { account, stream, request });
+    }
+
+    fn stream_request(&mut self, config: StreamConfig) -> Box<StreamRequest> {
+        self.operator.single_copies.extend((config.num_replicas == 1).then(|| config.name.clone()));
+        let (account, name, client_cluster) = (ACCOUNT.to_owned(), config.name.clone(), "C".to_owned());
+        let body = StreamConfigRequest { config, pedantic: false };
+        Box::new(StreamRequest { account, name, body, client_cluster, ..StreamRequest::default() })
     }
 
     /// Changes the description of a stream, and its limit if it has one.
@@ -132,21 +129,23 @@ impl World {
         if config.max_msgs > 0 {
             config.max_msgs = self.between(8, 30) as i64;
         }
-        self.submit(&Request::Update(stream_request(config)));
+        let request = self.stream_request(config);
+        self.request(record, Command::Meta(Request::Update(request)));
     }
 
     /// Does something that an operator does, and returns what.
     pub(crate) fn operate(&mut self) -> Option<&'static str> {
-        let record = self.pick(self.records())?;
+        let record = self.pick(self.records()).filter(|record| record.phase != Phase::Restoring)?;
         let (account, stream) = (ACCOUNT.to_owned(), record.name().to_owned());
         let member = self.pick(record.assignment.voters.clone()).and_then(|id| self.slot_of(id));
         let peer = format!("s{}", member.unwrap_or(0));
         let (name, request) = match self.below(if self.profile.moves { 19 } else { 8 }) {
             0..=2 => {
                 // While clients write.
-                for place in 0..4 {
-                    let request = if place == 1 { ClientRequest::StepDown } else { self.publish(&record) };
-                    self.send_to_leaders(record.id, vec![request]);
+                self.request(&record, Command::StepDown);
+                for _ in 0..3 {
+                    let message = self.publish(&record);
+                    self.send_to_leaders(record.id, vec![message]);
                 }
                 return Some("step-down");
             }
@@ -155,14 +154,14 @@ impl World {
                 self.update(&record);
                 return Some("update");
             }
-            5 | 6 if self.records().iter().any(|it| it.name() == TRANSIENT) => {
-                self.operator.deletes = true;
-                ("delete", Request::Delete { account, stream: TRANSIENT.to_owned() })
+            5 | 6 if self.records().iter().any(|it| it.name() == NAMES[0]) => {
+                self.delete_stream(NAMES[0]);
+                return Some("delete");
             }
             5..=7 => {
                 // Two are identical, and the third may conflict with them.
                 for kind in [0, 0, self.below(4)] {
-                    self.create_stream((TRANSIENT, KINDS[kind].1), 3);
+                    self.create_stream((NAMES[0], KINDS[kind].1), 3);
                 }
                 return Some("concurrent creates");
             }
@@ -170,27 +169,26 @@ impl World {
                 // Short runs have few chances to end a group.
                 let choices = if self.profile.is_short { [1, 2, 1, 3, 4, 5] } else { [1, 2, 3, 3, 4, 5] };
                 let replicas = choices[self.below(6)].min(self.servers.len());
-                self.operator.has_shrunk |= replicas == 1;
                 self.scale(&record, replicas);
                 return Some("scale");
             }
             12 => ("removal of a peer", Request::RemovePeer { account, stream, peer }),
             13 => ("evacuation of a peer", Request::EvacuatePeer { account, stream, peer }),
             14 => {
-                let request = StreamMoveRequest { server: peer, ..StreamMoveRequest::default() };
-                ("move", Request::Move { account, stream, request })
+                self.move_stream(&record);
+                return Some("move");
             }
             15 => ("cancelled move", Request::CancelMove { account, stream }),
             16 => {
                 ("evacuation of a server", Request::EvacuateServer(ServerRemoveRequest { peer, ..Default::default() }))
             }
-            17 if self.servers.len() > 3 && self.is_meta_group_complete() && self.operator.leaving.is_none() => {
-                self.operator.leaving = Some(member.unwrap_or(0));
+            17 if member.is_some_and(|slot| self.may_remove(slot)) => {
+                self.operator.leaving = member.map(|slot| (slot, self.servers[slot].id));
                 ("removal of a server", Request::RemoveServer(ServerRemoveRequest { peer, ..Default::default() }))
             }
             _ => return None,
         };
-        self.submit(&request);
+        self.ask_meta(record.name(), request);
         Some(name)
     }
 }

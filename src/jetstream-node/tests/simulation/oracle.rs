@@ -5,29 +5,33 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream_api::request::MsgGetRequest;
-use jetstream_api::{RetentionPolicy, StorageType};
-use jetstream_meta::{ClusterMetadata, Phase, StoredStream, StreamRecord};
-use jetstream_replica::Applied;
+use jetstream_api::{ConsumerConfig, RetentionPolicy, StorageType};
+use jetstream_meta::{ClusterMetadata, Phase, StoredStream, StreamRecord, StreamReport};
+use jetstream_node::{Event, Idle};
+use jetstream_replica::{Applied, ReplicaRole, StreamReplica};
 use raft_group::{
     Body, CommittedMembership, DataLossCause, GroupId, HostEffect, LogChange, LogIndex, Member, Message, PeerId,
     RaftMessage, ServerId, StreamId, Term, TrustRecord,
 };
 
-use crate::clients::{CONSUMER, number_of};
 use crate::history::Epoch;
-use crate::owner::Held;
+use crate::operator::ACCOUNT;
+use crate::owner::OwnerId;
 use crate::server::Server;
 use crate::world::{MS, World, hash};
 
+/// The terms of a standalone stream count from here, by the time at which it starts to serve.
+const STANDALONE_TERM: Term = 1 << 40;
+
 /// What must be equal on all replicas after the same entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct Fingerprint {
     /// Messages, bytes, first and last sequence.
     store: [u64; 4],
     time: Timestamp,
     config_version: Option<u64>,
-    /// Last delivery, floor and number of the pending messages.
-    consumer: Option<[u64; 4]>,
+    /// Last delivery, floor and number of the pending messages, for each consumer.
+    consumers: Vec<[u64; 4]>,
 }
 
 #[derive(Default)]
@@ -86,16 +90,27 @@ impl Oracle {
 
 impl Fingerprint {
     fn of(applied: &Applied) -> Self {
-        let (state, consumer) = (applied.store().state(), applied.consumers().next().map(|(_, it)| it.state()));
+        let (state, consumers) = (applied.store().state(), applied.consumers().map(|(_, it)| it.state()));
         Self {
             store: [state.msgs, state.bytes, state.first_seq, state.last_seq],
             time: applied.time(),
             config_version: applied.config_version(),
-            consumer: consumer.map(|it| {
-                [it.delivered.consumer_seq, it.delivered.stream_seq, it.ack_floor.stream_seq, it.pending.len() as u64]
-            }),
+            consumers: consumers
+                .map(|it| {
+                    [
+                        it.delivered.consumer_seq,
+                        it.delivered.stream_seq,
+                        it.ack_floor.stream_seq,
+                        it.pending.len() as u64,
+                    ]
+                })
+                .collect(),
         }
     }
+}
+
+pub(crate) fn consumers_of(applied: &Applied) -> Vec<ConsumerConfig> {
+    applied.consumers().map(|(_, consumer)| consumer.config().expect("it is supported")).collect()
 }
 
 impl World {
@@ -119,9 +134,16 @@ impl World {
         }
         for old in self.records() {
             let Some(new) = metadata.stream(old.id) else {
-                assert!(self.operator.may_be_deleted(&old), "the stream {} disappears without a request", old.name());
+                assert!(
+                    self.operator.account_for_deletion(&old),
+                    "the stream {} disappears without a request",
+                    old.name()
+                );
                 continue;
             };
+            if old.phase == Phase::Restoring && new.phase != Phase::Restoring {
+                self.count("restores");
+            }
             // One metadata can both end a group of one and begin the next.
             let was_standalone = old.is_standalone
                 || (old.assignment.voters == [new.assignment.bootstrap_server.server]
@@ -129,10 +151,15 @@ impl World {
             let is_replaced = new.assignment.group != old.assignment.group && !was_standalone;
             let is_closed =
                 self.oracle.ever_closed.contains(&(new.assignment.bootstrap_server.server, old.assignment.group));
-            let is_new = matches!(old.phase, Phase::Bootstrapping { .. });
+            let is_new = matches!(old.phase, Phase::Restoring | Phase::Bootstrapping { .. });
             assert!(!is_replaced || is_closed || is_new, "the old group is still open on the founder");
         }
         self.metadata = Some(metadata.clone());
+        // A stream can come and go within one change.
+        for dropped in changed.iter().filter_map(|stream| metadata.dropped(*stream)) {
+            self.oracle.streams.insert(dropped.id, (dropped.name.clone(), dropped.created));
+            self.note_adoption(dropped.id, &dropped.name, dropped.created);
+        }
         for record in metadata.streams().filter(|record| changed.contains(&record.id)) {
             self.log_line(format_args!(
                 "table {revision} {} {:?} solo {} {:?}",
@@ -141,6 +168,12 @@ impl World {
                 record.is_standalone,
                 record.assignment
             ));
+            self.note_adoption(record.id, record.name(), record.created);
+            if !self.oracle.streams.contains_key(&record.id)
+                && self.oracle.streams.values().any(|it| it.0 == record.name())
+            {
+                self.count("successors");
+            }
             self.history(record.id).record_config(&record.config);
             self.oracle.streams.insert(record.id, (record.name().to_owned(), record.created));
             self.oracle.memory_streams.extend((record.config.storage == StorageType::Memory).then_some(record.id));
@@ -162,83 +195,163 @@ impl World {
         self.count("replicas deleted");
     }
 
-    pub(crate) fn check_deletion_of_files(&mut self, slot: usize, stored: &StoredStream) {
+    /// Checks the failure of an action.
+    pub(crate) fn check_failure(&self, slot: usize, error: &dyn std::error::Error) {
+        let has_cause = self.servers[slot].is_disk_bad || self.has_crashed(slot);
+        assert!(has_cause, "a stream stays offline without a cause: {error}");
+    }
+
+    pub(crate) fn is_deleted(&self, stream: StreamId) -> bool {
+        self.metadata.as_ref().is_some_and(|metadata| metadata.dropped(stream).is_some())
+    }
+
+    /// Looks at a name that was reconciled with the metadata `followed`.
+    pub(crate) fn check_idle(&mut self, slot: usize, name: &str, followed: &ClusterMetadata) {
+        let idle = self.process(slot).reconciler.core.idle().get(&(ACCOUNT.into(), name.to_owned())).cloned();
+        idle.iter().for_each(|idle| self.log_line(format_args!("s{slot} {name} is {idle:?}")));
+        // A server with old metadata opens a deleted stream, whose files a fault was free to destroy.
+        let stream = followed.find(ACCOUNT, name).map(|record| record.id);
+        let is_obsolete = stream.is_some_and(|stream| self.is_deleted(stream));
+        match idle {
+            Some(Idle::Faulty(reason)) if !self.process(slot).has_log_failed && !is_obsolete => {
+                self.check_failure(slot, &*Box::<dyn std::error::Error>::from(reason))
+            }
+            Some(Idle::Orphan(_)) => self.count("orphans"),
+            Some(_) | None => {}
+        }
+    }
+
+    pub(crate) fn is_orphan(&mut self, slot: usize, name: &str) -> bool {
+        let idle = self.process(slot).reconciler.core.idle();
+        matches!(idle.get(&(ACCOUNT.into(), name.to_owned())), Some(Idle::Orphan(_)))
+    }
+
+    pub(crate) fn check_deletion_of_files(&mut self, slot: usize, name: &str) {
+        let Ok(Some(stored)) = StoredStream::read(&self.process(slot).settings.directory, ACCOUNT, name) else {
+            return;
+        };
         let key = stored.meta.as_ref().ok().map(|(_, created)| (stored.name.clone(), *created));
-        let stream = self.oracle.streams.iter().find(|(_, known)| Some(*known) == key.as_ref());
-        self.check_deletion(slot, *stream.expect("files are deleted without evidence: their stream is unknown").0);
+        let known = self.oracle.streams.iter().find(|(_, known)| Some(*known) == key.as_ref()).map(|(id, _)| *id);
+        // A stream can be adopted and deleted between two versions that servers publish.
+        let dropped = || Some(self.metadata.as_ref()?.find_dropped(ACCOUNT, name, key.as_ref()?.1)?.id);
+        let stream = known.or_else(dropped).expect("files are deleted without evidence: their stream is unknown");
+        if let (None, Some((name, created))) = (known, key) {
+            assert!(self.operator.take_deletion(&name), "the stream {name} disappears without a request");
+            self.note_adoption(stream, &name, created);
+            self.oracle.streams.insert(stream, (name, created));
+        }
+        self.check_deletion(slot, stream);
     }
 
     /// Compares a replica with the others at the same entry, and learns of new messages.
-    pub(crate) fn check_applied(&mut self, slot: usize, stream: StreamId) {
-        let (server, history) = (&mut self.servers[slot], self.histories.entry(stream).or_default());
-        let Some(owner) = server.process.as_mut().and_then(|process| process.owners.get_mut(&stream)) else { return };
-        let Held::Replica(replica) = &mut owner.held else { return };
+    fn check_applied(&mut self, slot: usize, id: OwnerId) {
+        let owner = &mut self.servers[slot].process.as_mut().expect("the server runs").owners[id.0];
+        let (stream, Some(replica)) = (owner.record.id, owner.runner.replica()) else { return };
+        let history = self.histories.entry(stream).or_default();
         let Some(group) = replica.local_peer().and_then(|it| it.group()) else { return };
         let (identity, index) = (group.identity(), group.applied_index());
         // A new peer keeps the store of the old one until it has installed a snapshot.
-        let Some(applied) = replica.applied_mut().filter(|it| index > 0 && it.last().index <= index) else { return };
+        let Some(applied) = owner.runner.applied().filter(|it| index > 0 && it.last().index <= index) else { return };
         let (id, own) = (applied.settled(), Fingerprint::of(applied));
         // One that has found damage knows what it lacks, and is compared when it has fetched that.
         if applied.is_exact() {
             let lost = history.ruined.iter().copied().filter(|seq| applied.store().lost().seqs.contains(*seq));
             let key = (stream, identity.group, id.index, lost.collect());
-            let first = *self.oracle.applied.entry(key).or_insert(own);
-            assert!(first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", self.oracle.name(stream));
+            let first = self.oracle.applied.entry(key).or_insert_with(|| own.clone());
+            assert!(*first == own, "replicas differ at {id:?} of {}: {first:?} and {own:?}", owner.record.name());
         }
         let newest = self.oracle.newest.entry(stream).or_default();
         *newest = (identity.group, id.term, id.index).max(*newest);
         applied.store_mut().set_allows_gaps(true);
         for seq in history.last_seq() + 1..=own.store[3] {
             if let Ok(Some(message)) = applied.store_mut().load_seq(seq) {
-                history.record_stored(seq, number_of(&message.payload));
+                history.record_stored(seq, history.number_of(&message.payload));
             }
         }
         applied.store_mut().set_allows_gaps(false);
         history.record_last_seq(own.store[3]);
     }
 
+    /// Looks at a runner after a call, before its effects are performed. `subscribes`: one of them is a subscription.
+    pub(crate) fn review_leadership(&mut self, slot: usize, id: OwnerId, subscribes: bool) {
+        if self.owner(slot, id).is_obsolete {
+            return;
+        }
+        self.check_applied(slot, id);
+        let (now, owner) = (self.now, self.owner(slot, id));
+        let leadership = |replica: &StreamReplica| replica.local_peer()?.group()?.leadership();
+        let leading = owner.runner.replica().filter(|replica| replica.role() == ReplicaRole::Leading);
+        let mut epoch = leading.and_then(leadership).map(|it| (it.group, it.term));
+        if owner.runner.standalone().is_some() && (subscribes || owner.is_subscribed) {
+            // It follows all leaders of the group that has ended, and precedes those of the next one.
+            let group = GroupId(owner.record.assignment.group.0 - u64::from(!owner.record.is_standalone));
+            epoch = owner.epoch.filter(|(_, term)| *term >= STANDALONE_TERM).or(Some((group, STANDALONE_TERM + now)));
+        }
+        let before = std::mem::replace(&mut owner.epoch, epoch);
+        let Some(epoch) = epoch.filter(|epoch| before != Some(*epoch)) else { return };
+        let last = std::mem::replace(&mut owner.last_epoch, epoch);
+        match (last == Epoch::default(), last.1 >= STANDALONE_TERM, epoch.1 >= STANDALONE_TERM) {
+            (false, false, true) => self.count("groups ended"),
+            (false, true, false) => self.count("groups begun by standalone streams"),
+            _ => {}
+        }
+        self.check_serving(slot, id, epoch);
+    }
+
     /// Checks that a new leader has all that earlier ones have promised.
-    pub(crate) fn check_serving(&mut self, slot: usize, stream: StreamId, epoch: Epoch) {
-        let (history, is_bad) = (self.histories.entry(stream).or_default(), self.servers[slot].is_disk_bad);
-        let Some(owner) = self.servers[slot].process.as_mut().and_then(|it| it.owners.get_mut(&stream)) else { return };
-        let has_consumer = match &mut owner.held {
-            Held::Replica(replica) => {
-                let reported = self
-                    .metadata
-                    .as_ref()
-                    .and_then(|metadata| metadata.stream(stream))
-                    .map(|it| &it.assignment.reported);
-                let is_reported =
-                    reported.is_none_or(|reported| reported.as_ref().is_some_and(|it| it.group >= epoch.0));
-                assert!(is_reported, "a group serves before it is placed");
-                let Some(applied) = replica.applied() else { return };
-                // A leader that is being repaired responds to no read of what it lacks, and is checked at the end.
-                if applied.is_exact() {
-                    history.check_contents(epoch, |seq| applied.store().contains(seq));
+    fn check_serving(&mut self, slot: usize, id: OwnerId, epoch: Epoch) {
+        let owner = &mut self.servers[slot].process.as_mut().expect("the server runs").owners[id.0];
+        let (stream, config) = (owner.record.id, owner.record.config.clone());
+        let history = self.histories.entry(stream).or_default();
+        let consumers = if let Some(standalone) = owner.runner.standalone() {
+            history.standalone_on.insert(slot);
+            let state = standalone.state(true);
+            // Messages whose acknowledgement a crash has prevented count for the limits too.
+            for seq in state.first_seq..=state.last_seq {
+                if let Ok(message) = standalone.message(&MsgGetRequest { seq, ..MsgGetRequest::default() }) {
+                    history.record_stored(seq, history.number_of(&message.data));
                 }
-                applied.consumers().next().is_some()
             }
-            Held::Standalone(standalone) => {
-                let state = standalone.state(true);
-                // Messages whose acknowledgement a crash has prevented count for the limits too.
-                for seq in state.first_seq..=state.last_seq {
-                    if let Ok(message) = standalone.message(&MsgGetRequest { seq, ..MsgGetRequest::default() }) {
-                        history.record_stored(seq, number_of(&message.data));
-                    }
-                }
-                history.check_contents(epoch, |seq| {
-                    (state.first_seq..=state.last_seq).contains(&seq) && !state.deleted.contains(&seq)
-                });
-                standalone.consumer(CONSUMER).is_some() || is_bad
+            history.record_last_seq(state.last_seq);
+            history.check_contents(epoch, |seq| {
+                (state.first_seq..=state.last_seq).contains(&seq) && !state.deleted.contains(&seq)
+            });
+            standalone.consumers().map(|consumer| consumer.config().clone()).collect()
+        } else {
+            let reported = self.metadata.as_ref().and_then(|it| it.stream(stream)).map(|it| &it.assignment.reported);
+            let is_reported = reported.is_none_or(|reported| reported.as_ref().is_some_and(|it| it.group >= epoch.0));
+            assert!(is_reported, "a group serves before it is placed");
+            let Some(applied) = owner.runner.applied() else { return };
+            // A leader that is being repaired responds to no read of what it lacks, and is checked at the end.
+            if applied.is_exact() {
+                history.check_contents(epoch, |seq| applied.store().contains(seq));
             }
+            consumers_of(applied)
         };
-        assert!(has_consumer || history.consumer.is_none_or(|by| by >= epoch), "a consumer is lost");
+        history.check_consumers(epoch, &consumers);
         let cases = [
-            (owner.record.config.retention == RetentionPolicy::Interest, "new leaders with interest retention"),
-            (history.acks_all, "new leaders with AckAll"),
-            (history.deliver_max.is_some(), "new leaders with MaxDeliver"),
+            (config.retention == RetentionPolicy::Interest, "new leaders with interest retention"),
+            (config.storage == StorageType::Memory, "new leaders with consumers of memory streams"),
+            (history.consumers.iter().any(|it| it.acks_all), "new leaders with AckAll"),
+            (history.consumers.iter().any(|it| it.deliver_max.is_some()), "new leaders with MaxDeliver"),
         ];
-        cases.into_iter().filter(|(is_case, _)| *is_case && has_consumer).for_each(|(_, name)| self.count(name));
+        let reached = cases.into_iter().filter(|(is_case, _)| *is_case && !consumers.is_empty());
+        reached.for_each(|(_, name)| self.count(name));
+    }
+
+    pub(crate) fn check_event(&mut self, slot: usize, id: OwnerId, event: &Event) {
+        let owner = self.owner(slot, id);
+        let (stream, role) = (owner.record.id, owner.runner.replica().map(StreamReplica::role));
+        match event {
+            Event::Report(_, StreamReport::CommittedMembership(reported)) => self.check_reported(stream, reported),
+            Event::LeftGroup if role == Some(ReplicaRole::Released) => self.check_deletion(slot, stream),
+            Event::Failed => {
+                let has_cause = self.servers[slot].is_disk_bad || self.process(slot).has_log_failed;
+                assert!(has_cause, "a replica stops without a cause");
+                self.count("stopped replicas");
+            }
+            Event::Leading | Event::LostQuorum | Event::Report(..) | Event::LeftGroup => {}
+        }
     }
 
     /// Checks that a leader which delivers has heard from a quorum within a second of its clock.
@@ -251,7 +364,7 @@ impl World {
         assert!(group.membership().has_quorum(is_heard), "a leader delivers without a quorum");
     }
 
-    pub(crate) fn check_reported(&self, stream: StreamId, reported: &CommittedMembership) {
+    fn check_reported(&self, stream: StreamId, reported: &CommittedMembership) {
         let knows = |member: &Member| {
             let state = self.slot_of(member.server).and_then(|it| self.servers[it].files.log.synced_state(member.peer));
             // A log that was lost or removed since may have known it.
@@ -338,13 +451,10 @@ impl World {
     /// Reads all of a replica, checks it against the history, and returns a hash of it.
     pub(crate) fn read_replica(&mut self, slot: usize, stream: StreamId) -> Option<u64> {
         let history = self.histories.get_mut(&stream)?;
-        let Held::Replica(replica) = &mut self.servers[slot].process.as_mut()?.owners.get_mut(&stream)?.held else {
-            return None;
-        };
-        let applied = replica.applied_mut()?;
+        let applied = self.servers[slot].owner_mut(stream)?.runner.applied()?;
         let (mut sum, mut next) = (0, 1);
         while let Some(message) = applied.store_mut().load_next(&[], next).ok()? {
-            history.record_stored(message.seq, number_of(&message.payload));
+            history.record_stored(message.seq, history.number_of(&message.payload));
             let place = [message.seq.to_le_bytes(), message.timestamp.nanos().to_le_bytes()].concat();
             sum = [&place, &message.subject, &message.headers, &message.payload]
                 .iter()

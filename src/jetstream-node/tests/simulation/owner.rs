@@ -1,422 +1,258 @@
-//! [`Owner`]: runs one stream on a server, as a replica or standalone, and passes the requests of clients to it.
+//! [`Owner`]: the inbox, the timers and the jobs around the runner of one stream.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-use std::time::Duration;
 
-use jetstream::{Delivered, Environment, Outputs, Stream, StreamContext};
-use jetstream_api::ConsumerConfig;
-use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
-use jetstream_meta::{StreamRecord, StreamReport};
-use jetstream_replica::{Applied, Maintenance, ReplicaOutput, StreamReplica, Work};
-use raft_group::{Liveness, ReadId, StreamId};
-use store::{Position, SyncRequest};
+use clock::Timestamp;
+use jetstream::{Delivered, Outputs};
+use jetstream_meta::StreamRecord;
+use jetstream_node::{
+    Availability, Ending, Fate, MaintenanceJob, MaintenanceStep, Progress, RunnerInput, StreamRunner, SyncTarget,
+    Tenure,
+};
+use jetstream_replica::Work;
+use store::SyncRequest;
 
-use crate::clients::{CONSUMER, ClientRequest, number_of};
+use crate::clients::ClientMessage;
+use crate::consumers::number_of_consumer;
 use crate::history::Epoch;
-use crate::server::{Input, Process};
+use crate::server::{Input, Task};
+use crate::shell::Shell;
 use crate::world::{MS, World};
 
-pub(crate) enum Held {
-    Replica(Box<StreamReplica>),
-    Standalone(Box<Stream>),
-}
+/// An owner in one run of a server. One that has ended stays, because timers, jobs and requests may still refer to it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct OwnerId(pub(crate) usize);
 
 pub(crate) struct Owner {
-    pub(crate) held: Held,
+    pub(crate) runner: StreamRunner,
     pub(crate) record: Arc<StreamRecord>,
+    pub(crate) shown: Availability,
+    pub(crate) tenure: Tenure,
+    /// Whether requests find it.
+    pub(crate) is_entered: bool,
+    pub(crate) is_subscribed: bool,
+    pub(crate) is_retired: bool,
+    /// Whether it was opened after its deletion, by a server with old metadata. Faults may have taken all copies by then, so
+    /// its history promises nothing.
+    pub(crate) is_obsolete: bool,
+    pub(crate) has_closed_files: bool,
+    pub(crate) has_ended: bool,
     /// Its leadership, while it serves.
     pub(crate) epoch: Option<Epoch>,
-    /// Syncs of a standalone stream that are under way.
-    pub(crate) syncs: usize,
-    last_epoch: Epoch,
-    inbox: VecDeque<ClientRequest>,
-    /// Key and floor of each read.
-    reads: BTreeMap<ReadId, Vec<(u64, u64)>>,
-    /// What is confirmed when a position is durable.
-    promises: Vec<(Position, Promise)>,
-    outputs: Outputs,
+    pub(crate) last_epoch: Epoch,
+    pub(crate) outputs: Outputs,
+    pub(crate) inputs: Vec<RunnerInput>,
+    messages: VecDeque<ClientMessage>,
+    jobs: BTreeMap<u64, Job>,
+    last_job: u64,
+    /// By [`Alarm`].
+    alarms: [Option<u64>; 3],
 }
 
-#[derive(Clone, Copy, Debug)]
-enum Promise {
-    Removed(u64),
-    RemovedBelow(u64),
-    Consumer,
+/// What other threads do for an owner, and their results on the way back.
+pub(crate) enum Job {
+    Sync(SyncTarget, SyncRequest),
+    Work(Work),
+    Maintenance(MaintenanceJob),
+    Result(RunnerInput),
+    NextStep(MaintenanceStep),
 }
 
-struct Everybody;
-
-impl Environment for Everybody {
-    fn has_interest(&self, _subject: &[u8]) -> bool {
-        true
-    }
-
-    fn pressure(&self, _subject: &[u8]) -> u8 {
-        0
-    }
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Alarm {
+    Deadline,
+    Maintenance,
+    Checkpoint,
 }
 
 impl Owner {
-    pub(crate) fn new(held: Held, record: Arc<StreamRecord>) -> Self {
-        Self {
-            held,
-            record,
-            epoch: None,
-            syncs: 0,
-            last_epoch: Epoch::default(),
-            inbox: VecDeque::new(),
-            reads: BTreeMap::new(),
-            promises: Vec::new(),
-            outputs: Outputs::default(),
-        }
+    pub(crate) fn availability(&self) -> Availability {
+        if self.is_retired { Availability::Ended } else { self.shown }
     }
 
-    pub(crate) fn replica(&self) -> Option<&StreamReplica> {
-        if let Held::Replica(replica) = &self.held { Some(replica) } else { None }
-    }
-
-    /// Returns the stream, if it serves requests.
-    pub(crate) fn stream(&mut self, servers: &Liveness, context: &StreamContext<'_>) -> Option<&mut Stream> {
-        match &mut self.held {
-            Held::Replica(replica) => Some(replica.leader(servers, context.now.mono)?.stream()),
-            Held::Standalone(stream) => Some(stream),
-        }
-    }
-
-    fn is_accepting(&mut self, servers: &Liveness, context: &StreamContext<'_>) -> bool {
-        match &mut self.held {
-            Held::Replica(replica) => replica.is_accepting(servers, context.now.mono),
-            Held::Standalone(_) => self.record.is_standalone,
-        }
-    }
-
-    /// Passes on waiting requests. Returns the reads that need no confirmation.
-    fn handle_inbox(&mut self, servers: &Liveness, context: &mut StreamContext<'_>) -> Vec<(u64, u64)> {
-        let mut reads = Vec::new();
-        while self.is_accepting(servers, context)
-            && let Some(request) = self.inbox.pop_front()
-        {
-            match (&request, &mut self.held) {
-                (ClientRequest::Message { kind, subject, reply, headers, payload }, held) => {
-                    let [subject, reply, headers, payload] = [subject, reply, headers, payload].map(String::as_bytes);
-                    let input = jetstream::Input { kind: *kind, subject, reply, headers, payload };
-                    match held {
-                        Held::Replica(replica) => replica.handle(&input, context),
-                        Held::Standalone(stream) => stream.handle(&input, context),
-                    }
-                }
-                (ClientRequest::Read(key, floor), _) => reads.push((*key, *floor)),
-                (ClientRequest::StepDown, Held::Replica(replica)) => {
-                    _ = replica.step_down(servers, context.now.mono, |_| true)
-                }
-                (ClientRequest::StepDown, Held::Standalone(_)) => {}
-                (ClientRequest::Delete { .. } | ClientRequest::PurgeBelow(_) | ClientRequest::AddConsumer(_), _) => {
-                    let promise = self.change(&request, servers, context);
-                    self.promises.extend(promise);
-                    if let Held::Replica(replica) = &mut self.held {
-                        replica.propose_now();
-                    }
-                }
-            }
-        }
-        let Held::Replica(replica) = &mut self.held else { return reads };
-        if !reads.is_empty()
-            && let Ok(read) = replica.request_read(servers, context.now.mono)
-        {
-            self.reads.entry(read).or_default().extend(reads);
-        }
-        Vec::new()
-    }
-
-    fn change(
-        &mut self,
-        request: &ClientRequest,
-        servers: &Liveness,
-        context: &mut StreamContext<'_>,
-    ) -> Option<(Position, Promise)> {
-        if let ClientRequest::Delete { seq, erases } = *request {
-            let request = MsgDeleteRequest { seq, no_erase: !erases };
-            return Some((
-                self.stream(servers, context)?.delete_message(request, context).ok()?,
-                Promise::Removed(seq),
-            ));
-        }
-        if let ClientRequest::PurgeBelow(seq) = *request {
-            let purged =
-                self.stream(servers, context)?.purge(&PurgeRequest { seq, ..PurgeRequest::default() }, context);
-            return Some((purged.ok()?.position, Promise::RemovedBelow(seq)));
-        }
-        let (Held::Replica(replica), ClientRequest::AddConsumer(json)) = (&mut self.held, request) else { return None };
-        let leader = replica.leader(servers, context.now.mono)?;
-        if leader.stream().consumer(CONSUMER).is_none() {
-            let (name, config) = (CONSUMER.to_owned(), serde_json::from_str(json).expect("a configuration"));
-            let config = ConsumerConfig { durable_name: name.clone(), name, ..config };
-            leader.add_consumer(config, context.now.wall, context).ok()?;
-        }
-        Some((leader.stream().assigned(), Promise::Consumer))
-    }
-
-    /// Returns the promises that are due, and forgets those of an earlier leadership.
-    fn take_kept_promises(&mut self) -> Vec<Promise> {
-        let mut kept = Vec::new();
-        self.promises.retain(|(position, promise)| {
-            let outcome = match &mut self.held {
-                Held::Replica(replica) => replica.durability(*position),
-                Held::Standalone(stream) => stream.is_durable(*position).then_some(true),
-            };
-            kept.extend((outcome == Some(true)).then_some(*promise));
-            outcome.is_none()
-        });
-        kept
+    /// Whether the stream's subjects lead here.
+    pub(crate) fn has_interest(&self) -> bool {
+        self.is_subscribed && !self.is_retired
     }
 }
 
 impl World {
-    /// Calls something with a server's time and a place for messages to clients.
-    pub(crate) fn with_context<T>(
-        &mut self,
-        slot: usize,
-        call: impl FnOnce(&mut Process, &mut StreamContext<'_>) -> T,
-    ) -> T {
-        let (now, outputs) = (self.servers[slot].clock(self.now), &mut Outputs::default());
-        let process = self.servers[slot].process.as_mut().expect("the server runs");
-        call(process, &mut StreamContext { now, outputs, rng: &mut self.rng, environment: &Everybody })
+    pub(crate) fn owner(&mut self, slot: usize, id: OwnerId) -> &mut Owner {
+        &mut self.process(slot).owners[id.0]
     }
 
-    /// Calls an owner, which runs afterwards.
-    pub(crate) fn with_owner<T>(
-        &mut self,
-        slot: usize,
-        stream: StreamId,
-        call: impl FnOnce(&mut Owner, &Liveness, &mut StreamContext<'_>) -> T,
-    ) -> Option<T> {
-        let now = self.servers[slot].clock(self.now);
-        let Process { owners, liveness, touched, .. } = self.servers[slot].process.as_mut()?;
-        let owner = owners.get_mut(&stream)?;
-        touched.insert(stream);
-        let mut outputs = std::mem::take(&mut owner.outputs);
-        let result = call(
-            owner,
-            liveness,
-            &mut StreamContext { now, outputs: &mut outputs, rng: &mut self.rng, environment: &Everybody },
-        );
-        owner.outputs = outputs;
-        Some(result)
-    }
-
-    pub(crate) fn with_replica<T>(
-        &mut self,
-        slot: usize,
-        stream: StreamId,
-        call: impl FnOnce(&mut StreamReplica, &Liveness, &mut StreamContext<'_>) -> T,
-    ) -> Option<T> {
-        self.with_owner(slot, stream, |owner, servers, context| {
-            if let Held::Replica(replica) = &mut owner.held { Some(call(replica, servers, context)) } else { None }
-        })?
-    }
-
-    pub(crate) fn enqueue(&mut self, slot: usize, stream: StreamId, requests: Vec<ClientRequest>) {
-        self.with_owner(slot, stream, |owner, _, _| owner.inbox.extend(requests));
-    }
-
-    pub(crate) fn finish_work(&mut self, slot: usize, stream: StreamId, work: Work) {
-        let done = work.run();
-        self.with_replica(slot, stream, |replica, _, context| replica.handle_done(done, context.now.mono));
-    }
-
-    pub(crate) fn finish_sync(
-        &mut self,
-        slot: usize,
-        stream: StreamId,
-        consumer: Option<jetstream::ConsumerId>,
-        request: SyncRequest,
-    ) {
-        let outcome = request.run();
-        self.with_owner(slot, stream, |owner, _, context| {
-            let Held::Standalone(standalone) = &mut owner.held else { return };
-            owner.syncs -= 1;
-            match consumer {
-                Some(id) => standalone.handle_consumer_synced(id, outcome, context),
-                None => standalone.handle_synced(outcome, context),
-            }
+    pub(crate) fn add_owner(&mut self, slot: usize, runner: StreamRunner, record: Arc<StreamRecord>) -> OwnerId {
+        let is_obsolete = self.is_deleted(record.id);
+        let owners = &mut self.process(slot).owners;
+        owners.push(Owner {
+            runner,
+            record,
+            shown: Availability::Serving,
+            tenure: Tenure::default(),
+            is_entered: false,
+            is_subscribed: false,
+            is_retired: false,
+            is_obsolete,
+            has_closed_files: false,
+            has_ended: false,
+            epoch: None,
+            last_epoch: Epoch::default(),
+            outputs: Outputs::default(),
+            inputs: Vec::new(),
+            messages: VecDeque::new(),
+            jobs: BTreeMap::new(),
+            last_job: 0,
+            alarms: [None; 3],
         });
+        OwnerId(owners.len() - 1)
     }
 
-    pub(crate) fn maintain(&mut self, slot: usize, stream: StreamId) {
-        let now = self.servers[slot].clock(self.now);
-        let delay = match self.with_replica(slot, stream, |replica, _, _| replica.maintain(now)) {
-            Some(Maintenance::More) => MS,
-            Some(Maintenance::At(time)) => self.servers[slot].delay(time.since(now.wall)).max(MS),
-            Some(Maintenance::Done) | None => return,
+    pub(crate) fn enqueue(&mut self, slot: usize, id: OwnerId, messages: Vec<ClientMessage>) {
+        self.owner(slot, id).messages.extend(messages);
+        self.process(slot).touched.insert(Task::Owner(id));
+    }
+
+    /// Passes the runner what waits, then a command, and runs a round.
+    pub(crate) fn command<T>(
+        &mut self,
+        slot: usize,
+        id: OwnerId,
+        act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> T,
+    ) -> T {
+        self.process(slot).touched.remove(&Task::Owner(id));
+        let owner = self.owner(slot, id);
+        let (inputs, mut messages) = (std::mem::take(&mut owner.inputs), std::mem::take(&mut owner.messages));
+        let (result, is_due) = self.call(slot, id, |runner, shell| {
+            inputs.into_iter().for_each(|input| runner.handle_input(input, shell));
+            if !messages.is_empty() && runner.is_accepting(shell) {
+                messages.drain(..).for_each(|message| pass_message(runner, shell, &message));
+            }
+            let result = act(runner, shell);
+            (result, runner.advance(shell) == Delivered::More || (!messages.is_empty() && runner.is_accepting(shell)))
+        });
+        self.owner(slot, id).messages = messages;
+        while let Ok(call) = self.process(slot).resumed.1.try_recv() {
+            let delay = self.thread_delay();
+            self.schedule_input(slot, delay, Input::Handle(call));
+        }
+        if is_due {
+            self.set_timer(slot, Task::Owner(id), 0);
+        }
+        result
+    }
+
+    /// Tries to end a stream. The caller repeats that while it waits.
+    pub(crate) fn end(&mut self, slot: usize, id: OwnerId, fate: Fate, is_overdue: bool) -> Progress<Ending> {
+        self.owner(slot, id).is_retired = true;
+        self.command(slot, id, |_, _| ());
+        let progress = self.command(slot, id, |runner, shell| runner.end(fate, is_overdue, shell));
+        self.owner(slot, id).has_ended = matches!(progress, Progress::Done(_));
+        progress
+    }
+
+    pub(crate) fn add_job(&mut self, slot: usize, id: OwnerId, job: Job) {
+        let delay = match job {
+            Job::Sync(..) | Job::Maintenance(_) => self.disk_delay(slot),
+            Job::Work(_) => self.disk_delay(slot) + self.between(0, 20 * MS),
+            Job::Result(_) | Job::NextStep(_) => self.thread_delay(),
         };
-        self.schedule_input(slot, delay, Input::Maintenance(stream));
+        let owner = self.owner(slot, id);
+        owner.last_job += 1;
+        let number = owner.last_job;
+        owner.jobs.insert(number, job);
+        self.schedule_input(slot, delay, Input::Job(id, number));
+    }
+
+    pub(crate) fn run_job(&mut self, slot: usize, id: OwnerId, number: u64) {
+        let owner = self.owner(slot, id);
+        let next = match owner.jobs.remove(&number) {
+            None => return,
+            Some(Job::Result(input)) => {
+                owner.inputs.push(input);
+                return self.command(slot, id, |_, _| ());
+            }
+            Some(Job::NextStep(step)) => return self.maintain(slot, id, step),
+            Some(_) if owner.has_closed_files => return self.count("jobs of ended streams"),
+            Some(Job::Sync(target, request)) => Job::Result(RunnerInput::Synced(target, request.run())),
+            Some(Job::Work(work)) => Job::Result(RunnerInput::Done(Box::new(work.run()))),
+            Some(Job::Maintenance(job)) => Job::NextStep(job.run()),
+        };
+        self.add_job(slot, id, next);
+    }
+
+    /// Runs the next job of an owner before its time. Returns whether there was one.
+    pub(crate) fn hasten_job(&mut self, slot: usize, id: OwnerId) -> bool {
+        let number = self.owner(slot, id).jobs.keys().next().copied();
+        number.inspect(|number| self.run_job(slot, id, *number)).is_some()
+    }
+
+    pub(crate) fn set_alarm(&mut self, slot: usize, id: OwnerId, alarm: Alarm, at: Timestamp) {
+        let server = &self.servers[slot];
+        let delay = server.delay(at.since(server.clock(self.now).wall));
+        // A message of a standalone stream expires only when it is durable, and a sync takes virtual time.
+        let is_replica = self.owner(slot, id).runner.replica().is_some();
+        self.set_alarm_in(slot, id, alarm, if is_replica { delay } else { delay.max(MS) });
+    }
+
+    fn set_alarm_in(&mut self, slot: usize, id: OwnerId, alarm: Alarm, delay: u64) {
+        let due = self.now + delay;
+        let scheduled = &mut self.owner(slot, id).alarms[alarm as usize];
+        if scheduled.is_none_or(|scheduled| due < scheduled) {
+            *scheduled = Some(due);
+            self.schedule_input(slot, delay, Input::Alarm(id, alarm));
+        }
+    }
+
+    pub(crate) fn ring(&mut self, slot: usize, id: OwnerId, alarm: Alarm) {
+        let now = self.now;
+        let owner = self.owner(slot, id);
+        if owner.alarms[alarm as usize].take_if(|due| *due <= now).is_none() {
+            return;
+        }
+        if alarm == Alarm::Deadline {
+            self.command(slot, id, |runner, shell| runner.handle_deadline(shell));
+        } else if owner.jobs.values().any(|job| matches!(job, Job::Maintenance(_) | Job::NextStep(_))) {
+            // One thread does all maintenance.
+            self.set_alarm_in(slot, id, alarm, 20 * MS);
+        } else {
+            let _fails_on_a_bad_disk = self.process(slot).journal.flush();
+            self.maintain(slot, id, MaintenanceStep::first(alarm == Alarm::Checkpoint));
+        }
+    }
+
+    fn maintain(&mut self, slot: usize, id: OwnerId, step: MaintenanceStep) {
+        let steps = Cell::new(self.below(8));
+        let has_time = || steps.replace(steps.get().saturating_sub(1)) > 0;
+        if let Some(job) = self.command(slot, id, |runner, shell| runner.maintain(step, has_time, shell)) {
+            self.add_job(slot, id, Job::Maintenance(job));
+        }
     }
 
     pub(crate) fn scrub(&mut self, slot: usize) {
-        for stream in Vec::from_iter(self.process(slot).owners.keys().copied()) {
-            self.with_replica(slot, stream, |replica, _, _| {
-                let Some(store) = replica.applied_mut().map(Applied::store_mut) else { return };
-                while store.scrub(1 << 20).is_ok_and(|step| !step.is_round_done) {}
+        for id in self.running_owners(slot) {
+            self.command(slot, id, |runner, _| {
+                while runner.scrub(1 << 20).is_some_and(|step| step.is_ok_and(|step| !step.is_round_done)) {}
             });
         }
     }
 
-    /// Runs one round of an owner.
-    pub(crate) fn run_owner(&mut self, slot: usize, stream: StreamId) {
-        let round = self.with_owner(slot, stream, |owner, servers, context| {
-            let reads = owner.handle_inbox(servers, context);
-            match &mut owner.held {
-                Held::Replica(replica) => (replica.advance(servers, context), reads, Vec::new()),
-                Held::Standalone(standalone) => {
-                    // A fault shows as missing acknowledgements.
-                    let _ = standalone.handle_timer(context);
-                    let delivered = standalone.deliver(64, context);
-                    let mut syncs = Vec::from_iter(standalone.start_sync(context).map(|request| (None, request)));
-                    syncs.extend(standalone.start_consumer_syncs(context).into_iter().map(|(id, it)| (Some(id), it)));
-                    owner.syncs += syncs.len();
-                    (delivered, reads, syncs)
-                }
-            }
-        });
-        let Some((delivered, reads, syncs)) = round.filter(|_| !self.has_crashed(slot)) else { return };
-        for (consumer, request) in syncs {
-            let delay = self.disk_delay(slot);
-            self.schedule_input(slot, delay, Input::Sync(stream, consumer, request));
-        }
-        self.check_applied(slot, stream);
-        self.flush_owner(slot, stream);
-        self.respond_to_reads(slot, stream, reads);
-        let next = self.with_owner(slot, stream, |owner, servers, context| {
-            let (now, has_requests) = (context.now, !owner.inbox.is_empty() && owner.is_accepting(servers, context));
-            let due = match &mut owner.held {
-                Held::Replica(replica) => replica.next_deadline(now),
-                Held::Standalone(standalone) if standalone.failure().is_some() => {
-                    Some(now.wall + Duration::from_secs(1))
-                }
-                // A message expires only when it is durable, and a sync takes virtual time.
-                Held::Standalone(standalone) if owner.syncs > 0 => {
-                    standalone.next_deadline(now).map(|(due, _)| due.max(now.wall + Duration::from_millis(1)))
-                }
-                Held::Standalone(standalone) => standalone.next_deadline(now).map(|(due, _)| due),
-            };
-            if has_requests || delivered == Delivered::More { Some(now.wall) } else { due }
-                .map(|due| due.since(now.wall))
-        });
-        self.process(slot).touched.remove(&stream);
-        if let Some(span) = next.flatten() {
-            self.set_timer(slot, stream, self.servers[slot].delay(span));
-        }
-        self.review_standalone(slot, stream);
+    pub(crate) fn running_owners(&mut self, slot: usize) -> Vec<OwnerId> {
+        let owners = self.process(slot).owners.iter().enumerate();
+        owners.filter(|(_, owner)| !owner.has_ended).map(|(place, _)| OwnerId(place)).collect()
     }
+}
 
-    /// Performs the outputs of a replica, then sends what is due to clients.
-    pub(crate) fn flush_owner(&mut self, slot: usize, stream: StreamId) {
-        while let Some(output) = self.with_replica(slot, stream, |replica, _, _| replica.poll_output()).flatten() {
-            self.perform_output(slot, stream, output);
-        }
-        if self.has_crashed(slot) {
+/// Leaves out pulls and acknowledgements for another consumer of the same name: no client could tell what they have done.
+fn pass_message(runner: &mut StreamRunner, shell: &mut Shell<'_>, message: &ClientMessage) {
+    if let Some((name, number)) = message.consumer {
+        let found = runner.read(shell, |stream| stream.consumer(name).map(|it| number_of_consumer(it.config())));
+        if found.flatten().is_some_and(|found| found != number) {
             return;
         }
-        let Some(owner) = self.process(slot).owners.get_mut(&stream) else { return };
-        let (epoch, outputs, promises) =
-            (owner.last_epoch, std::mem::take(&mut owner.outputs), owner.take_kept_promises());
-        outputs.iter().for_each(|message| self.take_message(slot, stream, epoch, &message));
-        for promise in promises {
-            self.log_line(format_args!("s{slot} {} confirms {promise:?}", self.oracle.name(stream)));
-            let history = self.history(stream);
-            let removed = match promise {
-                Promise::Removed(seq) => seq..seq + 1,
-                Promise::RemovedBelow(seq) => 1..seq,
-                Promise::Consumer => {
-                    history.consumer.get_or_insert(epoch);
-                    continue;
-                }
-            };
-            removed.for_each(|seq| _ = history.removed.entry(seq).or_insert(epoch));
-            self.count("removals");
-        }
     }
-
-    fn perform_output(&mut self, slot: usize, stream: StreamId, output: ReplicaOutput) {
-        if self.has_crashed(slot) {
-            return;
-        }
-        if self.is_verbose && !matches!(output, ReplicaOutput::Host(_)) {
-            self.log_line(format_args!("s{slot} {} {:.150}", self.oracle.name(stream), format!("{output:?}")));
-        }
-        match output {
-            ReplicaOutput::Host(effect) => self.perform(slot, stream, effect),
-            ReplicaOutput::Work(work) => {
-                let delay = self.disk_delay(slot) + self.between(0, 20 * MS);
-                self.schedule_input(slot, delay, Input::Work(stream, work));
-            }
-            ReplicaOutput::Leading => {
-                if let Some(it) = self.servers[slot].local_peer(stream).and_then(|it| it.group()?.leadership()) {
-                    self.begin_serving(slot, stream, (it.group, it.term));
-                }
-            }
-            ReplicaOutput::Resigned { .. } => {
-                self.with_owner(slot, stream, |owner, _, _| (owner.epoch, owner.reads) = (None, BTreeMap::new()));
-            }
-            ReplicaOutput::Subscription(_) | ReplicaOutput::EraseLog | ReplicaOutput::SlowingFor(_) => {}
-            ReplicaOutput::CommittedMembership(reported) => {
-                self.check_reported(stream, &reported);
-                self.report(slot, stream, StreamReport::CommittedMembership(reported));
-            }
-            ReplicaOutput::Configured(config_version) => {
-                self.report(slot, stream, StreamReport::Serving { config_version })
-            }
-            ReplicaOutput::ReadReady(read) => {
-                let reads = self.with_owner(slot, stream, |owner, _, _| owner.reads.remove(&read));
-                self.respond_to_reads(slot, stream, reads.flatten().unwrap_or_default());
-            }
-            ReplicaOutput::MaintenanceDue => {
-                let delay = self.between(20 * MS, 1000 * MS);
-                self.schedule_input(slot, delay, Input::Maintenance(stream));
-            }
-            ReplicaOutput::Standalone(standalone) => {
-                self.count("groups ended");
-                self.with_owner(slot, stream, |owner, _, _| {
-                    (owner.held, owner.promises) = (Held::Standalone(standalone), Vec::new())
-                });
-                self.begin_standalone(slot, stream);
-            }
-            ReplicaOutput::Released => self.check_deletion(slot, stream),
-            ReplicaOutput::Failed(reason) => {
-                let has_cause = self.servers[slot].is_disk_bad || self.process(slot).has_log_failed;
-                assert!(has_cause, "a replica stops without a cause: {reason}");
-                self.count("stopped replicas");
-            }
-        }
-    }
-
-    pub(crate) fn report(&mut self, slot: usize, stream: StreamId, report: StreamReport) {
-        self.with_meta(slot, |meta, _| meta.report(stream, report));
-    }
-
-    pub(crate) fn begin_serving(&mut self, slot: usize, stream: StreamId, epoch: Epoch) {
-        self.with_owner(slot, stream, |owner, _, _| (owner.epoch, owner.last_epoch) = (Some(epoch), epoch));
-        self.check_serving(slot, stream, epoch);
-    }
-
-    fn respond_to_reads(&mut self, slot: usize, stream: StreamId, reads: Vec<(u64, u64)>) {
-        for (key, floor) in reads {
-            let response = self.with_owner(slot, stream, |owner, servers, context| {
-                let request =
-                    MsgGetRequest { last_by_subj: format!("{}.{key}", owner.record.name()), ..Default::default() };
-                Some((owner.stream(servers, context)?.message(&request), owner.epoch?))
-            });
-            let (now, history) = (self.now, self.history(stream));
-            match response.flatten() {
-                Some((Ok(message), epoch)) => {
-                    history.acknowledge(message.seq, number_of(&message.data), epoch, now);
-                    history.record_read(key, floor, message.seq);
-                }
-                Some((Err(error), _)) if error.code == 404 => history.record_read(key, floor, 0),
-                Some((Err(_), _)) | None => continue,
-            }
-            self.count("linearizable reads");
-        }
-    }
+    let ClientMessage { kind, subject, reply, headers, payload, .. } = message;
+    let [subject, reply, headers, payload] = [subject, reply, headers, payload].map(String::as_bytes);
+    runner.handle_message(&jetstream::Input { kind: *kind, subject, reply, headers, payload }, shell);
 }

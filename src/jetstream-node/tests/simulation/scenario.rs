@@ -4,16 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use clock::Rng;
-use jetstream_api::RetentionPolicy;
-use jetstream_meta::{ClusterMetadata, Request, StreamRecord};
+use jetstream_api::{RetentionPolicy, StorageType};
+use jetstream_meta::{ClusterMetadata, Phase, Request, StreamRecord};
+use jetstream_node::Idle;
 use jetstream_replica::ReplicaRole;
 use raft_group::GroupId;
 
-use crate::clients::ClientRequest;
+use crate::api::Command;
+use crate::consumers::{BUSY, IDLE, number_of_consumer};
+use crate::manager::NAMES;
 use crate::operator::KINDS;
+use crate::oracle::consumers_of;
 use crate::server::{Input, NEXT_LEVEL};
 use crate::trials::{FIRST_TRIAL_SEED, Trial};
-use crate::world::{MS, Profile, SECOND, World};
+use crate::world::{Event, MS, Profile, SECOND, World};
 
 /// What a run has done. Two runs of a seed must be equal in it.
 #[derive(Debug, PartialEq, Eq)]
@@ -34,7 +38,10 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         syncs_entries: choose(&[0, 1, 1, 1, 1]) == 1,
         loses_data: choose(&[0, 1]) == 1,
         moves: choose(&[0, 1]) == 1,
+        manages: choose(&[0, 0, 0, 1, 1]) == 1 && seed < FIRST_TRIAL_SEED,
+        has_late_threads: choose(&[0, 1]) == 1,
         loses_resignations: choose(&[0, 1]) == 1,
+        reaches_old_leaders: !seed.is_multiple_of(2),
         upgrades: seed.is_multiple_of(3),
         snapshot_bytes: choose(&[2500, 8000, 1 << 20]),
         window_bytes: choose(&[1500, 1 << 20]),
@@ -97,6 +104,9 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         world.expect("leaders after a power failure", 2 * SECOND, |world| world.any_stream(World::lacks_leader));
         world.examine();
     }
+    if profile.syncs_entries && world.records().iter().any(|record| record.config.storage == StorageType::Memory) {
+        world.lose_memory();
+    }
     Outcome { faults: world.faults, counts: world.counts, failover, trace: world.trace }
 }
 
@@ -111,18 +121,22 @@ impl World {
             Some(Trial::ScatteredDamage | Trial::RuinedRecords) => &[0, 0, 0, 1, 2, 7],
             Some(Trial::LostMeta | Trial::LostQuorum) => &[0, 0, 1, 2, 3, 5],
         };
-        let kinds = BTreeSet::from([0, 1].map(|_| choices[self.below(choices.len())]));
+        let mut kinds = BTreeSet::from([0, 1].map(|_| KINDS[choices[self.below(choices.len())]]));
+        if self.profile.manages {
+            kinds = self.pick(kinds).into_iter().chain([(NAMES[0], KINDS[self.below(4)].1)]).collect();
+        }
         for kind in &kinds {
             let replicas = if self.one_in(2) { self.servers.len() } else { 3 };
-            self.create_stream(KINDS[*kind], replicas);
+            self.create_stream(*kind, replicas);
         }
         self.expect("the streams", 2 * SECOND, |world| (world.operator.created.len() < kinds.len()).then(String::new));
         // A stream with interest retention keeps no message before it has a consumer.
-        for record in self.records().iter().filter(|it| it.config.retention == RetentionPolicy::Interest) {
+        for record in self.records() {
+            let retention = record.config.retention;
+            let first = if retention == RetentionPolicy::Limits && self.profile.manages { IDLE } else { BUSY };
+            self.request(&record, Command::AddConsumer(first));
             self.expect("a consumer", 2 * SECOND, |world| {
-                let request = world.history(record.id).consumer.is_none().then(|| world.pull(record, 1))?;
-                world.send_to_leaders(record.id, vec![request]);
-                Some(String::new())
+                world.history(record.id).known_consumer(first).is_none().then(String::new)
             });
         }
         self.load = Some(if self.profile.trial == Some(Trial::Deliveries) { 50 * MS } else { 100 * MS });
@@ -131,6 +145,9 @@ impl World {
 
     fn suffer(&mut self, span: u64) {
         (self.chaos, self.restarts) = (self.now..self.now + span, true);
+        if self.profile.manages {
+            self.schedule(0, Event::Manager);
+        }
         while self.now < self.chaos.end {
             if self.chaos.contains(&self.now) {
                 self.inject_fault();
@@ -144,7 +161,7 @@ impl World {
         }
     }
 
-    /// Ends all faults, and restarts the servers whose disks have failed, as their operator would.
+    /// Ends all faults, and restarts the servers whose logs or syncs have failed, as their operator would.
     fn heal(&mut self) {
         self.heal_network();
         for slot in self.slots() {
@@ -170,8 +187,13 @@ impl World {
             || self.profile.loses_data
             || !self.profile.syncs_entries
             || self.profile.moves
+            || self.profile.manages
             || !self.oracle.memory_streams.is_empty();
-        let limit = if may_rebootstrap { 10 * SECOND } else { 2 * SECOND };
+        // A replica that a full disk has stopped is opened again within 5 s.
+        let is_faulty = |idle: &Idle| matches!(idle, Idle::Faulty(_));
+        let mut processes = self.servers.iter().flat_map(|server| &server.process);
+        let must_reopen = processes.any(|process| process.reconciler.core.idle().values().any(is_faulty));
+        let limit = if may_rebootstrap || must_reopen { 10 * SECOND } else { 2 * SECOND };
         let start = self.now;
         self.expect("leaders", limit, |world| world.any_stream(World::lacks_leader));
         self.expect("writes", 10 * SECOND - (self.now - start), |world| {
@@ -179,13 +201,17 @@ impl World {
         });
         self.expect("all replicas, under load", 30 * SECOND, |world| {
             let meta = (!world.is_meta_group_complete()).then(|| "the meta group is not complete".to_owned());
-            meta.or_else(|| world.unanswered()).or_else(|| world.any_stream(World::lacks_replica))
+            meta.or_else(|| world.unanswered())
+                .or_else(|| world.unsettled())
+                .or_else(|| world.any_stream(World::lacks_replica))
         });
         self.expect("a meta leader", 2 * SECOND, |world| (!world.has_meta_leader()).then(String::new));
         // A request that was rejected as unavailable may take effect only now, under the new meta leader.
         let mut scaled = BTreeSet::new();
         self.expect("groups for solo streams", 10 * SECOND, |world| {
-            for record in world.records().iter().filter(|record| record.is_standalone && scaled.insert(record.id)) {
+            // No request finds a stream that is still being restored.
+            let is_standalone = |record: &&Arc<StreamRecord>| record.is_standalone && record.phase != Phase::Restoring;
+            for record in world.records().iter().filter(is_standalone).filter(|record| scaled.insert(record.id)) {
                 world.scale(record, 3);
             }
             world.any_stream(
@@ -196,7 +222,12 @@ impl World {
     }
 
     pub(crate) fn has_meta_leader(&self) -> bool {
-        self.servers.iter().flat_map(|it| &it.process).any(|it| it.is_meta_leader)
+        self.servers.iter().any(|server| server.process.as_ref().is_some_and(|it| it.meta_leader == Some(server.id)))
+    }
+
+    fn unsettled(&self) -> Option<String> {
+        let is_busy = |slot: &usize| self.servers[*slot].process.as_ref().is_some_and(|it| !it.reconciler.is_settled());
+        self.slots().find(is_busy).map(|slot| format!("s{slot} still reconciles"))
     }
 
     /// Ends the load, and waits until all replicas are at the same entry.
@@ -214,10 +245,7 @@ impl World {
 
     fn needs_restart(&self, slot: usize) -> bool {
         let server = &self.servers[slot];
-        server
-            .process
-            .as_ref()
-            .is_some_and(|process| process.has_log_failed || process.has_offline_stream || server.has_disk_failed)
+        server.process.as_ref().is_some_and(|process| process.has_log_failed || server.has_disk_failed)
     }
 
     /// Kills the leader of a stream in a healthy cluster, and returns the time until the next acknowledgement.
@@ -235,13 +263,31 @@ impl World {
         Some(span)
     }
 
+    /// Kills all servers. Streams in memory must serve again, without their messages and consumers, and the others keep theirs.
+    fn lose_memory(&mut self) {
+        self.oracle.healthy_since = None;
+        self.slots().for_each(|slot| self.kill(slot));
+        self.count_fault("all replicas of a memory stream restarted", 0);
+        for record in self.records().iter().filter(|record| record.config.storage == StorageType::Memory) {
+            let history = self.history(record.id);
+            *history = history.successor([], &[]);
+            history.record_config(&record.config);
+        }
+        self.slots().for_each(|slot| self.start(slot));
+        let start = self.now;
+        self.expect("writes after a restart of all", 10 * SECOND, |world| {
+            world.any_stream(|world, it| world.lacks_write(it, start))
+        });
+        self.examine();
+    }
+
     /// Restarts the servers that still run the old version, one at a time and under load.
     fn finish_upgrade(&mut self) {
         (self.load, self.oracle.healthy_since) = (Some(100 * MS), None);
         for slot in self.slots() {
             if self.servers[slot].level < NEXT_LEVEL {
                 // The oracle checks that this is refused.
-                self.submit(&Request::Upgrade(NEXT_LEVEL));
+                self.ask_meta("", Request::Upgrade(NEXT_LEVEL));
                 self.input(slot, Input::Drain);
                 self.run_for(100 * MS);
                 self.stop_cleanly(slot);
@@ -265,7 +311,7 @@ impl World {
         // A request is lost if the meta leader changes.
         for _ in 0..10 {
             if !has_risen(self) {
-                self.submit(&Request::Upgrade(NEXT_LEVEL));
+                self.ask_meta("", Request::Upgrade(NEXT_LEVEL));
                 self.run_for(SECOND);
             }
         }
@@ -286,17 +332,18 @@ impl World {
             let history = &self.histories[&record.id];
             history.check_order();
             for slot in record.assignment.voters.iter().filter_map(|id| self.slot_of(*id)) {
-                let applied =
-                    self.servers[slot].owner(record.id).and_then(|it| it.replica()?.applied()).expect("it was read");
+                let applied = self.servers[slot].applied(record.id).expect("it was read");
+                history.check_consumers((GroupId(u64::MAX), 0), &consumers_of(applied));
                 history.check_contents((GroupId(u64::MAX), 0), |seq| applied.store().contains(seq));
                 history.check_consumed(|seq| applied.store().contains(seq));
             }
         }
         self.expect("only assigned streams on the disks", 10 * SECOND, |world| {
             world.slots().find_map(|slot| {
-                let (id, orphans) = (world.servers[slot].id, world.process(slot).orphans.clone());
+                let id = world.servers[slot].id;
                 let is_assigned = |name: &String| records.iter().any(|it| it.name() == name && it.assignment.wants(id));
-                let stray = world.names_on_disk(slot).into_iter().find(|it| !is_assigned(it) && !orphans.contains(it));
+                let stray =
+                    world.names_on_disk(slot).into_iter().find(|it| !is_assigned(it) && !world.is_orphan(slot, it));
                 stray.map(|name| format!("s{slot} has {name}"))
             })
         });
@@ -333,7 +380,7 @@ impl World {
             let Some(owner) = self.servers[slot].owner(record.id) else {
                 return Some(format!("s{slot} does not run it"));
             };
-            let replica = owner.replica()?;
+            let replica = owner.runner.replica()?;
             let (role, group) = (replica.role(), replica.local_peer().and_then(|it| it.group()));
             let reported = assignment.reported_membership().into_iter().flat_map(|reported| &reported.members);
             let peers = reported.filter(|member| member.server == *id).map(|member| member.peer);
@@ -344,20 +391,23 @@ impl World {
         })
     }
 
-    /// Pulls and acknowledges until the client has acknowledged every message that the stream still has, or has got it
-    /// as often as the consumer allows.
+    /// Pulls and acknowledges until the client has acknowledged every message that a consumer owes it, or has got it as often
+    /// as the consumer allows.
     fn lacks_processing(&mut self, record: &StreamRecord) -> Option<String> {
-        let history = &self.histories[&record.id];
-        let is_open = |seq: &&u64| !history.is_finished(**seq) && !history.may_be_gone(**seq);
-        let missing = match history.acknowledged.keys().find(is_open) {
-            Some(seq) => format!("{seq} is not delivered again"),
-            None if history.consumer.is_none() => "it has no consumer".to_owned(),
-            None => return None,
+        let Some(applied) = self.leaders_of(record.id).first().and_then(|slot| self.servers[*slot].applied(record.id))
+        else {
+            return Some("no server leads it".to_owned());
         };
-        let mut requests: Vec<ClientRequest> = self.acknowledge(record.id, 100);
-        requests.push(self.pull(record, 100));
-        self.send_to_leaders(record.id, requests);
-        Some(missing)
+        let (consumers, history) = (consumers_of(applied), &self.histories[&record.id]);
+        if consumers.iter().all(|consumer| consumer.name != BUSY) {
+            self.request(record, Command::AddConsumer(BUSY));
+            return Some("it has no consumer".to_owned());
+        }
+        let (number, seq) = consumers.iter().map(number_of_consumer).find_map(|it| Some((it, history.owed_by(it)?)))?;
+        let messages = self.acknowledge(record.id, number, 100);
+        self.send_to_leaders(record.id, messages);
+        self.pull(record, number, 100);
+        Some(format!("{seq} is not delivered by {}", self.history(record.id).consumers[number].name))
     }
 
     fn differs(&mut self, record: &StreamRecord) -> Option<String> {

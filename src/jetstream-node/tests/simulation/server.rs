@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -10,19 +11,23 @@ use clock::{Moment, Now, Rng, Timestamp};
 use disk::SimDisk;
 use jetstream_meta::{
     ClusterMetadata, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, Observations, Request, RequestId, Routes,
-    ServerInfo, ServerUsage, SnapshotJob, Tuning,
+    ServerInfo, ServerUsage, SnapshotJob, StreamRecord, StreamReport, Tuning,
 };
-use jetstream_replica::{ReplicaSettings, SyncSettings, Work};
+use jetstream_node::{RunnerInput, Tenure};
+use jetstream_replica::{ReplicaSettings, SyncSettings};
 use level::Level;
 use raft_group::{
     HEARTBEAT_INTERVAL, HostEffect, HostInput, Item, LeaderEligibility, Leaders, Leadership, Liveness, LocalPeer,
-    LogChange, LogRead, LogTrust, MemoryLog, Message, RaftLog, ServerChange, ServerHeartbeat, ServerId, Settings,
-    Start, StoredLog, StreamId, WindowBudget,
+    LogChange, LogRead, LogState, LogTrust, MemoryLog, Message, RaftLog, ServerChange, ServerHeartbeat, ServerId,
+    Settings, Start, StreamId, WindowBudget,
 };
-use store::{CreationJournal, StoreDirectory, SyncRequest};
+use store::{CreationJournal, StoreDirectory};
 
-use crate::clients::ClientRequest;
-use crate::owner::Owner;
+use crate::api::{Call, Requester};
+use crate::backups::{Backup, Brought};
+use crate::clients::ClientMessage;
+use crate::owner::{Alarm, Owner, OwnerId};
+use crate::reconciler::Driver;
 use crate::world::{Event, MS, World};
 
 const START: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_000);
@@ -51,10 +56,12 @@ pub(crate) struct Server {
     pub(crate) files: Files,
     /// An older copy of the files.
     pub(crate) image: Option<Files>,
+    /// Until the cluster adopts it.
+    pub(crate) brought: Option<Brought>,
     pub(crate) is_disk_slow: bool,
     /// Whether its stores may fail or hold damaged bytes.
     pub(crate) is_disk_bad: bool,
-    /// Whether operations of its disk were made to fail in this run.
+    /// Whether a sync of its disk was made to fail in this run.
     pub(crate) has_disk_failed: bool,
     /// Nanoseconds by which its wall clock is ahead.
     pub(crate) skew: i64,
@@ -70,12 +77,22 @@ pub(crate) struct Process {
     pub(crate) liveness: Liveness,
     pub(crate) meta: Option<Meta>,
     pub(crate) metadata: Option<Arc<ClusterMetadata>>,
-    pub(crate) is_meta_leader: bool,
-    pub(crate) owners: BTreeMap<StreamId, Owner>,
-    /// The owners that have had an input, the meta group among them.
-    pub(crate) touched: BTreeSet<StreamId>,
-    pub(crate) orphans: BTreeSet<String>,
-    pub(crate) has_offline_stream: bool,
+    pub(crate) meta_leader: Option<ServerId>,
+    /// The requests to the meta group that have no response.
+    pub(crate) requests: BTreeMap<RequestId, Requester>,
+    pub(crate) reconciler: Driver,
+    /// The revision of the metadata that each other server has announced.
+    pub(crate) revisions: BTreeMap<ServerId, u64>,
+    /// By [`OwnerId`].
+    pub(crate) owners: Vec<Owner>,
+    /// The owners that get the inputs of their groups.
+    pub(crate) registered: BTreeMap<StreamId, OwnerId>,
+    /// The logs that no runner has taken.
+    pub(crate) found_logs: BTreeMap<StreamId, Vec<LogState>>,
+    /// Requests that have waited for their streams.
+    pub(crate) resumed: (SyncSender<Box<Call>>, Receiver<Box<Call>>),
+    /// Who has had an input.
+    pub(crate) touched: BTreeSet<Task>,
     /// Inputs that wait for the end of a pause.
     pub(crate) paused: Option<Vec<Input>>,
     pub(crate) writing: Vec<LogChange>,
@@ -84,17 +101,24 @@ pub(crate) struct Process {
     /// The highest sequence of each stream in a response to a direct get.
     pub(crate) served: BTreeMap<StreamId, u64>,
     /// What each server, also this one, has announced.
-    leaders: BTreeMap<(StreamId, ServerId), Leadership>,
-    /// When each owner is run next.
-    timers: BTreeMap<StreamId, u64>,
+    pub(crate) leaders: BTreeMap<(StreamId, ServerId), Leadership>,
+    /// When each task is run next.
+    timers: BTreeMap<Task, u64>,
     heartbeat_due: Moment,
     wake_due: Option<Moment>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Task {
+    Meta,
+    Reconciler,
+    Owner(OwnerId),
 }
 
 #[derive(Debug)]
 pub(crate) enum Input {
     Wake,
-    Timer(StreamId),
+    Timer(Task),
     /// From a server, on one of its connections.
     Item(usize, u64, Item),
     Connected(usize),
@@ -102,12 +126,18 @@ pub(crate) enum Input {
     Server(ServerChange),
     Written,
     Read(StreamId, LogRead),
-    Work(StreamId, Work),
-    /// The sync of a standalone stream, or of its consumer.
-    Sync(StreamId, Option<jetstream::ConsumerId>, SyncRequest),
     MetaSnapshot(SnapshotJob),
-    Maintenance(StreamId),
-    Client(StreamId, Vec<ClientRequest>),
+    Job(OwnerId, u64),
+    Alarm(OwnerId, Alarm),
+    Events(OwnerId, Vec<jetstream_node::Event>),
+    Client(StreamId, Vec<ClientMessage>),
+    Route(Box<Call>),
+    Handle(Box<Call>),
+    /// A consumer was checked in this tenure, and is created now.
+    AddConsumer(OwnerId, &'static str, Tenure),
+    /// The files of a consumer become durable, and this promise is confirmed.
+    CommitConsumer(usize),
+    Uploaded(Arc<StreamRecord>, Arc<Backup>),
     Submit(RequestId, Request),
     /// New streams become durable.
     Commit,
@@ -121,14 +151,25 @@ pub(crate) enum Input {
 struct Observed<'a> {
     leaders: &'a BTreeMap<(StreamId, ServerId), Leadership>,
     liveness: &'a Liveness,
+    is_adopting: bool,
     now: Moment,
+}
+
+pub(crate) fn announced_leader(
+    leaders: &BTreeMap<(StreamId, ServerId), Leadership>,
+    stream: StreamId,
+) -> Option<ServerId> {
+    let claims = leaders.range((stream, ServerId(0))..=(stream, ServerId(u64::MAX)));
+    claims.max_by_key(|(_, claim)| (claim.group, claim.term)).map(|((_, server), _)| *server)
 }
 
 impl Observations for Observed<'_> {
     fn leader(&self, stream: StreamId) -> Option<ServerId> {
-        let claims = self.leaders.range((stream, ServerId(0))..=(stream, ServerId(u64::MAX)));
-        let ((_, server), _) = claims.max_by_key(|(_, claim)| (claim.group, claim.term))?;
-        self.liveness.is_live(*server, self.now).then_some(*server)
+        announced_leader(self.leaders, stream).filter(|server| self.liveness.is_live(*server, self.now))
+    }
+
+    fn brings_streams(&self) -> bool {
+        self.is_adopting
     }
 
     fn stats(&self, _server: ServerId) -> ServerUsage {
@@ -146,6 +187,7 @@ impl Server {
             level: Level::SUPPORTED,
             files: Files::empty(),
             image: None,
+            brought: None,
             is_disk_slow: false,
             is_disk_bad: false,
             has_disk_failed: false,
@@ -160,14 +202,25 @@ impl Server {
     }
 
     pub(crate) fn owner(&self, stream: StreamId) -> Option<&Owner> {
-        self.process.as_ref()?.owners.get(&stream)
+        let process = self.process.as_ref()?;
+        Some(&process.owners[process.running(stream)?.0])
+    }
+
+    pub(crate) fn owner_mut(&mut self, stream: StreamId) -> Option<&mut Owner> {
+        let process = self.process.as_mut()?;
+        let id = process.running(stream)?;
+        Some(&mut process.owners[id.0])
+    }
+
+    pub(crate) fn applied(&self, stream: StreamId) -> Option<&jetstream_replica::Applied> {
+        self.owner(stream)?.runner.replica()?.applied()
     }
 
     pub(crate) fn local_peer(&self, stream: StreamId) -> Option<&LocalPeer> {
         if stream == StreamId::META {
             return self.process.as_ref()?.meta.as_ref()?.local_peer();
         }
-        self.owner(stream)?.replica()?.local_peer()
+        self.owner(stream)?.runner.replica()?.local_peer()
     }
 
     pub(crate) fn clock(&self, now: u64) -> Now {
@@ -178,15 +231,6 @@ impl Server {
     /// Returns after how many true microseconds its clock has advanced by `span`.
     pub(crate) fn delay(&self, span: Duration) -> u64 {
         (span.as_nanos().min(1 << 60) as u64).div_ceil(self.pace)
-    }
-
-    pub(crate) fn logs_of(&self, stream: StreamId) -> Vec<StoredLog> {
-        let mut states = self.files.log.states();
-        let changes = || self.process.iter().flat_map(|process| process.writing.iter().chain(&process.queued));
-        let is_removed =
-            |peer| changes().any(|change| matches!(change, LogChange::Remove(removed) if *removed == peer));
-        states.retain(|state| state.identity.stream == stream && !is_removed(state.identity.peer));
-        states.into_iter().map(|state| self.files.log.load(state)).collect()
     }
 }
 
@@ -202,9 +246,9 @@ impl World {
         call: impl FnOnce(&mut Meta, MetaContext<'_>) -> T,
     ) -> Option<T> {
         let now = self.servers[slot].clock(self.now);
-        let Process { meta, liveness, leaders, touched, .. } = self.servers[slot].process.as_mut()?;
-        touched.insert(StreamId::META);
-        let observations = &Observed { leaders, liveness, now: now.mono };
+        let Process { meta, liveness, leaders, touched, reconciler, .. } = self.servers[slot].process.as_mut()?;
+        touched.insert(Task::Meta);
+        let observations = &Observed { leaders, liveness, is_adopting: reconciler.core.is_adopting(), now: now.mono };
         Some(call(meta.as_mut()?, MetaContext { now, servers: liveness, observations }))
     }
 
@@ -229,6 +273,10 @@ impl World {
         let directory = StoreDirectory::with_journal(&journal, Path::new("/data"), None);
         journal.recover().expect("the disk works");
         assert!(directory.sweep().is_empty(), "the disk works");
+        let mut found_logs = BTreeMap::<_, Vec<_>>::new();
+        log.states().into_iter().for_each(|state| found_logs.entry(state.identity.stream).or_default().push(state));
+        self.copy_brought(slot, &directory);
+        let server = &mut self.servers[slot];
         let raft = Arc::new(Settings {
             syncs_entries: profile.syncs_entries,
             append_bytes_max: 600,
@@ -264,11 +312,15 @@ impl World {
             log_trust,
             meta: None,
             metadata: None,
-            is_meta_leader: false,
-            owners: BTreeMap::new(),
+            meta_leader: None,
+            requests: BTreeMap::new(),
+            reconciler: Driver::default(),
+            revisions: BTreeMap::new(),
+            owners: Vec::new(),
+            registered: BTreeMap::new(),
+            found_logs,
+            resumed: sync_channel(1000),
             touched: BTreeSet::new(),
-            orphans: BTreeSet::new(),
-            has_offline_stream: false,
             paused: None,
             writing: Vec::new(),
             queued: Vec::new(),
@@ -305,10 +357,10 @@ impl World {
         }
         match input {
             Input::Wake => self.wake(slot),
-            Input::Timer(stream) => {
-                if process.timers.get(&stream).is_some_and(|due| *due <= now) {
-                    process.timers.remove(&stream);
-                    process.touched.insert(stream);
+            Input::Timer(task) => {
+                if process.timers.get(&task).is_some_and(|due| *due <= now) {
+                    process.timers.remove(&task);
+                    process.touched.insert(task);
                 }
             }
             Input::Item(from, connection, item) if self.links[from][slot].connection == connection => {
@@ -326,12 +378,29 @@ impl World {
                 let entries = self.servers[slot].files.log.read(&read);
                 self.pass(slot, stream, HostInput::Read(read, entries));
             }
-            Input::Work(stream, work) => self.finish_work(slot, stream, work),
-            Input::Sync(stream, consumer, request) => self.finish_sync(slot, stream, consumer, request),
             Input::MetaSnapshot(job) => _ = self.with_meta(slot, |meta, _| meta.handle_snapshot_written(job.run())),
-            Input::Maintenance(stream) => self.maintain(slot, stream),
-            Input::Client(stream, requests) => self.enqueue(slot, stream, requests),
-            Input::Submit(id, request) => _ = self.with_meta(slot, |meta, context| meta.submit(context, id, request)),
+            Input::Job(id, number) => self.run_job(slot, id, number),
+            Input::Alarm(id, alarm) => self.ring(slot, id, alarm),
+            Input::Events(id, events) => events.into_iter().for_each(|event| self.handle_event(slot, id, event)),
+            Input::Client(stream, messages) => {
+                if let Some(id) = process.running(stream).filter(|id| process.owners[id.0].has_interest()) {
+                    self.enqueue(slot, id, messages);
+                }
+            }
+            Input::Route(call) => self.route(slot, call),
+            Input::Handle(call) => self.handle_call(slot, call),
+            Input::AddConsumer(id, name, tenure) => self.add_consumer(slot, id, name, tenure),
+            Input::CommitConsumer(promise) => {
+                if process.journal.commit().is_ok() {
+                    self.confirm(promise);
+                }
+            }
+            Input::Uploaded(record, backup) => self.prepare_restore(slot, record, backup),
+            Input::Submit(id, request) => {
+                if self.with_meta(slot, |meta, context| meta.submit(context, id, request)).is_none() {
+                    self.take_response(slot, id, Err(jetstream_node::not_leading()));
+                }
+            }
             Input::Commit => drop(process.journal.commit()),
             Input::Scrub => self.scrub(slot),
             Input::Drain => {
@@ -346,19 +415,31 @@ impl World {
     }
 
     /// Passes an input to the owner of a local peer.
-    fn pass(&mut self, slot: usize, stream: StreamId, input: HostInput) {
+    pub(crate) fn pass(&mut self, slot: usize, stream: StreamId, input: HostInput) {
         if stream == StreamId::META {
             self.with_meta(slot, |meta, context| meta.handle_host(context, input));
-        } else {
-            self.with_replica(slot, stream, |replica, servers, context| {
-                replica.handle_host(input, servers, context.now.mono)
-            });
+        } else if let Some(id) = self.process(slot).registered.get(&stream).copied() {
+            self.owner(slot, id).inputs.push(RunnerInput::Host(input));
+            self.process(slot).touched.insert(Task::Owner(id));
         }
     }
 
     pub(crate) fn pass_all(&mut self, slot: usize, input: impl Fn() -> HostInput) {
-        let streams: Vec<_> = self.process(slot).owners.keys().copied().collect();
+        let streams: Vec<_> = self.process(slot).registered.keys().copied().collect();
         [StreamId::META].into_iter().chain(streams).for_each(|stream| self.pass(slot, stream, input()));
+    }
+
+    /// Ends the inputs of a group, and a leadership that its owner has left behind.
+    pub(crate) fn unregister(&mut self, slot: usize, stream: StreamId) {
+        let (own, process) = (self.servers[slot].id, self.process(slot));
+        process.registered.remove(&stream);
+        if let Some(claim) = process.leaders.remove(&(stream, own)) {
+            self.announce(slot, &Leaders { is_complete: false, groups: vec![Leadership { leads: false, ..claim }] });
+        }
+    }
+
+    pub(crate) fn report(&mut self, slot: usize, stream: StreamId, report: StreamReport) {
+        self.with_meta(slot, |meta, _| meta.report(stream, report));
     }
 
     fn tell(&mut self, slot: usize, change: Option<ServerChange>) {
@@ -389,7 +470,10 @@ impl World {
     fn heartbeat(&mut self, slot: usize, to: usize) {
         let (server, other) = (&self.servers[slot], &self.servers[to]);
         if let (Some(own), Some(its)) = (&server.process, &other.process) {
-            let stats = Bytes::from_static(if own.liveness.avoids_leadership(server.id) { b"reluctant" } else { b"" });
+            let revision = own.metadata.as_ref().map_or(0, |metadata| metadata.revision());
+            let stats = Bytes::from_iter(
+                revision.to_le_bytes().into_iter().chain([own.liveness.avoids_leadership(server.id).into()]),
+            );
             let heartbeat = own.liveness.heartbeat(
                 other.id,
                 its.log_trust.incarnation(),
@@ -443,11 +527,12 @@ impl World {
     }
 
     fn receive_heartbeat(&mut self, slot: usize, sender: ServerId, heartbeat: &ServerHeartbeat) {
-        let Process { log_trust, liveness, .. } = self.process(slot);
+        let Process { log_trust, liveness, revisions, .. } = self.process(slot);
+        revisions.insert(sender, u64::from_le_bytes(*heartbeat.stats.first_chunk().expect("our own")));
         let change = liveness.handle_heartbeat(sender, heartbeat);
         liveness.set_eligibility(
             sender,
-            LeaderEligibility { avoids_leadership: !heartbeat.stats.is_empty(), lacks_space: false },
+            LeaderEligibility { avoids_leadership: heartbeat.stats[8] == 1, lacks_space: false },
         );
         match log_trust.handle_heartbeat(heartbeat) {
             Ok(false) => {}
@@ -478,9 +563,18 @@ impl World {
         let settings = MetaSettings { server: info, tuning, ..MetaSettings::default() };
         let files =
             MetaFiles { disk: Arc::new(server.files.disk.clone()), directory: "/data/nats-rs/meta".into(), keys: None };
-        let logs = server.logs_of(StreamId::META);
+        let logs = process.found_logs.get(&StreamId::META).into_iter().flatten();
+        let logs = logs.map(|state| server.files.log.load(*state)).collect();
         match Meta::open(settings, files, &process.settings.raft, &process.log_trust, logs, &mut self.rng) {
-            Ok(meta) => self.process(slot).meta = Some(meta),
+            Ok(meta) => {
+                let brings_streams = meta.cluster_id().is_none() && !self.names_on_disk(slot).is_empty();
+                let process = self.process(slot);
+                process.reconciler.core.handle_start(brings_streams, process.settings.directory.is_adopting());
+                if brings_streams {
+                    let _fails_on_a_bad_disk = process.settings.directory.set_adopting(true);
+                }
+                process.meta = Some(meta);
+            }
             Err(error) => {
                 assert!(server.is_disk_bad || server.files.disk.is_crashed(), "a server does not start: {error}");
                 self.fail_log(slot);
@@ -492,11 +586,11 @@ impl World {
     /// Runs the owners that have had an input, and sets the timer.
     pub(crate) fn drain(&mut self, slot: usize) {
         self.open_meta(slot);
-        while let Some(stream) = self.servers[slot].process.as_mut().and_then(|process| process.touched.pop_first()) {
-            if stream == StreamId::META {
-                self.run_meta(slot)
-            } else {
-                self.run_owner(slot, stream)
+        while let Some(task) = self.servers[slot].process.as_mut().and_then(|process| process.touched.pop_first()) {
+            match task {
+                Task::Meta => self.run_meta(slot),
+                Task::Reconciler => self.run_reconciler(slot),
+                Task::Owner(id) => self.command(slot, id, |_, _| ()),
             }
             if self.has_crashed(slot) {
                 break;
@@ -520,12 +614,12 @@ impl World {
         self.servers[slot].files.disk.is_crashed()
     }
 
-    /// Runs an owner after `delay` at the latest.
-    pub(crate) fn set_timer(&mut self, slot: usize, stream: StreamId, delay: u64) {
+    /// Runs a task after `delay` at the latest.
+    pub(crate) fn set_timer(&mut self, slot: usize, task: Task, delay: u64) {
         let due = self.now + delay;
-        if self.process(slot).timers.get(&stream).is_none_or(|scheduled| due < *scheduled) {
-            self.process(slot).timers.insert(stream, due);
-            self.schedule_input(slot, delay, Input::Timer(stream));
+        if self.process(slot).timers.get(&task).is_none_or(|scheduled| due < *scheduled) {
+            self.process(slot).timers.insert(task, due);
+            self.schedule_input(slot, delay, Input::Timer(task));
         }
     }
 
@@ -539,10 +633,13 @@ impl World {
                 MetaOutput::Query(to, stream, message) => self.send(slot, to, Item::Message(stream, message)),
                 MetaOutput::ClusterMetadata { metadata, changed } => {
                     self.check_metadata(slot, &metadata, &changed);
-                    self.reconcile(slot, metadata, &changed);
+                    self.process(slot).metadata = Some(metadata);
+                    self.process(slot).retire_dropped();
+                    self.reconciler(slot).handle_metadata(changed);
+                    self.delay_reconciler(slot);
                 }
-                MetaOutput::Leader(leader) => self.process(slot).is_meta_leader = leader == Some(self.servers[slot].id),
-                MetaOutput::Response(id, response) => self.take_response(id, response),
+                MetaOutput::Leader(leader) => self.process(slot).meta_leader = leader,
+                MetaOutput::Response(id, response) => self.take_response(slot, id, response),
                 MetaOutput::WriteSnapshot(job) => {
                     let delay = self.disk_delay(slot);
                     self.schedule_input(slot, delay, Input::MetaSnapshot(job));
@@ -553,9 +650,9 @@ impl World {
         }
         let pace = self.servers[slot].pace;
         let process = self.process(slot);
-        process.touched.remove(&StreamId::META);
+        process.touched.remove(&Task::Meta);
         if let Some(due) = process.meta.as_ref().and_then(Meta::next_deadline) {
-            self.set_timer(slot, StreamId::META, due.nanos().div_ceil(pace).saturating_sub(self.now));
+            self.set_timer(slot, Task::Meta, due.nanos().div_ceil(pace).saturating_sub(self.now));
         }
     }
 
@@ -653,6 +750,13 @@ impl World {
         self.begin_write(slot);
     }
 
+    /// Waits until the log has written what is queued.
+    pub(crate) fn flush_log(&mut self, slot: usize) {
+        while !self.process(slot).writing.is_empty() {
+            self.finish_write(slot);
+        }
+    }
+
     /// Stops all groups. The process continues, and sends server heartbeats.
     fn fail_log(&mut self, slot: usize) {
         if self.has_crashed(slot) || std::mem::replace(&mut self.process(slot).has_log_failed, true) {
@@ -669,6 +773,27 @@ impl World {
 }
 
 impl Process {
+    /// Returns the owner of a stream, unless it has ended.
+    pub(crate) fn running(&self, stream: StreamId) -> Option<OwnerId> {
+        self.owners.iter().rposition(|owner| owner.record.id == stream && !owner.has_ended).map(OwnerId)
+    }
+
+    pub(crate) fn named(&self, name: &str) -> Option<OwnerId> {
+        self.owners.iter().rposition(|owner| !owner.has_ended && owner.record.name() == name).map(OwnerId)
+    }
+
+    /// Returns the owner that requests for a stream find.
+    pub(crate) fn entered(&self, stream: StreamId) -> Option<OwnerId> {
+        self.owners.iter().rposition(|owner| owner.record.id == stream && owner.is_entered).map(OwnerId)
+    }
+
+    /// Keeps clients from the streams that the latest metadata lacks.
+    pub(crate) fn retire_dropped(&mut self) {
+        let Some(metadata) = &self.metadata else { return };
+        let entered = self.owners.iter_mut().filter(|owner| owner.is_entered);
+        entered.for_each(|owner| owner.is_retired |= metadata.stream(owner.record.id).is_none());
+    }
+
     fn record_leaders(&mut self, from: ServerId, leaders: &Leaders) {
         if leaders.is_complete {
             self.leaders.retain(|(_, server), _| *server != from);

@@ -10,6 +10,7 @@ use store_format::checksum::Hasher;
 use store_format::record::RecordKind;
 use store_format::scan::{BlockPart, Scanner};
 
+use crate::api::Command;
 use crate::operator::ACCOUNT;
 use crate::server::Input;
 use crate::world::{MS, SECOND, World};
@@ -140,18 +141,17 @@ impl World {
     /// Writes what the stores of a server have buffered, and empties their caches.
     fn write_blocks(&mut self, slot: usize) {
         for record in self.records() {
-            self.with_replica(slot, record.id, |replica, _, _| {
-                let Some(applied) = replica.applied_mut() else { return };
+            if let Some(applied) = self.servers[slot].owner_mut(record.id).and_then(|owner| owner.runner.applied()) {
                 applied.store_mut().flush().expect("the disk works");
                 applied.store_mut().drop_caches();
-            });
+            }
         }
     }
 
     /// Checks that all replicas report the same messages as lost, and no other than those without a good copy.
     pub(crate) fn check_losses(&mut self, record: &StreamRecord) {
         let report = |slot: usize| -> BTreeSet<u64> {
-            let applied = self.servers[slot].owner(record.id).and_then(|it| it.replica()?.applied());
+            let applied = self.servers[slot].applied(record.id);
             applied.expect("it was read").store().lost().seqs.iter().collect()
         };
         let (history, slots) = (&self.histories[&record.id], self.voter_slots(record));
@@ -161,7 +161,7 @@ impl World {
         let mut agreed = 0;
         // The log may remove a message between the reports of two replicas.
         for seq in history.ruined.iter().filter(|seq| !history.may_be_removed(**seq)) {
-            let applied = self.servers[slots[0]].owner(record.id).and_then(|it| it.replica()?.applied());
+            let applied = self.servers[slots[0]].applied(record.id);
             // One that is not lost was read from all replicas, and is equal on them.
             let is_lost = !applied.expect("it was read").store().contains(*seq);
             let is_agreed = reports.iter().all(|report| report.contains(seq) == is_lost);
@@ -236,7 +236,7 @@ impl World {
             let places = self.places(slot, record.name());
             let lost = self.history(record.id).acknowledged.keys().find(|seq| !places.contains_key(seq));
             assert!(lost.is_none(), "a forgotten stream has lost {lost:?} on s{slot}");
-            assert!(self.process(slot).orphans.contains(record.name()), "s{slot} does not list an orphan");
+            assert!(self.is_orphan(slot, record.name()), "s{slot} does not list an orphan");
         }
     }
 
@@ -303,7 +303,7 @@ impl World {
         // Every server gets the request.
         for slot in self.slots() {
             if self.servers[slot].is_running() {
-                self.submit_to(slot, &Request::RescueMeta);
+                self.send_call(slot, MS, ("", None), Command::Meta(Request::RescueMeta));
             }
         }
         self.expect("a meta leader after a rescue", 5 * SECOND, |world| (!world.has_meta_leader()).then(String::new));
@@ -335,14 +335,16 @@ impl World {
         for record in self.records() {
             if self.leaders_of(record.id).is_empty() {
                 self.count("rescues of streams");
-                self.submit(&Request::RescueStream { account: ACCOUNT.to_owned(), stream: record.name().to_owned() });
+                self.ask_meta(
+                    record.name(),
+                    Request::RescueStream { account: ACCOUNT.to_owned(), stream: record.name().to_owned() },
+                );
             }
         }
         let start = self.now;
         self.expect("writes after a rescue", 10 * SECOND, |world| {
             world.any_stream(|world, it| world.lacks_write(it, start))
         });
-        self.operator.has_rescued = true;
         // Together they are a quorum of the old groups.
         let pause = [0, 30 * MS, SECOND][self.below(3)];
         for slot in victims {

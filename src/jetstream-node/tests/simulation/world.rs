@@ -9,7 +9,9 @@ use clock::Rng;
 use jetstream_meta::{ClusterMetadata, StreamRecord};
 use raft_group::{ServerId, StreamId};
 
-use crate::history::History;
+use crate::backups::Backup;
+use crate::commands::Promise;
+use crate::history::{Epoch, History};
 use crate::network::Link;
 use crate::operator::Operator;
 use crate::oracle::Oracle;
@@ -23,7 +25,7 @@ pub(crate) const SECOND: u64 = 1000 * MS;
 /// What a seed has chosen for its whole run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Profile {
-    /// Whether it belongs to the normal run.
+    /// Whether it is short enough for a debug build.
     pub(crate) is_short: bool,
     pub(crate) servers: usize,
     /// False as with `sync_interval`.
@@ -32,8 +34,14 @@ pub(crate) struct Profile {
     pub(crate) loses_data: bool,
     /// Whether streams are scaled and moved.
     pub(crate) moves: bool,
+    /// Whether streams and consumers come and go under the same names.
+    pub(crate) manages: bool,
+    /// Whether a thread of a server may take hundreds of milliseconds to come to a task.
+    pub(crate) has_late_threads: bool,
     /// Whether followers must find out by themselves that a leader has resigned.
     pub(crate) loses_resignations: bool,
+    /// Whether publishes also reach a leader that was replaced. They then make its reads wait, which can hide a stale one.
+    pub(crate) reaches_old_leaders: bool,
     /// Whether each server that restarts runs a later version from then on.
     pub(crate) upgrades: bool,
     pub(crate) snapshot_bytes: u64,
@@ -65,6 +73,11 @@ pub(crate) enum Event {
         times: u8,
     },
     Client,
+    FreeSpace(usize),
+    Manager,
+    /// The stream of this name is deleted.
+    Replace(&'static str),
+    FillName(&'static str),
     /// A fault in the middle of a change of members, a closing or a transfer.
     Ambush(usize),
 }
@@ -79,6 +92,10 @@ pub(crate) struct World {
     /// The newest metadata that any server has applied.
     pub(crate) metadata: Option<Arc<ClusterMetadata>>,
     pub(crate) histories: BTreeMap<StreamId, History>,
+    /// The responses that leaders have prepared.
+    pub(crate) promises: Vec<(StreamId, Epoch, Promise)>,
+    /// The last backup of each name.
+    pub(crate) backups: BTreeMap<&'static str, Arc<Backup>>,
     pub(crate) oracle: Oracle,
     pub(crate) operator: Operator,
     /// The longest time between two requests; `None` while the clients rest.
@@ -110,6 +127,8 @@ impl World {
             profile,
             metadata: None,
             histories: BTreeMap::new(),
+            promises: Vec::new(),
+            backups: BTreeMap::new(),
             oracle: Oracle::default(),
             operator: Operator::default(),
             load: None,
@@ -240,6 +259,15 @@ impl World {
                     self.run_client();
                 }
             }
+            Event::Manager | Event::Replace(_) | Event::FillName(_) if self.now >= self.chaos.end => {}
+            Event::Manager => {
+                let gap = self.between(20 * MS, 200 * MS);
+                self.schedule(gap, Event::Manager);
+                self.manage();
+            }
+            Event::Replace(name) => self.replace_stream(name),
+            Event::FillName(name) => _ = self.fill_name(name),
+            Event::FreeSpace(slot) => self.servers[slot].files.disk.set_capacity(None),
             Event::Ambush(slot) => self.ambush(slot),
         }
     }

@@ -128,6 +128,8 @@ impl AppliedConsumer {
 
     /// A consumer of a stream that had one replica.
     pub(crate) fn of(config: &ConsumerConfig, created: Timestamp, state: Option<ConsumerState>) -> Self {
+        let state =
+            state.filter(|it| !raft_group::Bug::PositionZeroIsNoState.is_on() || *it != ConsumerState::default());
         let (rules, is_set) = (consumer_store_config(config, Durability::Synced), state.is_some());
         let store = MemoryConsumerStore::with_state(rules, state.unwrap_or_default(), is_set);
         Self { name: config.name.clone(), created, json: json::encode(config), store }
