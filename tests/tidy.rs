@@ -25,6 +25,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("human-input", 0),
     ("disk", 0),
     ("level", 0),
+    ("platform", 0),
     ("websocket", 0),
     ("store-format", 0),
     ("conf", 1),
@@ -130,6 +131,85 @@ fn files_are_short_enough_to_be_read() {
         }
     }
     assert!(long.is_empty(), "{}", long.join("\n"));
+}
+
+/// Files outside the crate `platform` that use what only Linux has. Each leaves that out on other systems.
+const LINUX_FILES: [&str; 6] = [
+    "cmd/src/allocator.rs",
+    "cmd/src/commands/signal.rs",
+    "cmd/src/hidden_arguments.rs",
+    "cmd/src/main.rs",
+    "src/disk/src/real.rs",
+    "src/store-lock/src/process.rs",
+];
+
+#[test]
+fn what_only_linux_has_is_in_one_crate() {
+    let is_exempt = |name: &str| name.starts_with("src/platform/") || LINUX_FILES.contains(&name);
+    for path in all_sources().iter().filter(|path| !is_test(path) && !is_exempt(&relative(path))) {
+        let text = fs::read_to_string(path).expect("sources are UTF-8");
+        let found =
+            ["\"/proc", "\"/sys/", "target_os", "sysinfo", "fadvise", "memfd"].into_iter().find(|it| text.contains(it));
+        assert_eq!(found, None, "{} should use the crate platform", relative(path));
+    }
+}
+
+/// Settings that only `options` reads: to decide another setting, to reject a feature, or to warn.
+const SETTINGS_OF_OPTIONS: [&str; 13] = [
+    "allows_insecure_suites",
+    "extension_hint",
+    "has_no_system_account",
+    "is_always",
+    "is_interval_set",
+    "key_password",
+    "keys_file",
+    "no_tls",
+    "pcr",
+    "profile_block_rate",
+    "profile_port",
+    "srk_password",
+    "tpm",
+];
+
+/// Settings without effect, each with its key, which `docs/supported.md` must list.
+const SETTINGS_WITHOUT_EFFECT: [(&str, &str); 7] = [
+    ("concurrent_io_max", "max_concurrent_io"),
+    ("meta_compact_bytes", "meta_compact_size"),
+    ("meta_compact_entries", "meta_compact"),
+    ("meta_compacts_in_sync", "meta_compact_sync"),
+    ("migration", "jetstream_cluster_migrate"),
+    ("replicates_in_account", "cluster_traffic"),
+    ("save_interval", "save_interval"),
+];
+
+/// The tests of `options` show that each key changes a field. Here, a part of the server other than its reports must name it.
+#[test]
+fn each_setting_is_used_or_listed_as_having_no_effect() {
+    let (mut fields, mut used) = (BTreeSet::new(), BTreeSet::new());
+    for path in all_sources().iter().filter(|path| !is_test(path)) {
+        let (name, text) = (relative(path), fs::read_to_string(path).expect("sources are UTF-8"));
+        if let Some(file) = name.strip_prefix("src/options/src/") {
+            let has_settings =
+                !file.contains('/') && !["error.rs", "flags.rs", "keys.rs", "unbuilt.rs"].contains(&file);
+            let names = text.lines().filter_map(|line| line.strip_prefix("    pub ")?.split_once(':'));
+            fields.extend(names.filter(|(it, _)| has_settings && !it.contains(' ')).map(|(it, _)| it.to_owned()));
+        } else if name.starts_with("src/")
+            && !["/report/", "src/monitor-api", "src/client"].iter().any(|it| name.contains(it))
+        {
+            let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().lines();
+            let code = code.filter(|line| !line.trim_start().starts_with("//"));
+            used.extend(
+                code.flat_map(|line| line.split(|it: char| !it.is_alphanumeric() && it != '_')).map(str::to_owned),
+            );
+        }
+    }
+    let listed = fs::read_to_string(root().join("docs/supported.md")).expect("it exists");
+    for (field, key) in SETTINGS_WITHOUT_EFFECT {
+        assert!(fields.remove(field) && listed.contains(&format!("`{key}`")), "{key} is not listed");
+    }
+    let unused: Vec<_> =
+        fields.difference(&used).filter(|field| !SETTINGS_OF_OPTIONS.contains(&field.as_str())).collect();
+    assert!(unused.is_empty(), "the server does not use {unused:?}");
 }
 
 #[test]

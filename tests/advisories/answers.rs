@@ -131,3 +131,20 @@ fn a_service_answers_the_flow_control_of_a_consumer() {
     }
     assert!(messages == COUNT && requests > 0, "{messages} messages, {requests} requests of flow control");
 }
+
+#[test]
+fn a_verbose_service_gets_ok_for_a_response_that_only_allow_responses_permits() {
+    let server = crate::start(
+        "authorization { timeout: 60, users: [{user: asker, password: p},
+         {user: service, password: p, permissions: {subscribe: help, allow_responses: true}}] }",
+    );
+    let mut service = server.open().expect("accepted");
+    service.info().expect("the greeting");
+    service.send("CONNECT {\"verbose\":true,\"user\":\"service\",\"pass\":\"p\"}\r\nSUB help 1\r\n").expect("sent");
+    service.expect("+OK\r\n+OK\r\n").expect("subscribed");
+    let mut asker = crate::client::Client::new(&server, "asker");
+    asker.publish("help", "back", "");
+    service.read_message().expect("the request");
+    service.send("PUB back 0\r\n\r\n").expect("sent");
+    service.expect("+OK\r\n").expect("the response is confirmed");
+}

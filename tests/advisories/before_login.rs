@@ -46,6 +46,43 @@ fn who_does_not_log_in_makes_room() {
 }
 
 #[test]
+fn max_connections_of_zero_admits_no_client() {
+    for limit in ["0", "-1"] {
+        let server = start(&format!("max_connections: {limit}"));
+        crate::log_in(&server, r#"{"verbose":false}"#).map(drop).expect_err("no client is admitted");
+        await_log(&server, "so no client can connect");
+    }
+}
+
+#[test]
+fn an_http_request_on_the_client_port_is_logged_with_the_right_ports() {
+    for config in ["", "authorization { user: u, password: p, timeout: 60 }"] {
+        let server = start(config);
+        let mut peer = server.open().expect("accepted");
+        peer.send("GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n").expect("sent");
+        await_log(&server, "use the port of the websocket block");
+    }
+}
+
+#[test]
+fn exceeded_limits_are_logged_in_the_words_of_nats_server() {
+    let server = start("max_payload: 2000, max_control_line: 300, max_sub_tokens: 8");
+    for (operation, line) in [
+        ("PUB a 5000".to_owned(), " - maximum payload exceeded: 5000 vs 2000"),
+        (format!("PUB {} 1", "a".repeat(500)), " - maximum control line exceeded"),
+        ("SUB a.b.c.d.e.f.g.h.i 1".to_owned(), " - Subscription Violation Too Many Tokens - Subject \"a.b.c"),
+    ] {
+        let mut peer = server.open().expect("accepted");
+        peer.send(format!("CONNECT {{}}\r\n{operation}\r\n")).expect("sent");
+        await_log(&server, line);
+    }
+}
+
+fn await_log(server: &Server, text: &str) {
+    support::wait_until(text, Duration::from_secs(60), || Ok(server.log().contains(text).then_some(()))).expect(text);
+}
+
+#[test]
 fn no_line_is_kept_without_end() {
     for config in ["", "authorization { user: u, password: p }"] {
         let server = start(config);

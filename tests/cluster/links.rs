@@ -194,7 +194,7 @@ fn bad_frames_and_frames_without_a_login_close_only_their_connection() {
     let cases: [(&[u8], &str); 5] = [
         (b"NRF 1 5\r\nabcde", "the frame has a wrong checksum"),
         (b"NRF 9 0\r\n", "a frame of the unknown kind 9"),
-        (b"NRF 1 999999999\r\n", "payload of 999999999 bytes"),
+        (b"NRF 1 999999999\r\n", "maximum payload exceeded: 999999999"),
         (&nameless, "its first frame does not say who it is"),
         (b"RS+ $G x\r\n", "has sent messages or interest"),
     ];

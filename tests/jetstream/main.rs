@@ -15,6 +15,7 @@ mod order;
 mod player;
 mod replicated;
 mod script;
+mod settings;
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -14,7 +14,7 @@ use server::{Server, Start, StartError};
 /// The name under which messages on standard error are printed; scripts look for it.
 const PROGRAM: &str = "nats-server";
 
-/// The server's own flags; those of subsystems that are not there yet are refused by name.
+/// The server's own flags.
 const USAGE: &str = "Usage: nats-server [options]
 
 Server:
@@ -29,6 +29,7 @@ Server:
   -sl, --signal COMMAND[=PID]      Signal a server: stop, quit, term, reopen, reload or ldm
       --client_advertise HOST:PORT Address advertised to clients
       --ports_file_dir DIRECTORY   Write nats-server_PID.ports to this directory
+      --profile PORT               Profiling port of nats-server; has no effect
 
 JetStream:
   -js, --jetstream                 Enable JetStream
@@ -59,6 +60,16 @@ TLS:
       --tlscert FILE --tlskey FILE Certificate and key of the server
       --tlsverify                  Require client certificates
       --tlscacert FILE             Trusted authorities of client certificates
+
+Cluster:
+      --cluster, --cluster_listen URL
+                                   Accept routes on this address, as nats://HOST:PORT
+      --cluster_name NAME          Cluster name (default: a generated one)
+      --routes URL[,URL...]        Open routes to these servers
+      --cluster_advertise HOST:PORT
+                                   Address advertised to other servers
+      --no_advertise               Do not advertise the servers of the cluster to clients
+      --connect_retries COUNT      Further attempts to reach a server that gossip has named (0)
 
 Common:
   -h, --help                       Print this help
@@ -193,6 +204,7 @@ fn load(arguments: &ServeArguments) -> Result<Loaded, String> {
     }
     apply(&arguments.overrides, &mut loaded)?;
     options::validate(&loaded.options, &loaded.origins).map_err(|errors| errors.to_string())?;
+    loaded.warnings.extend(options::surprises(&loaded.options, &loaded.origins));
     let unbuilt = options::unbuilt(&loaded.options, &loaded.origins);
     if unbuilt.is_empty() {
         return Ok(loaded);

@@ -445,17 +445,6 @@ impl fmt::Display for AckSubject<'_> {
     }
 }
 
-/// The subject that a push consumer awaits an answer on before it goes on sending.
-#[must_use]
-pub fn flow_control_subject(route: Option<AckRoute<'_>>, stream: &str, consumer: &str, id: &str) -> String {
-    match route {
-        Some(AckRoute { domain, account_hash }) => {
-            format!("{FLOW_CONTROL_PREFIX}{domain}.{account_hash}.{stream}.{consumer}.{id}")
-        }
-        None => format!("{FLOW_CONTROL_PREFIX}{stream}.{consumer}.{id}"),
-    }
-}
-
 /// The stream and the consumer that an answer to flow control is for; `None` if the subject is of neither form.
 #[must_use]
 pub fn parse_flow_control(subject: &str) -> Option<(&str, &str)> {
@@ -470,7 +459,7 @@ pub fn parse_flow_control(subject: &str) -> Option<(&str, &str)> {
 mod tests {
     use super::{
         AckRoute, AckSubject, ApiRequest, ConsumerCreateSubject, ConsumerVerb, StreamVerb, domain_mappings,
-        flow_control_subject, parse_flow_control, request_subjects, strip_domain,
+        parse_flow_control, request_subjects, strip_domain,
     };
     use proptest::prelude::{prop_assert_eq, proptest};
 
@@ -527,9 +516,8 @@ mod tests {
 
     #[test]
     fn flow_control_comes_in_two_forms() {
-        let route = AckRoute { domain: "_", account_hash: "h" };
-        for subject in [flow_control_subject(None, "S", "C", "x"), flow_control_subject(Some(route), "S", "C", "x")] {
-            assert_eq!(parse_flow_control(&subject), Some(("S", "C")), "{subject}");
+        for subject in ["$JS.FC.S.C.x", "$JS.FC._.h.S.C.x"] {
+            assert_eq!(parse_flow_control(subject), Some(("S", "C")), "{subject}");
         }
         assert_eq!(parse_flow_control("$JS.FC.S.C"), None);
     }

@@ -63,6 +63,10 @@ impl ConsumerStore for LeaderConsumerStore {
         self.newer.store.has_state()
     }
 
+    fn last_active(&self) -> store::LastActive {
+        self.newer.last_active
+    }
+
     fn set_starting(&mut self, stream_seq: u64) -> Result<Position> {
         self.change(ConsumerChange::Starting(stream_seq))
     }

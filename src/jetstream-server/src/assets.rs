@@ -16,10 +16,16 @@ use super::context::JetStreamContext;
 use super::settings::Settings;
 use super::stream_owner::StreamOwner;
 
+/// The longest record of a memory stream on a single server: the most that a backup can hold.
+const MEMORY_RECORD_LEN_MAX: usize = 256 << 20;
+
 /// How a stream's store is to be kept.
 pub(super) fn stream_store_config(config: &StreamConfig, settings: &Settings) -> StoreConfig {
     let checkpoint_interval = Some(settings.checkpoint_interval);
-    StoreConfig { checkpoint_interval, ..store_config(config, settings.keys.is_some(), settings.durability) }
+    let usual = store_config(config, settings.keys.is_some(), settings.durability);
+    let is_local = config.storage == StorageType::Memory && !settings.is_clustered;
+    let record_len_max = if is_local { MEMORY_RECORD_LEN_MAX } else { usual.record_len_max };
+    StoreConfig { checkpoint_interval, record_len_max, ..usual }
 }
 
 /// How a consumer's store is to be kept.

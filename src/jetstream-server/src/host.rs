@@ -21,7 +21,7 @@ use crate::cluster::{AccountLoader, Cluster};
 use crate::context::{JetStreamContext, Membership};
 use crate::disabled_responders::DisabledResponders;
 use crate::scrubber::{ScrubCounts, Scrubber};
-use crate::settings::Settings;
+use crate::settings::{Settings, memory_of_machine};
 use crate::thread_plan::{
     API_BATCH, MAINTENANCE_BATCH, RECOVERY_BATCH, REPORT_BATCH, SCRUB_BATCH, SYNC_BATCH, SYNC_RESERVE, SYNC_THREADS,
     TIMER_BATCH, TRANSFER_BATCH, TRANSFER_THREADS, WORKER_BATCH, WORKERS,
@@ -469,7 +469,8 @@ fn check_accounts(options: &Options, settings: &Settings) -> Result<(), JetStrea
     for (name, limits) in enabled_accounts(options) {
         let account = name.to_string();
         let promises = [
-            (limits.max_memory, "memory", settings.room.memory_bytes),
+            // The limit of a container does not prevent the start.
+            (limits.max_memory, "memory", options.jetstream.memory_bytes_max.unwrap_or_else(memory_of_machine)),
             (limits.max_storage, "storage", settings.room.store_bytes),
         ];
         for (promised, what, room) in promises {

@@ -42,9 +42,14 @@ impl JsAccount {
         if let Err(error) = &admitted
             && self.may_report_full()
         {
-            let whose = if error.is(ErrorCode::InsufficientResources) { "server" } else { "account" };
-            let kind = if storage == StorageType::Memory { "memory" } else { "storage" };
-            tracing::warn!("JetStream {kind} limits of the {whose} are reached: '{}' can't store more", self.name());
+            let (kind, name) = (if storage == StorageType::Memory { "memory" } else { "file" }, self.name());
+            if error.is(ErrorCode::InsufficientResources) {
+                tracing::error!(
+                    "JetStream {kind} resource limits exceeded for server: account {name:?} cannot store more"
+                );
+            } else {
+                tracing::warn!("JetStream {kind} resource limits exceeded for account: {name:?}");
+            }
         }
         admitted
     }

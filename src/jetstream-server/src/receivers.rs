@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream::InputKind;
+use jetstream::ack_route;
 use jetstream_api::api_subjects::{ACK_PREFIX, API_PREFIX, FLOW_CONTROL_PREFIX, strip_domain};
 use monitor_api::message_trace::{TraceEvent, TraceServiceImport};
 use server_core::{Batch, InternalDelivery, InternalReceiver, OtherReceivers, SERVER_QUEUE, Traced};
 
 use super::account::JsAccount;
 use super::api::{self, ApiContext};
-use super::consumer_subjects::route_of;
 use super::traffic::{NEXT_PREFIX, behind_direct_get, first_token};
 
 /// What clients send to JetStream.
@@ -40,7 +40,7 @@ impl JsAccount {
     /// Opens the doors of JetStream in the account.
     pub(super) fn open_doors(self: &Arc<Self>, context: &Arc<ApiContext>) {
         let domain = self.context().settings().domain.clone();
-        let route: Arc<str> = route_of(domain.as_deref(), self.name()).into();
+        let route: Arc<str> = ack_route(domain.as_deref(), self.name()).into();
         let listen = |subject: &str, door| {
             let receiver = Arc::new(JsReceiver {
                 door,
@@ -167,7 +167,7 @@ mod tests {
 
     #[test]
     fn the_stream_of_an_acknowledgement_is_found_in_both_forms() {
-        let (route, hub) = (route_of(None, "A"), route_of(Some("hub"), "A"));
+        let (route, hub) = (ack_route(None, "A"), ack_route(Some("hub"), "A"));
         assert_eq!(route, "_.NUmM6cRx.");
         let long = |route: &str, rest: &str| format!("{route}{rest}").into_bytes();
         assert_eq!(stream_of_ack(b"$JS.ACK.S.C.1.2.3.4.5", &route), Some(b"S".as_slice()));
@@ -181,7 +181,7 @@ mod tests {
 
     #[test]
     fn the_long_form_is_accepted_with_the_own_domain_and_account_alone() {
-        let (route, hub) = (route_of(None, "A"), route_of(Some("hub"), "A"));
+        let (route, hub) = (ack_route(None, "A"), ack_route(Some("hub"), "A"));
         for other in ["PUBLIC.C", "_.other", "other.NUmM6cRx", "_.NUmM6cR", "PUBLIC.NUmM6cRx"] {
             for route in [&route, &hub] {
                 let ack = format!("$JS.ACK.{other}.PAYROLL.boss.1.1.1.1.1");

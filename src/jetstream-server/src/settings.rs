@@ -30,8 +30,12 @@ pub(crate) struct Settings {
     pub(crate) store_dir: PathBuf,
     /// Whether that is one that the system may empty.
     pub(crate) is_temporary: bool,
+    /// Whether the server is part of a JetStream cluster.
+    pub(crate) is_clustered: bool,
     /// The domain.
     pub(crate) domain: Option<String>,
+    /// Whether the subjects of acknowledgements and flow control name the domain and the account.
+    pub(crate) has_long_ack_subjects: bool,
     /// How requests are read.
     pub(crate) strictness: Strictness,
     /// When messages are acknowledged.
@@ -116,12 +120,14 @@ impl Settings {
         let is_lazy = !sync.precedes_acknowledgements();
         Self {
             room: Room {
-                memory_bytes: jetstream.memory_bytes_max.unwrap_or_else(memory_of_machine),
+                memory_bytes: jetstream.memory_bytes_max.unwrap_or_else(memory_of_process),
                 store_bytes: jetstream.store_bytes_max.unwrap_or_else(|| free_disk(&store_dir)),
             },
             store_dir,
             is_temporary,
+            is_clustered: options.has_clustered_jetstream(),
             domain: jetstream.domain.clone(),
+            has_long_ack_subjects: options.server.has_long_ack_subjects(),
             strictness: if jetstream.is_strict { Strictness::Strict } else { Strictness::Lenient },
             durability: if is_lazy { Durability::Written } else { Durability::Synced },
             checkpoint_interval: if is_lazy { sync.interval } else { CHECKPOINT_INTERVAL },
@@ -201,10 +207,27 @@ fn queues(jetstream: &JetStreamOptions) -> Queues {
 }
 
 /// Three quarters of the machine's memory.
-fn memory_of_machine() -> u64 {
-    let info = rustix::system::sysinfo();
-    let bytes = u128::from(info.totalram) * u128::from(info.mem_unit.max(1));
-    u64::try_from(bytes / 4 * 3).ok().filter(|bytes| *bytes > 0).unwrap_or(MEMORY_DEFAULT)
+pub(crate) fn memory_of_machine() -> u64 {
+    platform::machine_memory_bytes().map_or(MEMORY_DEFAULT, |bytes| bytes / 4 * 3)
+}
+
+/// Three quarters of the memory that the process may use. Above that, publishers must get errors before the kernel kills it.
+fn memory_of_process() -> u64 {
+    let variable = std::env::var("GOMEMLIMIT").ok().filter(|text| !["", "off"].contains(&text.as_str()));
+    let of_variable = variable.as_deref().and_then(go_memory_limit);
+    if let (Some(text), None) = (&variable, of_variable) {
+        tracing::warn!("GOMEMLIMIT is ignored, because {text:?} is not a size such as 512MiB or 2GiB");
+    }
+    let limits = [of_variable, platform::cgroup_memory_bytes_max()].into_iter().flatten();
+    limits.map(|bytes| bytes / 4 * 3).fold(memory_of_machine(), u64::min)
+}
+
+/// Reads the value of `GOMEMLIMIT`: bytes, with one of these units or without any.
+fn go_memory_limit(text: &str) -> Option<u64> {
+    let (number, unit) = text.split_at(text.find(|letter: char| !letter.is_ascii_digit()).unwrap_or(text.len()));
+    let power =
+        if unit.is_empty() { 0 } else { ["B", "KiB", "MiB", "GiB", "TiB"].iter().position(|it| *it == unit)? };
+    number.parse::<u64>().ok()?.checked_mul(1 << (10 * power))
 }
 
 /// Three quarters of what is free where the stores are, or will be.
@@ -212,4 +235,15 @@ fn free_disk(dir: &Path) -> u64 {
     let there = dir.ancestors().find(|ancestor| ancestor.exists()).unwrap_or(Path::new("/"));
     let free = rustix::fs::statvfs(there).map(|stat| stat.f_bavail.saturating_mul(stat.f_frsize));
     free.map_or(STORE_DEFAULT, |free| free / 4 * 3)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::go_memory_limit;
+
+    #[test]
+    fn a_memory_limit_has_the_units_of_go() {
+        assert_eq!(["7", "7B", "256MiB", "2TiB"].map(go_memory_limit), [7, 7, 256 << 20, 2 << 40].map(Some));
+        assert_eq!(["1GB", "1.5GiB", "MiB", "-1", "99999999999TiB"].map(go_memory_limit), [None; 5]);
+    }
 }

@@ -108,9 +108,8 @@ impl Pool {
     }
 
     fn run(&self, is_reserve: bool, mut batch: Batch, clock: &Clock) {
-        // Other systems have one priority for the whole process. After a failure the thread only keeps its priority.
-        if self.is_background && cfg!(target_os = "linux") {
-            let _ = rustix::process::nice(BACKGROUND_NICENESS);
+        if self.is_background {
+            platform::lower_thread_priority(BACKGROUND_NICENESS);
         }
         while let Some(job) = self.next(is_reserve) {
             let done = fault::catch(|| carry_out(job, &mut batch, clock));

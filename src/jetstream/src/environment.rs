@@ -48,6 +48,11 @@ pub trait Environment {
         Ok(())
     }
 
+    /// Whether the subjects of acknowledgements and flow control name the domain and the account.
+    fn has_long_ack_subjects(&self) -> bool {
+        false
+    }
+
     /// What publishers may do; the server's defaults unless said otherwise.
     fn publish_limits(&self) -> PublishLimits {
         PublishLimits::default()

@@ -16,7 +16,7 @@ mod outputs;
 mod stream;
 
 pub use consumer::{
-    Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, consumer_store_config,
+    Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, ack_route, consumer_store_config,
 };
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use input::{Input, InputKind};

@@ -84,7 +84,7 @@ pub(crate) const GATEWAY: &[Field<GatewayOptions>] = &[
         &["connect_retries"],
         FieldKind::Integer,
         "Attempts to connect to discovered clusters (0).",
-        |o, e, r| r.count_to(e, u64::MAX, &mut o.connect_retries),
+        |o, e, r| r.retries_to(e, &mut o.connect_retries),
     ),
     Field::new(&["connect_backoff"], FieldKind::Boolean, "Increase the delay between attempts (false).", |o, e, r| {
         r.boolean_to(e, &mut o.connect_backoff);

@@ -236,7 +236,7 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
     Field::new(
         &["max_mem", "max_memory_store", "max_mem_store"],
         FieldKind::Size,
-        "Maximum memory storage in bytes (75 % of the machine's memory).",
+        "Maximum memory storage in bytes (75 % of the memory of the machine, the cgroup or GOMEMLIMIT).",
         |o, e, r| {
             if let Some(bytes) = read_storage_size(e, r) {
                 o.memory_bytes_max = u64::try_from(bytes).ok();

@@ -41,6 +41,7 @@ mod reload;
 mod server;
 mod slips;
 mod subjects;
+mod surprises;
 mod tls;
 mod unbuilt;
 mod url;
@@ -81,6 +82,7 @@ pub use origin::Origins;
 pub use process::ProcessOptions;
 pub use reload::{Change, ChangeKind, Refusal, ReloadPlan, ReloadRefused};
 pub use server::{ANY_HOST, CLIENT_PORT, ServerOptions};
+pub use surprises::surprises;
 pub use tls::{
     CertificatePair, ClientTlsOptions, HANDSHAKE_FIRST_FALLBACK, HandshakeFirst, PeerVerification, TLS_TIMEOUT,
     TlsOptions, TlsProtocol, TlsVersion,

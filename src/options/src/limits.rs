@@ -88,8 +88,8 @@ pub struct LimitOptions {
     pub payload_max: Option<u64>,
     /// `max_pending`, bytes waiting for one connection.
     pub pending_bytes_max: u64,
-    /// `max_connections`.
-    pub connections_max: Option<u64>,
+    /// `max_connections`; with 0, no client can connect.
+    pub connections_max: u64,
     /// `max_subscriptions` of one connection.
     pub subscriptions_max: Option<u64>,
     /// `max_sub_tokens`: tokens of a subscription's subject.
@@ -112,7 +112,7 @@ impl Default for LimitOptions {
             control_line_max: 4_096,
             payload_max: Some(1024 * 1024),
             pending_bytes_max: 64 * 1024 * 1024,
-            connections_max: Some(64 * 1024),
+            connections_max: 64 * 1024,
             subscriptions_max: None,
             subscription_tokens_max: None,
             liveness: LivenessOptions::default(),
@@ -148,10 +148,10 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::new(
         &["max_connections", "max_conn"],
         FieldKind::Integer,
-        "Maximum number of client connections; 0 and -1: no limit (65536).",
+        "Maximum number of client connections; 0 and -1: none are accepted (65536).",
         |o, e, r| {
             if let Some(limit) = r.limit(e) {
-                o.limits.connections_max = limit;
+                o.limits.connections_max = limit.unwrap_or(0);
             }
         },
     ),

@@ -156,7 +156,7 @@ pub(crate) const CACHE: &[Field<OcspCacheOptions>] = &[
             r.boolean_to(e, &mut o.preserves_revoked);
         },
     ),
-    Field::new(&["save_interval"], FieldKind::Seconds, "Interval of saving the cache, at least 1s (5m).", |o, e, r| {
+    Field::new(&["save_interval"], FieldKind::Seconds, "Has no effect: each response is saved at once.", |o, e, r| {
         if let Some(interval) = r.seconds(e) {
             o.save_interval = interval.max(Duration::from_secs(1));
         }

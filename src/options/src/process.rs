@@ -24,7 +24,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::new(&["ports_file_dir"], FieldKind::Text, "Directory for a file that lists all open ports.", |o, e, r| {
         r.text_to(e, &mut o.process.ports_file_dir);
     }),
-    Field::new(&["prof_port"], FieldKind::Port, "Profiling port (off).", |o, e, r| {
+    Field::new(&["prof_port"], FieldKind::Port, "Profiling port of nats-server; has no effect.", |o, e, r| {
         if let Some(port) = r.port(e) {
             o.process.profile_port = port;
         }
@@ -32,7 +32,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::new(
         &["prof_block_rate"],
         FieldKind::Integer,
-        "Sampling rate of the blocking profile (0: off).",
+        "Sampling rate of the blocking profile of nats-server; has no effect.",
         |o, e, r| {
             if let Some(rate) = r.integer(e) {
                 o.process.profile_block_rate = rate;

@@ -14,6 +14,8 @@ use crate::reader::Reader;
 pub const CLIENT_PORT: u16 = 4222;
 /// All interfaces.
 pub const ANY_HOST: &str = "0.0.0.0";
+/// The feature flag with which the subjects of acknowledgements and flow control name the domain and the account.
+pub(crate) const LONG_ACK_SUBJECTS: &str = "js_ack_fc_v2";
 
 /// Name, client listener and protocol switches.
 #[derive(Clone, Debug, PartialEq)]
@@ -64,6 +66,12 @@ impl Default for ServerOptions {
 }
 
 impl ServerOptions {
+    /// Whether the feature flag `js_ack_fc_v2` is on.
+    #[must_use]
+    pub fn has_long_ack_subjects(&self) -> bool {
+        self.feature_flags.get(LONG_ACK_SUBJECTS) == Some(&true)
+    }
+
     /// Sets the host; none means all interfaces.
     pub(crate) fn set_host(&mut self, host: Option<String>) {
         self.host = host.unwrap_or_else(|| ANY_HOST.to_owned());
@@ -112,7 +120,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::new(
         &["feature_flags"],
         FieldKind::Map,
-        "Optional features to enable or disable, by name.",
+        "Optional features, by name; only js_ack_fc_v2 has an effect.",
         read_feature_flags,
     ),
     Field::new(&["no_header_support"], FieldKind::Boolean, "Disable message headers (false).", |o, e, r| {

@@ -17,16 +17,11 @@ pub enum Subsystem {
     Extension,
     /// An account resolver without an operator.
     ResolverAlone,
-    /// The profiling port.
-    Profiling,
-    /// The profile of what blocks.
-    BlockProfile,
 }
 
 impl Subsystem {
     /// What this server does not have yet.
-    pub const UNBUILT: [Self; 5] =
-        [Self::Tpm, Self::Extension, Self::ResolverAlone, Self::Profiling, Self::BlockProfile];
+    pub const UNBUILT: [Self; 3] = [Self::Tpm, Self::Extension, Self::ResolverAlone];
 
     /// The key that switches it on.
     #[must_use]
@@ -35,8 +30,6 @@ impl Subsystem {
             Self::Tpm => "jetstream.tpm",
             Self::Extension => "jetstream.extension_hint",
             Self::ResolverAlone => "resolver",
-            Self::Profiling => "prof_port",
-            Self::BlockProfile => "prof_block_rate",
         }
     }
 
@@ -56,8 +49,6 @@ impl Subsystem {
             Self::Tpm => &["jetstream.tpm"],
             Self::Extension => &["jetstream.extension_hint"],
             Self::ResolverAlone => &["resolver"],
-            Self::Profiling => &["prof_port"],
-            Self::BlockProfile => &["prof_block_rate"],
         }
     }
 
@@ -72,8 +63,6 @@ impl Subsystem {
                     // Without an operator there is nothing that a resolver in memory could be asked for.
                     && options.operator.resolver.as_ref().is_some_and(|resolver| *resolver != ResolverOptions::Memory)
             }
-            Self::Profiling => options.process.profile_port.is_some(),
-            Self::BlockProfile => options.process.profile_block_rate > 0,
         }
     }
 }

@@ -317,15 +317,15 @@ impl Check<'_> {
         let has_spaces = cluster.name.as_ref().is_some_and(|name| name.contains(' '));
         self.fail_if(has_spaces, &["cluster.name"], "cluster name cannot contain spaces");
         self.fail_if(cluster.name.as_deref() == Some("_"), &["cluster.name"], "cluster name \"_\" is reserved");
-        let conflicts = match (&self.options.gateway.name, &cluster.name) {
-            (Some(gateway), Some(cluster)) => gateway != cluster,
-            (None, _) | (_, None) => false,
-        };
-        self.fail_if(
-            conflicts,
-            &["cluster.name", "gateway.name"],
-            "cluster name conflicts between cluster and gateway definitions",
-        );
+        if let (Some(gateway), Some(cluster)) = (&self.options.gateway.name, &cluster.name)
+            && gateway != cluster
+        {
+            let text = format!(
+                "cluster name conflicts between cluster and gateway definitions: cluster.name is {cluster:?} and \
+                 gateway.name is {gateway:?}; both name this server's own cluster, so they must be the same"
+            );
+            self.fail(&["cluster.name", "gateway.name"], text);
+        }
         let is_pinned_without_pool = !cluster.accounts.is_empty() && cluster.pool == RoutePool::Off;
         self.fail_if(
             is_pinned_without_pool,

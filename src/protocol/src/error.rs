@@ -13,7 +13,7 @@ pub enum Error {
         near: String,
     },
     /// A line is longer than `max_control_line`.
-    #[error("control line of {got} bytes, {limit} are allowed")]
+    #[error("maximum control line exceeded: {got} vs {limit}")]
     ControlLineTooLong {
         /// Bytes seen so far.
         got: usize,
@@ -21,7 +21,7 @@ pub enum Error {
         limit: usize,
     },
     /// A message is larger than `max_payload`.
-    #[error("payload of {got} bytes, {limit} are allowed")]
+    #[error("maximum payload exceeded: {got} vs {limit}")]
     PayloadTooLarge {
         /// Announced bytes, headers included.
         got: usize,

@@ -450,7 +450,5 @@ pub(crate) fn disk_space(path: &Path) -> DiskSpace {
 
 /// Returns a hash of the operating system's boot ID. Without one, every start counts as a restart of the machine.
 fn machine_boot() -> u64 {
-    let text = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-    let id = u128::from_str_radix(&text.trim().replace('-', ""), 16);
-    id.map_or_else(|_| Rng::from_system().next_u64(), |id| (id >> 64) as u64 ^ id as u64)
+    platform::boot_id().map_or_else(|| Rng::from_system().next_u64(), |id| (id >> 64) as u64 ^ id as u64)
 }

@@ -250,7 +250,8 @@ impl Driver {
         let shared = &self.context.shared;
         let max = shared.published.view().settings.connections_max;
         let is_full = max.is_some_and(|max| shared.registry.open_count() as u64 > max);
-        if is_full && self.session.peer().is_none() && !shared.newcomers.give_way(self.connection.id) {
+        let makes_room = || max != Some(0) && shared.newcomers.give_way(self.connection.id);
+        if is_full && self.session.peer().is_none() && !makes_room() {
             let reason = ClosedReason::MaxConnectionsExceeded;
             self.connection.send(ConnectionCommand::Refuse(ServerError::MaximumConnectionsExceeded, reason));
         }
@@ -462,7 +463,7 @@ impl Driver {
         if let Some(index) = self.connection.kind.peer_index() {
             self.context.shared.published.counters.slow_peers[index].fetch_add(1, ordering);
             return self.log(&LogLine::Error(format!(
-                "Slow Consumer Detected: the other server reads too slowly; check its load and the network ({})",
+                "Slow Consumer Detected: {exceeded}; the other server reads too slowly; check its load and the network ({})",
                 self.connection.kind.name()
             )));
         }

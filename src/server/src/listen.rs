@@ -28,12 +28,16 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// are many.
 const IMBALANCE_MAX: usize = 1;
 
-/// The first address of a host.
+/// The address to use for a host: its first IPv4 address if it has one, as in nats-server.
 ///
 /// # Errors
 /// It has none. What looks like an IP address and is none fails at once: no name server knows it, and asking one may take long.
 pub(crate) fn address_of(host: &str, port: u16) -> io::Result<SocketAddr> {
-    addresses_of(host, port)?.next().ok_or_else(|| io::ErrorKind::NotFound.into())
+    preferred(addresses_of(host, port)?).ok_or_else(|| io::ErrorKind::NotFound.into())
+}
+
+fn preferred(addresses: impl Iterator<Item = SocketAddr>) -> Option<SocketAddr> {
+    addresses.min_by_key(SocketAddr::is_ipv6)
 }
 
 /// All addresses of a host.
@@ -232,6 +236,13 @@ mod tests {
             assert_eq!(address_of(host, 1).expect(host).to_string(), address);
         }
         assert!(!is_wrong_address("10.example") && !is_wrong_address("localhost") && !is_wrong_address(""));
+    }
+
+    #[test]
+    fn a_name_with_addresses_of_both_families_means_its_first_ipv4_address() {
+        let [six, four, other] = ["[::1]:1", "127.0.0.2:1", "127.0.0.1:1"].map(|text| text.parse().expect(text));
+        assert_eq!(preferred([six, four, other].into_iter()), Some(four));
+        assert_eq!(preferred([six].into_iter()), Some(six));
     }
 
     #[test]

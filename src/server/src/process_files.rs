@@ -1,7 +1,7 @@
 //! What launchers and scripts read: the pid file and the ports file.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 /// The name that launchers look for, whatever the program is called.
@@ -57,35 +57,13 @@ impl Ports {
 
 /// The URLs under which a listener can be reached: of every interface if it listens on all.
 pub(crate) fn urls_of(scheme: &str, address: SocketAddr) -> Vec<String> {
-    let port = address.port();
-    let addresses = if address.ip().is_unspecified() { interface_addresses() } else { vec![address.ip()] };
-    addresses.into_iter().map(|ip| format!("{scheme}://{}", SocketAddr::new(ip, port))).collect()
+    addresses_of(address).into_iter().map(|address| format!("{scheme}://{address}")).collect()
 }
 
-/// The addresses of this machine, as far as the kernel tells without asking interface by interface.
-///
-/// It reads `/proc/self/net`, because systemd's `ProcSubset=pid` hides the link `/proc/net`.
-pub(crate) fn interface_addresses() -> Vec<IpAddr> {
-    let mut found = vec![IpAddr::V4(Ipv4Addr::LOCALHOST)];
-    let routes = std::fs::read_to_string("/proc/self/net/fib_trie").unwrap_or_default();
-    let lines: Vec<&str> = routes.lines().map(str::trim).collect();
-    for pair in lines.windows(2) {
-        if let [address, kind] = pair
-            && *kind == "/32 host LOCAL"
-            && let Some(ip) = address.strip_prefix("|-- ").and_then(|ip| ip.parse::<Ipv4Addr>().ok())
-            && !found.contains(&IpAddr::V4(ip))
-        {
-            found.push(IpAddr::V4(ip));
-        }
-    }
-    let table = std::fs::read_to_string("/proc/self/net/if_inet6").unwrap_or_default();
-    for line in table.lines() {
-        let digits = line.split_whitespace().next().and_then(|digits| u128::from_str_radix(digits, 16).ok());
-        if let Some(bits) = digits {
-            found.push(IpAddr::V6(Ipv6Addr::from_bits(bits)));
-        }
-    }
-    found
+/// The addresses under which a listener can be reached.
+pub(crate) fn addresses_of(address: SocketAddr) -> Vec<SocketAddr> {
+    let ips = if address.ip().is_unspecified() { platform::interface_addresses() } else { vec![address.ip()] };
+    ips.into_iter().map(|ip| SocketAddr::new(ip, address.port())).collect()
 }
 
 #[cfg(test)]

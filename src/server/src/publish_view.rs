@@ -253,7 +253,7 @@ fn settings(options: &Options, address: &ClientAddress) -> Settings {
         write_deadline: limits.liveness.write_deadline,
         headers: options.server.has_header_support,
         no_fast_producer_stall: !options.server.stalls_fast_producers,
-        connections_max: limits.connections_max,
+        connections_max: Some(limits.connections_max),
         wire_trace: wire_trace(&options.logging.level),
         has_match_cache: options.server.has_sublist_cache,
         // Clients that are slow are closed unless something else is configured; of one that is slow, nothing is lost.

@@ -1,11 +1,14 @@
 //! A changed configuration: prepared as a whole, then taken over, or refused as a whole.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
-use options::{ChangeKind, Loaded, ReloadPlan};
+use options::{ChangeKind, Loaded, Options, Port, ReloadPlan};
 use protocol::{ClosedReason, ServerError};
 use server_core::{ConnectionCommand, install_services};
+use server_links::PortKind;
 
+use crate::client_port::ClientPort;
 use crate::hub::Hub;
 use crate::publish_view::build_view;
 use crate::tls::PreparedTls;
@@ -19,7 +22,8 @@ impl Hub {
             );
         }
         let read = self.reload.as_ref().ok_or("no configuration file to reload")?;
-        let Loaded { options, digest, .. } = read()?;
+        let Loaded { mut options, digest, origins, .. } = read()?;
+        self.keep_open_ports(&mut options);
         let options = Arc::new(options);
         let plan = ReloadPlan::between(&self.options, &options).map_err(|refused| refused.to_string())?;
         let told = self.client_ports.advertised(&options);
@@ -59,8 +63,29 @@ impl Hub {
         for change in &plan.changes {
             tracing::info!("{}", change.line);
         }
+        for warning in options::surprises(&self.options, &origins) {
+            tracing::warn!("{warning}");
+        }
         tracing::info!("Reloaded server configuration ({digest})");
         Ok(())
+    }
+
+    /// Undoes changes that only name an open port in another way: by the number that was chosen at random, or by -1.
+    fn keep_open_ports(&self, new: &mut Options) {
+        let keep = |new: &mut Option<Port>, old: Option<Port>, open: Option<SocketAddr>| {
+            if open.is_some_and(|open| [Some(Port::Random), Some(Port::Fixed(open.port()))].contains(new)) {
+                *new = old;
+            }
+        };
+        let (old, clients, peers) = (&self.options, &self.client_ports, &self.peer_ports);
+        let mut standard = Some(new.server.port);
+        keep(&mut standard, Some(old.server.port), clients.address(ClientPort::Standard));
+        new.server.port = standard.unwrap_or(new.server.port);
+        keep(&mut new.websocket.listen.port, old.websocket.listen.port, clients.address(ClientPort::Websocket));
+        keep(&mut new.mqtt.listen.port, old.mqtt.listen.port, clients.address(ClientPort::Mqtt));
+        keep(&mut new.cluster.listen.port, old.cluster.listen.port, peers.address(PortKind::Route));
+        keep(&mut new.gateway.listen.port, old.gateway.listen.port, peers.address(PortKind::Gateway));
+        keep(&mut new.leafnodes.listen.port, old.leafnodes.listen.port, peers.address(PortKind::Leafnode));
     }
 
     /// Lets every connection look at the new state; those that are too many now are closed, the newest first.
@@ -73,12 +98,10 @@ impl Hub {
                 connection.send(ConnectionCommand::SendInfo);
             }
         }
-        if let Some(max) = self.options.limits.connections_max {
-            let max = usize::try_from(max).unwrap_or(usize::MAX);
-            for connection in connections.iter().skip(max) {
-                let (told, reason) = (ServerError::MaximumConnectionsExceeded, ClosedReason::MaxConnectionsExceeded);
-                connection.send(ConnectionCommand::Refuse(told, reason));
-            }
+        let max = usize::try_from(self.options.limits.connections_max).unwrap_or(usize::MAX);
+        for connection in connections.iter().skip(max) {
+            let (told, reason) = (ServerError::MaximumConnectionsExceeded, ClosedReason::MaxConnectionsExceeded);
+            connection.send(ConnectionCommand::Refuse(told, reason));
         }
         crate::accounts::keep_limits(&self.shared);
     }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use store_format::record::RECORD_LEN_MAX;
+
 /// The configuration of one stream, as far as its store is concerned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoreConfig {
@@ -19,6 +21,9 @@ pub struct StoreConfig {
     pub allows_schedules: bool,
     /// When a change counts as durable.
     pub durability: Durability,
+    /// The longest record. Only a store in memory that never becomes a replica may exceed [`RECORD_LEN_MAX`]: files and
+    /// transfers cannot carry a longer one. Such a record is alone in its block, so no compaction rewrites it.
+    pub record_len_max: usize,
     /// How many bytes of blocks that can be read again may stay in memory.
     pub cache_len_max: usize,
     /// How long after the last time [`crate::BlockStore::maintain`] writes the state, if something has changed; `None`
@@ -83,6 +88,7 @@ impl StoreConfig {
             allows_ttl: false,
             allows_schedules: false,
             durability: Durability::Synced,
+            record_len_max: RECORD_LEN_MAX,
             cache_len_max: CACHE_LEN_MAX,
             checkpoint_interval: Some(CHECKPOINT_INTERVAL),
             high_water_interval: HIGH_WATER_INTERVAL,

@@ -93,6 +93,15 @@ pub enum ConsumerRefusal {
     OldUpdate,
 }
 
+/// When a consumer last delivered a message, and when it last received an acknowledgement.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct LastActive {
+    /// The last delivery.
+    pub delivered: Option<Timestamp>,
+    /// The last acknowledgement.
+    pub acknowledged: Option<Timestamp>,
+}
+
 /// The state of one consumer: [`crate::FileConsumerStore`] or [`crate::MemoryConsumerStore`].
 ///
 /// One owner calls it. A change gets a [`Position`] when it is made and is durable once [`ConsumerStore::durable`] has
@@ -116,6 +125,11 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
 
     /// Whether anything was ever delivered or set, as against a consumer that starts by its policy. Position 0 is a state too.
     fn has_state(&self) -> bool;
+
+    /// When the consumer was last active before this store was opened, as far as that is known.
+    fn last_active(&self) -> LastActive {
+        LastActive::default()
+    }
 
     /// Lets the next delivery be the message behind this one.
     ///

@@ -56,7 +56,7 @@ mod witness;
 pub use blocks::{Backing, BlockStore, MessageReader, NoBacking, ScrubStep, SideFiles};
 pub use config::{Durability, Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite};
-pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery};
+pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery, LastActive};
 pub use directory::{CLUSTER_DIRECTORIES, DirectoryKeys, FoundAsset, Label, StoreDirectory};
 pub use error::{Error, Refusal, Result};
 pub use expiry::message_ttl;

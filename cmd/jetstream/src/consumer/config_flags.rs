@@ -65,7 +65,7 @@ struct KindFlags {
 #[command(next_help_heading = "Delivery")]
 struct DeliveryFlags {
     /// Only messages of this subject; can be repeated
-    #[arg(long, value_name = "SUBJECT", value_parser = argument::words)]
+    #[arg(long, value_name = "SUBJECT", value_parser = argument::words_or_none)]
     filter: Vec<WordList>,
     /// Deliver policy: all, new, last, subject, a sequence, a time (UTC by default) or an age such as 1h
     #[arg(long, value_name = "WHERE", value_parser = one_of(&["all", "new", "last", "subject"], start))]
@@ -231,7 +231,7 @@ impl ConfigFlags {
 impl DeliveryFlags {
     fn apply(&self, config: &mut ConsumerConfig) {
         match all_words(&self.filter).as_slice() {
-            [] => {}
+            [] if self.filter.is_empty() => {}
             [one] => {
                 config.filter_subject.clone_from(one);
                 config.filter_subjects.clear();
@@ -356,6 +356,8 @@ mod tests {
     #[test]
     fn filters_replace_each_other() {
         assert_eq!(config(&[]).filter_subject, "old");
+        let none = config(&["--filter", ""]);
+        assert_eq!((none.filter_subject.as_str(), none.filter_subjects.len()), ("", 0));
         let two = config(&["--filter", "a", "--filter", "b"]);
         assert_eq!((two.filter_subject.as_str(), two.filter_subjects.len()), ("", 2));
     }

@@ -87,7 +87,8 @@ fn check(path: &Path) -> CheckedFile {
             let unusable = server::check_tls(&loaded.options).err();
             let unusable = unusable.map(|error| Finding::at(Severity::Error, None, error.to_string(), None));
             let contradictions: Vec<Finding> = contradictions.chain(unusable).collect();
-            let warned = loaded.warnings.iter().map(|warning| {
+            let surprises = options::surprises(&loaded.options, &loaded.origins);
+            let warned = loaded.warnings.iter().chain(&surprises).map(|warning| {
                 let severity = if warning.fails_check { Severity::Error } else { Severity::Warning };
                 Finding::at(severity, warning.position.as_ref(), warning.message.clone(), None)
             });

@@ -73,6 +73,8 @@ pub struct AppliedConsumer {
     pub created: Timestamp,
     /// Its configuration.
     pub json: Vec<u8>,
+    /// The times of the entries that this replica has applied; snapshots do not contain them.
+    pub last_active: store::LastActive,
     pub(crate) store: MemoryConsumerStore,
 }
 
@@ -107,7 +109,10 @@ impl AppliedConsumer {
             ConsumerChange::Starting(seq) => _ = store.set_starting(*seq)?,
             ConsumerChange::StartingRaised(seq) => _ = store.update_starting(*seq)?,
             ConsumerChange::RedeliveredRemoved(seq) => _ = store.remove_redelivered_below(*seq)?,
-            ConsumerChange::Reset(seq) => _ = store.reset(*seq)?,
+            ConsumerChange::Reset(seq) => {
+                store.reset(*seq)?;
+                self.last_active = store::LastActive::default();
+            }
             ConsumerChange::Replaced(state) => _ = store.force_update(ConsumerState::clone(state))?,
         }
         Ok(())
@@ -132,19 +137,31 @@ impl AppliedConsumer {
             state.filter(|it| !raft_group::Bug::PositionZeroIsNoState.is_on() || *it != ConsumerState::default());
         let (rules, is_set) = (consumer_store_config(config, Durability::Synced), state.is_some());
         let store = MemoryConsumerStore::with_state(rules, state.unwrap_or_default(), is_set);
-        Self { name: config.name.clone(), created, json: json::encode(config), store }
+        Self {
+            name: config.name.clone(),
+            created,
+            json: json::encode(config),
+            last_active: store::LastActive::default(),
+            store,
+        }
     }
 
     pub(crate) fn new(name: &str, created: Timestamp) -> Self {
         let store = MemoryConsumerStore::new(ConsumerStoreConfig::new(AckPolicy::None));
-        Self { name: name.to_owned(), created, json: Vec::new(), store }
+        Self { name: name.to_owned(), created, json: Vec::new(), last_active: store::LastActive::default(), store }
     }
 }
 
 impl Clone for AppliedConsumer {
     fn clone(&self) -> Self {
         let store = MemoryConsumerStore::with_state(*self.store.config(), self.state().clone(), self.store.is_set());
-        Self { name: self.name.clone(), created: self.created, json: self.json.clone(), store }
+        Self {
+            name: self.name.clone(),
+            created: self.created,
+            json: self.json.clone(),
+            last_active: self.last_active,
+            store,
+        }
     }
 }
 
@@ -313,6 +330,11 @@ impl Applied {
                 if raft_group::Bug::AcknowledgementsNotApplied.is_on() => {}
             Change::Consumer(slot, change) => {
                 let consumer = self.consumers.get_mut(slot).ok_or(LocalFault::NoConsumer { slot: *slot })?;
+                if matches!(change, ConsumerChange::Delivered(..)) {
+                    consumer.last_active.delivered = Some(self.time);
+                } else if matches!(change, ConsumerChange::Acked { .. }) {
+                    consumer.last_active.acknowledged = Some(self.time);
+                }
                 match consumer.apply(change) {
                     // The leader's store has rejected the same change, so the replicas stay equal.
                     Ok(()) | Err(store::Error::ConsumerRefused(_)) => {}

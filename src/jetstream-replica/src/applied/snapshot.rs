@@ -370,7 +370,8 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
         let (created, json) = (time(cursor)?, cursor.counted("a consumer's configuration")?.to_vec());
         let (config, is_set) = (consumer_config(cursor)?, cursor.u8("a consumer")? != 0);
         let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?, is_set);
-        consumers.push((slot, AppliedConsumer { name, created, json, store }));
+        consumers
+            .push((slot, AppliedConsumer { name, created, json, last_active: store::LastActive::default(), store }));
     }
     Ok((
         group,

@@ -18,6 +18,7 @@ use super::answer::{Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
 use super::cluster::info::of_consumer;
 use super::stream::find;
+use crate::consumer_replicas::is_replicated;
 use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
 
@@ -30,7 +31,17 @@ fn not_found() -> ApiError {
 
 /// A consumer as lists show it.
 pub(super) fn described(stream: &mut Stream, name: &str, turn: &mut StreamContext<'_>) -> Option<ConsumerInfo> {
-    stream.with_consumer(name, turn, |consumer, upstream, turn| consumer.info(upstream, turn))
+    // Observed: nats-server 2.15.1 counts the messages that the filters have skipped as delivered only for replicated consumers.
+    // Mirrors and sources start after `delivered`, so they get the stored position.
+    let config = stream.consumer(name)?.config();
+    let counts_skipped = is_replicated(config, stream.config()) && !config.sourcing && !config.filters().is_empty();
+    stream.with_consumer(name, turn, |consumer, upstream, turn| {
+        let mut info = consumer.info(upstream, turn);
+        if counts_skipped {
+            info.delivered.stream_seq = info.delivered.stream_seq.max(consumer.skipped_to());
+        }
+        info
+    })
 }
 
 /// A consumer as answers about it alone show it.

@@ -211,7 +211,12 @@ impl Adding<'_> {
         let (old, created) = (existing.config().clone(), existing.created());
         if action == ConsumerAction::Create {
             copy_level(&mut config.metadata, &old.metadata);
-            if config != old {
+            // Observed: only in a cluster does nats-server 2.15.1 disregard the defaults that the existing consumer has got.
+            let mut completed = config.clone();
+            if self.account.context().is_clustered() {
+                complete_new_consumer(&mut completed)?;
+            }
+            if config != old && completed != old {
                 return Err(ErrorCode::ConsumerAlreadyExists.error());
             }
         }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use clock::Timestamp;
 use disk::{File, OpenMode};
-use jetstream_api::advisory::{Client, Event};
+use jetstream_api::advisory::{Action, Client, Event};
 use jetstream_api::request::{RestoreRequest, StreamConfigRequest};
 use jetstream_api::response::{RestoreStarted, StreamCreated};
 use jetstream_api::{ApiError, ClusterInfo, ErrorCode, StreamConfig, StreamInfo, add_answer_metadata};
@@ -368,6 +368,7 @@ impl Restoring {
         let (stream, domain) = (self.config.name.clone(), self.api.domain());
         match &made {
             Ok(_) => {
+                self.api.announce_stream(batch, self.account.state(), &stream, Action::Create);
                 tracing::info!("Completed restore of {bytes} bytes for stream '{} > {stream}'", self.account.name())
             }
             Err(error) => {

@@ -106,9 +106,10 @@ impl Looking<'_> {
         for mut consumer in consumers {
             let Some(config) = consumer.config.take() else { continue };
             consumer.cluster = reported.as_ref().map(|_| of_consumer(&cluster, &config, &info.config));
-            let group = consumer.cluster.as_ref().map(|cluster| cluster.raft_group.clone()).unwrap_or_default();
-            if options.raft_groups && !config.direct && !group.is_empty() {
-                detail.consumer_raft_groups.push(RaftGroupDetail { name: consumer.name.clone(), raft_group: group });
+            // Every consumer is part of its stream's group, also one that reports a single replica.
+            if !detail.stream_raft_group.is_empty() && !config.direct {
+                let raft_group = detail.stream_raft_group.clone();
+                detail.consumer_raft_groups.push(RaftGroupDetail { name: consumer.name.clone(), raft_group });
             }
             let list = if config.direct { &mut detail.direct_consumer_detail } else { &mut detail.consumer_detail };
             if !config.direct || options.direct_consumer {

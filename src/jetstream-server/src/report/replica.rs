@@ -36,10 +36,12 @@ pub(super) fn follower_state(applied: &Applied) -> StreamState {
 pub(super) fn follower_consumers(applied: &Applied, now: Timestamp) -> Vec<ConsumerInfo> {
     let infos = applied.consumers().filter_map(|(_, consumer)| {
         let (state, config): (_, ConsumerConfig) = (consumer.state(), consumer.config().ok()?);
-        let [delivered, ack_floor] = [state.delivered, state.ack_floor].map(|pair| SequenceInfo {
+        let active = consumer.last_active;
+        let pairs = [(state.delivered, active.delivered), (state.ack_floor, active.acknowledged)];
+        let [delivered, ack_floor] = pairs.map(|(pair, last_active)| SequenceInfo {
             consumer_seq: pair.consumer_seq,
             stream_seq: pair.stream_seq,
-            last_active: None,
+            last_active,
         });
         Some(ConsumerInfo {
             stream_name: applied.config().name.clone(),

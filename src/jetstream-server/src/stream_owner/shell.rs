@@ -391,6 +391,10 @@ impl Environment for Surroundings<'_> {
         self.0.account.admit_bytes(&self.0.usage, storage, (held, more))
     }
 
+    fn has_long_ack_subjects(&self) -> bool {
+        self.0.context.settings().has_long_ack_subjects
+    }
+
     fn publish_limits(&self) -> PublishLimits {
         self.0.context.settings().publish
     }

@@ -159,7 +159,8 @@ impl Consumer {
         if !self.settings.is_pull && self.push.is_active() {
             over_at = now + after;
         }
-        self.activity.check_at = Some(over_at);
+        // A message may be acknowledged or removed long before it is overdue.
+        self.activity.check_at = Some(over_at.min(now + after));
         if over_at > now { Lifetime::GoesOn } else { Lifetime::IsOver }
     }
 }

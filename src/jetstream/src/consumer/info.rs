@@ -6,6 +6,12 @@ use super::{Consumer, Upstream};
 use crate::environment::StreamContext;
 
 impl Consumer {
+    /// The end of the stream when the consumer last found no further message for its filters; 0 before that. It is not stored.
+    #[must_use]
+    pub fn skipped_to(&self) -> u64 {
+        self.cursor.skipped_to()
+    }
+
     /// The state as clients see it. Pull requests whose clients are gone are not counted.
     #[must_use]
     pub fn info(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> ConsumerInfo {
@@ -17,6 +23,11 @@ impl Consumer {
         let state = self.store.state();
         let pause = self.pause_state(context.now.wall);
         let at = |time: Option<clock::Moment>| time.map(|time| self.clock.to_wall(time));
+        // Observed: nats-server 2.15.1 still reports the subscribers of a former deliver group.
+        let has_former_group = self.push.is_active()
+            && !self.config.deliver_group.is_empty()
+            && context.environment.has_interest(self.config.deliver_subject.as_bytes());
+        let inherited = self.store.last_active();
         let has_redeliveries = self.settings.deliver_max != Some(1);
         ConsumerInfo {
             stream_name: upstream.name.to_owned(),
@@ -26,19 +37,19 @@ impl Consumer {
             delivered: SequenceInfo {
                 consumer_seq: state.delivered.consumer_seq,
                 stream_seq: state.delivered.stream_seq,
-                last_active: at(self.activity.last_delivered),
+                last_active: at(self.activity.last_delivered).or(inherited.delivered),
             },
             ack_floor: SequenceInfo {
                 consumer_seq: state.ack_floor.consumer_seq,
                 stream_seq: state.ack_floor.stream_seq,
-                last_active: at(self.activity.last_ack),
+                last_active: at(self.activity.last_ack).or(inherited.acknowledged),
             },
             num_ack_pending: state.pending.len() as u64,
             num_redelivered: if has_redeliveries { state.redelivered.len() as u64 } else { 0 },
             num_waiting: self.waiting.len() as u64,
             num_pending: self.cursor.num_pending(),
             cluster: None,
-            push_bound: self.push.is_active(),
+            push_bound: has_former_group || self.is_bound(context),
             paused: pause.is_paused,
             pause_remaining: pause.remaining,
             ts: Some(context.now.wall),

@@ -68,6 +68,15 @@ pub struct Upstream<'a> {
 }
 
 impl Upstream<'_> {
+    /// The tokens that name a consumer in the subjects of acknowledgements and flow control.
+    fn address(&self, consumer: &str, context: &StreamContext<'_>) -> String {
+        if context.environment.has_long_ack_subjects() {
+            format!("{}{}.{consumer}", ack_route(self.domain, self.account), self.name)
+        } else {
+            format!("{}.{consumer}", self.name)
+        }
+    }
+
     /// Notes that a message is not needed any more.
     fn release(&mut self, seq: u64) {
         if self.asks_consumers() {
@@ -81,6 +90,14 @@ impl Upstream<'_> {
             RetentionPolicy::Interest | RetentionPolicy::WorkQueue => true,
         }
     }
+}
+
+/// Returns the tokens that precede the stream in the long form of acknowledgements and flow control, each with its dot.
+///
+/// Observed: nats-server 2.15.1 writes `_` where there is no domain.
+#[must_use]
+pub fn ack_route(domain: Option<&str>, account: &str) -> String {
+    format!("{}.{}.", domain.unwrap_or("_"), jetstream_api::short_hash(account))
 }
 
 /// Whether a consumer stays.
@@ -164,7 +181,7 @@ impl Consumer {
         let mut consumer = Self {
             push: Push::new(&config, now, upstream),
             activity: Activity::new(&settings, now, context.rng),
-            scratch: Scratch::new(upstream.name, &config.name),
+            scratch: Scratch::new(&upstream.address(&config.name, context)),
             config,
             settings,
             // The files of another server may not tell. The cursor goes by the epoch then, so as to leave nothing out.
@@ -426,8 +443,8 @@ impl Consumer {
 }
 
 impl Scratch {
-    fn new(stream: &str, consumer: &str) -> Self {
-        let ack_subject = format!("{}{stream}.{consumer}.", jetstream_api::api_subjects::ACK_PREFIX).into_bytes();
+    fn new(address: &str) -> Self {
+        let ack_subject = format!("{}{address}.", jetstream_api::api_subjects::ACK_PREFIX).into_bytes();
         let ack_prefix_length = ack_subject.len();
         Self { message: no_message(), ack_subject, ack_prefix_length }
     }

@@ -26,6 +26,8 @@ pub(super) struct Cursor {
     is_uncounted: bool,
     /// Whether there was nothing at the last look, and nothing was stored since.
     is_exhausted: bool,
+    /// The last sequence of the stream when that last happened.
+    skipped_to: u64,
 }
 
 impl Cursor {
@@ -40,7 +42,12 @@ impl Cursor {
             DeliverPolicy::Last => store.filtered_state(filters, 1)?.last_seq,
             DeliverPolicy::New => state.last_seq + 1,
             DeliverPolicy::ByStartTime => match config.opt_start_time {
-                Some(time) => store.seq_from_time(time)?,
+                Some(time) if filters.is_empty() => store.seq_from_time(time)?,
+                // Observed: nats-server 2.15.1 starts at the first match of the stream, unless that is its last message.
+                Some(time) => {
+                    let first_match = store.filtered_state(filters, 1)?.first_seq;
+                    store.seq_from_time(time)?.max(if first_match < state.last_seq { first_match } else { 0 })
+                }
                 None => state.last_seq + 1,
             },
             DeliverPolicy::LastPerSubject if is_last_all(store) => state.first_seq,
@@ -106,6 +113,10 @@ impl Cursor {
         self.next_seq
     }
 
+    pub(super) fn skipped_to(&self) -> u64 {
+        self.skipped_to
+    }
+
     /// Messages that match and were never delivered.
     pub(super) fn num_pending(&self) -> u64 {
         self.num_pending
@@ -166,6 +177,9 @@ impl Cursor {
         message: &mut StoredMessage,
     ) -> Result<bool> {
         if self.is_exhausted {
+            if !filters.is_empty() {
+                self.skipped_to = store.state().last_seq;
+            }
             return Ok(false);
         }
         while let Some(skip) = &mut self.skip {
@@ -184,7 +198,8 @@ impl Cursor {
         }
         self.is_exhausted = true;
         self.num_pending = 0;
-        self.next_seq = self.next_seq.max(store.state().last_seq + 1);
+        self.skipped_to = store.state().last_seq;
+        self.next_seq = self.next_seq.max(self.skipped_to + 1);
         Ok(false)
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream_api::ConsumerConfig;
-use jetstream_api::api_subjects::flow_control_subject;
+use jetstream_api::api_subjects::FLOW_CONTROL_PREFIX;
 use store::StoredMessage;
 
 use super::status::{self, Heartbeat};
@@ -216,20 +216,25 @@ impl Rate {
 }
 
 impl Consumer {
+    /// Whether it is a push consumer whose deliver subject has a subscriber at this moment.
+    pub(super) fn is_bound(&self, context: &StreamContext<'_>) -> bool {
+        let (subject, group) = (self.config.deliver_subject.as_bytes(), self.config.deliver_group.as_bytes());
+        !self.settings.is_pull && context.environment.has_listener(subject, group)
+    }
+
     /// Checks whether the deliver subject has a subscriber, and watches for the next one if it has none.
     pub(super) fn record_interest(&mut self, now: Moment, upstream: &Upstream<'_>, context: &StreamContext<'_>) {
         if self.settings.is_pull {
             return;
         }
         let subject = self.config.deliver_subject.as_bytes();
-        let has_listener = || context.environment.has_listener(subject, self.config.deliver_group.as_bytes());
-        self.push.is_active = has_listener();
+        self.push.is_active = self.is_bound(context);
         if self.push.is_active {
             self.push.watch = None;
         } else if self.push.watch.is_none() {
             self.push.watch = context.environment.watch_interest(subject, upstream.name, &self.config.name);
             // A client may have subscribed between the two.
-            self.push.is_active = self.push.watch.is_some() && has_listener();
+            self.push.is_active = self.push.watch.is_some() && self.is_bound(context);
         }
         self.activity.record_interest(self.push.is_active, self.push.watch.is_some(), now);
         if self.push.is_active && context.environment.pressure(subject) > PRESSURE_MAX {
@@ -272,7 +277,8 @@ impl Consumer {
         let Some(window) = &mut self.push.window else { return };
         debug_assert!(window.request.is_empty(), "the response to the open request would be ignored");
         let id = context.rng.alphanumeric(FLOW_ID_LENGTH);
-        window.request = flow_control_subject(None, upstream.name, &self.config.name, &id).into_bytes();
+        window.request =
+            format!("{FLOW_CONTROL_PREFIX}{}.{id}", upstream.address(&self.config.name, context)).into_bytes();
         window.covered = window.outstanding;
         status::flow_control_request(context.outputs, self.config.deliver_subject.as_bytes(), &window.request);
     }

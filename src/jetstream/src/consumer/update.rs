@@ -1,7 +1,7 @@
 //! Changes of a consumer from outside: another configuration, another start, a stream that lost messages.
 
 use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, check_consumer_reset};
-use store::{ConsumerStore, StoredMessage, StreamStore};
+use store::{ConsumerStore, Filter, StoredMessage, StreamStore};
 use store_format::consumer::{ConsumerState, SequencePair};
 
 use super::pending::Cursor;
@@ -96,9 +96,10 @@ impl Consumer {
     }
 
     /// Takes note that many messages left the stream at once, as an alternative to [`Consumer::handle_removed`] for each.
-    pub fn handle_purged(&mut self, upstream: &mut Upstream<'_>, context: &StreamContext<'_>) {
+    /// `filter` is that of the purge.
+    pub fn handle_purged(&mut self, filter: &Filter, upstream: &mut Upstream<'_>, context: &StreamContext<'_>) {
         let waited = !self.store.state().pending.is_empty();
-        let purged = self.forget_purged(upstream);
+        let purged = self.forget_purged(filter, upstream);
         self.note(purged);
         // What vanishes counts as acknowledged.
         if waited && self.store.state().pending.is_empty() {
@@ -107,14 +108,21 @@ impl Consumer {
         }
     }
 
-    fn forget_purged(&mut self, upstream: &mut Upstream<'_>) -> store::Result<()> {
+    fn forget_purged(&mut self, filter: &Filter, upstream: &mut Upstream<'_>) -> store::Result<()> {
         let first_seq = upstream.store.state().first_seq;
         let gone = vanished(self.store.state(), upstream.store, &mut self.scratch.message, |_| ())?;
         gone.iter().for_each(|seq| self.redelivery.remove(*seq));
         forget(&mut *self.store, &gone)?;
         self.store.remove_redelivered_below(first_seq)?;
-        self.cursor.raise(first_seq, &self.settings.filters, upstream.store)?;
-        raise_floor(&mut *self.store, first_seq)
+        // A purge of all that the filters match leaves the consumer at the end of the stream, so that it reports no lag.
+        let (own, filters) = (self.config.filters(), &self.settings.filters);
+        let is_emptied = !filter.is_all()
+            && !own.is_empty()
+            && own.iter().all(|own| filter.matches(own.as_bytes()))
+            && matches!(upstream.store.load_next_into(filters, first_seq, &mut self.scratch.message), Ok(false));
+        let needed_seq = if is_emptied { upstream.store.state().last_seq + 1 } else { first_seq };
+        self.cursor.raise(needed_seq, filters, upstream.store)?;
+        raise_floor(&mut *self.store, needed_seq)
     }
 }
 
@@ -167,7 +175,7 @@ fn without(state: &ConsumerState, gone: &[u64]) -> ConsumerState {
     left
 }
 
-/// Lets both edges of a consumer that has nothing out follow the first message of the stream.
+/// Lets both edges of a consumer that has nothing out follow the first message that it may need.
 fn raise_floor(store: &mut dyn ConsumerStore, first_seq: u64) -> store::Result<()> {
     let state = store.state();
     let edge = first_seq.saturating_sub(1);

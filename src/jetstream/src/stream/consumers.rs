@@ -4,7 +4,7 @@ use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::{API_LEVEL, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig};
-use store::{Removal, RemovedMessage, StoredMessage, StreamStore, SyncOutcome, SyncRequest, header_value};
+use store::{Filter, Removal, RemovedMessage, StoredMessage, StreamStore, SyncOutcome, SyncRequest, header_value};
 
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
@@ -425,7 +425,7 @@ impl Stream {
     }
 
     /// Tells consumers that many messages left the stream at once.
-    pub(super) fn handle_purged(&mut self, context: &mut StreamContext<'_>) {
+    pub(super) fn handle_purged(&mut self, filter: &Filter, context: &mut StreamContext<'_>) {
         while let Some(removed) = self.store.next_removed() {
             self.record_left(removed.seq);
         }
@@ -433,7 +433,7 @@ impl Stream {
             for id in set.ids() {
                 set.set_ready(id);
                 if let Some(consumer) = set.give_out(id) {
-                    consumer.handle_purged(upstream, context);
+                    consumer.handle_purged(filter, upstream, context);
                 }
             }
         });

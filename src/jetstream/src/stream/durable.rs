@@ -112,7 +112,7 @@ impl Stream {
         self.in_flight = in_flight;
         // After the messages: consumers count again what is left, and must not be told of any of it later.
         while let Some(purge) = self.rounds.pop_purge(durable) {
-            self.finish_purge(purge.is_of_all, context);
+            self.finish_purge(&purge.filter, purge.is_of_all, context);
         }
         self.handle_removed(context);
         self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, false);

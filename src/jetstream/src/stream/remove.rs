@@ -75,7 +75,7 @@ impl Stream {
         self.in_flight.purge(|seq, subject| seq < below && filter.matches(subject));
         // A purge beyond the end moves the end.
         self.last.seq = self.last.seq.max(request.seq.saturating_sub(1).min(self.store.state().last_seq));
-        self.finish_purge(is_of_all, context);
+        self.finish_purge(&filter, is_of_all, context);
         if purged.msgs > 0 {
             self.removed = purged.position;
         }
@@ -84,10 +84,10 @@ impl Stream {
     }
 
     /// Does what follows from a purge that has taken effect.
-    pub(super) fn finish_purge(&mut self, is_of_all: bool, context: &mut StreamContext<'_>) {
+    pub(super) fn finish_purge(&mut self, filter: &Filter, is_of_all: bool, context: &mut StreamContext<'_>) {
         self.durable_seq = self.durable_seq.max(self.store.state().last_seq);
         self.is_purged |= is_of_all;
-        self.handle_purged(context);
+        self.handle_purged(filter, context);
     }
 
     /// How many messages a purge has removed, for its response. To be called once, when its position is durable.

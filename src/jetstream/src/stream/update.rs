@@ -48,9 +48,14 @@ impl Stream {
         let durability =
             if self.config.persist_mode == PersistMode::Async { Durability::Synced } else { before.durability };
         let (cache_len_max, checkpoint_interval) = (before.cache_len_max, before.checkpoint_interval);
-        let block_len = before.block_len;
-        let wanted =
-            StoreConfig { cache_len_max, checkpoint_interval, block_len, ..store_config(&config, false, durability) };
+        let (block_len, record_len_max) = (before.block_len, before.record_len_max);
+        let wanted = StoreConfig {
+            cache_len_max,
+            checkpoint_interval,
+            block_len,
+            record_len_max,
+            ..store_config(&config, false, durability)
+        };
         let updated = self.store.update_config(wanted);
         updated.map_err(|error| ErrorCode::StreamUpdate.because(error))?;
         if self.rounds.are_held() {

@@ -432,7 +432,7 @@ fn defaults_are_those_of_the_documentation() {
     assert_eq!((options.server.host.as_str(), options.server.port), ("0.0.0.0", Port::Fixed(4222)));
     let limits = &options.limits;
     assert_eq!((limits.control_line_max, limits.payload_max), (4_096, Some(1_048_576)));
-    assert_eq!((limits.pending_bytes_max, limits.connections_max), (67_108_864, Some(65_536)));
+    assert_eq!((limits.pending_bytes_max, limits.connections_max), (67_108_864, 65_536));
     assert_eq!((limits.subscriptions_max, limits.subscription_tokens_max), (None, None));
     assert_eq!((limits.liveness.ping_interval, limits.liveness.pings_out_max), (Duration::from_secs(120), 2));
     assert_eq!(limits.liveness.write_deadline, Duration::from_secs(10));
@@ -471,8 +471,10 @@ fn bare_durations_are_durations() {
 
 #[test]
 fn limits_know_zero_and_minus_one() {
-    assert_eq!(load("max_connections: 0").limits.connections_max, None);
-    assert_eq!(load("max_connections: -1").limits.connections_max, None);
+    assert_eq!(load("max_connections: 0").limits.connections_max, 0);
+    assert_eq!(load("max_connections: -1").limits.connections_max, 0);
+    let options = load("cluster { connect_retries: -1 }, gateway { connect_retries: -1 }");
+    assert_eq!((options.cluster.connect_retries, options.gateway.connect_retries), (0, 0));
     assert_eq!(load("max_payload: -1").limits.payload_max, None);
     assert_eq!(load("max_payload: 0").limits.payload_max, Some(1_048_576));
     assert_eq!(load("max_control_line: 0").limits.control_line_max, 4_096);
@@ -594,7 +596,7 @@ fn contradictions_have_positions() {
 #[test]
 fn unbuilt_subsystems_are_named_with_their_lines() {
     let text = "cluster { port: -1 }\njetstream { tpm {keys_file: k} }\nwebsocket { port: 1, no_tls: true }\nmqtt {}\nleafnodes { remotes: [{url: \"nats://h:1\", disabled: true}] }\n\
-                accounts { A { jetstream: enabled } }\nprof_block_rate: 1";
+                accounts { A { jetstream: enabled } }\nresolver: \"URL(http://h/)\"\nprof_block_rate: 1";
     let loaded = try_load(text).expect("the text is valid");
     let named: Vec<String> =
         crate::unbuilt::unbuilt(&loaded.options, &loaded.origins).iter().map(ToString::to_string).collect();
@@ -602,7 +604,7 @@ fn unbuilt_subsystems_are_named_with_their_lines() {
         named,
         [
             "test.conf:2:13: \"jetstream.tpm\" is enabled, but this server does not support it yet",
-            "test.conf:7:1: \"prof_block_rate\" is enabled, but this server does not support it yet",
+            "test.conf:7:1: \"resolver\" is enabled without \"operator\", but this server does not support it yet",
         ]
     );
 }

@@ -11,7 +11,7 @@ use crate::address::Port;
 use crate::gateway::GatewayOptions;
 use crate::jetstream::{StoreCipher, SyncOptions};
 use crate::leaf_remote::RemoteLeafOptions;
-use crate::leafnodes::LeafnodesOptions;
+use crate::leafnodes::{LeafAuthOptions, LeafnodesOptions};
 use crate::limits::WriteTimeoutPolicy;
 use crate::listen::ListenOptions;
 use crate::options::Options;
@@ -139,7 +139,7 @@ impl<'a> Comparison<'a> {
     fn limits(&mut self) {
         let (old, new) = (&self.old.limits, &self.new.limits);
         self.change(old.connections_max != new.connections_max, ChangeKind::MaxConnections, || {
-            format!("Reloaded: max_connections = {}", limit(new.connections_max))
+            format!("Reloaded: max_connections = {}", limit(Some(new.connections_max).filter(|max| *max > 0)))
         });
         let count = |limit: Option<u64>| limit.unwrap_or_default();
         self.refuse("MaxSubs", count(old.subscriptions_max), count(new.subscriptions_max));
@@ -252,9 +252,13 @@ impl<'a> Comparison<'a> {
         for (setting, before, after) in [
             ("cluster host", host(&old.listen), host(&new.listen)),
             ("cluster port", number(old.listen.port), number(new.listen.port)),
-            ("cluster name", text(old.name.as_ref()), text(new.name.as_ref())),
         ] {
             self.refuse(setting, before, after);
+        }
+        // The metadata of a JetStream cluster places streams by the name of their cluster.
+        if old.listen.port.is_some() && (self.old.jetstream.is_enabled || self.new.jetstream.is_enabled) {
+            let name = |options: &Options| text(options.cluster.name.as_ref().or(options.gateway.name.as_ref()));
+            self.refuse("cluster name with JetStream", name(self.old), name(self.new));
         }
         let (mut old_rest, mut new_rest) = (old.clone(), new.clone());
         old_rest.routes.clear();
@@ -290,6 +294,7 @@ impl<'a> Comparison<'a> {
         let comparable = |options: &LeafnodesOptions| {
             let mut rest = options.clone();
             rest.remotes.clear();
+            rest.auth = LeafAuthOptions::default();
             rest.compression = crate::compression::Compression::Off;
             rest.tls = None;
             rest

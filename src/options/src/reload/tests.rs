@@ -68,6 +68,8 @@ fn settings_that_may_change_are_logged_as_known() {
         ("tls: {}", "tls: {}", "Reloaded: tls = enabled"),
         ("cluster: {port: 1}", "cluster: {port: 1, no_advertise: true}", "Reloaded: cluster"),
         ("cluster: {port: 1}", "cluster: {port: 1, routes: ['nats://h:1']}", "Reloaded: cluster routes"),
+        ("cluster: {port: 1, name: a}", "cluster: {port: 1, name: b}", "Reloaded: cluster"),
+        ("leafnodes: {port: 1}", "leafnodes: {port: 1, authorization: {user: a, password: b}}", "Reloaded: leafnodes"),
         ("mqtt: {port: 1}", "mqtt: {port: 1, ack_wait: '5s'}", "Reloaded: MQTT ack_wait = 5s"),
     ] {
         let found = lines(old, new);
@@ -103,6 +105,11 @@ fn settings_that_may_not_change_are_refused_by_their_known_names() {
         ("", "http_base_path: '/x'", "HTTPBasePath: old=, new=/x"),
         ("cluster: {port: 2}", "cluster: {port: 1}", "cluster port: old=2, new=1"),
         ("cluster: {port: 1}", "cluster: {port: 1, host: 'h'}", "cluster host: old=0.0.0.0, new=h"),
+        (
+            "jetstream: true, cluster: {port: 1, name: a}",
+            "jetstream: true, cluster: {port: 1, name: b}",
+            "cluster name with JetStream: old=a, new=b",
+        ),
         ("", "jetstream: {enabled: false, domain: d}", "JetStreamDomain: old=, new=d"),
         ("", "jetstream: {enabled: false, sync: always}", "SyncAlways: old=false, new=true"),
         ("", "jetstream: {enabled: false, key: k}", "JetStreamKey: old=[REDACTED], new=[REDACTED]"),

@@ -27,6 +27,9 @@ impl ClientSession {
     /// Returns whether the bytes are refused.
     pub(super) fn refuses_before_connect(&mut self, batch: &mut Batch, next: &[u8]) -> bool {
         let Some(first) = next.first() else { return false };
+        if let Some(hint) = other_protocol(next) {
+            self.log(LogLine::Error(hint.to_owned()));
+        }
         if self.identity.account.is_some() || first.eq_ignore_ascii_case(&b'C') {
             return false;
         }
@@ -283,4 +286,22 @@ fn claimed_user(options: &ConnectOptions) -> String {
 /// The key that the client names; a seed, which somebody took for it, never shows.
 fn claimed_key(options: &ConnectOptions) -> String {
     if options.nkey.starts_with('S') { REDACTED.to_owned() } else { options.nkey.clone() }
+}
+
+/// Names the remedy if the first bytes of a client belong to another protocol. No operation of NATS begins like these.
+fn other_protocol(first: &[u8]) -> Option<&'static str> {
+    match first {
+        [b'G', b'E', b'T', b' ', ..] => Some(
+            "An HTTP request has reached the port for NATS clients; use the port of the websocket block for WebSocket, \
+             and http_port for monitoring",
+        ),
+        [0x16, 0x03, ..] => Some(
+            "The client has begun a TLS handshake that this port does not expect; configure tls, with handshake_first for \
+             clients that do not wait for INFO",
+        ),
+        [0x10, _, 0x00, ..] => {
+            Some("An MQTT client has reached the port for NATS clients; use the port of the mqtt block")
+        }
+        _ => None,
+    }
 }

@@ -159,6 +159,7 @@ impl ClientSession {
                 || self.identity.permissions.as_ref().is_some_and(|rules| !rules.client_may_ask_for(publish.reply)))
         {
             let reply = String::from_utf8_lossy(publish.reply).into_owned();
+            self.log(super::LogLine::Error(format!("Publish Violation - Reply {reply:?}")));
             let error = ServerError::ReplyViolation(reply);
             Self::note_refusal(trace, &error);
             self.send_error(batch, &error);
@@ -193,6 +194,9 @@ impl ClientSession {
             return Some(self.publish_uncached(batch, account, message, trace));
         }
         if self.spend_reply_permit(batch, message.subject) {
+            if verbose {
+                self.send_ok(batch);
+            }
             return Some(self.publish_uncached(batch, account, message, trace));
         }
         self.refuse_publish(batch, message.subject, trace);

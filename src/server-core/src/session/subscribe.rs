@@ -48,7 +48,11 @@ impl ClientSession {
         if let Some(max) = self.view.settings.subscription_tokens_max
             && subject::subject::tokens(subject).count() > max
         {
-            return Err(ServerError::TooManyTokens(String::from_utf8_lossy(subject).into_owned()));
+            let (subject, sid) = (String::from_utf8_lossy(subject).into_owned(), String::from_utf8_lossy(sid));
+            self.log(LogLine::Error(format!(
+                "Subscription Violation Too Many Tokens - Subject {subject:?}, SID {sid}"
+            )));
+            return Err(ServerError::TooManyTokens(subject));
         }
         if self.subscriptions_max().is_some_and(|max| (self.subscription_count() + added) as u64 > max) {
             self.log(LogLine::Error("maximum subscriptions exceeded".to_owned()));

@@ -79,7 +79,7 @@ fn answer_endpoint(reports: &Reports, base_path: &str, endpoint: Endpoint, query
             None => Answer::refused(404, NO_GROUPS_REGISTERED),
         },
         Endpoint::Ipqueuesz => Answer::json(to_wide_json(&reports.ipqueuesz(&IpqueueszOptions::from_query(query)?))),
-        Endpoint::Stacksz => Answer::ok(BodyKind::Json, crate::process_stats::threads().into_bytes()),
+        Endpoint::Stacksz => Answer::ok(BodyKind::Json, platform::describe_threads().into_bytes()),
         Endpoint::Expvarz => match reports.expvarz().to_debug_vars() {
             Ok(body) => Answer::ok(BodyKind::Variables, body),
             Err(error) => Answer::refused(500, &error.to_string()),

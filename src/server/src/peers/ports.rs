@@ -45,6 +45,11 @@ impl PeerPorts {
         self.closed.drain(..).map(open).collect()
     }
 
+    /// The address of a port, if it is configured.
+    pub(crate) fn address(&self, kind: PortKind) -> Option<SocketAddr> {
+        self.bound[kind as usize]
+    }
+
     /// The URLs of a port, for the ports file.
     pub(crate) fn urls(&self, kind: PortKind, options: &Options) -> Vec<String> {
         let scheme = if kind.tls(options).is_some() { "tls" } else { "nats" };
@@ -99,7 +104,7 @@ fn public_addresses() -> Vec<String> {
             }
     };
     let found: Vec<_> =
-        process_files::interface_addresses().into_iter().filter(is_public).map(|ip| ip.to_string()).collect();
+        platform::interface_addresses().into_iter().filter(is_public).map(|ip| ip.to_string()).collect();
     if found.is_empty() { vec![std::net::Ipv4Addr::LOCALHOST.to_string()] } else { found }
 }
 

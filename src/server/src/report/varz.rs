@@ -190,7 +190,7 @@ fn varz_limits(view: &ServerView, options: &Options) -> VarzLimits {
     let number = |number: u64| i64::try_from(number).unwrap_or(i64::MAX);
     let or_unlimited = |limit: Option<u64>| limit.map_or(-1, number);
     VarzLimits {
-        max_connections: or_unlimited(limits.connections_max),
+        max_connections: or_unlimited(Some(limits.connections_max).filter(|max| *max > 0)),
         max_subscriptions: limits.subscriptions_max.map_or(0, number),
         ping_interval: limits.liveness.ping_interval,
         ping_max: number(limits.liveness.pings_out_max),

@@ -67,8 +67,9 @@ impl<B: Backing> BlockStore<B> {
     pub fn admits(&mut self, message: NewMessage<'_>, limits: &Limits, ahead: Ahead) -> Result<()> {
         let NewMessage { subject, headers, payload } = message;
         let len = encoded_len(subject.len(), headers.len(), payload.len());
-        if len > RECORD_LEN_MAX {
-            return Err(Error::TooLarge { len, len_max: RECORD_LEN_MAX });
+        let len_max = if B::IS_VOLATILE { self.config.record_len_max } else { RECORD_LEN_MAX };
+        if len > len_max {
+            return Err(Error::TooLarge { len, len_max });
         }
         if subject.len() > usize::from(u16::MAX) || subject.is_empty() || !is_possible_subject(subject) {
             return Err(Error::BadSubject);

@@ -22,6 +22,7 @@ pub(super) fn announce_leader(context: &ApiContext, owner: &Arc<StreamOwner>) {
     let stream = Arc::clone(owner);
     context.requests.schedule(Duration::ZERO, 0, move |api, batch| {
         let Some(consumers) = stream.read_stream(batch, replicated_consumers) else { return };
+        tracing::info!("JetStream cluster new stream leader for '{} > {}'", stream.account().name(), stream.name());
         api.announce_election(&stream, None, batch);
         consumers.iter().for_each(|consumer| api.announce_election(&stream, Some(consumer), batch));
     });
@@ -32,7 +33,8 @@ pub(super) fn announce_lost_quorum(context: &ApiContext, owner: &Arc<StreamOwner
     let stream = Arc::clone(owner);
     context.requests.schedule(Duration::ZERO, 0, move |api, batch| {
         let (config, domain) = (stream.config(), api.domain());
-        let replicas = api.members(&stream, batch);
+        let (replicas, account) = (api.members(&stream, batch), stream.account().name());
+        tracing::warn!("JetStream cluster stream '{account} > {}' has NO quorum, stalled", config.name);
         api.advise_both(&stream, batch, |account| {
             let of = OfStream { account, stream: config.name.clone() };
             Event::StreamQuorumLost { of, replicas: replicas.clone(), domain: domain.clone() }

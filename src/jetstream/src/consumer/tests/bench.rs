@@ -197,7 +197,8 @@ impl Bench {
     pub(super) fn purge(&mut self, what: &Purge) {
         self.stream.store.purge(what).expect("memory");
         self.stream.commit();
-        call!(self, |consumer, upstream, context| consumer.handle_purged(upstream, context));
+        let filter = if let Purge::Matching { filter, .. } = what { filter.clone() } else { Filter::all() };
+        call!(self, |consumer, upstream, context| consumer.handle_purged(&filter, upstream, context));
     }
 
     pub(super) fn deliver(&mut self) {

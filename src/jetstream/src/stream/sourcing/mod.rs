@@ -173,7 +173,8 @@ impl Asker<'_> {
             let name = request::consumer_name(role, self, source, needs_index(config, source));
             request::delete_subject(source, &name)
         };
-        let used: BTreeSet<String> = configured(new).map(|feeding| subject(new, feeding)).collect();
+        let own = configured(new).filter(|(_, source)| source.consumer.is_none());
+        let used: BTreeSet<String> = own.map(|feeding| subject(new, feeding)).collect();
         for (role, source) in configured(old) {
             if !used.contains(&subject(old, (role, source))) {
                 self.leave_origin(role, source, old, context);
@@ -404,7 +405,9 @@ impl Stream {
             sourcing.sourcing.push(match known {
                 Some(place) => {
                     let mut upstream = before.swap_remove(place);
-                    upstream.config = source.clone();
+                    if std::mem::replace(&mut upstream.config, source.clone()).consumer != source.consumer {
+                        upstream.retry(&mut sourcing.subscription_changes, context);
+                    }
                     upstream
                 }
                 None => {

@@ -33,6 +33,15 @@ const JITTER: Duration = Duration::from_millis(100);
 const CREATION_WAIT: Duration = Duration::from_secs(30);
 /// The same for a durable consumer, which is there already.
 const RESET_WAIT: Duration = Duration::from_secs(5);
+/// The waits for the first requests in a row to another domain or account. A leafnode connection that breaks loses requests
+/// without notice, so they are repeated soon. The waits grow, because the other server may only be slow.
+const SHORT_WAITS: [Duration; 5] = [
+    Duration::from_secs(2),
+    Duration::from_secs(2),
+    Duration::from_secs(4),
+    Duration::from_secs(8),
+    Duration::from_secs(16),
+];
 /// A consumer that is silent for longer is given up; it should be heard every second.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// How often a stream whose request has reached no server checks whether that has changed.
@@ -141,6 +150,8 @@ pub(super) struct Upstream {
     requested_at: Option<Moment>,
     /// The subject of the last request if it has reached no server, and when to check that again.
     unreached: Option<(String, Moment)>,
+    /// Requests in a row that had no answer.
+    unanswered: usize,
     heard_at: Option<Moment>,
     failures: u32,
     error: Option<ApiError>,
@@ -162,6 +173,7 @@ impl Upstream {
             flow: Flow::default(),
             requested_at: None,
             unreached: None,
+            unanswered: 0,
             heard_at: None,
             failures: 0,
             error: None,
@@ -187,6 +199,7 @@ impl Upstream {
             if context.environment.is_reachable(subject.as_bytes()) {
                 self.stop(subscription_changes);
                 (self.state, self.unreached, self.failures) = (State::Resting { due_at: now, probe: None }, None, 0);
+                self.unanswered = 0;
             }
         }
         self.state_deadline() <= now
@@ -221,6 +234,9 @@ impl Upstream {
     pub(super) fn give_up(&mut self, subscription_changes: &mut SubscriptionChanges, context: &mut StreamContext<'_>) {
         let is_asking = self.is_asking();
         if is_asking {
+            self.unanswered += 1;
+        }
+        if is_asking && self.short_wait().is_none() {
             self.failures += 1;
             self.error = Some(self.setup_failed("no answer to the request for a consumer"));
         }
@@ -230,6 +246,11 @@ impl Upstream {
         {
             *probe = Some(subscription_changes.listen(durable.deliver_subject.clone()));
         }
+    }
+
+    /// How long the next answer may take, if a missing one is more likely lost than late.
+    fn short_wait(&self) -> Option<Duration> {
+        SHORT_WAITS.get(self.unanswered).copied().filter(|_| self.config.external.is_some() && self.unreached.is_none())
     }
 
     /// A durable consumer that didn't answer was heard.
@@ -333,6 +354,7 @@ impl Upstream {
         context.outputs.request(subject.as_bytes(), reply.as_bytes(), &headers, &body);
         self.unreached = (!context.environment.is_reachable(subject.as_bytes()))
             .then_some((subject, context.now.mono + REACH_CHECK));
+        let wait = self.short_wait().map_or(wait, |short| short.min(wait));
         self.state = State::Asking { answers, until: context.now.mono + wait, deliver_subject, offer };
     }
 
@@ -346,7 +368,7 @@ impl Upstream {
     ) -> Option<(Accepted, ConsumerInfo)> {
         let State::Asking { offer, .. } = &self.state else { return None };
         let offer = *offer;
-        self.unreached = None;
+        (self.unreached, self.unanswered) = (None, 0);
         let answer = match decode_response::<ConsumerCreated>(input.payload) {
             Ok(answer) => answer,
             // What isn't an answer may be somebody else's; patience decides.

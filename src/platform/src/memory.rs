@@ -1,0 +1,99 @@
+//! How much memory there is, how much this process may use, and how much it uses.
+
+use std::path::Path;
+
+/// Returns the memory of the machine; `None` if the system does not report it.
+#[must_use]
+pub fn machine_memory_bytes() -> Option<u64> {
+    // systemd's `ProcSubset=pid` hides `/proc/meminfo`.
+    #[cfg(target_os = "linux")]
+    let bytes = {
+        let info = rustix::system::sysinfo();
+        u64::try_from(u128::from(info.totalram) * u128::from(info.mem_unit.max(1))).ok()
+    };
+    #[cfg(not(target_os = "linux"))]
+    let bytes = number_from("sysctl", &["-n", "hw.memsize"]);
+    bytes.filter(|bytes| *bytes > 0)
+}
+
+/// Returns the lowest memory limit of the process's cgroup and those above it; `None` without one, and on other systems.
+#[must_use]
+pub fn cgroup_memory_bytes_max() -> Option<u64> {
+    let read = |path: &Path| std::fs::read_to_string(path).ok();
+    lowest_limit(&read(Path::new("/proc/self/cgroup"))?, read)
+}
+
+/// Returns the resident memory of this process; 0 if the system does not report it.
+#[must_use]
+pub fn resident_bytes() -> u64 {
+    let bytes = if cfg!(target_os = "linux") {
+        std::fs::read_to_string("/proc/self/status").ok().and_then(|status| kilobytes_as_bytes(&status, "VmRSS:"))
+    } else {
+        let kilobytes = number_from("ps", &["-o", "rss=", "-p", &std::process::id().to_string()]);
+        kilobytes.map(|kilobytes| kilobytes.saturating_mul(1024))
+    };
+    bytes.unwrap_or(0)
+}
+
+/// `cgroups` has lines of the form `ID:CONTROLLERS:PATH`; that of version 2 names no controllers.
+///
+/// A container may see the path that its cgroup has on the host, while that cgroup is mounted as the root. The root is above
+/// every path, so its limit is found too.
+fn lowest_limit(cgroups: &str, read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
+    let limit_of = |line: &str| {
+        let (controllers, path) = line.split_once(':')?.1.split_once(':')?;
+        let (mount, file) = if controllers.is_empty() {
+            ("/sys/fs/cgroup", "memory.max")
+        } else if controllers.split(',').any(|controller| controller == "memory") {
+            ("/sys/fs/cgroup/memory", "memory.limit_in_bytes")
+        } else {
+            return None;
+        };
+        let groups = Path::new(path.trim_start_matches('/')).ancestors();
+        groups.filter_map(|group| read(&Path::new(mount).join(group).join(file))?.trim().parse::<u64>().ok()).min()
+    };
+    cgroups.lines().filter_map(limit_of).min()
+}
+
+/// Reads a line such as `VmRSS:  1234 kB`.
+fn kilobytes_as_bytes(text: &str, label: &str) -> Option<u64> {
+    let value = text.lines().find_map(|line| line.strip_prefix(label))?;
+    Some(value.trim().strip_suffix("kB")?.trim().parse::<u64>().ok()?.saturating_mul(1024))
+}
+
+fn number_from(program: &str, arguments: &[&str]) -> Option<u64> {
+    let output = std::process::Command::new(program).args(arguments).output().ok()?;
+    String::from_utf8_lossy(&output.stdout).trim().parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn resident_memory_is_read_from_its_line() {
+        assert_eq!(kilobytes_as_bytes("Name: x\nVmRSS:\t    5720 kB\nVmData: 1 kB\n", "VmRSS:"), Some(5720 * 1024));
+        assert_eq!(kilobytes_as_bytes("VmRSS: many kB", "VmRSS:"), None);
+    }
+
+    #[test]
+    fn the_lowest_limit_of_a_cgroup_and_those_above_it_applies() {
+        let files = [
+            ("/sys/fs/cgroup/pod/memory.max", "500\n"),
+            ("/sys/fs/cgroup/pod/free/memory.max", "max\n"),
+            ("/sys/fs/cgroup/pod/small/memory.max", "100\n"),
+            ("/sys/fs/cgroup/memory/memory.limit_in_bytes", "700\n"),
+        ];
+        let read =
+            |path: &Path| files.iter().find(|(name, _)| Path::new(name) == path).map(|(_, text)| (*text).to_owned());
+        for (cgroups, limit) in [
+            ("0::/pod/free\n", Some(500)),
+            ("0::/pod/small\n", Some(100)),
+            ("0::/\n", None),
+            ("5:cpu:/pod\n4:memory:/docker/of-the-host\n0::/\n", Some(700)),
+            ("", None),
+        ] {
+            assert_eq!(lowest_limit(cgroups, read), limit, "{cgroups}");
+        }
+    }
+}
