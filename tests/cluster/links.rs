@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use support::{Client, Cluster, Implementation, Launch, Peer, ReservedPort, Server, TestAuthority, retry};
+use support::{Client, Cluster, Implementation, Launch, Peer, Proxy, ReservedPort, Server, TestAuthority, retry};
 
 use crate::conditions::{create, expect_messages, store};
 use crate::load::Finish;
@@ -110,6 +110,20 @@ fn replication_uses_the_login_and_tls_of_routes_and_is_not_listed_as_a_route() {
 }
 
 #[test]
+fn a_cluster_forms_through_a_balancer_that_leads_to_one_server_or_to_all() {
+    for count in [1, 3] {
+        let (places, balancer) = (["A", "B", "C"].map(Place::new), Place::new("balancer"));
+        let targets = places[..count].iter().map(|place| place.ports[2].address()).collect();
+        let _proxy = Proxy::balance(balancer.ports[2].address(), targets).unwrap();
+        let servers =
+            places.each_ref().map(|place| place.start(&[&place.cluster("C", &[&balancer], "", ""), JETSTREAM]));
+        servers.iter().for_each(|server| wait_for_routes(server, 8));
+        api(&servers[0], "STREAM.CREATE.S", &replicated("S"));
+        store(&servers[2], "S", 1..=3);
+    }
+}
+
+#[test]
 fn a_cluster_needs_routes() {
     for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
         let place = Place::new("A");
@@ -140,6 +154,9 @@ fn servers_without_jetstream_pass_it_on_and_a_nats_server_with_it_is_rejected() 
     for server in servers.iter().chain([&go]) {
         wait_for_log(server, "is a nats-server with JetStream, which cannot replicate");
     }
+    // Its further attempts are refused before the INFO that it would gossip. The error then names it by its ID.
+    let id = go.monitor("/varz").unwrap().json().unwrap()["server_id"].clone();
+    wait_for_log(&go, &format!("Server {id} is a nats-server with JetStream"));
     servers.iter().for_each(|server| wait_for_routes(server, 8));
     store(&servers[1], "S", 5..=6);
 }

@@ -42,6 +42,24 @@ fn the_login_decides_the_account_on_the_hub() {
 }
 
 #[test]
+fn a_reload_adds_and_removes_users_of_leafnodes() {
+    let user = |account: &str| format!("{{ user: edge{account}, password: pw, account: {account} }}");
+    let with = |users: &[String]| hub(&format!("authorization {{ users: [{}] }}", users.join(", ")));
+    run(OURS, &[()], |network, ()| {
+        let h = network.start("H", &[ACCOUNTS, &with(&[user("ONE")])]);
+        let list = ["ONE", "TWO"].map(|account| remote(&format!("edge{account}"), "H", &format!("account: {account}")));
+        let _l = network.start("L", &[ACCOUNTS, &spoke(&list)]);
+        h.await_leafnodes(1);
+        let first = h.get("/leafz")["leafs"][0]["port"].clone();
+        h.reload(&[ACCOUNTS, &with(&[user("ONE"), user("TWO")])]);
+        h.await_leafnodes(2);
+        assert!(h.connections(Kind::Leaf).iter().any(|leaf| leaf["port"] == first), "the first connection stays");
+        h.reload(&[ACCOUNTS, &with(&[user("TWO")])]);
+        eventually("accounts", ["TWO"], || column(&h.get("/leafz")["leafs"], "account"));
+    });
+}
+
+#[test]
 fn connection_types_and_account_limits_apply() {
     in_mixes(|network| {
         let accounts = "accounts { ONE { limits { max_leafnodes: 1 }, users: [

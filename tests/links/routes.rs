@@ -222,6 +222,18 @@ fn a_server_without_a_cluster_name_adopts_one() {
 }
 
 #[test]
+fn a_reload_renames_a_cluster_and_may_name_its_open_port_as_random() {
+    run(&["ours"], &[()], |network, ()| {
+        let [a, b] = network.cluster("OLD", ["A", "B"], &[]);
+        a.reload(&[&cluster("NEW", &[], "").replace("<route>", "127.0.0.1:-1")]);
+        b.reload(&[&cluster("NEW", &["A"], "")]);
+        let c = network.start("C", &[&cluster("NEW", &["A", "B"], "")]);
+        await_mesh("", &[&a, &b, &c], ROUTES_PER_PEER);
+        eventually("the name in INFO", "NEW", || a.client("").info()["cluster"].clone());
+    });
+}
+
+#[test]
 fn a_reload_adds_and_removes_a_route() {
     in_mixes(|network| {
         let a = network.start("A", &[&cluster("C", &[], "")]);

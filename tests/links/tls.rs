@@ -174,6 +174,20 @@ fn gossiped_addresses_are_verified_against_the_configured_host_name() {
 }
 
 #[test]
+fn the_host_name_for_certificates_outlasts_a_reload_to_an_address() {
+    let authority = authority("trusted");
+    let tls = Identity::new(&authority, "localhost", &authority);
+    run(OURS, &[()], |network, ()| {
+        let by_address = cluster("C", &["A"], &tls.block(""));
+        let by_name = by_address.replace("<A.route>", &format!("localhost:{}", network.address("A.route").port()));
+        let b = network.start("B", &[&by_name]);
+        b.reload(&[&by_address]);
+        let a = network.start("A", &[&cluster("C", &[], &tls.block(""))]);
+        await_mesh("", &[&a, &b], ROUTES_PER_PEER);
+    });
+}
+
+#[test]
 fn leafnodes_can_start_with_the_handshake_and_log_in_by_certificate() {
     let identity = Identity::of(&authority("trusted"));
     run(MIXES, &["", "handshake_first: true"], |network, first| {

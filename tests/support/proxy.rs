@@ -51,11 +51,20 @@ impl Proxy {
     /// # Errors
     /// [`Error::Io`] if the port is in use.
     pub fn start(own: SocketAddr, target: SocketAddr) -> Result<Self> {
+        Self::balance(own, vec![target])
+    }
+
+    /// Listens on the address `own` and forwards to each of `targets` in turn.
+    ///
+    /// # Errors
+    /// [`Error::Io`] if the port is in use.
+    pub fn balance(own: SocketAddr, targets: Vec<SocketAddr>) -> Result<Self> {
         let listener = TcpListener::bind(own).map_err(Error::io("listening as a proxy"))?;
         let (state, copy) = (Arc::new(State::default()), listener.try_clone());
         let proxy = Self { listener: copy.map_err(Error::io("listening as a proxy"))?, state: Arc::clone(&state) };
         thread::spawn(move || {
-            while let Ok((socket, _)) = listener.accept() {
+            for (socket, target) in listener.incoming().map_while(std::io::Result::ok).zip(targets.into_iter().cycle())
+            {
                 state.accepted.fetch_add(1, SeqCst);
                 state.forward(Arc::new(socket), target);
             }

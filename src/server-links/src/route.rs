@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use account::{AccountName, PeerRules};
+use clock::Moment;
 use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
 use server_core::{AccountCounters, Batch, LogLine, OriginSupport, Peer, PeerKind, PeerTraits, Ping, name_hash};
 
@@ -16,6 +17,14 @@ use crate::wire::{Failure, Handled, Wire, is_word};
 
 /// The first protocol with accounts.
 const PROTOCOL_MIN: i64 = 2;
+
+/// The key under which [`crate::Peering`] remembers that a nats-server was refused; followed by its ID, which one.
+///
+/// A nats-server takes a route as established when it reads the INFO of the port, and gossips it. Each server that hears this
+/// begins another series of attempts, without pauses and without end, so a refusal after the INFO causes ever more of them.
+/// Therefore the INFO waits for the CONNECT once a server was refused. That server then gets none, and the refusal after a pause.
+const REFUSED: &str = "refused nats-server ";
+const REFUSAL_PAUSE: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Default)]
 pub(crate) struct Route {
@@ -31,6 +40,8 @@ pub(crate) struct Route {
     sent_rules: (PeerRules, PeerRules),
     /// The size of this server's pool when the connection was opened.
     pool_size: i64,
+    /// The INFO of an accepted connection, while it waits for the CONNECT; see [`REFUSED`].
+    greeting: Option<Vec<u8>>,
 }
 
 impl Route {
@@ -39,12 +50,26 @@ impl Route {
         self.sent_rules = (wire.settings.imports.clone(), wire.settings.exports.clone());
         self.pool_size = info.route_pool_size;
         if wire.dial.is_none() {
-            return wire.send(batch, &PeerInfo { nonce: wire.nonce.clone(), ..info }.line());
+            let line = PeerInfo { nonce: wire.nonce.clone(), ..info }.line();
+            if wire.peering.has_problem(REFUSED, batch.now.mono) {
+                self.greeting = Some(line);
+                return;
+            }
+            return wire.send(batch, &line);
         }
         send_connect(wire, batch);
     }
 
-    pub(crate) fn handle_connect(wire: &mut Wire, connect: &PeerConnect) -> Handled {
+    pub(crate) fn handle_connect(&mut self, wire: &mut Wire, batch: &mut Batch, connect: &PeerConnect) -> Handled {
+        if let Some(line) = self.greeting.take() {
+            if wire.peering.has_problem(&format!("{REFUSED}{}", connect.name), batch.now.mono) {
+                let sent = cannot_replicate(wire, &connect.name);
+                let failure = Failure { sent, ..Failure::quiet(ClosedReason::ProtocolViolation) };
+                wire.delayed_failure = Some((batch.now.mono + REFUSAL_PAUSE, failure));
+                return Ok(());
+            }
+            wire.send(batch, &line);
+        }
         if !connect.lang.is_empty() {
             return Err(Failure::sent(ClosedReason::WrongPort, ServerError::WrongPort("route")));
         }
@@ -66,7 +91,10 @@ impl Route {
         if self.slot.is_some() {
             return self.handle_later_info(wire, batch, info);
         }
-        check_peer(wire, &info)?;
+        if wire.delayed_failure.is_some() {
+            return Ok(());
+        }
+        check_peer(wire, &info, batch.now.mono)?;
         let mode = wire.settings.options.cluster.compression.clone();
         if wire.negotiate(batch, &mode, &info.compression, &wire.own_info())? {
             return Ok(());
@@ -225,11 +253,10 @@ pub(crate) fn send_connect(wire: &Wire, batch: &mut Batch) {
 }
 
 /// Checks that an INFO of the handshake comes from another server of this cluster.
-fn check_peer(wire: &mut Wire, info: &PeerInfo) -> Handled {
+fn check_peer(wire: &mut Wire, info: &PeerInfo, now: Moment) -> Handled {
     wire.check_port(info)?;
     if let Some(dial) = &wire.dial {
-        wire.peering
-            .change(|topology| topology.identify(dial.target, &info.server_id, wire.connection.remote.address()));
+        wire.peering.change(|topology| topology.identify(dial.target, info, wire.connection.remote.address()));
     }
     if info.server_id == wire.settings.server_id() {
         return Err(Failure::quiet(ClosedReason::DuplicateRoute).retry_after(Duration::ZERO));
@@ -244,7 +271,7 @@ fn check_peer(wire: &mut Wire, info: &PeerInfo) -> Handled {
         return Err(Failure::violation("The INFO of a route has no server_id"));
     }
     wire.check_name(info)?;
-    check_jetstream(wire, info)?;
+    check_jetstream(wire, info, now)?;
     if info.cluster.is_empty() {
         return Ok(());
     }
@@ -259,15 +286,17 @@ fn check_peer(wire: &mut Wire, info: &PeerInfo) -> Handled {
 }
 
 /// Checks that two servers with JetStream can share it. Otherwise both would respond to its requests.
-fn check_jetstream(wire: &Wire, info: &PeerInfo) -> Handled {
+fn check_jetstream(wire: &Wire, info: &PeerInfo, now: Moment) -> Handled {
     let (own, name) = (&wire.port().info, &info.server_name);
+    let refused = format!("{REFUSED}{}", info.server_id);
     let text = if own.frames == 0 || !info.jetstream {
+        wire.peering.forget_problem(&refused);
         return Ok(());
     } else if info.frames == 0 {
-        format!(
-            "Server {name:?} is a nats-server with JetStream, which cannot replicate with the nats-rs server {:?}; disable JetStream on one kind of server, or move all servers with 'nats-rs store adopt --cluster'",
-            own.server_name
-        )
+        for problem in [REFUSED, &refused] {
+            wire.peering.is_new_problem(problem, now);
+        }
+        cannot_replicate(wire, name)
     } else if info.domain != own.domain {
         format!(
             "Server {name:?} has the JetStream domain {:?}, and {:?} has {:?}; give all servers of the cluster the same domain",
@@ -279,6 +308,13 @@ fn check_jetstream(wire: &Wire, info: &PeerInfo) -> Handled {
         return Ok(());
     };
     Err(Failure { sent: text.clone(), ..Failure::logged(ClosedReason::ProtocolViolation, text) })
+}
+
+fn cannot_replicate(wire: &Wire, server: &str) -> String {
+    format!(
+        "Server {server:?} is a nats-server with JetStream, which cannot replicate with the nats-rs server {:?}; disable JetStream on one kind of server, or move all servers with 'nats-rs store adopt --cluster'",
+        wire.port().info.server_name
+    )
 }
 
 fn compare_name(wire: &mut Wire, name: &str, is_dynamic: bool) -> NameVerdict {

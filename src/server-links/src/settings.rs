@@ -112,6 +112,8 @@ pub struct OwnAddresses {
     pub websocket: Vec<String>,
     /// The listeners for other servers, in the order of [`PortKind::ALL`].
     pub listeners: [Option<Listener>; 3],
+    /// The addresses on which this server itself listens for routes.
+    pub routes: Vec<std::net::SocketAddr>,
 }
 
 /// Options for other servers that can't be used.

@@ -145,6 +145,8 @@ pub(crate) struct Wire {
     pub(crate) compression: Negotiation,
     pub(crate) timers: Timers,
     pub(crate) probation: Probation,
+    /// A failure that ends the connection at a later time, unless it is withdrawn before.
+    pub(crate) delayed_failure: Option<(Moment, Failure)>,
     /// Set once the handshake has come far enough for traffic.
     pub(crate) exchange: Option<Exchange>,
     /// Whether both servers have accepted the connection.

@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use account::{AccountLimits, AccountName, Grant, PermissionError, PermissionsConfig, ReplyPermits, SubjectPermission};
+use clock::Moment;
 use options::{Compression, RemoteLeafOptions};
 use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
 use server_core::{
@@ -29,6 +30,8 @@ use rules::LeafRules;
 /// The delay after an error that only a changed configuration ends.
 const MISCONFIGURED_DELAY: Duration = Duration::from_secs(30);
 const VERSION_DELAY: Duration = Duration::from_secs(5);
+/// How long a connection that is part of a loop waits at most for a newer one to end.
+const LOOP_GRACE_MAX: Duration = Duration::from_secs(2);
 const LOOP_ERROR: &str = "Loop detected";
 const SAME_CLUSTER_ERROR: &str = "remote leafnode has same cluster name";
 const VERSION_ERROR: &str = "connection rejected since minimum version required is";
@@ -47,6 +50,7 @@ pub(crate) struct Leafnode {
     uses_hub_jetstream: bool,
     interest: Option<LeafInterest>,
     limits: AccountLimits,
+    established_at: Moment,
 }
 
 impl Leafnode {
@@ -293,6 +297,7 @@ impl Leafnode {
         self.interest = Some(LeafInterest::new(&peer, Arc::clone(&account)));
         wire.exchange = Some(Exchange::new(peer, Some(Arc::clone(&account)), Default::default()));
         account.loop_subject();
+        self.established_at = batch.now.mono;
         self.refresh(wire, batch)?;
         wire.confirm(batch.now.mono, &self.info, logged);
         wire.outputs.push_back(SessionOutput::Authenticated);
@@ -378,12 +383,15 @@ impl Leafnode {
         else {
             return Ok(());
         };
-        if weight > 0 && key.subject == account.loop_subject() {
-            let text = format!(
-                "{LOOP_ERROR} for leafnode account={:?}. Delaying attempt to reconnect for 30s",
-                account.name.as_str()
-            );
-            return Err(Failure::sent(ClosedReason::ProtocolViolation, text).retry_after(MISCONFIGURED_DELAY));
+        // The subject returns on every connection of a loop, also on those that were healthy before another one closed it. Each
+        // connection waits for as long as it has existed, so the newest one ends first, and the subject is withdrawn on the others.
+        if key.subject == account.loop_subject() {
+            let (name, now) = (account.name.as_str(), batch.now.mono);
+            let text = format!("{LOOP_ERROR} for leafnode account={name:?}. Delaying attempt to reconnect for 30s");
+            let failure = Failure::sent(ClosedReason::ProtocolViolation, text).retry_after(MISCONFIGURED_DELAY);
+            let at = now + now.since(self.established_at).min(LOOP_GRACE_MAX);
+            wire.delayed_failure = (weight > 0).then(|| wire.delayed_failure.take().unwrap_or((at, failure)));
+            return Ok(());
         }
         // Wider interest and that of MQTT sessions is accepted, since each message is checked.
         if weight > 0

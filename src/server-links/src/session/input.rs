@@ -243,11 +243,12 @@ impl PeerSession {
                 {
                     return Err(failure);
                 }
-                let logged = format!(
-                    "Error from the other server on the {} connection: {}",
-                    wire.kind.name(),
-                    with_remedy(&text)
-                );
+                let kind = match wire.kind {
+                    PortKind::Route => "Route",
+                    PortKind::Gateway => "Gateway",
+                    PortKind::Leafnode => "Leafnode",
+                };
+                let logged = format!("{kind} Error from the other server: {}", with_remedy(&text));
                 let duplicate = ClosedReason::DuplicateRemoteLeafnodeConnection;
                 if text.contains(duplicate.text()) {
                     return Err(Failure::logged(duplicate, logged));

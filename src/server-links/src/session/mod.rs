@@ -127,6 +127,7 @@ impl PeerSession {
             compression: Negotiation { compressor, ..Negotiation::default() },
             timers: Timers::default(),
             probation: Probation::default(),
+            delayed_failure: None,
             exchange: None,
             is_confirmed: false,
             is_paused: false,
@@ -318,7 +319,7 @@ impl PeerSession {
         wire.connection.update_details(|details| details.jwt_user.clone_from(&grant.jwt_user));
         let (grant, Some(connect)) = (self.login.grant.insert(grant), &self.login.connect) else { return Ok(()) };
         match &mut self.role {
-            Role::Route(_) => Route::handle_connect(wire, connect),
+            Role::Route(route) => route.handle_connect(wire, batch, connect),
             Role::Gateway(gateway) => gateway.handle_connect(wire, connect),
             Role::Leafnode(leafnode) => leafnode.handle_connect(wire, batch, connect, grant),
             Role::ReplicationLink(_) => Ok(()),
@@ -421,7 +422,11 @@ impl PeerSession {
             if let Role::ReplicationLink(replication) = &self.role { replication.next_deadline() } else { None };
         [self.wire.timers.handshake_until, self.wire.timers.ping_at, announce_at, self.login.expires_at]
             .into_iter()
-            .chain([self.wire.probation.next_deadline(), replication])
+            .chain([
+                self.wire.probation.next_deadline(),
+                replication,
+                self.wire.delayed_failure.as_ref().map(|(at, _)| *at),
+            ])
             .flatten()
             .min()
             .filter(|_| self.failure.is_none())
@@ -432,6 +437,9 @@ impl PeerSession {
         let now = batch.now.mono;
         if let Some(line) = self.wire.probation.handle_deadline(&self.wire.peering, now) {
             self.wire.log(line);
+        }
+        if let Some((_, failure)) = self.wire.delayed_failure.take_if(|(at, _)| *at <= now) {
+            return self.fail(batch, failure);
         }
         if self.login.expires_at.is_some_and(|at| at <= now) {
             self.refresh(batch);

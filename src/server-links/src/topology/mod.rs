@@ -31,6 +31,8 @@ use target::{Goal, Target, TargetId};
 /// The delay before a route or gateway is solicited again, and its limit with `connect_backoff`.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(30);
+/// Times the square of the failures in a row, the delay after a balancer has chosen the wrong server.
+const BALANCER_DELAY: Duration = Duration::from_millis(20);
 /// Added by chance, so that two servers do not collide again.
 const JITTER_MILLIS: u64 = 100;
 /// Handshakes with a gossiped server that may fail beyond `connect_retries`; they do when both sides connect at once.
@@ -70,6 +72,8 @@ pub(crate) struct Topology {
     is_lame_duck: bool,
     is_stopped: bool,
     has_had_routes: bool,
+    /// The last host name that `routes` has had. Certificates may name it instead of the address that is dialled.
+    route_host: Option<String>,
     targets: BTreeMap<TargetId, Target>,
     next_target: TargetId,
     /// The servers of this cluster, by ID.
@@ -93,6 +97,7 @@ impl Topology {
             is_lame_duck: false,
             is_stopped: false,
             has_had_routes: false,
+            route_host: None,
             targets: BTreeMap::new(),
             next_target: TargetId::default(),
             servers: BTreeMap::new(),
@@ -110,7 +115,13 @@ impl Topology {
     pub(crate) fn configure(&mut self, settings: Arc<PeerSettings>) {
         let old = std::mem::replace(&mut self.settings, settings);
         if let Some(name) = configured_cluster_name(&self.settings.options) {
-            name.clone_into(&mut self.cluster);
+            self.is_name_dynamic = false;
+            // Routes stay open, so that the servers of a cluster can be renamed one after the other.
+            if std::mem::replace(&mut self.cluster, name.to_owned()) != self.cluster {
+                self.reconnect_remotes();
+                let accepted = self.accepted_leafnodes.keys();
+                self.effects.extend(accepted.map(|id| (*id, Effect::Close(ClosedReason::ClusterNameConflict))));
+            }
         }
         self.configure_routes(&old);
         self.configure_gateways();
@@ -273,6 +284,12 @@ impl Topology {
                 )
             }
         };
+        // A balancer may never lead to the server that is wanted, so immediate attempts become rarer.
+        let is_balanced = matches!(&target.goal, Goal::Route(route) if route.is_balanced);
+        let attempts = u32::try_from(target.failures.saturating_pow(2)).unwrap_or(u32::MAX);
+        let least =
+            if is_balanced { BALANCER_DELAY.saturating_mul(attempts).min(RETRY_DELAY_MAX) } else { Duration::ZERO };
+        let delay = delay.map(|delay| delay.max(least));
         let backoff = (RETRY_DELAY * (1 << target.failures.min(5))).min(RETRY_DELAY_MAX);
         target.due = now
             + delay.unwrap_or(if has_backoff { backoff } else { usual })

@@ -17,6 +17,9 @@ use crate::settings::PortKind;
 /// The delay before a connection is solicited again, and the head start of the server with the lower ID.
 pub(super) const REPLICATION_RETRY_DELAY: Duration = Duration::from_millis(250);
 
+/// How often a balancer must have led back to this server before a first start stops waiting for it.
+const BALANCER_ATTEMPTS: u64 = 5;
+
 /// One connection for frames that this server solicits.
 #[derive(Debug)]
 pub(super) struct ReplicationLinkGoal {
@@ -165,7 +168,11 @@ impl Topology {
             return Some(dial.or_login(&options.gateway.auth));
         }
         let cluster = &options.cluster;
-        let route = self.route_targets().find(|(_, route)| route.server_id == goal.server_id);
+        // A balancer leads to the right server only by chance, so it takes turns with the address of that server.
+        let may_balance = target.failures % 2 == 1;
+        let route = self
+            .route_targets()
+            .find(|(_, route)| route.leads_to(&goal.server_id) && (may_balance || !route.is_balanced));
         let source = route.map_or(target, |(source, _)| source);
         let dial = source.dial(id, purpose, cluster.tls.as_ref(), &cluster.routes)?;
         let dial = if source.is_configured() { dial } else { dial.or_login(&cluster.auth) };
@@ -177,6 +184,17 @@ impl Topology {
         let is_related = self.shares_jetstream(info) && info.server_id != self.settings.server_id();
         let Some(Target { goal: Goal::ReplicationLink(goal), .. }) = self.targets.get(&id) else { return false };
         let is_expected = is_related && goal.server_id == info.server_id;
+        // Another server behind the URL of a route shows that it is a balancer, and not that the wanted server is gone.
+        let wanted = self.servers.get(&goal.server_id).filter(|_| goal.gateway.is_none());
+        if wanted.is_some_and(|wanted| wanted.info.server_name != info.server_name) {
+            let server_id = goal.server_id.clone();
+            for target in self.targets.values_mut().filter(|target| target.is_configured()) {
+                if let Goal::Route(route) = &mut target.goal {
+                    route.is_balanced |= route.server_id == server_id;
+                }
+            }
+            return false;
+        }
         if !is_expected {
             self.replication.note_failure(goal);
         }
@@ -275,7 +293,9 @@ impl Topology {
     pub(crate) fn take_replication_events(&mut self) -> (Vec<String>, Neighbours) {
         let mut neighbours = Neighbours::default();
         for (target, route) in self.route_targets().filter(|(target, _)| target.is_configured()) {
-            if route.server_id.is_empty() && !route.own_addresses.is_empty() {
+            let leads_back =
+                !route.own_addresses.is_empty() || route.is_balanced && target.failures >= BALANCER_ATTEMPTS;
+            if route.server_id.is_empty() && leads_back {
                 continue;
             }
             let is_unrelated = self.servers.get(&route.server_id).is_some_and(|it| !self.shares_jetstream(&it.info));

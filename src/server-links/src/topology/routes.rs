@@ -60,15 +60,20 @@ impl Topology {
     pub(super) fn configure_routes(&mut self, old: &PeerSettings) {
         let new = Arc::clone(&self.settings);
         let urls = if new.options.cluster.listen.port.is_some() { &new.options.cluster.routes[..] } else { &[] };
+        if let Some(named) = urls.iter().find(|url| !is_address(url)) {
+            self.route_host = Some(named.host.clone());
+        }
         let is_removed = |target: &Target| {
             matches!(target.goal, Goal::Route(_)) && target.configured.iter().any(|url| !urls.contains(url))
         };
         for target in self.remove_targets(ClosedReason::RouteRemoved, is_removed) {
-            if let Goal::Route(route) = target.goal
-                && !self.is_configured_server(&route.server_id)
-            {
-                self.close_routes(ClosedReason::RouteRemoved, |id, _| id == route.server_id);
-                self.replication.dismiss(route.server_id);
+            if let Goal::Route(route) = target.goal {
+                for server_id in route.earlier_servers.into_iter().chain([route.server_id]) {
+                    if !self.is_configured_server(&server_id) {
+                        self.close_routes(ClosedReason::RouteRemoved, |id, _| id == server_id);
+                        self.replication.dismiss(server_id);
+                    }
+                }
             }
         }
         for url in urls {
@@ -105,7 +110,9 @@ impl Topology {
             return None;
         }
         let server = self.servers.get(&route.server_id);
-        let missing = server.map_or_else(|| vec![Slot::Only], |server| self.missing_slots(server));
+        let mut missing = server.map_or_else(|| vec![Slot::Only], |server| self.missing_slots(server));
+        let earlier = route.earlier_servers.iter().filter_map(|id| self.servers.get(id));
+        missing.extend(earlier.flat_map(|server| self.missing_slots(server)));
         // After a failure another slot has its turn, so that a rejected account does not keep the others out.
         let account = match &missing[usize::try_from(target.failures).unwrap_or_default().checked_rem(missing.len())?] {
             Slot::Pinned(account) => account.clone(),
@@ -119,7 +126,8 @@ impl Topology {
             &cluster.routes,
         )?;
         let dial = if target.is_configured() { dial } else { dial.or_login(&cluster.auth) };
-        Some(Dial { address: server.and(route.address), own_addresses: route.own_addresses.clone(), ..dial })
+        let tls_name = dial.tls_name.clone().or_else(|| self.route_host.clone().filter(|_| is_address(&dial.url)));
+        Some(Dial { tls_name, address: server.and(route.address), own_addresses: route.own_addresses.clone(), ..dial })
     }
 
     /// The size of the pool with a server; `None` if one of the two has no pool.
@@ -182,24 +190,42 @@ impl Topology {
         (self.cluster, self.is_name_dynamic) = (name.to_owned(), is_dynamic);
         // All of these know the old name.
         self.close_routes(ClosedReason::ClusterNameConflict, |_, _| true);
-        let remotes = self
-            .targets
-            .values()
-            .filter(|target| matches!(target.goal, Goal::Leafnode(_)))
-            .filter_map(|target| target.connection);
-        self.effects.extend(remotes.map(|connection| (connection, Effect::Close(ClosedReason::ClusterNameConflict))));
+        self.reconnect_remotes();
         NameVerdict::Adopted
     }
 
+    /// Closes the leafnode connections that this server has opened, because their hubs know its old cluster name.
+    pub(super) fn reconnect_remotes(&mut self) {
+        let remotes = self.targets.values().filter(|target| matches!(target.goal, Goal::Leafnode(_)));
+        let connections = remotes.filter_map(|target| target.connection);
+        self.effects
+            .extend(connections.map(|connection| (connection, Effect::Close(ClosedReason::ClusterNameConflict))));
+    }
+
     /// Notes which server a dial has reached.
-    pub(crate) fn identify(&mut self, id: TargetId, server_id: &str, address: SocketAddr) {
+    pub(crate) fn identify(&mut self, id: TargetId, info: &PeerInfo, address: SocketAddr) {
+        let server_id = info.server_id.as_str();
         let Some(Target { goal: Goal::Route(route), configured, .. }) = self.targets.get_mut(&id) else { return };
         if server_id == self.settings.server_id() {
-            route.own_addresses.push(address);
+            // Any other address may lead to another server next time.
+            let is_local = address.ip().is_unspecified() || address.ip().is_loopback();
+            let is_own = |own: &SocketAddr| *own == address || is_local && own.port() == address.port();
+            if self.settings.addresses.routes.iter().any(is_own) {
+                route.own_addresses.push(address);
+            } else {
+                route.is_balanced = true;
+            }
             return;
         }
-        (route.server_id, route.address) = (server_id.to_owned(), Some(address));
-        if !configured.is_empty() {
+        let earlier = std::mem::replace(&mut route.server_id, server_id.to_owned());
+        let is_same_address = route.address.replace(address) == Some(address);
+        // A server that has restarted has a new ID too, while its old routes may still seem open.
+        if is_same_address && self.servers.get(&earlier).is_some_and(|it| it.info.server_name != info.server_name) {
+            route.is_balanced = true;
+            route.earlier_servers.insert(earlier);
+        }
+        route.earlier_servers.retain(|id| self.servers.contains_key(id));
+        if !configured.is_empty() && !route.is_balanced {
             self.targets.retain(|_, target| {
                 target.is_configured() || !matches!(&target.goal, Goal::Route(route) if route.server_id == server_id)
             });
@@ -222,6 +248,8 @@ impl Topology {
         if let Some(server) = self.servers.get_mut(&info.server_id) {
             server.info.route_pool_size = info.route_pool_size;
         }
+        let chosen = dial.and_then(|dial| self.account_behind_balancer(dial, &info.server_id, account));
+        let account = chosen.as_ref().unwrap_or(account);
         let slot = self.choose_slot(info, account, dial.is_some())?;
         let is_new = !self.servers.contains_key(&info.server_id);
         let server = self.servers.entry(info.server_id.clone()).or_insert_with(|| Server {
@@ -264,6 +292,17 @@ impl Topology {
             );
         }
         Ok(slot)
+    }
+
+    /// The account to use instead of `wanted`, if a balancer has chosen a server that lacks another route.
+    fn account_behind_balancer(&self, dial: &Dial, server_id: &str, wanted: &str) -> Option<String> {
+        self.targets
+            .get(&dial.target)
+            .filter(|target| matches!(&target.goal, Goal::Route(route) if route.is_balanced))?;
+        let Some(server) = self.servers.get(server_id) else { return Some(String::new()) };
+        let account = |slot| if let Slot::Pinned(account) = slot { account } else { String::new() };
+        let missing: Vec<String> = self.missing_slots(server).into_iter().map(account).collect();
+        missing.first().filter(|_| missing.iter().all(|account| account != wanted)).cloned()
     }
 
     fn choose_slot(&self, info: &PeerInfo, account: &str, is_solicited: bool) -> Result<Slot, RouteRefusal> {
@@ -322,6 +361,9 @@ impl Topology {
         for target in self.targets.values_mut() {
             let has_url = target.urls().any(|known| is_same_port(known, &url));
             let Goal::Route(route) = &target.goal else { continue };
+            if route.is_balanced && !has_url {
+                continue;
+            }
             // A server that has crashed and come back has a new ID, while its old routes may still seem open.
             if route.server_id == info.server_id
                 || has_url && !self.servers.contains_key(&route.server_id) && route.own_addresses.is_empty()
@@ -356,7 +398,7 @@ impl Topology {
         }
         for target in self.targets.values_mut().filter(|target| !target.is_busy && target.due <= now) {
             if let Goal::Route(route) = &mut target.goal
-                && route.server_id == id
+                && route.leads_to(&id)
             {
                 // The other servers may have lost it as well.
                 route.gossip_mode = GOSSIP_BY_BOTH;
@@ -386,6 +428,10 @@ impl Topology {
 
     /// Sends gateways and leafnodes the ports of this cluster, which have changed.
     fn send_own_urls(&mut self) {
+        // A server that stops closes its routes. The other servers are still there, and its leafnodes need them next.
+        if self.is_stopped {
+            return;
+        }
         self.send(self.inbound_gateways.clone(), &self.info(PortKind::Gateway));
         let leafnodes: Vec<_> = self.accepted_leafnodes.keys().copied().collect();
         self.send(leafnodes, &self.info(PortKind::Leafnode));

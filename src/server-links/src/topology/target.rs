@@ -108,6 +108,17 @@ pub(super) struct RouteGoal {
     pub(super) address: Option<SocketAddr>,
     pub(super) own_addresses: Vec<SocketAddr>,
     pub(super) gossip_mode: u8,
+    /// Whether one address has led to several servers, or to this one through a detour.
+    pub(super) is_balanced: bool,
+    /// The other servers that a balancer has led to. They do not complete their pools with this server themselves.
+    pub(super) earlier_servers: BTreeSet<String>,
+}
+
+impl RouteGoal {
+    /// Whether the URL has led to this server last, or has done so as a balancer.
+    pub(super) fn leads_to(&self, server_id: &str) -> bool {
+        self.server_id == server_id || self.earlier_servers.contains(server_id)
+    }
 }
 
 #[derive(Debug)]

@@ -5,7 +5,7 @@ mod network;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use network::Network;
+use network::{BALANCER, Network};
 
 const HEALING: Duration = Duration::from_secs(5);
 
@@ -237,6 +237,62 @@ fn connections_that_keep_failing_are_logged_again_when_one_lasts() {
     network.servers[2].peering.stop();
     network.run(Duration::from_secs(15));
     assert_eq!(created(&network), before + 2, "the hub and the remaining leafnode log their connection");
+}
+
+#[test]
+fn a_balancer_leads_to_complete_pools_also_if_it_first_leads_back() {
+    for seed in seeds() {
+        let mut network = Network::new(seed);
+        for number in 0..3 {
+            network.balanced = vec![number];
+            network
+                .start(&format!("cluster {{ name: A, port: 1{number}, routes: [\"nats://127.0.0.1:{BALANCER}\"] }}"));
+            network.run(Duration::from_millis(200));
+        }
+        network.balanced = vec![0, 1, 2];
+        network.run(Duration::from_secs(20));
+        let routes: Vec<_> = network.servers.iter().map(|server| server.peering.records().len()).collect();
+        assert_eq!(routes, [8; 3], "seed {seed}");
+        let connections = network.transcripts.len();
+        network.run(Duration::from_secs(40));
+        assert_eq!(network.transcripts.len(), connections, "the attempts continue, seed {seed}");
+    }
+}
+
+#[test]
+fn the_leafnodes_of_a_hub_that_stops_move_to_the_servers_that_it_has_named() {
+    for seed in seeds() {
+        let mut network = Network::new(seed);
+        for number in 0..2 {
+            let routes = "routes: [\"nats://127.0.0.1:10\"]";
+            network
+                .start(&format!("cluster {{ name: H, port: 1{number}, {routes} }}, leafnodes {{ port: 3{number} }}"));
+        }
+        network.run(HEALING);
+        network.start("leafnodes { remotes: [{ url: \"nats://127.0.0.1:30\" }] }");
+        network.run(HEALING);
+        network.stop(0);
+        network.run(HEALING);
+        assert_eq!(network.servers[2].peering.records().len(), 1, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_newcomer_that_forms_a_loop_leaves_the_older_connection_open() {
+    let remote = |port: u16| format!("{{ url: \"nats://127.0.0.1:{port}\" }}");
+    for seed in seeds() {
+        let mut network = Network::new(seed);
+        network.start("leafnodes { port: 30 }");
+        network.start(&format!("leafnodes {{ port: 31, remotes: [{}] }}", remote(30)));
+        network.run(Duration::from_millis(300));
+        let older = network.servers[0].peering.records()[0].peer.connection.id;
+        network.start(&format!("leafnodes {{ remotes: [{}, {}] }}", remote(30), remote(31)));
+        // The newcomer tries again after 30 s.
+        network.run(Duration::from_secs(70));
+        assert!(network.log.iter().any(|line| line.starts_with("Loop detected")), "seed {seed}");
+        assert!(network.servers[0].peering.records().iter().any(|it| it.peer.connection.id == older), "seed {seed}");
+        assert!(network.servers[2].peering.records().len() < 2, "seed {seed}");
+    }
 }
 
 /// The thread of the connection serves its other connections between two turns.

@@ -17,6 +17,9 @@ use server_links::{Compressor, Dial, Listener, OwnAddresses, PeerSession, PeerSe
 
 const TICK: Duration = Duration::from_millis(50);
 
+/// The port of a balancer.
+pub(crate) const BALANCER: u16 = 99;
+
 /// Everything that a connection has written.
 #[derive(Clone, Default)]
 pub(crate) struct Pipe(pub(crate) Arc<Mutex<Vec<u8>>>);
@@ -56,10 +59,13 @@ pub(crate) struct Network {
     pub(crate) transcripts: Vec<Pipe>,
     /// Whether connections are refused.
     pub(crate) is_down: bool,
+    /// The servers to which the route port [`BALANCER`] passes connections, in turn.
+    pub(crate) balanced: Vec<usize>,
     /// The server and the time of each attempt that was refused.
     pub(crate) refused: Vec<(usize, Moment)>,
     /// What the sessions have logged above the debug level.
     pub(crate) log: Vec<String>,
+    stopped: Vec<usize>,
     connections: Vec<[End; 2]>,
     batch: Batch,
     now: Now,
@@ -73,8 +79,10 @@ impl Network {
             rng: Rng::seeded(seed),
             transcripts: Vec::new(),
             is_down: false,
+            balanced: Vec::new(),
             refused: Vec::new(),
             log: Vec::new(),
+            stopped: Vec::new(),
             connections: Vec::new(),
             batch,
             now: Now::default(),
@@ -95,8 +103,11 @@ impl Network {
             let port = kind.listen(&options).port?.to_bind();
             Some(Listener { host: "127.0.0.1".to_owned(), port, bound_port: port, url: format!("127.0.0.1:{port}") })
         });
-        let settings = PeerSettings::new(&options, &view, OwnAddresses { listeners, ..OwnAddresses::default() })
-            .expect("the settings are valid");
+        let routes =
+            options.cluster.listen.port.iter().map(|port| (Ipv4Addr::LOCALHOST, port.to_bind()).into()).collect();
+        let settings =
+            PeerSettings::new(&options, &view, OwnAddresses { listeners, routes, ..OwnAddresses::default() })
+                .expect("the settings are valid");
         let peering = Arc::new(Peering::new(settings, directory, Rng::seeded(self.rng.next_u64()), || {}));
         let (published, to_client) = (Arc::new(Published::new(view)), Pipe::default());
         let connection = connection(0, ConnectionKind::Client, 1, Box::new(to_client.clone()));
@@ -134,6 +145,12 @@ impl Network {
     pub(crate) fn break_all(&mut self) {
         self.is_down = true;
         self.connections.iter_mut().flatten().for_each(|end| close(end, &mut self.batch));
+    }
+
+    /// Stops a server. Its oldest connections close first, and its ports refuse new ones.
+    pub(crate) fn stop(&mut self, server: usize) {
+        self.stopped.push(server);
+        self.servers[server].peering.stop();
     }
 
     /// Lets time pass, and delivers everything at each tick.
@@ -202,8 +219,13 @@ impl Network {
 
     fn connect(&mut self, from: usize, dial: Dial) {
         let (kind, port) = (dial.kind(), dial.url.port.unwrap_or_default());
-        let listening = self.servers.iter().position(|server| server.peering.settings().bound_port(kind) == port);
-        let Some(to) = listening.filter(|_| !self.is_down) else {
+        let listening = if port == BALANCER {
+            self.balanced.rotate_left(1);
+            self.balanced.first().copied()
+        } else {
+            self.servers.iter().position(|server| server.peering.settings().bound_port(kind) == port)
+        };
+        let Some(to) = listening.filter(|to| !self.is_down && !self.stopped.contains(to)) else {
             self.refused.push((from, self.now.mono));
             self.servers[from].peering.dial_failed(&dial, "refused", self.now.mono);
             return;

@@ -75,7 +75,8 @@ impl PeerPorts {
         };
         let clients = urls(ClientPort::Standard, &options.server.client_advertise);
         let websocket = urls(ClientPort::Websocket, &options.websocket.advertise);
-        OwnAddresses { clients, websocket, listeners }
+        let routes = self.address(PortKind::Route).map(process_files::addresses_of).unwrap_or_default();
+        OwnAddresses { clients, websocket, listeners, routes }
     }
 }
 
