@@ -93,6 +93,9 @@ def run(program, variables):
     program.failed = [] if is_success else names if failed and len(names) == failed else [None]
     verdict = "ok" if is_success else "FAILED"
     print(f"{verdict:6} {program!s:40} {program.passed:4} passed in {time.monotonic() - started:5.1f} s", flush=True)
+    if not is_success:
+        # The messages of the failures come before the logs of their servers.
+        print(f"\n== {program}\n{program.output[program.output.find(chr(10) + 'failures:') + 1:][:40000]}", flush=True)
 
 
 def main():
@@ -104,10 +107,6 @@ def main():
     programs.sort(key=lambda program: not program.is_integration and program.name != "store")
     with concurrent.futures.ThreadPoolExecutor(2) as runners:
         list(runners.map(lambda program: run(program, variables), programs))
-    failed = [program for program in programs if program.failed]
-    for program in failed:
-        # The messages of the failures come before the logs of their servers.
-        print(f"\n== {program}\n{program.output[program.output.find(chr(10) + 'failures:') + 1:][:40000]}", flush=True)
     skipped = [f"{program}::{test}" for program in programs for test in program.skipped]
     for test in skipped:
         print(f"SKIPPED: {test}")
