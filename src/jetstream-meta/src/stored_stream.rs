@@ -100,7 +100,8 @@ impl StoredStream {
             Err(_) if is_needed && has_taken_part => return FileAction::Follow,
             // The other replicas have what these files had. A stream with one replica has nothing else.
             Err(_) if is_needed && record.is_some_and(|record| !record.is_standalone) => return FileAction::SetAside,
-            Err(_) if is_needed && self.orphaned.is_some() => return FileAction::SetAside,
+            // An empty directory is what a power failure leaves of a new stream, and holds nothing that could be repaired.
+            Err(_) if is_needed && (self.orphaned.is_some() || self.is_empty) => return FileAction::SetAside,
             Err(problem) if is_needed => return FileAction::Offline(problem.clone()),
             Err(problem) => return FileAction::Orphan(problem.clone()),
         };

@@ -335,4 +335,5 @@ fn the_last_replica_continues_from_its_log_although_a_power_failure_took_its_met
     };
     assert_eq!(files.decide(&metadata, server, true), FileAction::Follow);
     assert!(matches!(files.decide(&metadata, server, false), FileAction::Offline(_)));
+    assert_eq!(StoredStream { is_empty: true, ..files }.decide(&metadata, server, false), FileAction::SetAside);
 }
