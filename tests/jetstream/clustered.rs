@@ -6,7 +6,7 @@ use support::{Cluster, Implementation};
 
 use crate::player::Player;
 use crate::script::Conversation;
-use crate::{CONFIG, allowed, conversations, normal};
+use crate::{CONFIG, allowed, conversations, normal, said};
 
 /// A cluster of nats-servers on a busy machine responds with stale data now and then.
 const ATTEMPTS_MAX: usize = 4;
@@ -21,8 +21,7 @@ pub(crate) fn start(implementation: Implementation) -> Cluster {
 
 fn play(cluster: &Cluster, conversation: &Conversation, is_patient: bool) -> Vec<String> {
     let server = cluster.server(cluster.other_than(cluster.meta_leader().expect("there is a meta leader")));
-    let played = Player::new(server).and_then(|player| player.patient(is_patient).play(conversation));
-    played.unwrap_or_else(|error| vec![format!("the conversation broke off: {error}")])
+    said(Player::new(server).and_then(|player| player.patient(is_patient).play(conversation)))
 }
 
 /// `JETSTREAM_CLUSTERED=corpus` plays the conversations of single servers instead.

@@ -102,25 +102,29 @@ fn start_with(implementation: Implementation, config: &str) -> Server {
     Launch::new(implementation).config(config).start().expect("a server with JetStream starts")
 }
 
-fn play(server: &Server, conversation: &Conversation) -> Vec<String> {
-    let played = Player::new(server).and_then(|mut player| player.play(conversation));
+fn said(played: support::Result<Vec<String>>) -> Vec<String> {
     played.unwrap_or_else(|error| vec![format!("the conversation broke off: {error}")])
+}
+
+/// Plays a conversation on a server, of which much the same is expected as another has said.
+fn play(server: &Server, conversation: &Conversation, expected: &[String]) -> Vec<String> {
+    said(Player::new(server).and_then(|player| player.expecting(expected).play(conversation)))
 }
 
 /// What one conversation has come to: how much was compared, and what is wrong.
 fn compare(servers: &[Server; 2], conversation: &Conversation, allowed: &[String]) -> (usize, Option<String>) {
-    let play = || {
+    let play = |expected: &[String]| {
         thread::scope(|scope| {
-            let sides = servers.each_ref().map(|server| scope.spawn(|| play(server, conversation)));
+            let sides = servers.each_ref().map(|server| scope.spawn(|| play(server, conversation, expected)));
             sides.map(|side| side.join().expect("a conversation is played to its end"))
         })
     };
-    let [mut ours, mut go] = play();
+    let [mut ours, mut go] = play(&[]);
     let compared = go.len();
     let mut found = normal::differences(&ours, &go, allowed);
     if !found.is_empty() {
-        // nats-server sometimes refuses a stream whose name has just become free.
-        [ours, go] = play();
+        // Some conversations depend on timers or on when a source starts, so a busy machine changes them on either server.
+        [ours, go] = play(&go);
         found = normal::differences(&ours, &go, allowed);
     }
     if env::var("JETSTREAM_SHOW").is_ok() {

@@ -184,8 +184,10 @@ pub(crate) struct Player<'a> {
     fetched: VecDeque<String>,
     subscriptions: u32,
     said: Vec<String>,
-    /// How long it waits for a response.
-    response_patience: Duration,
+    /// For each thing that will be said, whether it is known to be a message.
+    expected: Vec<bool>,
+    /// Whether every request has a response.
+    is_patient: bool,
 }
 
 impl<'a> Player<'a> {
@@ -198,7 +200,8 @@ impl<'a> Player<'a> {
             fetched: VecDeque::new(),
             subscriptions: 1,
             said: Vec::new(),
-            response_patience: SILENCE,
+            expected: Vec::new(),
+            is_patient: false,
         };
         for user in USERS {
             player.clear(user)?;
@@ -208,7 +211,17 @@ impl<'a> Player<'a> {
 
     /// Lets it wait long for each response, for conversations in which every request has one.
     pub(crate) fn patient(self, is_patient: bool) -> Self {
-        Self { response_patience: if is_patient { 2 * PATIENCE } else { SILENCE }, ..self }
+        Self { is_patient, ..self }
+    }
+
+    /// Lets it wait long wherever another server has said something, so that a busy machine is not taken for silence.
+    pub(crate) fn expecting(self, said: &[String]) -> Self {
+        Self { expected: said.iter().map(|said| !said.ends_with(" -> silence")).collect(), ..self }
+    }
+
+    /// How long it waits for the next thing that is written down.
+    fn patience(&self) -> Duration {
+        if self.expected.get(self.said.len()) == Some(&true) { 2 * PATIENCE } else { SILENCE }
     }
 
     /// Removes every stream of a user's account.
@@ -238,7 +251,17 @@ impl<'a> Player<'a> {
 
     /// Plays a conversation; returns one text for each thing that was said.
     pub(crate) fn play(&mut self, conversation: &Conversation) -> Result<Vec<String>> {
+        self.play_with(conversation, |_| Ok(()))
+    }
+
+    /// The same, and calls `before` with each step.
+    pub(crate) fn play_with(
+        &mut self,
+        conversation: &Conversation,
+        mut before: impl FnMut(&Step) -> Result<()>,
+    ) -> Result<Vec<String>> {
         for step in &conversation.steps {
+            before(step)?;
             self.step(step)?;
         }
         Ok(std::mem::take(&mut self.said))
@@ -267,14 +290,10 @@ impl<'a> Player<'a> {
             }
             Step::Read(count) => {
                 for _ in 0..*count {
-                    let heard = self.client()?.heard(SILENCE)?;
-                    self.note("heard", heard.as_ref());
+                    self.take_heard()?;
                 }
             }
-            Step::None => {
-                let heard = self.client()?.heard(SILENCE)?;
-                self.note("heard", heard.as_ref());
-            }
+            Step::None => self.take_heard()?,
             Step::Answer(body) => {
                 let client = self.client()?;
                 if let Some(Incoming { reply: subject, .. }) = client.heard(PATIENCE)? {
@@ -311,7 +330,7 @@ impl<'a> Player<'a> {
     }
 
     fn response(&mut self, reply: &str) -> Result<Option<Incoming>> {
-        let patience = self.response_patience;
+        let patience = if self.is_patient { 2 * PATIENCE } else { self.patience() };
         self.client()?.answer(reply, patience)
     }
 
@@ -360,9 +379,18 @@ impl<'a> Player<'a> {
         Ok(())
     }
 
+    /// Writes down the next message of the subscriptions.
+    fn take_heard(&mut self) -> Result<()> {
+        let patience = self.patience();
+        let heard = self.client()?.heard(patience)?;
+        self.note("heard", heard.as_ref());
+        Ok(())
+    }
+
     /// Writes down the next answer to what was not waited for.
     fn take_answer(&mut self) -> Result<()> {
-        let message = self.client()?.got(SILENCE)?;
+        let patience = self.patience();
+        let message = self.client()?.got(patience)?;
         self.note("got", message.as_ref());
         if let Some(message) = message
             && message.reply.starts_with("$JS.ACK.")

@@ -5,10 +5,11 @@
 use std::{env, thread};
 
 use serde_json::Value;
-use support::{Cluster, Implementation, Server, retry};
+use support::{Cluster, Implementation, retry};
 
+use crate::player::Player;
 use crate::script::{Conversation, Step};
-use crate::{CONFIG, conversations, normal, play, start};
+use crate::{clustered, conversations, normal, play, said, start};
 
 /// The files whose conversations are about what a stream does. The others are about accounts, names and single servers.
 const FILES: [&str; 10] =
@@ -20,13 +21,6 @@ const LEFT_OUT: [&str; 3] = ["alternates", "cluster", "num_replicas"];
 /// A cluster accepts a consumer with three replicas, announces a consumer's leader, and reserves bytes for each replica.
 const OF_SINGLE_SERVERS: [&str; 3] =
     ["consumers/in every form", "priority/a pin that is lost", "messages/a full account"];
-
-fn cluster() -> Cluster {
-    let (before, accounts) = CONFIG.split_once("accounts {").expect("the configuration has accounts");
-    let jetstream = before.split_once("domain:").and_then(|(_, rest)| rest.trim_end().strip_suffix('}'));
-    let launch = Cluster::launch(Implementation::NatsRs, 3).accounts(format!("accounts {{{accounts}"));
-    launch.jetstream(format!("domain:{}", jetstream.expect("and a domain"))).start().expect("the cluster starts")
-}
 
 /// Gives every stream of a conversation three replicas.
 fn replicate(conversation: &mut Conversation) {
@@ -40,8 +34,28 @@ fn replicate(conversation: &mut Conversation) {
     }
 }
 
-/// Plays a conversation, and leaves out what depends on the number of replicas.
-fn responses(server: &Server, conversation: &Conversation) -> Vec<String> {
+/// Followers respond to direct gets, so these wait until all replicas have applied what was acknowledged.
+fn play_replicated(cluster: &Cluster, conversation: &Conversation, expected: &[String]) -> Vec<String> {
+    let before = |step: &Step| {
+        let (Step::Request(sent) | Step::To(_, sent)) = step else { return Ok(()) };
+        if sent.subject.contains("DIRECT.GET") { wait_applied(cluster) } else { Ok(()) }
+    };
+    said(Player::new(cluster.server(0)).and_then(|player| player.expecting(expected).play_with(conversation, before)))
+}
+
+fn wait_applied(cluster: &Cluster) -> support::Result<()> {
+    let counts = |server| -> support::Result<_> {
+        let report = cluster.monitor(server, "/jsz")?;
+        Ok(["streams", "messages", "bytes"].map(|name| report[name].clone()))
+    };
+    retry("equal replicas", || {
+        let all = [counts(0)?, counts(1)?, counts(2)?];
+        if all.iter().all(|it| *it == all[0]) { Ok(()) } else { Err(format!("{all:?}").into()) }
+    })
+}
+
+/// Leaves out what depends on the number of replicas.
+fn without_replicas(responses: Vec<String>) -> Vec<String> {
     let without_replicas = |said: String| {
         let said = said.replace("{\"num_replicas\":3,\"", "{\"");
         let parts = said.split_once(" -> ").and_then(|(request, response)| {
@@ -52,7 +66,7 @@ fn responses(server: &Server, conversation: &Conversation) -> Vec<String> {
         strip(&mut body);
         format!("{request} -> {head}{body}")
     };
-    play(server, conversation).into_iter().map(without_replicas).collect()
+    responses.into_iter().map(without_replicas).collect()
 }
 
 fn strip(value: &mut Value) {
@@ -76,20 +90,19 @@ fn replicated_streams_respond_as_single_ones_do() {
         all.retain(|it| is_long || it.name != "direct/too many");
         all
     };
-    let (server, cluster) = (start(Implementation::NatsRs), cluster());
+    let (server, cluster) = (start(Implementation::NatsRs), clustered::start(Implementation::NatsRs));
+    // It only shows where a response is worth waiting for.
+    let reference = start(Implementation::NatsServer);
     let mut wrong = Vec::new();
     for (single, mut replicated) in read().into_iter().zip(read()) {
         replicate(&mut replicated);
-        // A conversation waits 600 ms for each response, which three servers on a busy machine do not always meet.
-        let compared = retry(&single.name, || {
-            let found = thread::scope(|scope| {
-                let alone = scope.spawn(|| responses(&server, &single));
-                let three = responses(cluster.server(0), &replicated);
-                normal::differences(&three, &alone.join().expect("it is played to its end"), &[])
-            });
-            if found.is_empty() { Ok(()) } else { Err(found.join("\n  ").into()) }
+        let expected = play(&reference, &single, &[]);
+        let found = thread::scope(|scope| {
+            let alone = scope.spawn(|| without_replicas(play(&server, &single, &expected)));
+            let three = without_replicas(play_replicated(&cluster, &replicated, &expected));
+            normal::differences(&three, &alone.join().expect("it is played to its end"), &[])
         });
-        wrong.extend(compared.err().map(|error| error.to_string()));
+        wrong.extend((!found.is_empty()).then(|| format!("{}\n  {}", single.name, found.join("\n  "))));
     }
     assert!(wrong.is_empty(), "conversations differ (`go` is our single server)\n{}", wrong.join("\n"));
 }

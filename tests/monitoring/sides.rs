@@ -10,7 +10,7 @@ use crate::comparison::{comparable, differences, meant};
 /// How long anything may take.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Two accounts, one of which allows a single connection; a third for the system.
+/// Two accounts, one of which allows a single connection; a third for the system. A connection that says nothing stays open.
 pub const ACCOUNTS: &str = r#"
 http: "127.0.0.1:@HTTP_PORT@"
 accounts {
@@ -20,6 +20,7 @@ accounts {
   SYS { users: [{user: s, password: ps}] }
 }
 system_account: SYS
+authorization { timeout: 60 }
 "#;
 
 /// One server and the clients that are connected to it.

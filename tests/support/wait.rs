@@ -27,15 +27,20 @@ pub fn wait_until<T>(what: &str, patience: Duration, mut look: impl FnMut() -> R
 
 /// Repeats `attempt` until it succeeds. The pauses grow to 100 ms, so that a test that waits leaves the CPU to its servers.
 ///
+/// A request gets no response if its server has just been killed. So one attempt uses up at most half of the time.
+///
 /// # Errors
 /// [`Error::Deadline`] with the last failure after 60 s.
 pub fn retry<T>(
     what: &str,
     mut attempt: impl FnMut() -> std::result::Result<T, Box<dyn std::error::Error>>,
 ) -> Result<T> {
-    let (start, patience) = (Instant::now(), Duration::from_secs(60));
+    let (mut start, patience) = (Instant::now(), Duration::from_secs(60));
     loop {
-        match attempt() {
+        let begun = Instant::now();
+        let result = attempt();
+        start += begun.elapsed().saturating_sub(patience / 2);
+        match result {
             Ok(value) => return Ok(value),
             Err(failure) if start.elapsed() >= patience => {
                 return Err(Error::Deadline { what: what.into(), patience, seen: format!("; last: {failure}") });
