@@ -364,7 +364,7 @@ impl Reconciler {
 ///
 /// The server may still run a deleted stream of this name, or already the next one if the reservation was deleted. So the caller
 /// keeps all other reconciliations out, and reconciles the name with this metadata before it moves the files into place. It then
-/// reports [`StreamReport::Restored`](jetstream_meta::StreamReport::Restored), and calls [`Reconciler::revisit`], because a round may
+/// reports [`StreamReport::Restored`], and calls [`Reconciler::revisit`], because a round may
 /// have taken the news of a deletion before the stream ran.
 ///
 /// # Errors
