@@ -49,7 +49,7 @@ fn both_with(config: &str) -> Result<[Server; 2]> {
 }
 
 /// Members that differ from run to run, or that count what the two count at different moments.
-const CHANGING: [&str; 43] = [
+const CHANGING: [&str; 44] = [
     "id",
     "server_id",
     "now",
@@ -84,6 +84,7 @@ const CHANGING: [&str; 43] = [
     "in_bytes",
     "out_msgs",
     "out_bytes",
+    "pending_bytes",
     "total_connections",
     "in_client_msgs",
     "in_client_bytes",
