@@ -106,38 +106,39 @@ fn said(played: support::Result<Vec<String>>) -> Vec<String> {
     played.unwrap_or_else(|error| vec![format!("the conversation broke off: {error}")])
 }
 
-/// Plays a conversation on a server, of which much the same is expected as another has said.
-fn play(server: &Server, conversation: &Conversation, expected: &[String]) -> Vec<String> {
-    said(Player::new(server).and_then(|player| player.expecting(expected).play(conversation)))
-}
+/// How often nats-server plays a conversation at most. On a busy machine, it is late or responds with stale data now and then.
+const GO_PLAYS_MAX: usize = 4;
 
-/// What one conversation has come to: how much was compared, and what is wrong.
-fn compare(servers: &[Server; 2], conversation: &Conversation, allowed: &[String]) -> (usize, Option<String>) {
-    let play = |expected: &[String]| {
-        thread::scope(|scope| {
-            let sides = servers.each_ref().map(|server| scope.spawn(|| play(server, conversation, expected)));
-            sides.map(|side| side.join().expect("a conversation is played to its end"))
-        })
-    };
-    let [mut ours, mut go] = play(&[]);
-    let compared = go.len();
+/// Plays a conversation on nats-server, and then once on our server. Returns how much was compared, and what is wrong.
+fn compare([ours, go]: [&Server; 2], conversation: &Conversation, allowed: &[String]) -> (usize, Option<String>) {
+    let play_go = || said(Player::new(go).and_then(|mut player| player.play(conversation)));
+    let should_differ = allowed.contains(&conversation.name);
+    let mut go = play_go();
+    let play = |player: Player<'_>| player.expecting(&go, allowed).differing(should_differ).play(conversation);
+    let ours = said(Player::new(ours).and_then(play));
     let mut found = normal::differences(&ours, &go, allowed);
-    if !found.is_empty() {
-        // Some conversations depend on timers or on when a source starts, so a busy machine changes them on either server.
-        [ours, go] = play(&go);
-        found = normal::differences(&ours, &go, allowed);
+    for _ in 1..GO_PLAYS_MAX {
+        if found.is_empty() == should_differ {
+            go = play_go();
+            found = normal::differences(&ours, &go, allowed);
+        }
     }
     if env::var("JETSTREAM_SHOW").is_ok() {
         println!("== {}\n{}", conversation.name, go.join("\n"));
     }
-    let is_allowed = allowed.contains(&conversation.name);
-    let what = if is_allowed { "should differ".to_owned() } else { found.join("\n  ") };
-    let wrong = (found.is_empty() == is_allowed).then(|| format!("{}\n  {what}", conversation.name));
-    (compared, wrong)
+    let what = if should_differ { "should differ".to_owned() } else { found.join("\n  ") };
+    let wrong = (found.is_empty() == should_differ).then(|| format!("{}\n  {what}", conversation.name));
+    (go.len(), wrong)
+}
+
+fn assert_equal(compared: Vec<(usize, Option<String>)>) {
+    println!("{} responses compared", compared.iter().map(|(count, _)| count).sum::<usize>());
+    let wrong: Vec<String> = compared.into_iter().filter_map(|(_, wrong)| wrong).collect();
+    assert!(wrong.is_empty(), "{} conversations differ\n{}", wrong.len(), wrong.join("\n"));
 }
 
 /// Pairs of servers that conversations are played on at a time: most of what they do is wait.
-const PAIRS: usize = 4;
+const PAIRS: usize = 10;
 
 #[test]
 fn answers_are_those_of_nats_server() {
@@ -177,14 +178,13 @@ fn play_all(corpus: &str, config: &str) {
     let work = || {
         let servers = sides.map(|side| start_with(side, config));
         let one = || conversations.get(next.fetch_add(1, Ordering::Relaxed));
-        std::iter::from_fn(one).map(|conversation| compare(&servers, conversation, &allowed)).collect::<Vec<_>>()
+        std::iter::from_fn(one)
+            .map(|conversation| compare(servers.each_ref(), conversation, &allowed))
+            .collect::<Vec<_>>()
     };
     let pairs = PAIRS.min(conversations.len());
-    let compared: Vec<(usize, Option<String>)> = thread::scope(|scope| {
+    assert_equal(thread::scope(|scope| {
         let workers: Vec<_> = (0..pairs).map(|_| scope.spawn(work)).collect();
         workers.into_iter().flat_map(|worker| worker.join().expect("no conversation fails")).collect()
-    });
-    println!("{} answers compared", compared.iter().map(|(count, _)| count).sum::<usize>());
-    let wrong: Vec<String> = compared.into_iter().filter_map(|(_, wrong)| wrong).collect();
-    assert!(wrong.is_empty(), "{} conversations differ\n{}", wrong.len(), wrong.join("\n"));
+    }));
 }

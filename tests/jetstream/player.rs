@@ -1,7 +1,7 @@
 //! Plays a conversation on one server, and writes down what it says.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use support::{Peer, Result, Server};
@@ -10,8 +10,11 @@ use crate::normal;
 use crate::script::{Conversation, Sent, Step};
 
 /// How long an answer may take, and how long silence has to last to count as none.
-const PATIENCE: Duration = Duration::from_secs(5);
+const PATIENCE: Duration = Duration::from_secs(20);
 const SILENCE: Duration = Duration::from_millis(600);
+
+/// The time between two looks at a state that has not been reached yet.
+const LOOK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The users whose accounts have JetStream.
 const USERS: [&str; 5] = ["a", "l", "r", "x", "i"];
@@ -33,6 +36,8 @@ pub(crate) struct Client {
     requests: u32,
     /// What came for subscriptions while an answer was awaited.
     heard: VecDeque<Incoming>,
+    /// What came before a PONG.
+    unread: VecDeque<Incoming>,
 }
 
 impl Client {
@@ -49,7 +54,7 @@ impl Client {
              SUB {inbox}.> 1\r\nPING\r\n"
         ))?;
         peer.read_until(b"PONG\r\n")?;
-        Ok(Self { peer, inbox, requests: 0, heard: VecDeque::new() })
+        Ok(Self { peer, inbox, requests: 0, heard: VecDeque::new(), unread: VecDeque::new() })
     }
 
     fn send(&mut self, message: &Sent, reply: &str) -> Result<()> {
@@ -76,15 +81,20 @@ impl Client {
 
     /// Subscribes; what is sent for it at once is heard later.
     pub(crate) fn listen(&mut self, subject: &str, sid: u32) -> Result<()> {
-        self.peer.send(format!("SUB {subject} {sid}\r\nPING\r\n"))?;
+        self.peer.send(format!("SUB {subject} {sid}\r\n"))?;
+        self.flush()
+    }
+
+    /// Waits until the server has read all that was sent, so that the next steps of other clients come after it.
+    fn flush(&mut self) -> Result<()> {
+        self.peer.send("PING\r\n")?;
         loop {
             let line = self.peer.read_line()?;
             if line.starts_with("PONG") {
                 return Ok(());
             }
-            if let Some(message) = self.message(&line)? {
-                self.heard.push_back(message);
-            }
+            let message = self.message(&line)?;
+            self.unread.extend(message);
         }
     }
 
@@ -97,6 +107,9 @@ impl Client {
 
     /// The next message of any subscription; `None` for silence.
     fn next(&mut self, patience: Duration) -> Result<Option<Incoming>> {
+        if let Some(message) = self.unread.pop_front() {
+            return Ok(Some(message));
+        }
         self.peer.set_patience(patience);
         let message = self.read();
         self.peer.set_patience(PATIENCE);
@@ -184,10 +197,12 @@ pub(crate) struct Player<'a> {
     fetched: VecDeque<String>,
     subscriptions: u32,
     said: Vec<String>,
-    /// For each thing that will be said, whether it is known to be a message.
-    expected: Vec<bool>,
-    /// Whether every request has a response.
-    is_patient: bool,
+    /// What nats-server has said, and the fields of it that are not compared.
+    expected: (&'a [String], &'a [String]),
+    should_differ: bool,
+    expects_silence: bool,
+    /// Whether time has passed, and nothing was changed since.
+    has_waited: bool,
 }
 
 impl<'a> Player<'a> {
@@ -200,8 +215,10 @@ impl<'a> Player<'a> {
             fetched: VecDeque::new(),
             subscriptions: 1,
             said: Vec::new(),
-            expected: Vec::new(),
-            is_patient: false,
+            expected: (&[], &[]),
+            should_differ: false,
+            expects_silence: false,
+            has_waited: false,
         };
         for user in USERS {
             player.clear(user)?;
@@ -209,19 +226,28 @@ impl<'a> Player<'a> {
         Ok(player)
     }
 
-    /// Lets it wait long for each response, for conversations in which every request has one.
-    pub(crate) fn patient(self, is_patient: bool) -> Self {
-        Self { is_patient, ..self }
+    /// Lets it wait for the messages and states that nats-server has shown, apart from the fields that are `left_out`.
+    pub(crate) fn expecting(self, said: &'a [String], left_out: &'a [String]) -> Self {
+        Self { expected: (said, left_out), ..self }
     }
 
-    /// Lets it wait long wherever another server has said something, so that a busy machine is not taken for silence.
-    pub(crate) fn expecting(self, said: &[String]) -> Self {
-        Self { expected: said.iter().map(|said| !said.ends_with(" -> silence")).collect(), ..self }
+    /// Lets it wait for the opposite: responses that nats-server does not send, and states that it has not shown.
+    pub(crate) fn differing(self, should_differ: bool) -> Self {
+        Self { should_differ, ..self }
     }
 
     /// How long it waits for the next thing that is written down.
     fn patience(&self) -> Duration {
-        if self.expected.get(self.said.len()) == Some(&true) { 2 * PATIENCE } else { SILENCE }
+        let is_expected = self.expected.0.get(self.said.len()).is_some_and(|said| !said.ends_with(" -> silence"));
+        if self.expects_silence && !is_expected { SILENCE } else { PATIENCE }
+    }
+
+    /// Whether the last response is not yet what is waited for.
+    fn is_behind(&self) -> bool {
+        let (expected, left_out) = self.expected;
+        let last = self.said.len() - 1;
+        let is_equal = |go| normal::differences(&self.said[last..], go, left_out).is_empty();
+        expected.get(last..=last).is_some_and(|go| is_equal(go) == self.should_differ)
     }
 
     /// Removes every stream of a user's account.
@@ -262,6 +288,11 @@ impl<'a> Player<'a> {
     ) -> Result<Vec<String>> {
         for step in &conversation.steps {
             before(step)?;
+            self.expects_silence = matches!(step, Step::None | Step::Quiet)
+                || (matches!(step, Step::Unanswered(_)) && !self.should_differ);
+            self.has_waited = matches!(step, Step::Wait(_) | Step::None | Step::Quiet)
+                || (self.has_waited && matches!(step, Step::Request(request) if request.only_reads()))
+                || (self.has_waited && matches!(step, Step::As(_) | Step::Read(_)));
             self.step(step)?;
         }
         Ok(std::mem::take(&mut self.said))
@@ -270,10 +301,19 @@ impl<'a> Player<'a> {
     fn step(&mut self, step: &Step) -> Result<()> {
         match step {
             Step::As(user) => self.user.clone_from(user),
-            Step::Request(message) => self.request(message)?,
+            Step::Request(message) => {
+                let begun = Instant::now();
+                self.request(message)?;
+                while self.has_waited && self.is_behind() && begun.elapsed() < PATIENCE {
+                    std::thread::sleep(LOOK_INTERVAL);
+                    self.said.pop();
+                    self.request(message)?;
+                }
+            }
             Step::Put(message) => {
                 let message = self.filled(message);
                 self.client()?.send(&message, "")?;
+                self.client()?.flush()?;
             }
             Step::Many(count, message) => {
                 for number in 1..=*count {
@@ -311,6 +351,7 @@ impl<'a> Player<'a> {
             Step::Pull(pull) => {
                 let pull = self.filled(pull);
                 self.client()?.ask(&pull)?;
+                self.client()?.flush()?;
             }
             Step::To(ending, message) => {
                 let message = self.filled(message);
@@ -324,13 +365,14 @@ impl<'a> Player<'a> {
                 }
             }
             Step::Quiet => self.take_answer()?,
+            Step::Unanswered(step) => self.step(step)?,
             Step::Wait(millis) => std::thread::sleep(Duration::from_millis(*millis)),
         }
         Ok(())
     }
 
     fn response(&mut self, reply: &str) -> Result<Option<Incoming>> {
-        let patience = if self.is_patient { 2 * PATIENCE } else { self.patience() };
+        let patience = self.patience();
         self.client()?.answer(reply, patience)
     }
 
@@ -367,7 +409,10 @@ impl<'a> Player<'a> {
         let reply = self.client()?.ask(&pull)?;
         let mut count = 0;
         while count < batch {
-            let Some(message) = self.response(&reply)? else { break };
+            let Some(message) = self.response(&reply)? else {
+                self.note("fetched", None);
+                break;
+            };
             let is_status = message.headers.starts_with("NATS/1.0 ");
             self.note("fetched", Some(&message));
             if is_status {

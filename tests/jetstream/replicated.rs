@@ -9,7 +9,7 @@ use support::{Cluster, Implementation, retry};
 
 use crate::player::Player;
 use crate::script::{Conversation, Step};
-use crate::{clustered, conversations, normal, play, said, start};
+use crate::{clustered, conversations, normal, said, start};
 
 /// The files whose conversations are about what a stream does. The others are about accounts, names and single servers.
 const FILES: [&str; 10] =
@@ -35,12 +35,12 @@ fn replicate(conversation: &mut Conversation) {
 }
 
 /// Followers respond to direct gets, so these wait until all replicas have applied what was acknowledged.
-fn play_replicated(cluster: &Cluster, conversation: &Conversation, expected: &[String]) -> Vec<String> {
+fn play_replicated(cluster: &Cluster, conversation: &Conversation) -> Vec<String> {
     let before = |step: &Step| {
         let (Step::Request(sent) | Step::To(_, sent)) = step else { return Ok(()) };
         if sent.subject.contains("DIRECT.GET") { wait_applied(cluster) } else { Ok(()) }
     };
-    said(Player::new(cluster.server(0)).and_then(|player| player.expecting(expected).play_with(conversation, before)))
+    said(Player::new(cluster.server(0)).and_then(|mut player| player.play_with(conversation, before)))
 }
 
 fn wait_applied(cluster: &Cluster) -> support::Result<()> {
@@ -91,15 +91,13 @@ fn replicated_streams_respond_as_single_ones_do() {
         all
     };
     let (server, cluster) = (start(Implementation::NatsRs), clustered::start(Implementation::NatsRs));
-    // It only shows where a response is worth waiting for.
-    let reference = start(Implementation::NatsServer);
     let mut wrong = Vec::new();
     for (single, mut replicated) in read().into_iter().zip(read()) {
         replicate(&mut replicated);
-        let expected = play(&reference, &single, &[]);
         let found = thread::scope(|scope| {
-            let alone = scope.spawn(|| without_replicas(play(&server, &single, &expected)));
-            let three = without_replicas(play_replicated(&cluster, &replicated, &expected));
+            let alone =
+                scope.spawn(|| without_replicas(said(Player::new(&server).and_then(|mut it| it.play(&single)))));
+            let three = without_replicas(play_replicated(&cluster, &replicated));
             normal::differences(&three, &alone.join().expect("it is played to its end"), &[])
         });
         wrong.extend((!found.is_empty()).then(|| format!("{}\n  {}", single.name, found.join("\n  "))));

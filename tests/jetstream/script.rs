@@ -17,8 +17,13 @@
 //! pull S.C {"batch":2}            a pull that is not waited for; best by a client of its own
 //! to ab.c s.1 body                a message whose reply subject ends so, not waited for
 //! got 2                           compares the next 2 answers to what was not waited for; `quiet` that there is none
-//! wait 300                        milliseconds
+//! unanswered > INFO               a step in which nats-server stays silent; all others wait long for what they compare
+//! wait 300                        lets so many milliseconds pass
 //! ```
+//!
+//! Timers and sources take longer on a busy machine. So the requests that only read, and directly follow `wait`, `none` or `quiet`,
+//! wait until our server has reached the state that nats-server has shown. Where steps must happen before a timer ends, give
+//! them at least two seconds.
 //!
 //! `(300x)` stands for so many letters. `$name` stands for the last `name` and `$deliver` for the last `deliver_subject` that an answer held. Lines that begin
 //! with `#` are comments.
@@ -39,6 +44,15 @@ pub(crate) struct Sent {
     pub(crate) headers: Vec<String>,
 }
 
+impl Sent {
+    /// Whether it is a request that changes nothing.
+    pub(crate) fn only_reads(&self) -> bool {
+        let verbs =
+            ["STREAM.INFO.", "STREAM.MSG.GET.", "DIRECT.GET.", "CONSUMER.INFO.", "CONSUMER.LIST.", "CONSUMER.NAMES."];
+        self.subject.strip_prefix("$JS.API.").is_some_and(|rest| verbs.iter().any(|verb| rest.starts_with(verb)))
+    }
+}
+
 /// One step.
 #[derive(Debug)]
 pub(crate) enum Step {
@@ -57,6 +71,7 @@ pub(crate) enum Step {
     To(String, Sent),
     Got(u32),
     Quiet,
+    Unanswered(Box<Self>),
     Wait(u64),
 }
 
@@ -117,6 +132,7 @@ fn step(line: &str) -> Option<Step> {
         "quiet" => Step::Quiet,
         "ack" => Step::Ack(rest.to_owned()),
         "pass" => Step::Pass,
+        "unanswered" => Step::Unanswered(Box::new(step(rest)?)),
         "wait" => Step::Wait(rest.parse().ok()?),
         _ => return None,
     })
