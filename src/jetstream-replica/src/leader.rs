@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use clock::Timestamp;
+use clock::{Moment, Timestamp};
 use jetstream::{Stream, StreamContext, StreamParts, SubscriptionChange};
 use jetstream_api::{ApiError, ConsumerConfig, StreamConfig};
 use store::Position;
@@ -11,6 +11,7 @@ use crate::applied::{Applied, EntryId};
 use crate::change::Change;
 use crate::error::LocalFault;
 use crate::leader_store::LeaderStore;
+use crate::log_clock::LogClock;
 
 const ITS_STORE: &str = "a leader's stream is opened on a LeaderStore";
 
@@ -173,6 +174,11 @@ impl StreamLeader {
             self.stream.handle_applied(context);
         }
         Ok(())
+    }
+
+    /// See [`LeaderStore::advance_clock`]. Due before messages are stored or expire.
+    pub(crate) fn advance_clock(&mut self, now: Moment) -> &mut LogClock {
+        self.store().advance_clock(now)
     }
 
     /// Frees the memory that only a busy stream needs.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use clock::Timestamp;
+use clock::{Moment, Timestamp};
 use jetstream::{ConsumerParts, consumer_store_config};
 use jetstream_api::{ConsumerConfig, json};
 use store::{
@@ -22,6 +22,7 @@ use crate::change::Change;
 use crate::error::LocalFault;
 use crate::in_flight::InFlight;
 use crate::leader_consumer_store::LeaderConsumerStore;
+use crate::log_clock::LogClock;
 use crate::recorder::Recorder;
 
 /// The counts of at most this many purges wait for their responses; older ones are dropped.
@@ -41,6 +42,7 @@ pub struct LeaderStore {
     in_flight: InFlight,
     /// The last sequence that was assigned, and its time.
     last: (u64, Timestamp),
+    clock: LogClock,
     /// The limits after the changes in flight.
     limits: Limits,
     /// The newest configuration, and the newest expiry.
@@ -82,6 +84,7 @@ impl LeaderStore {
             rounds: VecDeque::new(),
             in_flight: InFlight::default(),
             last: (state.last_seq, state.last_time),
+            clock: LogClock::default(),
             limits: store.config().limits,
             configured: Position::default(),
             expired: Position::default(),
@@ -186,6 +189,12 @@ impl LeaderStore {
         Ok(true)
     }
 
+    /// Lets the time of the log continue, and returns its clock.
+    pub(crate) fn advance_clock(&mut self, now: Moment) -> &mut LogClock {
+        self.clock.advance(self.applied.time(), now);
+        &mut self.clock
+    }
+
     /// Frees the room that is kept for the next round.
     pub(crate) fn shrink(&self) {
         self.recorder.round().shrink();
@@ -248,6 +257,7 @@ impl StreamStore for LeaderStore {
         fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
         fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;
         fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
+        fn is_count_costly(&mut self, filters: &[Filter], subjects_max: usize) -> Result<bool>;
         fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
         fn subject_states(&mut self, filters: &[Filter]) -> Result<Vec<SubjectState>>;
         fn flush(&mut self) -> Result<()>;
@@ -313,7 +323,7 @@ impl StreamStore for LeaderStore {
     }
 
     fn append(&mut self, message: NewMessage<'_>, now: Timestamp) -> Result<Appended> {
-        let seq = self.last.0 + 1;
+        let (seq, now) = (self.last.0 + 1, self.clock.time(now));
         self.admit(message, seq)?;
         let (position, time) = self.recorder.round().record_at(&Change::Append { message, place: None }, now);
         Ok(self.record_appended(message, Appended { seq, timestamp: time.max(self.last.1), position }))
@@ -384,7 +394,8 @@ impl StreamStore for LeaderStore {
     }
 
     fn expire_some(&mut self, now: Timestamp, msgs_max: u64) -> Result<u64> {
-        if self.next_deadline().is_some_and(|(due_at, _)| due_at <= now) {
+        let now = self.clock.time(now);
+        if !self.is_expiry_unknown() && self.applied.store().next_deadline().is_some_and(|(due_at, _)| due_at <= now) {
             let change = Change::Expire { time: now, msgs_max, last_seq: self.applied.store().last_seq() };
             (self.expired, _) = self.recorder.round().record_at(&change, now);
         }
@@ -392,11 +403,12 @@ impl StreamStore for LeaderStore {
     }
 
     fn expired(&mut self, now: Timestamp) -> Result<Vec<u64>> {
-        if self.is_expiry_unknown() { Ok(Vec::new()) } else { self.applied.store_mut().expired(now) }
+        if self.is_expiry_unknown() { Ok(Vec::new()) } else { self.applied.store_mut().expired(self.clock.time(now)) }
     }
 
     fn next_deadline(&self) -> Option<(Timestamp, &'static str)> {
-        if self.is_expiry_unknown() { None } else { self.applied.store().next_deadline() }
+        let due = if self.is_expiry_unknown() { None } else { self.applied.store().next_deadline() };
+        due.map(|(due_at, reason)| (self.clock.to_wall(due_at), reason))
     }
 
     /// A log never takes sequences back.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
-use clock::Clock;
+use clock::{Clock, Now};
 use jetstream_meta::ClusterMetadata;
 use jetstream_node::Event;
 use raft_node::Node;
@@ -94,6 +94,12 @@ impl JetStreamContext {
     /// Returns the cluster; `None` on a single server.
     pub(crate) fn membership(&self) -> Option<&dyn Membership> {
         self.membership.as_deref()
+    }
+
+    /// Returns a source of the time that streams see: in a cluster, that of [`Node::correct_time`].
+    pub(crate) fn stream_clock(&self) -> impl Fn() -> Now + Send + use<> {
+        let (clock, node) = (self.clock.clone(), self.membership().map(|cluster| Arc::clone(cluster.node())));
+        move || node.as_ref().map_or_else(|| clock.now(), |node| node.correct_time(clock.now()))
     }
 
     /// Whether this server belongs to a cluster.

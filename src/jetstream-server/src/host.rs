@@ -256,8 +256,8 @@ impl JetStream {
             threads.push(context.transfer_pool.start("transfer", (TRANSFER_THREADS, 0), TRANSFER_BATCH, clock)?);
         }
         threads.push(context.workers.start("stream", (WORKERS, 0), WORKER_BATCH, clock)?);
-        threads.push(context.timers.start("timers", TIMER_BATCH, clock)?);
-        threads.push(context.maintenance.start("maintenance", MAINTENANCE_BATCH, clock)?);
+        threads.push(context.timers.start("timers", TIMER_BATCH, context.stream_clock())?);
+        threads.push(context.maintenance.start("maintenance", MAINTENANCE_BATCH, context.stream_clock())?);
         threads.push(crate::api::start_threads(&self.api, &self.accounts, API_BATCH)?);
         Ok(())
     }

@@ -12,6 +12,7 @@ mod api;
 mod assets;
 mod banner;
 mod cluster;
+mod consumer_infos;
 mod consumer_replicas;
 mod consumer_subjects;
 mod context;

@@ -8,7 +8,7 @@ use std::collections::{BinaryHeap, HashSet};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use clock::{Clock, Now, Rng, Timestamp};
+use clock::{Now, Rng, Timestamp};
 use parking_lot::{Condvar, Mutex};
 use server_core::Batch;
 
@@ -113,12 +113,17 @@ impl Timers {
         Self { duty, waiting: Mutex::default(), changed: Condvar::new() }
     }
 
-    /// Starts the thread.
+    /// Starts the thread. `clock` returns the time that streams see.
     ///
     /// # Errors
     /// The system starts no more threads.
-    pub(super) fn start(self: &Arc<Self>, name: &str, batch: u16, clock: &Clock) -> std::io::Result<Threads> {
-        let (timers, clock) = (Arc::clone(self), clock.clone());
+    pub(super) fn start(
+        self: &Arc<Self>,
+        name: &str,
+        batch: u16,
+        clock: impl Fn() -> Now + Send + 'static,
+    ) -> std::io::Result<Threads> {
+        let timers = Arc::clone(self);
         let batch = Batch::new(batch, Rng::from_system());
         let thread = threads::tasks::start_plain_thread(name.to_owned(), || {}, move || timers.run(batch, &clock))?;
         Ok(vec![thread])
@@ -144,10 +149,10 @@ impl Timers {
         self.changed.notify_all();
     }
 
-    fn run(&self, mut batch: Batch, clock: &Clock) {
+    fn run(&self, mut batch: Batch, clock: &impl Fn() -> Now) {
         while let Some(due) = self.next(clock) {
             let Some(owner) = due.owner.upgrade() else { continue };
-            batch.begin(clock.now());
+            batch.begin(clock());
             let done = fault::catch(|| {
                 match self.duty {
                     Duty::Deadlines => owner.handle_deadline(due.at, &mut batch),
@@ -162,13 +167,13 @@ impl Timers {
         }
     }
 
-    fn next(&self, clock: &Clock) -> Option<Due> {
+    fn next(&self, clock: &impl Fn() -> Now) -> Option<Due> {
         let mut waiting = self.waiting.lock();
         loop {
             if waiting.has_stopped {
                 return None;
             }
-            let now = clock.now();
+            let now = clock();
             waiting.read(now);
             if let Some(due) = waiting.outdated.pop() {
                 return Some(due);

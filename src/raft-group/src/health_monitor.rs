@@ -16,7 +16,7 @@ const SYNC_MAX: Duration = Duration::from_secs(1);
 const SLOW_PERIOD: Duration = Duration::from_secs(10);
 
 /// Clocks that differ by more are not the same.
-const CLOCK_OFFSET_MAX: Duration = Duration::from_secs(10);
+pub(crate) const CLOCK_OFFSET_MAX: Duration = Duration::from_secs(10);
 
 /// The difference must last this long, because server heartbeats that have waited in a queue show an old time.
 const CLOCK_TIMEOUT: Duration = Duration::from_secs(2);

@@ -25,6 +25,7 @@
 
 mod assignment;
 mod bugs;
+mod cluster_clock;
 mod codec;
 mod engine_log;
 mod error;
@@ -49,6 +50,7 @@ mod wire;
 
 pub use assignment::{Assignment, BootstrapServer, CommittedMembership};
 pub use bugs::Bug;
+pub use cluster_clock::{ClockOrigin, ClusterClock};
 pub use engine_log::{BetweenWrites, EngineLog, EngineSettings, PurgeContext, Purger, Seal};
 pub use error::{Error, Refusal, Result, WireError};
 pub use greeting::{Hello, ServerStats};

@@ -62,7 +62,17 @@ struct Other {
     earlier: Option<(Incarnation, u64)>,
     /// `None` while it is offline.
     heard: Option<Moment>,
+    /// When it was last heard before it last went offline.
+    lost: Option<Moment>,
     eligibility: LeaderEligibility,
+}
+
+impl Other {
+    /// Takes the server for offline. Returns whether it was not before.
+    fn lose(&mut self) -> bool {
+        self.lost = self.heard.or(self.lost);
+        self.heard.take().is_some()
+    }
 }
 
 /// How well a server can take part in groups.
@@ -104,6 +114,13 @@ impl Liveness {
     pub fn is_live(&self, server: ServerId, now: Moment) -> bool {
         server == self.server
             || self.other(server).and_then(|other| other.heard).is_some_and(|at| now < at + SILENCE_MAX)
+    }
+
+    /// Returns when `server` was last heard before its latest absence, which may continue; `None` if it has had none.
+    #[must_use]
+    pub fn last_lost(&self, server: ServerId, now: Moment) -> Option<Moment> {
+        let other = self.other(server)?;
+        other.heard.filter(|at| now >= *at + SILENCE_MAX).or(other.lost)
     }
 
     /// Makes this server campaign only if no other has won within a second: it drains, or its disk or clock is bad.
@@ -179,7 +196,8 @@ impl Liveness {
         let before = other.current;
         other.current = before.max(current);
         (heartbeat.incarnation > before.0).then(|| {
-            (other.earlier, other.heard) = (Some(before), None);
+            other.earlier = Some(before);
+            other.lose();
             ServerChange::Restarted(from)
         })
     }
@@ -194,19 +212,23 @@ impl Liveness {
     /// Records that bytes have arrived, before their items are handled.
     pub fn handle_traffic(&mut self, from: ServerId, now: Moment) -> Option<ServerChange> {
         let was_live = self.is_live(from, now);
-        self.other_mut(from)?.heard = Some(now);
+        let other = self.other_mut(from)?;
+        if !was_live {
+            other.lose();
+        }
+        other.heard = Some(now);
         (!was_live).then_some(ServerChange::Connected(from))
     }
 
     /// Records that the connection to a server has closed and that it refuses a new one.
     pub fn handle_refused(&mut self, server: ServerId) -> Option<ServerChange> {
-        self.other_mut(server)?.heard.take().map(|_| ServerChange::Offline(server))
+        self.other_mut(server)?.lose().then_some(ServerChange::Offline(server))
     }
 
     /// Returns the next server that has fallen silent. The caller repeats this until it returns `None`.
     pub fn handle_deadline(&mut self, now: Moment) -> Option<ServerChange> {
         let other = self.others.iter_mut().find(|other| other.heard.is_some_and(|at| now >= at + SILENCE_MAX))?;
-        other.heard = None;
+        other.lose();
         Some(ServerChange::Offline(other.server))
     }
 

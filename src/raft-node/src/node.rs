@@ -89,6 +89,8 @@ pub struct Node {
     pub(crate) id: ServerId,
     pub(crate) published: Arc<Published>,
     pub(crate) clock: Clock,
+    /// The origin that the [`raft_group::ClusterClock`] in `servers` trusts, in nanoseconds.
+    pub(crate) clock_origin: std::sync::atomic::AtomicI64,
     pub(crate) listener: OnceLock<Weak<dyn NodeListener>>,
     pub(crate) logs: Logs,
     pub(crate) log_trust: Mutex<LogTrust>,
@@ -173,11 +175,13 @@ impl Node {
         }
         let check_step_bytes = (space.reserve_bytes() / 8).min(sizes.file_bytes);
         let tags = options.server.tags.clone();
-        let liveness = Liveness::new(id, incarnation, clock.mono());
+        let now = clock.now();
+        let liveness = Liveness::new(id, incarnation, now.mono);
         Ok(Arc::new_cyclic(|me| Self {
             id,
             published: Arc::clone(published),
             clock: clock.clone(),
+            clock_origin: raft_group::ClockOrigin::of(now).0.nanos().into(),
             listener: OnceLock::new(),
             logs: Logs {
                 directory,
@@ -194,6 +198,7 @@ impl Node {
             servers: Mutex::new(Servers::new(
                 Hello { server: id, incarnation, level, cluster_id: None, tags },
                 liveness.clone(),
+                now,
             )),
             liveness: ArcSwap::from_pointee(liveness),
             links: Links::default(),

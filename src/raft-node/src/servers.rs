@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use clock::{Moment, Now};
+use clock::{Moment, Now, Timestamp};
 use protocol::ClosedReason;
 use raft_group::{
-    DataLossCause, Hello, HostInput, Incarnation, Item, Lane, LeaderEligibility, Liveness, RaftLog, ServerChange,
-    ServerHeartbeat, ServerId, ServerStats,
+    ClockOrigin, ClusterClock, DataLossCause, Hello, HostInput, Incarnation, Item, Lane, LeaderEligibility, Liveness,
+    RaftLog, ServerChange, ServerHeartbeat, ServerId, ServerStats,
 };
 use server_core::Neighbours;
 
@@ -89,6 +90,7 @@ pub(crate) struct Servers {
     usage: Bytes,
     has_new_usage: bool,
     liveness: Liveness,
+    clock: ClusterClock,
     others: BTreeMap<ServerId, Other>,
     /// `None` until the task that connects to other servers has begun.
     neighbours: Option<Neighbours>,
@@ -103,16 +105,19 @@ struct Other {
     /// The serial numbers of its last links.
     serials: [u64; 2],
     heard: Option<Moment>,
+    /// That of its system's clock, by its last server heartbeat.
+    clock_origin: ClockOrigin,
 }
 
 impl Servers {
-    pub(crate) fn new(hello: Hello, liveness: Liveness) -> Self {
+    pub(crate) fn new(hello: Hello, liveness: Liveness, now: Now) -> Self {
         Self {
             hello,
             stats: ServerStats::default(),
             usage: Bytes::new(),
             has_new_usage: false,
             liveness,
+            clock: ClusterClock::new(now),
             others: BTreeMap::new(),
             neighbours: None,
             expected: None,
@@ -309,8 +314,10 @@ impl Node {
         if heartbeat.incarnation != other.state.incarnation {
             return Err("its heartbeat is from another incarnation".to_owned());
         }
+        other.clock_origin = ClockOrigin::of(Now { wall: stats.time, ..now });
         let (state, eligibility) = (Arc::make_mut(&mut other.state), stats.eligibility);
-        state.clock_offset_nanos = stats.time.nanos().saturating_sub(now.wall.nanos());
+        // A stream may have corrected the time of the batch.
+        state.clock_offset_nanos = stats.time.nanos().saturating_sub(self.clock.wall().nanos());
         if state.take_stats(stats) {
             self.workers.record_servers_changed();
         }
@@ -320,7 +327,21 @@ impl Node {
             self.publish(servers, restart);
         }
         self.hear(servers, from, now.mono);
+        self.review_clock(servers);
         Ok(())
+    }
+
+    /// Returns `now` without a jump of the wall clock that the other servers have not confirmed, see [`ClusterClock`].
+    #[inline]
+    pub fn correct_time(&self, now: Now) -> Now {
+        ClockOrigin(Timestamp::from_nanos(self.clock_origin.load(Ordering::Relaxed))).correct(now)
+    }
+
+    fn review_clock(&self, servers: &mut Servers) {
+        let now = self.clock.now();
+        let live = servers.others.iter().filter(|(id, _)| servers.liveness.is_live(**id, now.mono));
+        let origins: Vec<_> = live.map(|(_, other)| other.clock_origin).collect();
+        self.clock_origin.store(servers.clock.review(now, &origins).0.nanos(), Ordering::Relaxed);
     }
 
     pub(crate) fn record_traffic(&self, from: ServerId, link: &Link, now: Moment) {
@@ -391,6 +412,7 @@ impl Node {
         while let Some(change) = servers.liveness.handle_deadline(now) {
             self.publish(servers, Some(change));
         }
+        self.review_clock(servers);
         servers.liveness.next_deadline()
     }
 

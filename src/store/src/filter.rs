@@ -39,6 +39,14 @@ impl Filter {
         self.is_literal.then_some(&self.pattern)
     }
 
+    /// The filter for all subjects that begin with its tokens before the first wildcard; `None` if it has no wildcard.
+    pub(crate) fn widened(&self) -> Option<Self> {
+        let is_wildcard = |token: &[u8]| token == b"*" || token == b">";
+        let tokens = self.pattern.split(|byte| *byte == b'.').take_while(|token| !is_wildcard(token));
+        let prefix = self.pattern.get(..tokens.map(|token| token.len() + 1).sum::<usize>())?;
+        (!self.is_literal).then(|| Self::new(&[prefix, b">"].concat()))
+    }
+
     /// Whether it stands for this literal subject.
     #[must_use]
     pub fn matches(&self, subject: &[u8]) -> bool {

@@ -137,6 +137,7 @@ stream_store! {
     read fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
     read fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;
     read fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
+    read fn is_count_costly(&mut self, filters: &[Filter], subjects_max: usize) -> Result<bool>;
     read fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64>;
     read fn subject_states(&mut self, filters: &[Filter]) -> Result<Vec<SubjectState>>;
     read fn load_seq_into(&mut self, seq: u64, message: &mut StoredMessage) -> Result<bool>;

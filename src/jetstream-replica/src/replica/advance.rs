@@ -300,11 +300,12 @@ impl StreamReplica {
         let now = context.now.mono;
         let index = self.group().map_or(0, |group| group.applied_index());
         if self.contents.leading().is_some() {
-            self.follower_reads.handle_leading();
+            let is_handing_over = self.group().is_some_and(raft_group::RaftGroup::is_handing_over);
+            self.follower_reads.handle_leading(is_handing_over, now);
         } else {
             let leader = self.group().and_then(|group| Some((group.leader()?, group.term())));
             let leader = leader.filter(|(server, _)| *server != servers.server() && servers.is_live(*server, now));
-            self.outputs.extend(self.follower_reads.review(leader, index, now));
+            self.outputs.extend(self.follower_reads.review(leader, index, servers, now));
         }
         // A new leader may have replaced the entries that a direct get waits for.
         let is_behind = self.group().is_some_and(|group| group.entries_in_flight() > 0);

@@ -4,8 +4,9 @@
 //! follower asks each new leader, and after each new connection, where the log ends. From then on, the appends show
 //! whether it keeps up.
 //!
-//! The second counts from when the follower knows of an entry, or has lost its leader. A silent leader is offline only
-//! after another second, so a follower that is cut off serves reads for about two seconds.
+//! The second counts from when the follower knows of an entry, or has last heard the leader that it has lost. A link that
+//! is merely slow brings old appends that look new, so a follower that serves reads also repeats its question four times a
+//! second. No read waits for the response.
 //!
 //! A follower learns of a commit later than the publisher does. So that a client reads its own write, a direct get
 //! waits for the entries that the follower has received before it, and the leader is asked to send their commit without
@@ -23,7 +24,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::Moment;
 use jetstream::{Input, InputKind, StreamContext};
-use raft_group::{HostEffect, Lane, LogIndex, RaftGroup, ServerId, Term};
+use raft_group::{HostEffect, Lane, Liveness, LogIndex, RaftGroup, ServerId, Term};
 
 use super::ReplicaOutput;
 use crate::Applied;
@@ -34,6 +35,8 @@ const REQUEST_COMMIT: u8 = 0x82;
 
 /// A follower that needs longer to apply an entry that it knows of is not current. A direct get waits no longer either.
 const LAG_MAX: Duration = Duration::from_secs(1);
+/// How often a follower that serves reads asks where the log ends. It has the rest of [`LAG_MAX`] to get there.
+const ASK_INTERVAL: Duration = Duration::from_millis(250);
 /// Bytes of the direct gets that wait. Further ones are answered at once.
 const WAITING_BYTES_MAX: usize = 1 << 20;
 /// The goal of a follower that does not know where the log ends.
@@ -45,7 +48,13 @@ pub(super) struct FollowerReads {
     is_current: bool,
     /// The leader that was asked.
     asked: Option<(ServerId, Term)>,
-    /// An entry that is not applied yet, and since when that is known.
+    /// When that was last done, and [`Liveness::last_lost`] of its server then.
+    asked_at: (Moment, Option<Moment>),
+    /// The server that has not responded yet, and whether its next response may be that to an earlier question.
+    unanswered: Option<(ServerId, bool)>,
+    /// Whether a direct get has arrived since the question.
+    is_read: bool,
+    /// An entry that is not applied yet, and until when the follower stays current without it.
     goal: Option<(LogIndex, Moment)>,
     gets: VecDeque<WaitingGet>,
     waiting_bytes: usize,
@@ -81,9 +90,28 @@ impl FollowerReads {
         self.is_current
     }
 
-    /// Records that this replica leads, so it has everything.
-    pub(super) fn handle_leading(&mut self) {
-        (self.is_current, self.asked, self.goal) = (true, None, None);
+    /// Records that this replica leads. It stays current afterwards only if it hands the leadership over: otherwise it cannot
+    /// know for how long another server has led.
+    pub(super) fn handle_leading(&mut self, is_handing_over: bool, now: Moment) {
+        (self.is_current, self.asked) = (is_handing_over, None);
+        self.goal = is_handing_over.then(|| (UNKNOWN, now + LAG_MAX));
+    }
+
+    /// Notices that the leader was absent since it was asked, and that the time is up. Due before direct gets are handled: after
+    /// a pause of the process, they may arrive before any event.
+    pub(super) fn check_leader(&mut self, servers: &Liveness, now: Moment) {
+        let lost = self.asked.and_then(|(leader, _)| servers.last_lost(leader, now));
+        if let Some(heard) = lost.filter(|_| lost != self.asked_at.1) {
+            self.asked = None;
+            self.forget_goal(heard + LAG_MAX);
+        }
+        self.is_current &= self.goal.is_none_or(|(_, until)| now < until);
+    }
+
+    /// Records that the end of the log is unknown. A follower that is current stays so no longer than it would have.
+    fn forget_goal(&mut self, until: Moment) {
+        let earlier = self.goal.filter(|_| self.is_current);
+        self.goal = Some((UNKNOWN, earlier.map_or(until, |(_, earlier)| earlier.min(until))));
     }
 
     /// Records that the connection to a server is new, so messages may have been lost.
@@ -94,7 +122,7 @@ impl FollowerReads {
     /// Records the commit index in an append.
     pub(super) fn handle_append(&mut self, commit: LogIndex, now: Moment) {
         if self.is_current {
-            self.goal.get_or_insert((commit, now));
+            self.goal.get_or_insert((commit, now + LAG_MAX));
         }
     }
 
@@ -103,15 +131,20 @@ impl FollowerReads {
         &mut self,
         group: &mut RaftGroup,
         (from, bytes): (ServerId, &[u8]),
-        now: Moment,
     ) -> Option<ReplicaOutput> {
         match bytes {
             [ASK_END] if group.leadership().is_some() => {
                 return Some(control(from, [&[END][..], &group.last_index().to_le_bytes()].concat().into()));
             }
-            [END, index @ ..] if self.asked.is_some_and(|(leader, _)| leader == from) => {
-                let since = self.goal.filter(|_| self.is_current).map_or(now, |(_, since)| since);
-                self.goal = Some((u64::from_le_bytes(index.try_into().ok()?), since));
+            [END, index @ ..] => {
+                let (_, may_be_old) = self.unanswered.take_if(|(server, _)| *server == from)?;
+                let (goal, _) = self.goal.as_mut().filter(|_| self.asked.is_some_and(|(leader, _)| leader == from))?;
+                if may_be_old {
+                    // It may have waited out a partition. The earlier question may also be lost, so no second one is certain.
+                    self.unanswered = Some((from, false));
+                    return Some(control(from, Bytes::from_static(&[ASK_END])));
+                }
+                *goal = u64::from_le_bytes(index.try_into().ok()?);
             }
             [REQUEST_COMMIT] => group.request_commit(),
             _ => {}
@@ -124,24 +157,27 @@ impl FollowerReads {
         &mut self,
         leader: Option<(ServerId, Term)>,
         applied: LogIndex,
+        servers: &Liveness,
         now: Moment,
     ) -> Option<ReplicaOutput> {
-        if let Some((index, since)) = self.goal {
-            let is_late = now >= since + LAG_MAX;
-            if applied >= index {
-                (self.is_current, self.goal) = (!is_late, None);
-                self.asked.take_if(|_| is_late);
-            } else if is_late {
-                self.is_current = false;
-            }
+        self.check_leader(servers, now);
+        if let Some((_, until)) = self.goal.take_if(|(index, _)| applied >= *index) {
+            self.is_current = now < until;
+            self.asked.take_if(|_| now >= until);
         }
-        if leader.is_some() && leader == self.asked {
+        if leader.is_none() || leader != self.asked {
+            // It stays current for a second, which covers an election.
+            self.forget_goal(now + LAG_MAX);
+            (self.asked, self.commit_requested) = (leader, 0);
+        } else if self.is_read && self.goal.is_none() && now >= self.asked_at.0 + ASK_INTERVAL {
+            self.forget_goal(now + LAG_MAX.saturating_sub(ASK_INTERVAL));
+        } else {
             return None;
         }
-        // It stays current for a second, which covers an election.
-        self.goal = Some((UNKNOWN, self.goal.map_or(now, |(_, since)| since)));
-        (self.asked, self.commit_requested) = (leader, 0);
-        leader.map(|(server, _)| control(server, Bytes::from_static(&[ASK_END])))
+        let (server, _) = leader?;
+        (self.asked_at, self.is_read) = ((now, servers.last_lost(server, now)), false);
+        self.unanswered = Some((server, self.unanswered.is_some_and(|(earlier, _)| earlier == server)));
+        Some(control(server, Bytes::from_static(&[ASK_END])))
     }
 
     /// Responds to a direct get, or lets it wait for the entries up to `last`. Returns a request to the leader.
@@ -151,6 +187,7 @@ impl FollowerReads {
         (input, is_behind, last): (&Input<'_>, bool, LogIndex),
         context: &mut StreamContext<'_>,
     ) -> Option<ReplicaOutput> {
+        self.is_read = true;
         let leader = self.asked.filter(|_| is_behind && self.waiting_bytes < WAITING_BYTES_MAX);
         let Some((leader, _)) = leader else {
             applied.answer_direct_get(input, context);
@@ -191,7 +228,7 @@ impl FollowerReads {
 
     /// Returns when a review is due without an input.
     pub(super) fn next_deadline(&self) -> Option<Moment> {
-        let lag = self.goal.filter(|_| self.is_current).map(|(_, since)| since);
-        lag.into_iter().chain(self.gets.front().map(|get| get.arrived)).min().map(|since| since + LAG_MAX)
+        let lag = self.goal.filter(|_| self.is_current).map(|(_, until)| until);
+        lag.into_iter().chain(self.gets.front().map(|get| get.arrived + LAG_MAX)).min()
     }
 }

@@ -79,6 +79,7 @@ impl Leading {
 
     /// Runs the stream's timers, and lets its consumers deliver.
     pub(super) fn run(&mut self, context: &mut StreamContext<'_>) -> Result<Delivered, LocalFault> {
+        self.leader.advance_clock(context.now.mono).compare(context.now.wall);
         let stream = self.leader.stream();
         if self.timer_due.take_if(|due| *due <= context.now.wall).is_some() {
             let before = stream.assigned();

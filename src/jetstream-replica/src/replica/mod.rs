@@ -248,12 +248,13 @@ impl StreamReplica {
             }
             HostInput::Control(from, control) if follower_reads::is_own_control(&control) => {
                 let response =
-                    local_peer.group_mut().and_then(|it| self.follower_reads.handle_control(it, (from, &control), now));
+                    local_peer.group_mut().and_then(|it| self.follower_reads.handle_control(it, (from, &control)));
                 self.outputs.extend(response);
             }
             HostInput::Control(from, control) => self.sync.push(SyncInput::Control(from, control)),
             HostInput::Leaders(from, leaders) => local_peer.handle_leaders(from, &leaders),
             HostInput::Server(change) => {
+                self.follower_reads.check_leader(servers, now);
                 if let ServerChange::Connected(server) = change {
                     self.follower_reads.handle_connected(server);
                 }
@@ -308,9 +309,11 @@ impl StreamReplica {
     ///
     /// The caller asks before each batch of messages.
     pub fn is_accepting(&mut self, servers: &Liveness, now: Moment) -> bool {
-        if self.contents.leading().is_none() {
+        let Some(leading) = self.contents.leading() else {
+            self.follower_reads.check_leader(servers, now);
             return true;
-        }
+        };
+        leading.leader.advance_clock(now);
         let context = raft_group::RaftContext { now, servers };
         self.lacks_space = !self.is_in_memory() && self.group().is_some_and(|group| !group.has_space(context));
         !self.is_ending() && self.group().is_some_and(|group| group.check_accepting(context).is_ok())

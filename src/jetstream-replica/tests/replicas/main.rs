@@ -15,6 +15,7 @@ mod model;
 mod picture;
 mod sizes;
 mod snapshots;
+mod time;
 mod trio;
 
 /// How many seeds a test runs.

@@ -264,7 +264,8 @@ impl Trio {
     pub(crate) fn get(&mut self, at: usize, request: &str) -> String {
         let (subject, payload) = (b"$JS.API.DIRECT.GET.S", request.as_bytes());
         let input = Input { kind: InputKind::DirectGet, subject, reply: b"r", headers: b"", payload };
-        let get = |replica: &mut StreamReplica, _: &Liveness, context: &mut StreamContext<'_>| {
+        let get = |replica: &mut StreamReplica, servers: &Liveness, context: &mut StreamContext<'_>| {
+            assert!(replica.is_accepting(servers, context.now.mono));
             replica.handle(&input, context);
             context.outputs.iter().map(|message| text(message.headers())).collect()
         };
@@ -313,6 +314,11 @@ impl Trio {
             assert!(self.elapsed < end, "it did not happen within 30 s: {:?}", self.counts);
             self.pass(TICK);
         }
+    }
+
+    /// Lets time pass while all processes are paused.
+    pub(crate) fn pause(&mut self, span: Duration) {
+        self.elapsed += span;
     }
 
     /// Lets time pass, with server heartbeats and maintenance.

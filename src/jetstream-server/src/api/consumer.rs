@@ -18,6 +18,7 @@ use super::answer::{Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
 use super::cluster::info::of_consumer;
 use super::stream::find;
+use crate::consumer_infos::describe_each;
 use crate::consumer_replicas::is_replicated;
 use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
@@ -94,14 +95,13 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
     let request: PagedRequest = call.decode_optional()?;
     let owner = find(call.api.cluster(), account, stream)?;
     let offline = owner.offline_consumers(call.batch);
-    let mut list = call.run(&owner, |stream, turn| {
-        let names = public_names(stream);
-        let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, INFOS_MAX);
-        let shown = names.get(range).unwrap_or_default();
-        let consumers = shown.iter().filter_map(|name| described(stream, name, turn)).collect();
-        let total = total + offline.len() as u64;
-        ConsumerList { total, offset, limit, consumers, missing: offline.keys().cloned().collect(), offline }
-    })?;
+    let names = call.read_stream(&owner, public_names)?;
+    let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, INFOS_MAX);
+    let shown = names.get(range).unwrap_or_default();
+    let consumers = describe_each(&owner, shown, call.batch, described).ok_or_else(|| call.ended())?;
+    let total = total + offline.len() as u64;
+    let mut list =
+        ConsumerList { total, offset, limit, consumers, missing: offline.keys().cloned().collect(), offline };
     locate(call, &owner, &mut list.consumers);
     Ok(list.into())
 }
@@ -131,11 +131,19 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
             ..ConsumerDeleted::DONE.into()
         });
     }
+    let mut prepare = || call.run(&owner, |stream, turn| stream.prepare_consumer_deletion(name, turn));
+    // The stream may finish a long deletion by itself. No new consumer may take the name before this request has noticed that.
+    let changing = (owner.config().retention == RetentionPolicy::Interest).then(|| owner.lock_changes());
+    let mut was_found = false;
+    while changing.is_some() && prepare()? {
+        was_found = true;
+    }
     let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.delete_consumer(name, turn))?;
+    drop(changing);
     call.record_change(&owner, receipt);
     // What only this consumer needed is to stay gone.
     let waits_for = (owner.config().retention == RetentionPolicy::Interest).then_some((owner, receipt));
-    match deleted {
+    match deleted.map(|is_deleted| is_deleted || was_found) {
         Ok(true) => Ok(Done { waits_for, ..ConsumerDeleted::DONE.into() }),
         Ok(false) => Err(not_found()),
         Err(error) => Err(ErrorCode::StreamGeneral.because(error)),

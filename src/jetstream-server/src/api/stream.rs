@@ -114,7 +114,8 @@ impl Call<'_> {
         Some(cluster_info(cluster, record, owner.replica_status(self.batch).as_ref()))
     }
 
-    fn ended(&self) -> ApiError {
+    /// The error for a stream that does not serve here any more.
+    pub(super) fn ended(&self) -> ApiError {
         if self.api.cluster().is_some() { ErrorCode::ClusterNotAvail.error() } else { not_found() }
     }
 }

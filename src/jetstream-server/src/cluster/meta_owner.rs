@@ -251,7 +251,7 @@ impl Driver {
         let mut snapshot = None;
         loop {
             let mut core = cluster.meta.core.lock();
-            self.batch.begin(self.context.clock.now());
+            self.batch.begin(self.cluster.node.correct_time(self.context.clock.now()));
             let Some((meta, _)) = core.as_mut() else {
                 for input in inputs {
                     if let MetaInput::Request { done, .. } = input {

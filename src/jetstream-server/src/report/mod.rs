@@ -135,9 +135,13 @@ impl Looking<'_> {
             let wanted =
                 stream.consumers().filter(|it| options.consumer && (options.direct_consumer || !it.config().direct));
             let names: Vec<String> = wanted.map(|consumer| consumer.name().to_owned()).collect();
-            let info = |name: &String| stream.with_consumer(name, turn, |it, upstream, turn| it.info(upstream, turn));
-            let consumers = names.iter().filter_map(info).collect();
-            (Some(stream.info(false, turn.now)), consumers)
+            (stream.info(false, turn.now), names)
+        });
+        let served = served.and_then(|(info, names)| {
+            let consumers = crate::consumer_infos::describe_each(owner, &names, self.batch, |stream, name, turn| {
+                stream.with_consumer(name, turn, |it, upstream, turn| it.info(upstream, turn))
+            });
+            Some((Some(info), consumers?))
         });
         let followed = || {
             owner.with_applied(self.batch, |applied| {

@@ -99,6 +99,9 @@ impl Shown {
 
 impl<'a> Shell<'a> {
     pub(super) fn new(owner: &'a StreamOwner, workspace: &'a mut Workspace, batch: &'a mut Batch) -> Self {
+        if let Some(cluster) = owner.context.membership() {
+            batch.now = cluster.node().correct_time(batch.now);
+        }
         // Another thread may have run a replica with a later time, and its time must not go back.
         if workspace.now > batch.now.mono && workspace.registration.is_some() {
             batch.now.wall = batch.now.wall + workspace.now.since(batch.now.mono);

@@ -1,5 +1,6 @@
 //! [`Activity`]: when a consumer was last used, when it ends for lack of use, and its timer.
 
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 use clock::{Moment, Rng};
@@ -32,6 +33,8 @@ pub(super) struct Activity {
     /// When what changed is to be written.
     write_at: Option<Moment>,
     round: u64,
+    /// While the consumer is being deleted: the first sequence that the stream may still keep for it.
+    leaving_at: Option<NonZeroU64>,
 }
 
 impl Activity {
@@ -46,6 +49,7 @@ impl Activity {
             last_ack: None,
             write_at: None,
             round: 0,
+            leaving_at: None,
         };
         activity.set_threshold(settings, now, rng);
         activity
@@ -57,7 +61,9 @@ impl Activity {
         self.inactive_after = settings.inactive_after.map(|after| {
             if settings.is_pull { after + EXTRA_MIN + Duration::from_nanos(rng.below(spread)) } else { after }
         });
-        self.check_at = self.inactive_after.map(|after| now + after);
+        if self.leaving_at.is_none() {
+            self.check_at = self.inactive_after.map(|after| now + after);
+        }
     }
 
     /// A number that is new in each call of the delivery loop.
@@ -135,11 +141,29 @@ impl Consumer {
         deadlines.into_iter().flatten().min()
     }
 
+    /// Notes that the consumer is being deleted, and that the stream has removed what only it needed before `seq`. From now on
+    /// it needs and delivers nothing, and its timer has the stream continue.
+    pub(crate) fn set_leaving(&mut self, seq: u64, now: Moment) {
+        (self.activity.leaving_at, self.activity.check_at) = (NonZeroU64::new(seq.max(1)), Some(now));
+    }
+
+    pub(super) fn is_leaving(&self) -> bool {
+        self.activity.leaving_at.is_some()
+    }
+
+    /// The first sequence that the stream may keep for this consumer alone.
+    pub(crate) fn kept_from(&self) -> u64 {
+        self.activity.leaving_at.map_or(1, u64::from)
+    }
+
     /// Looks whether the consumer was unused for too long.
     ///
     /// A push consumer is unused while nobody listens; a pull consumer without requests, from the moment on in which the last
     /// message that is out is overdue.
     fn check_activity(&mut self, now: Moment, context: &mut StreamContext<'_>) -> Lifetime {
+        if self.is_leaving() {
+            return Lifetime::IsOver;
+        }
         let Some(after) = self.activity.inactive_after else { return Lifetime::GoesOn };
         if self.activity.check_at.is_none_or(|at| at > now) {
             return Lifetime::GoesOn;

@@ -45,6 +45,9 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> Delivered {
+        if self.is_leaving() {
+            return Delivered::Idle;
+        }
         let now = self.read_time(context);
         let round = self.activity.next_round();
         let mut step = Step::Done;
@@ -91,7 +94,7 @@ impl Consumer {
             Ok(Found::Message { count }) => self.send_if_wanted(&message, count, round, now, upstream, context),
             Ok(Found::Gone) => Step::Done,
             Ok(Found::Nothing) => Step::Blocked,
-            Ok(Found::TooManyOut) => Step::Later,
+            Ok(Found::TooManyOut | Found::Uncounted) => Step::Later,
             Err(error) => {
                 self.failure.get_or_insert(error);
                 self.push.wait_after_failure(now);
@@ -109,7 +112,9 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> store::Result<Found> {
-        self.cursor.count(&self.settings.filters, upstream.store)?;
+        if !self.cursor.want_count(&self.settings.filters, upstream.store)? {
+            return Ok(Found::Uncounted);
+        }
         if let Some(seq) = self.redelivery.peek() {
             if self.give_up_if_exceeded(seq, upstream, context) || !self.store.state().pending.contains_key(&seq) {
                 self.redelivery.pop();
@@ -277,4 +282,6 @@ enum Found {
     Nothing,
     /// As many messages are out as are allowed.
     TooManyOut,
+    /// The stream must first count the pending messages.
+    Uncounted,
 }

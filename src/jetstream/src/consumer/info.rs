@@ -15,8 +15,8 @@ impl Consumer {
     /// The state as clients see it. Pull requests whose clients are gone are not counted.
     #[must_use]
     pub fn info(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> ConsumerInfo {
-        self.count_pending(upstream);
         let now = self.read_time(context);
+        self.count_now(upstream.store, now);
         if self.settings.is_pull {
             self.check_waiting(false, now, context);
         }

@@ -45,6 +45,7 @@ use waiting::Waiting;
 pub use ack::REDELIVER_ALL;
 pub use delivery::Delivered;
 pub use pause::Pause;
+pub(crate) use pending::Count;
 pub use settings::consumer_store_config;
 
 /// The stream of a consumer, lent for one call.
@@ -280,6 +281,9 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> bool {
+        if self.is_leaving() {
+            return false;
+        }
         if self.settings.matches(subject) {
             self.cursor.record_removed(seq);
         }
@@ -303,7 +307,7 @@ impl Consumer {
     /// Whether a message has to stay for this consumer, in a stream that keeps what consumers need.
     #[must_use]
     pub fn needs(&self, seq: u64, subject: &[u8]) -> bool {
-        if !self.settings.matches(subject) {
+        if !self.settings.matches(subject) || self.is_leaving() {
             return false;
         }
         let state = self.store.state();
@@ -403,10 +407,31 @@ impl Consumer {
         self.waiting.drain(|request| status::leadership_change(context.outputs, request));
     }
 
-    /// Counts the messages that were never delivered, if that was put off. Due before [`Consumer::handle_pull`].
+    /// Counts the messages that were never delivered, if that was put off. If it takes long, the stream does it in its next
+    /// turns. Due before [`Consumer::handle_pull`].
     pub fn count_pending(&mut self, upstream: &mut Upstream<'_>) {
-        let counted = self.cursor.count(&self.settings.filters, upstream.store);
+        let counted = self.cursor.want_count(&self.settings.filters, upstream.store);
         self.note(counted);
+    }
+
+    /// Counts them at once. After a failure, deliveries pause, and then ask for the count again.
+    pub(crate) fn count_now(&mut self, store: &mut dyn StreamStore, now: Moment) {
+        let counted = self.cursor.count_now(&self.settings.filters, store);
+        if self.note(counted).is_none() {
+            self.push.wait_after_failure(now);
+        }
+    }
+
+    /// The cursor, for the stream that counts its pending messages.
+    pub(crate) fn cursor(&mut self) -> &mut Cursor {
+        &mut self.cursor
+    }
+
+    /// See [`Cursor::tally`]; the message need not match.
+    pub(crate) fn tally(&mut self, seq: u64, subject: &[u8], change: i64) {
+        if self.settings.matches(subject) {
+            self.cursor.tally(seq, change);
+        }
     }
 
     /// Ends it for good: whoever waits is told, and the files are removed.

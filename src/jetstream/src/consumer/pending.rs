@@ -6,6 +6,34 @@ use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, DeliverPolicy};
 use store::{Filter, Result, StoredMessage, StreamStore};
 
+/// A count that looks at no more subjects is made at once.
+const QUICK_SUBJECTS_MAX: usize = 1024;
+
+/// What is known of the number of pending messages.
+///
+/// `Unknown` becomes `Exact` when the number is needed, if it is quick to count. Otherwise it becomes `Wanted`, and the stream
+/// takes it through `Queued` and perhaps `Scanning` to `Exact`. The consumer delivers nothing meanwhile, because each delivery
+/// names the number.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Count {
+    /// It is kept up to date.
+    Exact,
+    /// No client has needed it yet.
+    #[default]
+    Unknown,
+    /// A client needs it, and the stream does not know that yet.
+    Wanted,
+    /// The stream will count.
+    Queued,
+    /// The stream reads the messages, for this consumer and others.
+    Scanning {
+        /// The matches so far.
+        matches: u64,
+        /// The first of them.
+        first_seq: Option<std::num::NonZeroU64>,
+    },
+}
+
 /// The last messages of every subject, which come first; then everything behind `resume_after`.
 #[derive(Debug)]
 struct SkipList {
@@ -18,12 +46,14 @@ struct SkipList {
 /// `num_pending` counts the durable messages that match and were never delivered. It is counted once in the store and kept
 /// up to date from then on: a message that becomes durable, one that is delivered, one that leaves the stream.
 #[derive(Debug, Default)]
-pub(super) struct Cursor {
+pub(crate) struct Cursor {
     next_seq: u64,
     skip: Option<SkipList>,
     num_pending: u64,
-    /// Whether `num_pending` means nothing yet: a new leader with many consumers counts only for those that are used.
-    is_uncounted: bool,
+    /// `num_pending` means nothing unless this is [`Count::Exact`].
+    pub(crate) count: Count,
+    /// A scan has found no match between `next_seq` and this sequence.
+    search_from: u64,
     /// Whether there was nothing at the last look, and nothing was stored since.
     is_exhausted: bool,
     /// The last sequence of the stream when that last happened.
@@ -62,7 +92,7 @@ impl Cursor {
             () if wanted > state.last_seq && is_clamped => state.last_seq + 1,
             () => wanted.max(state.first_seq).max(1),
         };
-        cursor.recount(filters, store)?;
+        cursor.forget_count(filters, store)?;
         Ok(cursor)
     }
 
@@ -85,27 +115,76 @@ impl Cursor {
                 }
             }
         }
-        cursor.is_uncounted = true;
-        if !store.holds_rounds_together() {
-            cursor.recount(filters, store)?;
-        }
+        cursor.forget_count(filters, store)?;
         Ok(cursor)
     }
 
-    /// Counts what is left in the store, if that was put off.
-    pub(super) fn count(&mut self, filters: &[Filter], store: &mut dyn StreamStore) -> Result<()> {
-        if self.is_uncounted { self.recount(filters, store) } else { Ok(()) }
+    /// Notes that the count is out of date. A leader counts only for the consumers that are used, so that it serves at once.
+    fn forget_count(&mut self, filters: &[Filter], store: &mut dyn StreamStore) -> Result<()> {
+        (self.is_exhausted, self.search_from) = (false, 0);
+        if matches!(self.count, Count::Wanted | Count::Queued) {
+            return Ok(());
+        }
+        self.count = Count::Unknown;
+        if store.holds_rounds_together() || store.is_count_costly(filters, QUICK_SUBJECTS_MAX)? {
+            return Ok(());
+        }
+        self.count_now(filters, store)
     }
 
-    /// Counts what is left in the store.
-    pub(super) fn recount(&mut self, filters: &[Filter], store: &mut dyn StreamStore) -> Result<()> {
-        self.is_exhausted = false;
-        self.num_pending = match &mut self.skip {
-            None => store.count_matches(filters, self.next_seq)?,
-            Some(skip) => skip.seqs.len() as u64 + store.count_matches(filters, skip.resume_after + 1)?,
-        };
-        self.is_uncounted = false;
+    /// Counts what is left in the store if that is due and quick, and otherwise leaves it to the stream. Returns whether the
+    /// count is exact.
+    pub(super) fn want_count(&mut self, filters: &[Filter], store: &mut dyn StreamStore) -> Result<bool> {
+        if self.count == Count::Unknown {
+            if store.is_count_costly(filters, QUICK_SUBJECTS_MAX)? {
+                self.count = Count::Wanted;
+            } else {
+                self.count_now(filters, store)?;
+            }
+        }
+        Ok(self.count == Count::Exact)
+    }
+
+    /// Counts what is left in the store unless that is known, however long it takes.
+    pub(super) fn count_now(&mut self, filters: &[Filter], store: &mut dyn StreamStore) -> Result<()> {
+        if self.count != Count::Exact {
+            self.count = Count::Unknown;
+            self.set_count(store.count_matches(filters, self.count_from())?);
+        }
         Ok(())
+    }
+
+    fn set_count(&mut self, matches: u64) {
+        self.num_pending = matches + self.skip.as_ref().map_or(0, |skip| skip.seqs.len() as u64);
+        (self.count, self.is_exhausted) = (Count::Exact, false);
+    }
+
+    /// The sequence from which on all matching messages are pending.
+    pub(crate) fn count_from(&self) -> u64 {
+        self.skip.as_ref().map_or(self.next_seq, |skip| skip.resume_after + 1)
+    }
+
+    /// Whether a client waits for the count.
+    pub(super) fn is_counting(&self) -> bool {
+        !matches!(self.count, Count::Exact | Count::Unknown)
+    }
+
+    /// Takes a matching message that a scan has read, or with a negative `change`, one that has left the stream since.
+    pub(super) fn tally(&mut self, seq: u64, change: i64) {
+        if seq >= self.count_from()
+            && let Count::Scanning { matches, first_seq } = &mut self.count
+        {
+            *matches = matches.saturating_add_signed(change);
+            *first_seq = first_seq.or(std::num::NonZeroU64::new(seq));
+        }
+    }
+
+    /// Takes the result of a scan that has read all durable messages, which are those before `end`.
+    pub(crate) fn finish_scan(&mut self, end: u64) {
+        if let Count::Scanning { matches, first_seq } = self.count {
+            self.set_count(matches);
+            self.search_from = first_seq.map_or(end, u64::from);
+        }
     }
 
     /// The next sequence to be looked at.
@@ -166,7 +245,7 @@ impl Cursor {
             skip.seqs = kept;
             self.end_skipping();
         }
-        if self.is_uncounted { Ok(()) } else { self.recount(filters, store) }
+        self.forget_count(filters, store)
     }
 
     /// Loads the next message that was never delivered; whether there is one.
@@ -193,7 +272,7 @@ impl Cursor {
             skip.seqs.pop_front();
             self.num_pending = self.num_pending.saturating_sub(1);
         }
-        if store.load_next_into(filters, self.next_seq, message)? {
+        if store.load_next_into(filters, self.next_seq.max(self.search_from), message)? {
             return Ok(true);
         }
         self.is_exhausted = true;
@@ -205,7 +284,7 @@ impl Cursor {
 
     /// The message that was loaded is delivered.
     pub(super) fn record_delivered(&mut self, seq: u64) {
-        debug_assert!(!self.is_uncounted, "the pending messages are counted before a delivery");
+        debug_assert!(self.count == Count::Exact, "the pending messages are counted before a delivery");
         self.num_pending = self.num_pending.saturating_sub(1);
         self.next_seq = seq + 1;
         if let Some(skip) = &mut self.skip {

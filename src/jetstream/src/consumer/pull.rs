@@ -80,7 +80,8 @@ impl Consumer {
             self.waiting.swept_at = Some(now);
             self.check_waiting(false, now, context);
         }
-        if request.no_wait {
+        // Without the count, the request waits for it, and ends when the consumer reaches the end of the stream.
+        if request.no_wait && !self.cursor.is_counting() {
             self.check_no_wait(&request, now, context)?;
         }
         if self.is_full() {
@@ -180,7 +181,7 @@ impl Consumer {
 
     /// Ends requests that expired, whose client is gone, or, at the end of the stream, that don't wait; sends heartbeats.
     pub(super) fn check_waiting(&mut self, is_end: bool, now: Moment, context: &mut StreamContext<'_>) {
-        let heartbeat = self.heartbeat();
+        let (heartbeat, is_end) = (self.heartbeat(), is_end && !self.cursor.is_counting());
         let StreamContext { outputs, environment, .. } = context;
         self.waiting.retain(|request| {
             if request.expires.is_some_and(|at| at <= now) {

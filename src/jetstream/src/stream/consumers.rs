@@ -9,9 +9,13 @@ use store::{Filter, Removal, RemovedMessage, StoredMessage, StreamStore, SyncOut
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
 use super::header_block::text;
-use crate::consumer::{Consumer, ConsumerParts, Delivered, Lifetime, Upstream};
+use super::pending_counts::PendingCounts;
+use crate::consumer::{Consumer, ConsumerParts, Count, Delivered, Lifetime, Upstream};
 use crate::environment::StreamContext;
 use crate::input::{Input, InputKind};
+
+/// How many messages are checked in one step of a consumer's deletion. Each KiB counts as another message.
+const RELEASE_STEP: u64 = 2048;
 
 /// Tells who asks that nobody is there to answer, as a server does for subjects without subscriptions.
 pub(super) fn send_no_responders(input: &Input<'_>, context: &mut StreamContext<'_>) {
@@ -46,6 +50,8 @@ pub(super) struct Consumers {
     /// There are consumers that can't be run: what they need is not known, so that nothing is removed for lack of need.
     has_absent: bool,
     account: String,
+    /// Exists while consumers wait for the count of their pending messages.
+    counts: Option<Box<PendingCounts>>,
 }
 
 impl Consumers {
@@ -81,6 +87,33 @@ impl Consumers {
             // A store that fails says so to the next who writes; the message stays until then.
             let _ = store.remove(seq, Removal::Tombstone);
         }
+    }
+
+    /// Whether messages stay only for as long as a consumer needs them, and all consumers can say so.
+    fn decide_by_interest(&self, config: &StreamConfig) -> bool {
+        config.retention == RetentionPolicy::Interest && !self.has_absent
+    }
+
+    /// Removes the messages from a sequence on that no consumer needs, in a stream with interest retention. Returns the
+    /// first sequence that it has not checked, and whether `budget` has left any. [`Stream::handle_removed`] is due afterwards.
+    fn release_unneeded(
+        &self,
+        (mut from, mut budget): (u64, u64),
+        config: &StreamConfig,
+        store: &mut dyn StreamStore,
+        loaded: &mut StoredMessage,
+    ) -> (u64, bool) {
+        while self.decide_by_interest(config) && store.load_next_into(&[], from, loaded).unwrap_or(false) {
+            if budget == 0 {
+                return (from, true);
+            }
+            from = loaded.seq + 1;
+            budget = budget.saturating_sub(1 + loaded.payload.len() as u64 / 1024);
+            if !self.need(loaded.seq, &loaded.subject) {
+                let _ = store.remove(loaded.seq, Removal::Tombstone);
+            }
+        }
+        (from, false)
     }
 
     /// Whether some consumer needs a message.
@@ -149,8 +182,28 @@ impl Stream {
         let Some(mut consumer) = self.consumers.set.remove(name) else { return Ok(false) };
         let deleted = self.lend(context, |_, upstream, context| consumer.delete(upstream, context));
         self.follow_removals();
-        self.release_unneeded(context);
+        let rest = (consumer.kept_from(), u64::MAX);
+        self.consumers.release_unneeded(rest, &self.config, self.store.as_mut(), &mut self.loaded);
+        self.handle_removed(context);
         deleted.map(|()| true)
+    }
+
+    /// Removes some of the messages that only this consumer needs, so that [`Stream::delete_consumer`] is quick. Returns whether
+    /// more are left. The stream's timer then finishes the deletion, unless the caller is quicker.
+    ///
+    /// The consumer goes last. If it went first, a crash or a new leader would leave its other messages in the stream for good.
+    pub fn prepare_consumer_deletion(&mut self, name: &str, context: &mut StreamContext<'_>) -> bool {
+        let (consumers, now) = (&mut self.consumers, context.now.mono);
+        let is_long = consumers.decide_by_interest(&self.config) && self.store.state().msgs > RELEASE_STEP;
+        let Some(id) = consumers.set.id(name).filter(|_| is_long) else { return false };
+        let Some(consumer) = consumers.set.give_out(id) else { return false };
+        let from = consumer.kept_from();
+        consumer.set_leaving(from, now);
+        let (next_seq, has_more) =
+            consumers.release_unneeded((from, RELEASE_STEP), &self.config, self.store.as_mut(), &mut self.loaded);
+        consumers.set.give_out(id).into_iter().for_each(|consumer| consumer.set_leaving(next_seq, now));
+        self.handle_removed(context);
+        has_more
     }
 
     /// Takes all consumers off the stream, which is about to be deleted with their states, and notifies waiting clients.
@@ -220,7 +273,8 @@ impl Stream {
         });
         if has_other_filters {
             self.consumers.set.change_filters(&name, &old_filters);
-            self.release_unneeded(context);
+            self.consumers.release_unneeded((1, u64::MAX), &self.config, self.store.as_mut(), &mut self.loaded);
+            self.handle_removed(context);
         }
         updated
     }
@@ -238,7 +292,8 @@ impl Stream {
     ) -> Option<Result<u64, ApiError>> {
         let reset = self.with_consumer(name, context, |consumer, upstream, _| consumer.reset(seq, upstream));
         if matches!(reset, Some(Ok(_))) {
-            self.release_unneeded(context);
+            self.consumers.release_unneeded((1, u64::MAX), &self.config, self.store.as_mut(), &mut self.loaded);
+            self.handle_removed(context);
         }
         reset
     }
@@ -322,21 +377,34 @@ impl Stream {
         }
     }
 
-    /// Lets every consumer that may have something send it, at most `budget` messages each.
+    /// Lets every consumer that may have something send it, at most `budget` messages each. Continues to count the pending
+    /// messages of those that wait for that.
     pub fn deliver(&mut self, budget: usize, context: &mut StreamContext<'_>) -> Delivered {
+        let mut counts = self.consumers.counts.take();
         let delivered = self.lend(context, |set, upstream, context| {
             let mut result = Delivered::Idle;
             for id in set.take_ready() {
-                let delivered = set.give_out(id).map(|consumer| consumer.deliver(budget, upstream, context));
-                if delivered == Some(Delivered::More) {
+                let Some(consumer) = set.give_out(id) else { continue };
+                let delivered = consumer.deliver(budget, upstream, context);
+                if consumer.cursor().count == Count::Wanted {
+                    consumer.cursor().count = Count::Queued;
+                    counts.get_or_insert_default().push(id);
+                }
+                if delivered == Delivered::More {
                     set.set_ready(id);
                     result = Delivered::More;
                 }
             }
             result
         });
+        self.consumers.counts = counts;
         self.handle_released(context);
-        delivered
+        let Consumers { set, counts, .. } = &mut self.consumers;
+        let Some(pending) = counts else { return delivered };
+        if !pending.step(set, (self.store.as_mut(), &mut self.loaded), self.durable_seq, context.now.mono) {
+            *counts = None;
+        }
+        Delivered::More
     }
 
     /// Starts making consumers' changes durable; each request belongs to the consumer named beside it.
@@ -378,7 +446,7 @@ impl Stream {
     /// The state of a consumer can't be deleted.
     pub(super) fn run_consumer_timers(&mut self, context: &mut StreamContext<'_>) -> Result<Vec<String>, store::Error> {
         let now = context.now.mono;
-        let over = self.lend(context, |set, upstream, context| {
+        let mut over = self.lend(context, |set, upstream, context| {
             let mut over = Vec::new();
             for id in set.due(now) {
                 set.set_ready(id);
@@ -390,6 +458,7 @@ impl Stream {
             }
             over
         });
+        over.retain(|name| !self.prepare_consumer_deletion(name, context));
         for name in &over {
             self.delete_consumer(name, context)?;
         }
@@ -415,6 +484,9 @@ impl Stream {
 
     /// Tells consumers that a message left the stream.
     pub(super) fn tell_removed(&mut self, removed: &RemovedMessage, context: &mut StreamContext<'_>) {
+        if let Some(counts) = &mut self.consumers.counts {
+            counts.handle_removed(&mut self.consumers.set, removed);
+        }
         self.lend(context, |set, upstream, context| {
             set.for_each_concerned(&removed.subject, |consumer| {
                 consumer.handle_removed(removed.seq, &removed.subject, upstream, context)
@@ -429,6 +501,9 @@ impl Stream {
         while let Some(removed) = self.store.next_removed() {
             self.record_left(removed.seq);
         }
+        if let Some(counts) = &mut self.consumers.counts {
+            counts.interrupt(&mut self.consumers.set);
+        }
         self.lend(context, |set, upstream, context| {
             for id in set.ids() {
                 set.set_ready(id);
@@ -438,21 +513,6 @@ impl Stream {
             }
         });
         self.consumers.released.clear();
-    }
-
-    /// Removes what no consumer needs in a stream with interest retention, as after a consumer was deleted.
-    pub(super) fn release_unneeded(&mut self, context: &mut StreamContext<'_>) {
-        if self.config.retention != RetentionPolicy::Interest || self.consumers.has_absent {
-            return;
-        }
-        let mut from = 1;
-        while self.store.load_next_into(&[], from, &mut self.loaded).unwrap_or(false) {
-            from = self.loaded.seq + 1;
-            if !self.consumers.need(self.loaded.seq, &self.loaded.subject) {
-                let _ = self.store.remove(self.loaded.seq, Removal::Tombstone);
-            }
-        }
-        self.handle_removed(context);
     }
 
     /// Takes note that a consumer is there which can't be run: until the stream is opened again with all of them, nothing is
@@ -465,7 +525,8 @@ impl Stream {
     pub fn record_no_absent_consumer(&mut self, context: &mut StreamContext<'_>) {
         self.consumers.has_absent = false;
         self.remove_settled(context);
-        self.release_unneeded(context);
+        self.consumers.release_unneeded((1, u64::MAX), &self.config, self.store.as_mut(), &mut self.loaded);
+        self.handle_removed(context);
     }
 
     /// Removes what consumers are done with and nobody else needs; due when that begins to count, and once all of them are back

@@ -22,6 +22,7 @@ mod ingest;
 mod left_ids;
 mod maintenance;
 mod marker;
+mod pending_counts;
 mod postponed;
 mod recover;
 mod remove;

@@ -27,6 +27,9 @@ use crate::environment::StreamContext;
 /// How long a schedule that fires once waits for its next attempt, if its message cannot be stored.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
+/// If the wall clock is set back by more, schedules that repeat get new times.
+const SET_BACK_MAX: Duration = Duration::from_secs(10);
+
 /// When which schedule is due.
 #[derive(Debug, Default)]
 pub(super) struct Schedules {
@@ -39,6 +42,10 @@ pub(super) struct Schedules {
     changed: Option<BTreeSet<Vec<u8>>>,
     /// The search for schedules that are not known yet. None fires until it has ended.
     pub(super) scan: Option<ScheduleScan>,
+    /// The latest time from which a schedule may have got its next time.
+    planned_at: Timestamp,
+    /// After the wall clock was set back: the schedules before this sequence have got their new times.
+    replanned_seq: u64,
 }
 
 impl Schedules {
@@ -96,7 +103,30 @@ impl Schedules {
     pub(super) fn next_deadline(&self, durable_seq: u64, now: Timestamp) -> Option<Timestamp> {
         match &self.scan {
             Some(scan) => scan.next_deadline(durable_seq, now),
-            None => self.by_time.first().map(|(due_at, _)| *due_at),
+            None => self.by_time.first().map(|(due_at, _)| if self.is_set_back(now) { now } else { *due_at }),
+        }
+    }
+
+    fn is_set_back(&self, now: Timestamp) -> bool {
+        self.planned_at > now + SET_BACK_MAX
+    }
+
+    /// Gives at most `budget` schedules the next time from `now`, if they got theirs from a clock that was ahead.
+    ///
+    /// A schedule that would miss only one run keeps its time: it may have had that run already.
+    fn replan(&mut self, store: &mut dyn StreamStore, budget: usize, now: Timestamp) {
+        let seqs: Vec<u64> = self.subjects.range(self.replanned_seq..).map(|(seq, _)| *seq).take(budget).collect();
+        for message in seqs.iter().filter_map(|seq| store.load_seq(*seq).ok().flatten()) {
+            let Ok(Some((schedule, zone))) = read_schedule(&Fields::read(&message.headers).schedule) else { continue };
+            let Ok(next) = schedule.next(now, now, &zone) else { continue };
+            let is_late = |(due_at, _): &(Timestamp, u64)| schedule.next(next, now, &zone).is_ok_and(|it| it < *due_at);
+            if schedule.repeats() && self.by_subject.get(&message.subject).is_some_and(is_late) {
+                self.put_off(&message.subject, next);
+            }
+        }
+        match seqs.last().filter(|_| seqs.len() == budget) {
+            Some(last) => self.replanned_seq = last + 1,
+            None => (self.planned_at, self.replanned_seq) = (now, 0),
         }
     }
 }
@@ -193,6 +223,7 @@ impl Schedules {
     /// Takes the schedules that the store knows. Returns the sequence from which on messages may tell of others.
     pub(super) fn take_kept(&mut self, store: &mut dyn StreamStore, rounds: &Rounds, last_seq: u64) -> u64 {
         let known = store.schedules();
+        self.planned_at = store.state().last_time;
         for entry in known.entries {
             self.set(&entry.subject, entry.seq, entry.due_at);
         }
@@ -211,8 +242,10 @@ impl Schedules {
         fields: &ScheduleFields<'_>,
         now: Timestamp,
     ) {
+        self.planned_at = self.planned_at.max(now);
         if let Ok(Some((schedule, zone))) = read_schedule(fields) {
-            if let Ok(due_at) = schedule.next(stored, now, &zone) {
+            // The times of messages never go back, so they stay ahead of a clock that was set back.
+            if let Ok(due_at) = schedule.next(stored.min(now), now, &zone) {
                 self.set(subject, seq, due_at);
             }
         } else if fields.scheduler.is_empty() && self.has_before(subject, seq) {
@@ -233,6 +266,9 @@ impl Stream {
     pub(super) fn run_schedules(&mut self, budget: usize, context: &mut StreamContext<'_>) {
         if self.publishing.schedules.scan.is_some() {
             return self.scan_schedules(context.now.wall);
+        }
+        if self.publishing.schedules.is_set_back(context.now.wall) {
+            self.publishing.schedules.replan(self.store.as_mut(), budget, context.now.wall);
         }
         let is_due = |(due_at, seq): &&(Timestamp, u64)| *due_at <= context.now.wall && *seq <= self.durable_seq;
         let mut due: Vec<(Timestamp, u64)> =

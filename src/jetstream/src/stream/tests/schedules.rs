@@ -89,3 +89,22 @@ fn an_update_that_allows_schedules_starts_those_that_are_stored() {
     test();
     as_leader(test);
 }
+
+#[test]
+fn schedules_continue_after_the_clock_was_ahead() {
+    let test = || {
+        let every = |target: &str| format!("Nats-Schedule: @every 1s\r\nNats-Schedule-Target: {target}");
+        let (mut bench, hour) = (Bench::new(allow), Duration::from_secs(3600));
+        bench.publish("s.before", &every("s.old"), "");
+        bench.now.wall = bench.now.wall + hour;
+        bench.wait(Duration::from_secs(1));
+        bench.now.wall = bench.now.wall - hour;
+        assert_eq!(bench.stream.next_deadline(bench.now), Some((bench.now.wall, "schedule")));
+        bench.wait(Duration::ZERO);
+        bench.publish("s.after", &every("s.new"), "");
+        (0..3).for_each(|_| drop(bench.wait(Duration::from_secs(1))));
+        assert_eq!([count(&bench, "s.old"), count(&bench, "s.new")], [4, 3]);
+    };
+    test();
+    as_leader(test);
+}

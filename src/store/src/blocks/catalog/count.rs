@@ -67,6 +67,22 @@ impl<B: Backing> MessageReader<'_, B> {
         count
     }
 
+    /// Whether [`Self::count_matches`] may have to look at more than `subjects_max` subjects. It looks at no more itself.
+    ///
+    /// # Errors
+    /// None; it reads no block.
+    pub fn is_count_costly(&mut self, filters: &[Filter], subjects_max: usize) -> Result<bool> {
+        if self.catalog.subjects.len() <= subjects_max || filters.iter().any(Filter::is_all) {
+            return Ok(false);
+        }
+        let (widened, mut seen) = (Vec::from_iter(filters.iter().filter_map(Filter::widened)), 0);
+        let visit = |_: &[u8], _| {
+            seen += 1;
+            if seen > subjects_max { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        };
+        Ok(!widened.is_empty() && self.catalog.subjects.try_matching(&widened, visit).is_break())
+    }
+
     /// Durable matches behind a border for filters that may stand for many subjects.
     fn count_with(&mut self, counts: &mut BlockCounts, filters: &[Filter], border: Border, to: u64) -> Result<u64> {
         let Border { index, from, .. } = border;

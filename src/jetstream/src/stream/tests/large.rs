@@ -1,0 +1,133 @@
+//! Work that grows with a stream is spread over its turns.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use jetstream_api::RetentionPolicy;
+use jetstream_api::request::{MsgDeleteRequest, PurgeRequest};
+use store::Filter;
+
+use super::Bench;
+use crate::consumer::Delivered;
+use crate::environment::StreamContext;
+use crate::input::{Input, InputKind};
+use crate::instant_log::as_leader;
+use crate::outputs::Outputs;
+use crate::stream::Stream;
+
+const MESSAGES: u64 = 3000;
+const SHOPS: u64 = 10;
+
+/// Acts, and runs one turn. Returns whether another is due, and the subject and reply subject of what was sent.
+fn turn(bench: &mut Bench, act: impl FnOnce(&mut Stream, &mut StreamContext<'_>)) -> (bool, Vec<(String, String)>) {
+    let mut outputs = Outputs::default();
+    bench.now.mono = bench.now.mono + Duration::from_micros(1);
+    let context =
+        &mut StreamContext { now: bench.now, outputs: &mut outputs, rng: &mut bench.rng, environment: &bench.account };
+    act(&mut bench.stream, context);
+    bench.log.iter_mut().for_each(|log| log.settle(&mut bench.stream, context));
+    assert!(bench.stream.start_sync(context).is_none());
+    let has_more = bench.stream.deliver(100, context) == Delivered::More;
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    (has_more, outputs.iter().map(|message| (text(message.to), text(message.reply))).collect())
+}
+
+fn store_order(stream: &mut Stream, number: u64, context: &mut StreamContext<'_>) {
+    let subject = format!("s.{number}.{}", number % SHOPS);
+    let (kind, subject) = (InputKind::Publish, subject.as_bytes());
+    stream.handle(&Input { kind, subject, reply: b"", headers: b"", payload: b"" }, context);
+}
+
+fn purge(stream: &mut Stream, filter: &str, context: &mut StreamContext<'_>) {
+    stream.purge(&PurgeRequest { filter: filter.to_owned(), ..PurgeRequest::default() }, context).expect("it may");
+}
+
+/// A stream with a consumer for each shop, and one for a shop without orders.
+fn shops(retention: RetentionPolicy) -> Bench {
+    let mut bench = Bench::new(|config| config.retention = retention);
+    (0..=SHOPS).for_each(|shop| bench.add_consumer(&shop.to_string(), &format!("s.*.{shop}")));
+    turn(&mut bench, |stream, context| (1..=MESSAGES).for_each(|number| store_order(stream, number, context)));
+    bench
+}
+
+/// Lets so many workers pull after a purge, with `disturb` in each turn until all have a response. Checks the counts.
+fn pull_while(shops_asking: u64, disturb: impl Fn(&mut Stream, u64, &mut StreamContext<'_>)) {
+    let mut bench = shops(RetentionPolicy::Limits);
+    turn(&mut bench, |stream, context| purge(stream, "s.1.1", context));
+    let (mut has_more, sent) = turn(&mut bench, |stream, context| {
+        for shop in 0..shops_asking {
+            let (subject, reply) = (format!("$JS.API.CONSUMER.MSG.NEXT.S.{shop}"), shop.to_string());
+            let (subject, reply, payload) = (subject.as_bytes(), reply.as_bytes(), br#"{"batch":1,"no_wait":true}"#);
+            stream.handle(&Input { kind: InputKind::Pull, subject, reply, headers: b"", payload }, context);
+        }
+    });
+    assert_eq!(sent, [], "the turn of the requests does not count for all of them");
+    let mut answered = BTreeMap::new();
+    for number in 1..100 {
+        assert!(has_more, "a turn is due while workers wait");
+        let sent;
+        (has_more, sent) = turn(&mut bench, |stream, context| disturb(stream, number, context));
+        for (shop, ack) in sent {
+            let filter = [Filter::new(format!("s.*.{shop}").as_bytes())];
+            let matches = bench.stream.store.count_matches(&filter, 1).expect("memory doesn't fail");
+            let pending = ack.rsplit('.').next().and_then(|text| text.parse::<u64>().ok());
+            assert_eq!(pending, matches.checked_sub(1), "shop {shop}");
+            assert!(answered.insert(shop, pending).is_none());
+        }
+        if answered.len() as u64 == shops_asking {
+            return;
+        }
+    }
+    panic!("only these have a response: {answered:?}");
+}
+
+#[test]
+fn pending_messages_are_counted_exactly_while_the_stream_changes() {
+    let test = || {
+        for shops in [2, SHOPS + 1] {
+            pull_while(shops, |stream, number, context| {
+                store_order(stream, MESSAGES + number, context);
+                for seq in [20 + number, MESSAGES - number] {
+                    stream.delete_message(MsgDeleteRequest { seq, no_erase: true }, context).expect("it exists");
+                }
+            });
+        }
+    };
+    test();
+    as_leader(test);
+}
+
+#[test]
+fn purges_in_every_turn_do_not_keep_a_consumer_from_its_count() {
+    let mut bench = shops(RetentionPolicy::Limits);
+    let mut counted = std::collections::BTreeSet::new();
+    for number in 1..=3 * SHOPS {
+        turn(&mut bench, |stream, context| {
+            purge(stream, &format!("s.{number}.*"), context);
+            for shop in 0..SHOPS {
+                stream.with_consumer(&shop.to_string(), context, |consumer, upstream, _| {
+                    consumer.count_pending(upstream)
+                });
+            }
+        });
+        let set = &mut bench.stream.consumers.set;
+        let is_exact = |id: &_| set.give_out(*id).is_some_and(|it| it.cursor().count == crate::consumer::Count::Exact);
+        counted.extend((1..=SHOPS).map(crate::stream::ConsumerId::from).filter(is_exact));
+    }
+    assert_eq!(counted.len() as u64, SHOPS);
+}
+
+#[test]
+fn a_consumer_of_a_long_interest_stream_is_deleted_after_its_messages() {
+    let test = || {
+        let mut bench = shops(RetentionPolicy::Interest);
+        turn(&mut bench, |stream, context| assert!(stream.prepare_consumer_deletion("3", context)));
+        let left = MESSAGES - MESSAGES / SHOPS;
+        assert!((left + 1..MESSAGES).contains(&bench.stream.state(false).messages));
+        assert!(bench.stream.next_deadline(bench.now).is_some_and(|(at, _)| at <= bench.now.wall));
+        turn(&mut bench, |stream, context| assert_eq!(stream.handle_timer(context).expect("memory"), ["3"]));
+        assert_eq!((bench.stream.state(false).messages, bench.stream.consumer_counts().all), (left, SHOPS));
+    };
+    test();
+    as_leader(test);
+}

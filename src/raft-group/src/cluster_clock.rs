@@ -1,0 +1,134 @@
+//! [`ClusterClock`]: the wall-clock time by which a server of a cluster runs its streams.
+//!
+//! The time of a stream's log never goes back, and messages expire by it. So a clock that is an hour ahead for a moment would
+//! remove messages an hour early, and leave its time in the log for an hour. A server therefore follows a jump of its wall clock
+//! only when most servers confirm it. Until then, it adds monotonic time to the last time that it has trusted.
+
+use std::time::Duration;
+
+use clock::{Moment, Now, Timestamp};
+
+use crate::health_monitor::CLOCK_OFFSET_MAX;
+
+/// A change by no more is not a jump: time servers adjust clocks in small steps, and reading both clocks takes time.
+const STEP_MAX: Duration = Duration::from_secs(1);
+
+/// A server that hears no other follows a jump that has lasted this long. It may be the only one of its cluster.
+const ALONE_WAIT: Duration = Duration::from_secs(60);
+
+/// What a wall clock showed, or would have shown, when this server's monotonic time began. It changes only if that clock is set.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ClockOrigin(pub Timestamp);
+
+impl ClockOrigin {
+    /// Returns the origin of the clock that shows `now.wall` at this server's `now.mono`.
+    #[must_use]
+    pub fn of(now: Now) -> Self {
+        Self(now.wall - now.mono.since(Moment::default()))
+    }
+
+    /// Returns `now`, with the time of this clock if the wall clock has jumped away from it.
+    #[must_use]
+    #[inline]
+    pub fn correct(self, now: Now) -> Now {
+        let wall = self.0 + now.mono.since(Moment::default());
+        if distance(wall, now.wall) > STEP_MAX { Now { wall, ..now } } else { now }
+    }
+
+    fn distance(self, other: Self) -> Duration {
+        distance(self.0, other.0)
+    }
+}
+
+fn distance(one: Timestamp, other: Timestamp) -> Duration {
+    Duration::from_nanos(one.nanos().abs_diff(other.nanos()))
+}
+
+/// Decides which origin a server trusts.
+#[derive(Clone, Debug)]
+pub struct ClusterClock {
+    trusted: ClockOrigin,
+    /// Whether most servers have agreed with it. A clock that was wrong before the start shows no jump.
+    is_compared: bool,
+    /// Since when the wall clock differs from it while no other server is live.
+    alone_since: Option<Moment>,
+}
+
+impl ClusterClock {
+    /// Trusts the wall clock as it is at the start.
+    #[must_use]
+    pub fn new(now: Now) -> Self {
+        Self { trusted: ClockOrigin::of(now), is_compared: false, alone_since: None }
+    }
+
+    /// Takes the system's clocks, and the origins of the other live servers' system clocks. Returns the origin to trust.
+    pub fn review(&mut self, now: Now, others: &[ClockOrigin]) -> ClockOrigin {
+        let (own, trusted) = (ClockOrigin::of(now), self.trusted);
+        let is_majority = |count: usize| count * 2 > others.len() + 1;
+        let has_jumped = own.distance(trusted) > STEP_MAX;
+        self.alone_since = (has_jumped && others.is_empty()).then(|| self.alone_since.unwrap_or(now.mono));
+        let confirming = others.iter().filter(|other| other.distance(own) < other.distance(trusted)).count();
+        if !has_jumped || (confirming > 0 && is_majority(confirming + 1)) {
+            self.trusted = own;
+        } else if self.alone_since.is_some_and(|since| now.mono >= since + ALONE_WAIT) {
+            (self.trusted, self.is_compared) = (own, false);
+        }
+        if !self.is_compared && others.len() > 1 {
+            let mut all = [others, &[own]].concat();
+            all.sort_unstable();
+            let median = all[all.len() / 2];
+            self.is_compared = is_majority(all.iter().filter(|it| it.distance(median) <= CLOCK_OFFSET_MAX).count());
+            if self.is_compared && self.trusted.distance(median) > CLOCK_OFFSET_MAX {
+                self.trusted = median;
+            }
+        }
+        self.trusted
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The clocks after some seconds, with a wall clock that is off by `error` seconds.
+    fn at(seconds: u64, error: i64) -> Now {
+        let span = Duration::from_secs(seconds);
+        Now { wall: Timestamp::from_nanos((1_000_000 + error) * 1_000_000_000) + span, mono: Moment::default() + span }
+    }
+
+    fn time(clock: &mut ClusterClock, now: Now, errors: &[i64]) -> Now {
+        let others = Vec::from_iter(errors.iter().map(|error| ClockOrigin::of(at(0, *error))));
+        clock.review(now, &others).correct(now)
+    }
+
+    #[test]
+    fn a_jump_counts_only_if_most_servers_confirm_it() {
+        for error in [3600, -3600, 5] {
+            let clock = &mut ClusterClock::new(at(0, 0));
+            assert_eq!(clock.review(at(0, 0), &[]).correct(at(1, error)), at(1, 0), "also before the next review");
+            for others in [&[0, 0][..], &[0], &[], &[0, 0, error], &[0, 0, 0, error]] {
+                assert_eq!(time(clock, at(2, error), others), at(2, 0));
+            }
+            assert_eq!(time(clock, at(9000, error), &[0, 0]), at(9000, 0));
+            assert_eq!(time(clock, at(9001, error), &[0, error]), at(9001, error));
+            assert_eq!(time(clock, at(9002, 0), &[0, 0]), at(9002, 0));
+        }
+    }
+
+    #[test]
+    fn a_server_that_starts_with_a_wrong_clock_takes_the_time_of_the_others() {
+        let clock = &mut ClusterClock::new(at(0, 3600));
+        assert_eq!(time(clock, at(1, 3600), &[0]), at(1, 3600), "either of two may be wrong");
+        assert_eq!(time(clock, at(2, 3600), &[0, 0]), at(2, 0));
+        assert_eq!(time(clock, at(3, 3600), &[-20, -20]), at(3, 0), "server heartbeats have waited");
+    }
+
+    #[test]
+    fn a_server_without_others_follows_a_jump_that_lasts() {
+        let clock = &mut ClusterClock::new(at(0, 0));
+        assert_eq!(time(clock, at(1, 0), &[0, 0]), at(1, 0));
+        assert_eq!(time(clock, at(2, 3600), &[]), at(2, 0));
+        assert_eq!(time(clock, at(62, 3600), &[]), at(62, 3600));
+        assert_eq!(time(clock, at(63, 3600), &[0, 0]), at(63, 0));
+    }
+}
