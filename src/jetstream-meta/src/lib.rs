@@ -44,7 +44,7 @@ pub use meta::Meta;
 pub use metadata::{ClusterMetadata, Load};
 pub use output::{MemberState, MetaOutput, MetaStatus};
 pub use record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord, Unsupported};
-pub use request::{Done, Offer, Request, RequestId, StreamReport, StreamRequest};
+pub use request::{Attempt, Done, Offer, Request, RequestId, StreamReport, StreamRequest};
 pub use settings::{MetaContext, MetaSettings, Observations, Routes, ServerUsage, Tuning};
 pub use snapshot::{MetaFiles, SnapshotJob, SnapshotWritten, reencode};
 pub use stored_stream::{FileAction, StoredStream};

@@ -31,6 +31,8 @@ pub enum Request {
         account: String,
         /// The stream.
         stream: String,
+        /// `None` if the request is never repeated.
+        attempt: Option<Attempt>,
     },
     /// `ACCOUNT.PURGE`.
     PurgeAccount {
@@ -109,6 +111,29 @@ pub struct StreamRequest {
     pub client_cluster: String,
     /// The bytes of the stream's messages, for which a new replica needs room; 0 if they are unknown.
     pub stored_bytes: u64,
+    /// `None` if the request is never repeated, and for an update.
+    pub attempt: Option<Attempt>,
+}
+
+/// One of the attempts of a request that creates, restores or deletes a stream.
+///
+/// A request is repeated if the meta leader changes before its outcome is known. The earlier attempt may have taken effect, and other
+/// clients may have acted since. A second deletion would then take the next stream of the name, and a second creation would
+/// conflict with its own stream. So all attempts record the same time of creation or deletion, by which a later one recognises
+/// their effect. Times are only compared for equality, so the clocks of the two leaders do not matter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Attempt {
+    /// When the first attempt was made.
+    pub first_at: Timestamp,
+    /// Whether this is a later one.
+    pub is_repeated: bool,
+}
+
+impl Attempt {
+    /// Returns the time that an earlier attempt has recorded, if it has taken effect.
+    pub(crate) fn earlier(self) -> Option<Timestamp> {
+        self.is_repeated.then_some(self.first_at)
+    }
 }
 
 /// A stream that a server brings along.
@@ -131,7 +156,7 @@ pub struct Offer {
 /// The result of a request that succeeded.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Done {
-    /// The streams that were created, changed or deleted.
+    /// The streams that were created, changed or deleted. A stream that an earlier [`Attempt`] has deleted is missing.
     pub streams: Vec<Arc<StreamRecord>>,
     /// The server that leads the stream, if one is known.
     pub responder: Option<ServerId>,

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use clock::Timestamp;
-use jetstream::{consumer_store_config, store_config};
+use jetstream::consumer_store_config;
 use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StorageType, StreamConfig};
 use jetstream_replica::{consumer_meta, stream_meta};
 use store::{ConsumerLocation, ConsumerStoreConfig, FileConsumerStore, StoreDirectory};
@@ -54,8 +54,7 @@ impl From<(ConsumerConfig, Tenure)> for NewConsumer {
 impl NewConsumer {
     /// Returns the settings of its store.
     pub(crate) fn store_config(&self, stream: &StreamConfig, host: &impl Host) -> ConsumerStoreConfig {
-        let storage = host.storage();
-        consumer_store_config(&self.config, store_config(stream, storage.is_encrypted, storage.durability).durability)
+        consumer_store_config(&self.config, host.storage().store_config(stream).durability)
     }
 }
 

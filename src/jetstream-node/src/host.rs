@@ -2,7 +2,6 @@
 
 use std::ops::Deref;
 use std::sync::Arc;
-use std::time::Duration;
 
 use clock::Timestamp;
 use jetstream::{ConsumerId, Footprint, StreamContext, SubscriptionChange};
@@ -10,9 +9,9 @@ use jetstream_api::{StorageType, StreamConfig};
 use jetstream_meta::StreamReport;
 use jetstream_replica::{ReplicaSettings, Work};
 use raft_group::{HostEffect, Liveness, LogTrust, Message, ServerId, StoredLog, StreamId};
-use store::{Durability, StoreDirectory, SyncRequest};
+use store::SyncRequest;
 
-use crate::Tenure;
+use crate::{Storage, Tenure};
 
 /// The server around a runner. A runner calls the methods about Raft only while it runs or opens a replica.
 pub trait Host {
@@ -42,19 +41,6 @@ pub trait Host {
 
     /// Reads the Raft logs that this server has of a stream.
     fn take_logs(&mut self, stream: StreamId) -> Vec<StoredLog>;
-}
-
-/// Where and how a server stores streams.
-#[derive(Clone, Debug)]
-pub struct Storage {
-    /// The store directory.
-    pub directory: StoreDirectory,
-    /// Whether it has keys.
-    pub is_encrypted: bool,
-    /// Whether changes are synced before they are confirmed.
-    pub durability: Durability,
-    /// How often the state of a stream is written.
-    pub checkpoint_interval: Duration,
 }
 
 /// What a runner asks its host to do.
@@ -120,7 +106,8 @@ pub enum SyncTarget {
     Consumer(ConsumerId),
 }
 
-/// What the rest of a cluster's server must learn of a stream.
+/// What the rest of a cluster's server must learn of a stream. The last two go to
+/// [`Reconciler::handle_event`](crate::Reconciler::handle_event).
 #[derive(Debug)]
 pub enum Event {
     /// Its replica serves as the leader.
@@ -129,7 +116,7 @@ pub enum Event {
     LostQuorum,
     /// A report for the meta leader.
     Report(StreamId, StreamReport),
-    /// It has left its group, to continue standalone or because it was placed elsewhere. Reconcile it again.
+    /// It has left its group, to continue standalone or because it was placed elsewhere.
     LeftGroup,
     /// A local fault has ended its replica.
     Failed,
@@ -152,6 +139,12 @@ pub enum Availability {
 }
 
 impl Availability {
+    /// Returns what holds for a stream that shows this, and [is retired](crate::retires) or not.
+    #[must_use]
+    pub fn unless_retired(self, is_retired: bool) -> Self {
+        if is_retired { Self::Ended } else { self }
+    }
+
     /// Whether the stream has all messages here, or lags by less than a second.
     #[must_use]
     pub fn is_current(self) -> bool {

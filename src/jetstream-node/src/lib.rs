@@ -4,7 +4,9 @@
 //!   it lends the time and a buffer for messages to clients, and performs each [`Effect`] at once.
 //! - The [`Reconciler`] decides which streams start, change and end, so that they match the cluster metadata. Its caller performs
 //!   each [`Action`], at any later time.
-//! - [`Routing`] decides which server responds to a request.
+//! - [`Routing`] decides which server responds to a request, and [`RequestState`] how it is held, repeated and passed on.
+//!   [`Settling`] and [`Receipt`] decide what its response waits for.
+//! - [`Storage`] creates the files of standalone streams, and decides whether those on disk may be opened.
 
 mod file_jobs;
 mod host;
@@ -12,20 +14,29 @@ mod losses;
 mod quorum_watch;
 mod reconciler;
 mod replicated;
+mod request;
+mod response;
 mod route;
 mod runner;
 mod standalone;
+mod storage;
 mod waiters;
 
 pub use file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
-pub use host::{Availability, Effect, Event, Host, Storage, SyncTarget};
+pub use host::{Availability, Effect, Event, Host, SyncTarget};
 pub use losses::describe_loss;
 pub use quorum_watch::QuorumWatch;
 pub use reconciler::{
-    Action, ChosenConsumers, Idle, LocalState, MemoryStream, NO_STORE, ReconcileRound, Reconciler, Reconciliation,
-    RunningStream, StaleLogs, StreamName, TakeOver, admit_restored, creation_report, name_of,
+    Action, ChosenConsumers, Idle, LocalState, MemoryStream, ReconcileRound, Reconciler, Reconciliation, RoundEnd,
+    RunningStream, StaleLogs, StreamName, TakeOver, creation_report, name_of, retires,
 };
-pub use route::{ClusterView, HOLD_TIMEOUT, HOPS_MAX, Responder, Routing, Stage, pause_after, visible};
-pub use runner::{Ending, Fate, Progress, Receipt, RunnerInput, StreamRunner, Tenure, not_leading};
-pub use standalone::{MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep};
+pub use request::{
+    HOLD_TIMEOUT, RequestState, Submission, UpdateCheck, UpdateStep, check_consumers, pause_after, successors,
+    unavailable,
+};
+pub use response::{ChangeKind, Receipt, Settling, creation_failure, no_consumer_store, no_stream_store};
+pub use route::{ClusterView, Responder, Routing, Stage, visible};
+pub use runner::{Ending, Fate, Progress, RunnerInput, StreamRunner, Tenure, not_leading};
+pub use standalone::{MaintenanceJob, MaintenanceStep};
+pub use storage::{OfflineStream, Storage};
 pub use waiters::{Answer, Waiter};

@@ -13,29 +13,15 @@
 //! A request that finds no server in time becomes `Overdue`, unless it is `Deleted`.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use jetstream_api::api_subjects::{ApiRequest, StreamVerb, SystemVerb};
 use jetstream_api::recovery::StreamHashRequest;
+use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{ClusterMetadata, Phase, StreamRecord};
 use raft_group::{ServerId, StreamId};
 use serde::{Deserialize, Serialize};
 
 use crate::Availability;
-
-/// After so many relays, servers disagree about a leader, and the request waits. A request for a stream that was just created
-/// in another cluster needs four.
-pub const HOPS_MAX: u8 = 4;
-
-/// How long a request waits for a leader. The official clients wait for 5 s.
-pub const HOLD_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Returns the pause before a request that was `held` so long is routed again. Most waits are short, and long ones must not keep
-/// the API threads busy.
-#[must_use]
-pub fn pause_after(held: Duration) -> Duration {
-    (held / 4).clamp(Duration::from_millis(1), Duration::from_millis(40))
-}
 
 /// How far a request has come. Servers and streams are named by their IDs. Servers exchange it as JSON.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,8 +88,13 @@ pub trait ClusterView {
     /// Returns what a stream does for clients on this server; `None` if it does not run here.
     fn availability(&self, stream: StreamId) -> Option<Availability>;
 
-    /// Whether [`Reconciler::fault_of`](crate::Reconciler::fault_of) has a reason.
-    fn has_fault(&self, record: &StreamRecord) -> bool;
+    /// Returns [`Reconciler::fault_of`](crate::Reconciler::fault_of).
+    fn fault_of(&self, record: &StreamRecord) -> Option<String>;
+
+    /// Returns the error for a request whose stream does not run on this server. Without a fault, it runs soon or elsewhere.
+    fn why_absent(&self, record: &StreamRecord) -> ApiError {
+        self.fault_of(record).map_or_else(crate::not_leading, |reason| ErrorCode::StreamOfflineReason.because(reason))
+    }
 
     /// Returns the server that responds for a stream: its leader, or the only server of a standalone stream.
     fn leader_of(&self, record: &StreamRecord) -> Option<ServerId> {
@@ -113,7 +104,7 @@ pub trait ClusterView {
         }
         match record.standalone_server() {
             // It responds with the reason.
-            Some(server) if server == own => self.has_fault(record).then_some(own),
+            Some(server) if server == own => self.fault_of(record).map(|_| own),
             Some(server) => Some(server).filter(|server| self.is_live(*server)),
             // Unless a newer server leads the stream, this one responds that it does not support it.
             None => {

@@ -18,16 +18,17 @@ use std::fmt;
 use clock::Timestamp;
 use jetstream::{
     ConsumerParts, Delivered, Footprint, Input, InputKind, OpenedStream, Stream, StreamContext, StreamOnDisk,
-    TraceResult, consumer_store_config, store_config,
+    TraceResult, consumer_store_config,
 };
-use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
+use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StorageType, StreamConfig, json};
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec, WorkDone, log_problems};
 use raft_group::{Bug, HostInput, Refusal, ServerId, StreamId};
-use store::{Position, ScrubStep, StoreConfig, StoreDirectory, SyncOutcome};
+use store::{Position, ScrubStep, StoreDirectory, SyncOutcome};
 
 use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
 use crate::host::{Availability, Effect, Event, Host, SyncTarget};
 use crate::replicated::Replicated;
+use crate::response::Receipt;
 use crate::standalone::{MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
 use crate::waiters::{Answer, Waiter, Waiters};
 
@@ -40,7 +41,7 @@ pub struct StreamRunner {
     storage: StorageType,
     /// The stream's ID while it has Raft logs on this server, also after it has ended.
     logged_as: Option<StreamId>,
-    tenure: Tenure,
+    pub(crate) tenure: Tenure,
     waiters: Waiters,
 }
 
@@ -75,14 +76,6 @@ pub enum RunnerInput {
 /// holds only for its own tenure.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tenure(pub u32);
-
-/// A change of a stream, by which a response waits until it is durable.
-#[derive(Clone, Copy, Debug)]
-pub struct Receipt {
-    tenure: Tenure,
-    is_replicated: bool,
-    position: Position,
-}
 
 /// What becomes of a stream that ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,14 +112,6 @@ impl Tenure {
     }
 }
 
-impl Receipt {
-    /// Whether the change takes effect only when a quorum has it.
-    #[must_use]
-    pub fn is_replicated(self) -> bool {
-        self.is_replicated
-    }
-}
-
 impl Ending {
     /// Removes the files of a deleted stream.
     ///
@@ -155,11 +140,14 @@ pub fn not_leading() -> ApiError {
 
 /// Opening and rounds.
 impl StreamRunner {
-    /// Returns the runner of a standalone stream. Nothing leads to it before [`Self::start`].
+    /// Returns the runner of a new standalone stream. Nothing leads to it before [`Self::start`].
     #[must_use]
     pub fn new(stream: Stream) -> Self {
         let unopened = Self::unopened(stream.config().storage);
-        Self { role: Role::Standalone(Standalone::new(Box::new(stream))), ..unopened }
+        let mut standalone = Standalone::new(Box::new(stream));
+        // Maintenance syncs its files.
+        standalone.has_news = true;
+        Self { role: Role::Standalone(standalone), ..unopened }
     }
 
     /// Returns a runner for [`Self::open_standalone`] or [`Self::open_replica`].
@@ -181,11 +169,7 @@ impl StreamRunner {
     ) -> Result<(), store::Error> {
         debug_assert!(matches!(self.role, Role::Ended(Reason::Closed)), "a runner opens one stream");
         let (storage, account) = (host.storage(), &host.names().0.to_owned());
-        let store = StoreConfig {
-            checkpoint_interval: Some(storage.checkpoint_interval),
-            ..store_config(&config, storage.is_encrypted, storage.durability)
-        };
-        let directory = &storage.directory;
+        let (directory, store) = (&storage.directory, storage.store_config(&config));
         let on_disk = StreamOnDisk { directory, account, config, created, domain, store, drops_expired: true };
         let opened = OpenedStream::from_disk(on_disk, &mut host.context())?;
         let consumers = opened.stream.consumers().count() + opened.offline_consumers.len();
@@ -374,19 +358,27 @@ impl StreamRunner {
         let before = stream.assigned();
         let acted = act(stream, &mut host.context());
         let position = stream.assigned();
+        let has_interest_retention = stream.config().retention == RetentionPolicy::Interest;
         match &mut self.role {
             Role::Standalone(standalone) => _ = standalone.changing(),
             Role::Replicated(replicated) if position != before => replicated.replica.propose_now(),
             Role::Replicated(_) | Role::Ended(_) => {}
         }
         let is_replicated = matches!(self.role, Role::Replicated(_));
-        Some((acted, Receipt { tenure: self.tenure, is_replicated, position }))
+        Some((acted, Receipt { tenure: self.tenure, is_replicated, has_interest_retention, position }))
     }
 
-    /// Returns the file work that [`Self::update`] or [`Self::follow`] would do for another configuration, if there is any.
+    /// Returns the file work that [`Self::update`] would do, if there is any.
     pub fn start_config_write(&self, config: &StreamConfig, host: &impl Host) -> Option<ConfigWrite> {
         let Role::Standalone(standalone) = &self.role else { return None };
         ConfigWrite::of(config, standalone.stream.created(), host)
+    }
+
+    /// The same for [`Self::follow`].
+    pub fn start_following(&self, spec: &StreamSpec, host: &impl Host) -> Option<ConfigWrite> {
+        let Role::Standalone(standalone) = &self.role else { return None };
+        let is_update = spec.is_standalone && *standalone.stream.config() != *spec.config;
+        is_update.then(|| self.start_config_write(&spec.config, host))?
     }
 
     /// Takes the result of that work. The update must follow.
@@ -410,7 +402,7 @@ impl StreamRunner {
     pub fn update(&mut self, config: &StreamConfig, host: &mut impl Host) -> Result<Receipt, ApiError> {
         let Role::Standalone(standalone) = &mut self.role else { return Err(Reason::Closed.error()) };
         standalone.update(config, host)?;
-        Ok(Receipt { tenure: self.tenure, is_replicated: false, position: standalone.stream.assigned() })
+        self.change(host, |_, _| ()).map(|((), receipt)| receipt).ok_or_else(|| Reason::Closed.error())
     }
 
     /// Creates a consumer, and lets `then` see it before it delivers anything.
@@ -456,8 +448,7 @@ impl StreamRunner {
     }
 
     /// Returns the offline consumers that exist only as files on this server, and not in the state of a group.
-    #[must_use]
-    pub fn local_offline_consumers(&self) -> Vec<String> {
+    pub(crate) fn local_offline_consumers(&self) -> Vec<String> {
         let Role::Standalone(standalone) = &self.role else { return Vec::new() };
         standalone.offline_consumers.keys().cloned().collect()
     }
@@ -541,17 +532,17 @@ impl StreamRunner {
         }
     }
 
-    /// Begins to hand the leadership to the most up-to-date voter that qualifies, and returns its server.
+    /// Begins to hand the leadership to one of the [`successors`](crate::successors), and returns it. They take turns; if none is
+    /// current and willing, it is the most up-to-date one.
     ///
     /// # Errors
     /// As [`jetstream_replica::StreamReplica::step_down`]. A standalone stream has no successor.
-    pub fn step_down(
-        &mut self,
-        qualifies: impl Fn(ServerId) -> bool,
-        host: &mut impl Host,
-    ) -> Result<ServerId, Refusal> {
+    pub fn step_down(&mut self, successors: &[ServerId], host: &mut impl Host) -> Result<ServerId, Refusal> {
         let Role::Replicated(replicated) = &mut self.role else { return Err(Refusal::NoSuccessor) };
-        replicated.replica.step_down(&host.servers(), host.context().now.mono, qualifies)
+        let (servers, now) = (host.servers(), host.context().now.mono);
+        let is_willing = |server| successors.contains(&server) && !servers.avoids_leadership(server);
+        let next = replicated.replica.status(&servers, now).raft.and_then(|group| group.next_in_turn(is_willing));
+        replicated.replica.step_down(&servers, now, |it| next.map_or(successors.contains(&it), |next| next == it))
     }
 }
 

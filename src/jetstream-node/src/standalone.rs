@@ -18,7 +18,7 @@ use crate::runner::{forward_subscriptions, log_error};
 use crate::waiters::Waiters;
 
 /// How long after a change the maintenance of a stream is due.
-pub const MAINTENANCE_DELAY: Duration = Duration::from_secs(1);
+pub(crate) const MAINTENANCE_DELAY: Duration = Duration::from_secs(1);
 
 /// The pause between two steps of maintenance, if a stream needs many.
 pub(crate) const MAINTENANCE_PAUSE: Duration = Duration::from_millis(20);
@@ -52,8 +52,8 @@ pub(crate) struct Standalone {
     syncs: Syncs,
     /// A version of the configuration that is reported when its position is durable.
     unreported: Option<Box<(Position, StreamId, u64)>>,
-    /// Whether a message has arrived in this round.
-    has_news: bool,
+    /// Whether a message has arrived in this round, or the stream is new. Maintenance follows.
+    pub(crate) has_news: bool,
     bytes_since_checkpoint: u64,
     /// How far the store had come at the last maintenance.
     idle_since: Option<Position>,

@@ -9,6 +9,7 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use clock::Timestamp;
 use jetstream_api::{AccountLimits, ApiError, ErrorCode, StorageType, StreamConfig};
+pub(crate) use jetstream_node::OfflineStream;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use server_core::{AccountState, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 use subject::overlap::filters_overlap;
@@ -22,15 +23,6 @@ use super::usage::{AccountUsage, Limits};
 
 /// The accounts with JetStream by name.
 pub(crate) type JsAccounts = BTreeMap<String, Arc<JsAccount>>;
-
-/// A stream that is there and can't be run: its files stay as they are.
-#[derive(Debug, Clone)]
-pub(crate) struct OfflineStream {
-    /// The configuration, as far as it can be read.
-    pub(crate) config: Option<StreamConfig>,
-    /// Why it isn't run.
-    pub(crate) reason: String,
-}
 
 /// Requests of an account.
 #[derive(Debug, Default)]

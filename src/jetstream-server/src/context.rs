@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use arc_swap::ArcSwap;
 use clock::{Clock, Now};
 use jetstream_meta::ClusterMetadata;
-use jetstream_node::Event;
+use jetstream_node::{Event, Storage};
 use raft_node::Node;
 use server_core::Published;
 use store::{CreationJournal, StoreDirectory};
@@ -120,6 +120,19 @@ impl JetStreamContext {
     /// Whether streams were recovered at the start; until then requests are answered with an error.
     pub(crate) fn is_recovered(&self) -> bool {
         self.is_recovered.load(Ordering::Acquire)
+    }
+
+    /// Returns where and how streams are stored.
+    pub(crate) fn storage(&self) -> Storage {
+        let settings = self.settings();
+        Storage {
+            directory: self.directory.clone(),
+            is_encrypted: settings.keys.is_some(),
+            is_clustered: self.is_clustered(),
+            durability: settings.durability,
+            checkpoint_interval: settings.checkpoint_interval,
+            block_len: None,
+        }
     }
 
     /// Where streams are made, changed and deleted, as durably as the settings say.

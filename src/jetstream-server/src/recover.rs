@@ -7,8 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clock::{Rng, Timestamp};
-use jetstream_api::{StoredConfig, StreamConfig, read_stored_stream};
-use jetstream_meta::StoredStream;
+use jetstream_api::StreamConfig;
 use server_core::Batch;
 use store::FoundAsset;
 
@@ -79,23 +78,10 @@ pub(super) fn side_by_side<T: Sync>(
 
 /// Opens one stream, or keeps it offline.
 fn recover_stream(context: &Arc<JetStreamContext>, account: &Arc<JsAccount>, found: &FoundAsset, batch: &mut Batch) {
-    let opened =
-        check_standalone(context, account, &found.name).and_then(|()| open_found(context, account, found, batch));
-    match opened {
+    match open_found(context, account, found, batch) {
         Ok(owner) => owner.subjects().subscribe(&owner, &owner.config().subjects),
         Err(offline) => keep_offline(account, &found.name, *offline),
     }
-}
-
-/// Refuses a replica of our own clusters: its blocks may lack what the log has, and its consumers are in its snapshot.
-fn check_standalone(context: &JetStreamContext, account: &JsAccount, name: &str) -> Result<(), Box<OfflineStream>> {
-    let directory = &context.directory;
-    let has_snapshot = directory.disk().exists(&directory.snapshot_path(account.name(), name)).unwrap_or(false);
-    let stored =
-        (has_snapshot || directory.is_clustered()).then(|| StoredStream::read(directory, account.name(), name));
-    let Some(stored) = stored.and_then(|read| read.ok()?).filter(StoredStream::is_replica) else { return Ok(()) };
-    let reason = "it is a replica of a cluster; start the server with its cluster block, or convert the store with 'nats-rs store adopt'";
-    Err(Box::new(OfflineStream { config: stored.meta.ok().map(|(config, _)| config), reason: reason.to_owned() }))
 }
 
 /// Opens a stream that was found on disk, and enters it in its account. Its subjects do not lead to it yet.
@@ -108,27 +94,11 @@ pub(super) fn open_found(
     found: &FoundAsset,
     batch: &mut Batch,
 ) -> Result<Arc<StreamOwner>, Box<OfflineStream>> {
-    let offline = |config, reason| Box::new(OfflineStream { config, reason });
-    let meta = found.meta.as_ref().map_err(|problem| offline(None, problem.to_string()))?;
-    let StoredConfig { config, created, unsupported } =
-        read_stored_stream(meta).map_err(|problem| offline(None, problem.to_string()))?;
-    if let Some(reason) = unsupported {
-        return Err(offline(Some(config), reason));
-    }
-    if found.is_from_copy {
-        repair(context, account, &found.name);
-    }
+    let (config, created) = context.storage().admit_found(account.name(), found)?;
     let opened = open_unlisted(context, account, (config.clone(), created), batch);
-    let owner = opened.map_err(|error| offline(Some(config), error.to_string()))?;
+    let owner = opened.map_err(|error| Box::new(OfflineStream { config: Some(config), reason: error.to_string() }))?;
     account.insert(Arc::clone(&owner));
     Ok(owner)
-}
-
-fn repair(context: &JetStreamContext, account: &JsAccount, name: &str) {
-    match context.directory.repair_stream(account.name(), name) {
-        Ok(_) => tracing::warn!("  Metadata of stream '{} > {name}' was restored from its backup copy", account.name()),
-        Err(error) => tracing::error!("  Metadata of stream '{} > {name}' cannot be restored: {error}", account.name()),
-    }
 }
 
 fn keep_offline(account: &JsAccount, name: &str, offline: OfflineStream) {

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use clock::Timestamp;
-use jetstream::{ConsumerCounts, ConsumerParts, consumer_store_config};
+use jetstream::{ConsumerCounts, ConsumerParts, Stream, StreamParts, consumer_store_config};
 use jetstream_api::json;
 use jetstream_api::{ApiError, ConsumerConfig, ConsumerContext, StorageType, StreamConfig, check_restored_consumer};
 use server_core::Batch;
@@ -17,7 +17,7 @@ use store_backup::reader::messages::Selection;
 use store_backup::{Prepared, Restore, RestoredConsumer};
 
 use super::account::JsAccount;
-use super::assets::{durability_of_consumer, stream_meta, stream_store_config};
+use super::assets::stream_meta;
 use super::quota::{RestoreRoom, no_room};
 use super::recover;
 use super::stream_owner::StreamOwner;
@@ -116,7 +116,7 @@ impl JsAccount {
         self.check_consumers_of(backup, &config)?;
         let now = context.clock.wall();
         let meta = stream_meta(&config, created);
-        let store_config = stream_store_config(&config, &context.settings());
+        let store_config = context.storage().store_config(&config);
         let restore = Restore { directory, account: self.name(), meta: &meta, config: store_config, now };
         let store = match config.storage {
             StorageType::File => PreparedStore::File(Box::new(restore.prepare(backup)?)),
@@ -179,7 +179,9 @@ impl JsAccount {
         batch: &mut Batch,
     ) -> Result<Arc<StreamOwner>, RestoreError> {
         let context = self.context();
-        let stream = context.open_stream(self.name(), (config, created), Box::new(store))?;
+        let (account, domain) = (self.name().to_owned(), context.settings().domain.clone());
+        let parts = StreamParts { config, created, account, domain, store: Box::new(store) };
+        let stream = Stream::open(parts, context.clock.wall())?;
         let footprint = stream.footprint();
         let owner = StreamOwner::new(stream, Arc::clone(self));
         self.usage().count(owner.usage(), StorageType::Memory, footprint);
@@ -197,7 +199,7 @@ impl JsAccount {
         let mut config =
             read.map_err(|problem| RestoreError::Consumer { name: name.clone(), problem: problem.to_string() })?;
         config.name = name;
-        let durability = durability_of_consumer(stream, &self.context().settings());
+        let durability = self.context().storage().store_config(stream).durability;
         let mut store = MemoryConsumerStore::new(consumer_store_config(&config, durability));
         if let Some(state) = state {
             store.force_update(state)?;

@@ -30,8 +30,6 @@ pub(crate) struct Settings {
     pub(crate) store_dir: PathBuf,
     /// Whether that is one that the system may empty.
     pub(crate) is_temporary: bool,
-    /// Whether the server is part of a JetStream cluster.
-    pub(crate) is_clustered: bool,
     /// The domain.
     pub(crate) domain: Option<String>,
     /// Whether the subjects of acknowledgements and flow control name the domain and the account.
@@ -125,7 +123,6 @@ impl Settings {
             },
             store_dir,
             is_temporary,
-            is_clustered: options.has_clustered_jetstream(),
             domain: jetstream.domain.clone(),
             has_long_ack_subjects: options.server.has_long_ack_subjects(),
             strictness: if jetstream.is_strict { Strictness::Strict } else { Strictness::Lenient },

@@ -23,6 +23,7 @@
 //!
 //! `docs/internals/replication.md` describes the design.
 
+mod announced_leaders;
 mod assignment;
 mod bugs;
 mod cluster_clock;
@@ -48,6 +49,7 @@ mod settings;
 mod tests;
 mod wire;
 
+pub use announced_leaders::AnnouncedLeaders;
 pub use assignment::{Assignment, BootstrapServer, CommittedMembership};
 pub use bugs::Bug;
 pub use cluster_clock::{ClockOrigin, ClusterClock};

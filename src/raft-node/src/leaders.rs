@@ -1,41 +1,13 @@
 //! Which server leads which group, as the leaders have announced it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use raft_group::{HostInput, Item, Leadership, ServerId, StreamId};
+use raft_group::{HostInput, Item, Leaders, Leadership, ServerId, StreamId};
 use server_core::Batch;
 
 use crate::link::Link;
 use crate::node::Node;
-
-/// All claims. A leader that was cut off may still claim a group that has a newer one.
-#[derive(Debug, Default)]
-pub(crate) struct Leaders(BTreeMap<(StreamId, ServerId), Leadership>);
-
-impl Leaders {
-    fn newest(&self, stream: StreamId) -> Option<ServerId> {
-        let claims = self.0.range((stream, ServerId(0))..=(stream, ServerId(u64::MAX)));
-        claims.max_by_key(|(_, claim)| (claim.group, claim.term)).map(|((_, server), _)| *server)
-    }
-
-    fn of(&self, server: ServerId) -> impl Iterator<Item = &Leadership> {
-        self.0.iter().filter(move |((_, leader), _)| *leader == server).map(|(_, claim)| claim)
-    }
-
-    fn set(&mut self, server: ServerId, leadership: Leadership) {
-        let key = (leadership.stream, server);
-        if leadership.leads {
-            self.0.insert(key, leadership);
-        } else {
-            self.0.remove(&key);
-        }
-    }
-}
-
-fn list(is_complete: bool, groups: Vec<Leadership>) -> Item {
-    Item::Leaders(raft_group::Leaders { is_complete, groups })
-}
 
 impl Node {
     /// The live server that leads a stream's group, if any.
@@ -46,7 +18,7 @@ impl Node {
 
     /// The streams that this server leads.
     pub(crate) fn led_streams(&self) -> BTreeSet<StreamId> {
-        self.leaders.read().of(self.id).map(|claim| claim.stream).collect()
+        self.leaders.read().of(self.id).groups.iter().map(|claim| claim.stream).collect()
     }
 
     /// Notifies all servers that this one has begun or ceased to lead a group.
@@ -56,8 +28,9 @@ impl Node {
         if self.has_failed() {
             return;
         }
-        leaders.set(self.id, leadership);
-        let item = list(false, vec![leadership]);
+        let announced = Leaders { is_complete: false, groups: vec![leadership] };
+        leaders.record(self.id, &announced);
+        let item = Item::Leaders(announced);
         self.links.for_each_member(|_, link| link.send(&item, batch));
         drop(leaders);
         if let Some(listener) = self.listener().filter(|_| leadership.leads) {
@@ -68,32 +41,28 @@ impl Node {
     /// Ends the leadership of an owner that has ended.
     pub(crate) fn resign(&self, stream: StreamId) {
         let mut leaders = self.leaders.write();
-        let Some(claim) = leaders.0.remove(&(stream, self.id)) else { return };
-        let item = list(false, vec![Leadership { leads: false, ..claim }]);
+        let Some(item) = leaders.resign(self.id, stream).map(Item::Leaders) else { return };
         self.links.for_each_member(|_, link| link.send_now(&item));
     }
 
     pub(crate) fn resign_all(&self) {
         let mut leaders = self.leaders.write();
-        leaders.0.retain(|(_, server), _| *server != self.id);
-        self.links.for_each_member(|_, link| link.send_now(&list(true, Vec::new())));
+        let none = Leaders { is_complete: true, groups: Vec::new() };
+        leaders.record(self.id, &none);
+        let item = Item::Leaders(none);
+        self.links.for_each_member(|_, link| link.send_now(&item));
     }
 
     /// Sends all leaderships of this server on a link, and opens it for groups.
     pub(crate) fn admit(&self, link: &Link) {
         let leaders = self.leaders.read();
-        link.send_now(&list(true, leaders.of(self.id).copied().collect()));
+        link.send_now(&Item::Leaders(leaders.of(self.id)));
         link.set_foreign(false);
     }
 
     /// Takes the announcement of another server.
-    pub(crate) fn handle_leaders(&self, from: ServerId, announced: raft_group::Leaders, batch: &mut Batch) {
-        let mut leaders = self.leaders.write();
-        if announced.is_complete {
-            leaders.0.retain(|(_, server), _| *server != from);
-        }
-        announced.groups.iter().for_each(|leadership| leaders.set(from, *leadership));
-        drop(leaders);
+    pub(crate) fn handle_leaders(&self, from: ServerId, announced: Leaders, batch: &mut Batch) {
+        self.leaders.write().record(from, &announced);
         let announced = Arc::new(announced);
         let input = || HostInput::Leaders(from, Arc::clone(&announced));
         if announced.is_complete {

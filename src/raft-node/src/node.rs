@@ -22,7 +22,6 @@ use store::DirectoryKeys;
 use threads::tasks::Threads;
 
 use crate::heartbeat::Health;
-use crate::leaders::Leaders;
 use crate::link::Links;
 use crate::log_writer::LogWriter;
 use crate::owners::Owners;
@@ -103,7 +102,7 @@ pub struct Node {
     pub(crate) links: Links,
     /// The level of the cluster, which the links share.
     pub(crate) level: Arc<AtomicU8>,
-    pub(crate) leaders: RwLock<Leaders>,
+    pub(crate) leaders: RwLock<raft_group::AnnouncedLeaders>,
     pub(crate) health: Health,
     pub(crate) workers: Workers,
     pub(crate) threads: Mutex<Threads>,

@@ -295,7 +295,7 @@ fn plan(planner: &mut Planner<'_>, subjects: &Sublist<u64>, request: &Request) -
         Request::Create(request) => planner.create(request, subjects)?,
         Request::Update(request) => planner.update(request, subjects)?,
         Request::Restore(request) => planner.restore(request, subjects)?,
-        Request::Delete { account, stream } => planner.delete(account, stream)?,
+        Request::Delete { account, stream, attempt } => planner.delete(account, stream, *attempt)?,
         Request::PurgeAccount { account } => planner.purge_account(account),
         Request::RemovePeer { account, stream, peer } => planner.remove_peer(account, stream, peer, true)?,
         Request::EvacuatePeer { account, stream, peer } => planner.remove_peer(account, stream, peer, false)?,

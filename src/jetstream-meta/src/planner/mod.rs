@@ -75,8 +75,11 @@ impl<'a> Planner<'a> {
     }
 
     pub(crate) fn drop_stream(&mut self, record: &StreamRecord) {
+        self.drop_stream_at(record, self.context.turn.now.wall);
+    }
+
+    fn drop_stream_at(&mut self, record: &StreamRecord, time: clock::Timestamp) {
         let (id, account, name) = (record.id, record.account.clone(), record.name().to_owned());
-        let time = self.context.turn.now.wall;
         let only_on = record.assignment.forgotten.is_some().then(|| record.assignment.servers_with_data.clone());
         self.change(Change::DropStream(Arc::new(Dropped {
             id,

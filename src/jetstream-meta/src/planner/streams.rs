@@ -12,7 +12,7 @@ use super::{Planner, label};
 use crate::admission::{AccountStreams, Admission, Admitted, Totals};
 use crate::metadata::ClusterMetadata;
 use crate::record::{Phase, StreamRecord};
-use crate::request::{Done, Offer, StreamRequest};
+use crate::request::{Attempt, Done, Offer, StreamRequest};
 
 /// The streams of one account in the metadata.
 struct Listed<'a> {
@@ -51,7 +51,11 @@ impl AccountStreams for Listed<'_> {
 
 impl Planner<'_> {
     pub(crate) fn create(&mut self, request: &StreamRequest, subjects: &Sublist<u64>) -> Result<Done, ApiError> {
-        let record = match self.admit(request, subjects, |it| it.create(&request.body, &request.name))? {
+        let admitted = match self.created_earlier(request) {
+            Some(_) => Admitted::Exists,
+            None => self.admit(request, subjects, |it| it.create(&request.body, &request.name))?,
+        };
+        let record = match admitted {
             Admitted::New(config) => self.place_new(request, config)?,
             Admitted::Exists => {
                 let record = self.find(&request.account, &request.name)?;
@@ -67,9 +71,14 @@ impl Planner<'_> {
     }
 
     pub(crate) fn restore(&mut self, request: &StreamRequest, subjects: &Sublist<u64>) -> Result<Done, ApiError> {
-        let config = self.admit(request, subjects, |it| it.restore(&request.body.config, &request.name))?;
-        let record = self.place_new(request, config)?;
-        let record = self.put(record);
+        let record = match self.created_earlier(request).filter(|record| record.phase == Phase::Restoring) {
+            Some(record) => record,
+            None => {
+                let config = self.admit(request, subjects, |it| it.restore(&request.body.config, &request.name))?;
+                let record = self.place_new(request, config)?;
+                self.put(record)
+            }
+        };
         Ok(Done { responder: Some(record.assignment.bootstrap_server.server), ..self.done(vec![record]) })
     }
 
@@ -94,9 +103,14 @@ impl Planner<'_> {
         Ok(self.done(vec![record]))
     }
 
-    pub(crate) fn delete(&mut self, account: &str, name: &str) -> Result<Done, ApiError> {
+    pub(crate) fn delete(&mut self, account: &str, name: &str, attempt: Option<Attempt>) -> Result<Done, ApiError> {
+        if let Some(time) = attempt.and_then(Attempt::earlier)
+            && self.metadata.all_dropped().any(|it| it.time == time && *it.account == *account && it.name == name)
+        {
+            return Ok(self.done(Vec::new()));
+        }
         let record = self.find(account, name)?;
-        self.drop_stream(&record);
+        self.drop_stream_at(&record, attempt.map_or(self.context.turn.now.wall, |attempt| attempt.first_at));
         self.add_step(&record, &record.assignment.voters, &[], "");
         Ok(self.done(vec![record]))
     }
@@ -232,11 +246,18 @@ impl Planner<'_> {
         decide(Admission { streams: &streams, policy: &request.policy, server: self.context.settings.limits })
     }
 
+    /// Returns the stream that an earlier attempt of a request has created or reserved.
+    fn created_earlier(&self, request: &StreamRequest) -> Option<Arc<StreamRecord>> {
+        let time = request.attempt?.earlier()?;
+        self.metadata.find(&request.account, &request.name).filter(|record| record.created == time).cloned()
+    }
+
     fn place_new(&mut self, request: &StreamRequest, config: StreamConfig) -> Result<StreamRecord, ApiError> {
         let wanted = Wanted { stored_bytes: request.stored_bytes, ..Wanted::new(&config) };
         let (cluster, voters) = self.select_anywhere(wanted, &request.client_cluster)?;
         let bootstrap_server = self.choose_bootstrap_server(&voters).expect("placement has found a majority online");
         let mut record = self.new_record(&request.account, config, cluster, bootstrap_server, voters);
+        record.created = request.attempt.map_or(record.created, |attempt| attempt.first_at);
         // Servers recognise the files of a deleted stream by this time.
         while self.metadata.find_dropped(&request.account, &request.name, record.created).is_some() {
             record.created = record.created + Duration::from_nanos(1);

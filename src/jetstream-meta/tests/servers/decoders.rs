@@ -18,7 +18,7 @@ fn samples() -> [Vec<Vec<u8>>; 3] {
     network.create(tagged("S", 1, &["!x"])).unwrap();
     network.update(tagged("S", 3, &["!x"])).unwrap();
     network.create(config("T", 1)).unwrap();
-    network.request(Request::Delete { account: ACCOUNT.into(), stream: "T".into() }).unwrap();
+    network.request(Request::Delete { account: ACCOUNT.into(), stream: "T".into(), attempt: None }).unwrap();
     network.request(Request::RemoveServer(named(3))).unwrap();
     network.until("n3 to leave", |it| it.process(3).is_removed);
     network.settle();

@@ -235,7 +235,7 @@ fn replicas_that_a_rescued_metadata_does_not_know_are_never_deleted_or_overwritt
     assert_eq!(network.reported("S"), [1, 2, 3]);
     assert_eq!(network.servers[3].files.set_aside, [old.id]);
     assert!(!stores(&network).contains(&0), "a replica of the new group is deleted as usual");
-    network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into() }).unwrap();
+    network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into(), attempt: None }).unwrap();
     network.settle();
     assert_eq!(stores(&network), [4, 5]);
 }
@@ -274,7 +274,7 @@ fn random_requests_and_faults_end_with_all_streams_in_place() {
                 6 => Some(Request::EvacuatePeer { account, stream, peer }),
                 7 => Some(Request::RemovePeer { account, stream, peer }),
                 8 => Some(Request::CancelMove { account, stream }),
-                9 if at == 0 => Some(Request::Delete { account, stream }),
+                9 if at == 0 => Some(Request::Delete { account, stream, attempt: None }),
                 9 => Some(Request::StepDown(None)),
                 10 | 11 => {
                     network.kill(at);

@@ -121,7 +121,7 @@ fn a_server_that_was_away_fetches_the_metadata_in_pieces() {
     let mut network = Network::running(3, 6);
     network.create(config("GONE", 3)).unwrap();
     network.kill(2);
-    network.request(Request::Delete { account: ACCOUNT.into(), stream: "GONE".into() }).unwrap();
+    network.request(Request::Delete { account: ACCOUNT.into(), stream: "GONE".into(), attempt: None }).unwrap();
     (0..60).for_each(|number| _ = network.create(config(&format!("S{number}"), 1)).unwrap());
     // A leader keeps the log for a member that lags, unless the log needs the space.
     let leader = network.leader();
@@ -225,7 +225,7 @@ fn streams_that_servers_bring_along_are_entered_unless_their_name_is_taken_or_de
         let request = network.submit_at(at, offer("S", created, &[], 0));
         assert_eq!(code(network.response(request)), expected);
     }
-    network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into() }).unwrap();
+    network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into(), attempt: None }).unwrap();
     let again = network.submit_at(2, offer("S", 1, &[], 0));
     assert_eq!(code(network.response(again)), 10059);
 }

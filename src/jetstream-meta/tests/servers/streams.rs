@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use jetstream_api::{AccountLimits, Placement, StorageType, StreamConfig};
-use jetstream_meta::{AccountPolicy, Phase, Request, StreamReport, StreamRequest};
+use jetstream_meta::{AccountPolicy, Attempt, Phase, Request, StreamReport, StreamRequest};
 
 use crate::network::{ACCOUNT, Network, code, config, stream_request};
 
@@ -40,7 +40,7 @@ fn a_response_comes_when_the_stream_serves_and_all_servers_know_it() {
     assert!((0..3).all(|at| network.process(at).metadata.as_ref().unwrap().find(ACCOUNT, "S").is_some()));
 
     let record = network.record("S");
-    network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into() }).unwrap();
+    network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into(), attempt: None }).unwrap();
     for at in 0..3 {
         let metadata = network.process(at).metadata.clone().unwrap();
         assert_eq!(metadata.find_dropped(ACCOUNT, "S", record.created).map(|dropped| dropped.id), Some(record.id));
@@ -60,9 +60,35 @@ fn a_creation_that_is_repeated_at_any_moment_gets_its_response() {
 }
 
 #[test]
+fn a_repeated_request_recognises_the_effect_of_its_first_attempt() {
+    let mut network = Network::running(3, 1);
+    // The first leader's clock is far ahead of the next one's.
+    let ahead = network.shared.now.wall + Duration::from_secs(3600);
+    let attempt = |number, is_repeated| Some(Attempt { first_at: ahead + Duration::from_secs(number), is_repeated });
+    let new = |name, attempt| Box::new(StreamRequest { attempt, ..*stream_request(config(name, 3)) });
+    let delete = |attempt| Request::Delete { account: ACCOUNT.into(), stream: "S".into(), attempt };
+
+    let first = network.request(Request::Create(new("S", attempt(1, false)))).unwrap().streams[0].id;
+    network.update(sized("S", 3, 10)).unwrap();
+    assert_eq!(network.request(Request::Create(new("S", attempt(1, true)))).unwrap().streams[0].id, first);
+    assert_eq!(code(network.request(Request::Create(new("S", attempt(2, true))))), 10058);
+
+    network.request(delete(attempt(3, false))).unwrap();
+    assert_eq!(code(network.request(delete(attempt(3, true)))), 0);
+    let successor = network.create(config("S", 3)).unwrap().streams[0].id;
+    assert_eq!((code(network.request(delete(attempt(3, true)))), network.record("S").id), (0, successor));
+    // The first attempt of this one has had no effect.
+    assert_eq!(network.request(delete(attempt(4, true))).unwrap().streams[0].id, successor);
+
+    let reserved = network.request(Request::Restore(new("R", attempt(5, false)))).unwrap();
+    assert_eq!(network.request(Request::Restore(new("R", attempt(5, true)))).unwrap().responder, reserved.responder);
+    assert_eq!(code(network.request(Request::Restore(new("R", attempt(6, true))))), 10130);
+}
+
+#[test]
 fn requests_are_checked_against_those_in_progress() {
     let mut network = Network::running(3, 2);
-    let delete = || Request::Delete { account: ACCOUNT.into(), stream: "D".into() };
+    let delete = || Request::Delete { account: ACCOUNT.into(), stream: "D".into(), attempt: None };
     let create = |name, subject| Request::Create(stream_request(storing(name, subject)));
     let update = |name, subject| Request::Update(stream_request(storing(name, subject)));
     let cases = [

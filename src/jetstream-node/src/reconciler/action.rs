@@ -4,7 +4,7 @@ use std::ops::DerefMut;
 use std::sync::Arc;
 
 use clock::{Moment, Timestamp};
-use jetstream_api::{ErrorCode, StreamConfig};
+use jetstream_api::StreamConfig;
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{Offer, StoredStream, StreamRecord, StreamReport};
 use jetstream_replica::StreamSpec;
@@ -13,19 +13,20 @@ use store::Label;
 
 use super::take_over::{ChosenConsumers, TakeOver};
 
-/// What a client is told of a new stream whose store cannot be made; the log says more.
-pub const NO_STORE: &str = "error creating store for stream";
-
 /// One step for the name that is being reconciled.
 #[derive(Debug)]
 pub enum Action {
     /// Run [`StreamRunner::open_replica`](crate::StreamRunner::open_replica), and start the runner.
     OpenReplica(Arc<StreamRecord>, StreamSpec),
-    /// Run [`StreamRunner::open_standalone`](crate::StreamRunner::open_standalone) with the configuration on disk. The runner
-    /// starts with the `Update` that follows: the deletion of a stream must find it before it takes any message.
+    /// Run [`Storage::admit_found`](crate::Storage::admit_found) and
+    /// [`StreamRunner::open_standalone`](crate::StreamRunner::open_standalone). The runner starts with the `Update` that follows:
+    /// the deletion of a stream must find it before it takes any message.
     Open(Arc<StreamRecord>),
-    /// Create an empty standalone stream, and start it. After the commit of the journal, send its [`creation_report`].
+    /// Run [`Storage::create_stream`](crate::Storage::create_stream), and start the stream. After the commit of the journal, send
+    /// its [`creation_report`].
     Create(Arc<StreamRecord>),
+    /// Move the restored stream into place, and open it. It starts with an `Update` of a later round.
+    PlaceRestored(Arc<StreamRecord>),
     /// Pass this to [`StreamRunner::follow`](crate::StreamRunner::follow) of the running stream, until that is done.
     Update(Arc<StreamRecord>, StreamSpec),
     /// End the running stream with [`Fate::Stop`](crate::Fate::Stop), and let its logs be found again. It has this ID, if the
@@ -88,7 +89,7 @@ pub trait LocalState {
     /// The disk fails.
     fn files(&self) -> Result<Option<StoredStream>, store::Error>;
 
-    /// Reads the last sequence in the files.
+    /// Reads the last sequence in the files, as [`Storage::last_sequence`](crate::Storage::last_sequence).
     ///
     /// # Errors
     /// The disk fails.
@@ -96,6 +97,9 @@ pub trait LocalState {
 
     /// Whether a stream has Raft logs that no runner has taken.
     fn has_logs(&self, stream: StreamId) -> bool;
+
+    /// Returns all streams with such logs.
+    fn logged_streams(&self) -> Vec<StreamId>;
 
     /// Whether one of those logs was created under this server's present ID, and satisfies [`Assignment::supersedes_log`].
     fn has_own_logs(&self, assignment: &Assignment) -> bool;
@@ -118,6 +122,6 @@ pub fn creation_report(record: &StreamRecord, is_committed: bool) -> StreamRepor
     if is_committed {
         StreamReport::Serving { config_version: record.config_version }
     } else {
-        StreamReport::Failed(ErrorCode::StreamCreate.because(NO_STORE))
+        StreamReport::Failed(crate::no_stream_store())
     }
 }

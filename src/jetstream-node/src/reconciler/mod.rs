@@ -5,7 +5,7 @@
 //! 1. [`Reconciler::plan`] returns the names that need attention.
 //! 2. For each name, [`Reconciler::begin`] returns a [`Reconciliation`]. The caller performs its [`Action`]s in order, and passes it
 //!    to [`Reconciler::finish`]. Names are independent, so it may handle many side by side, and take any time for an action.
-//! 3. [`Reconciler::finish_round`].
+//! 3. [`Reconciler::finish_round`] returns what is left to clean up.
 //!
 //! A name under which no stream runs, although one should or has files, is [`Idle`]:
 //!
@@ -37,7 +37,8 @@ use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{ClusterMetadata, Phase, StreamRecord, StreamReport};
 use raft_group::{ServerId, StreamId};
 
-pub use action::{Action, LocalState, NO_STORE, RunningStream, creation_report};
+use crate::Event;
+pub use action::{Action, LocalState, RunningStream, creation_report};
 pub use reconciliation::Reconciliation;
 use reservations::Reservations;
 pub use take_over::{ChosenConsumers, MemoryStream, TakeOver};
@@ -87,6 +88,8 @@ pub struct Reconciler {
     reservations: Reservations,
     waits_until: Option<Moment>,
     retry_at: Moment,
+    /// This server, during a round that looks for stale logs.
+    seeks_stale_logs: Option<ServerId>,
 }
 
 /// The inputs for a name that have come during its reconciliation. They take effect after it, or its outcome would overwrite them.
@@ -107,8 +110,6 @@ struct Work {
 /// What the caller does in one round.
 #[derive(Debug)]
 pub struct ReconcileRound {
-    /// The logs to remove first; `None` if this round does not look for any.
-    pub stale_logs: Option<StaleLogs>,
     /// Whether to call [`QuorumWatch::review`](crate::QuorumWatch::review).
     pub reviews_quorums: bool,
     /// The reports to send to the meta leader.
@@ -117,11 +118,25 @@ pub struct ReconcileRound {
     pub names: Vec<StreamName>,
 }
 
+/// What the caller does after a round.
+#[derive(Debug)]
+pub struct RoundEnd {
+    /// The logs to remove; `None` if this round does not look for any.
+    ///
+    /// They go after the names are reconciled. A power failure can leave a new replica with unreadable metadata, and then only its log
+    /// shows that the files are not those of the next stream of the name.
+    pub stale_logs: Option<StaleLogs>,
+    /// Whether to call [`Storage::end_adoption`](crate::Storage::end_adoption).
+    pub has_adoption_ended: bool,
+}
+
 /// The streams that were dropped, perhaps while this server was away. No name leads to their Raft logs and closed groups.
 #[derive(Debug)]
 pub struct StaleLogs {
     metadata: Arc<ClusterMetadata>,
     own: ServerId,
+    /// The names whose files may still need them.
+    faulty: BTreeSet<StreamName>,
 }
 
 impl Idle {
@@ -134,17 +149,17 @@ impl StaleLogs {
     /// Whether the logs of this stream that no runner has taken are removed.
     #[must_use]
     pub fn contains(&self, stream: StreamId) -> bool {
-        self.metadata.dropped(stream).is_some_and(|dropped| dropped.releases(self.own))
+        let dropped = self.metadata.dropped(stream).filter(|dropped| dropped.releases(self.own));
+        dropped.is_some_and(|dropped| !self.faulty.contains(&(Arc::clone(&dropped.account), dropped.name.clone())))
     }
 }
 
 /// Inputs.
 impl Reconciler {
-    /// Decides whether this server offers its streams to the cluster. `brings_streams`: it has no cluster yet, and has streams or an
-    /// inventory on disk. `was_adopting`: the store directory records an adoption that a restart has interrupted.
-    pub fn handle_start(&mut self, brings_streams: bool, was_adopting: bool) {
+    /// Takes the result of [`Storage::begin_adoption`](crate::Storage::begin_adoption).
+    pub fn handle_start(&mut self, is_adopting: bool) {
         debug_assert!(!self.has_started, "the first round depends on it");
-        self.is_adopting = brings_streams || was_adopting;
+        self.is_adopting = is_adopting;
     }
 
     /// Notes that metadata was published in which these streams have changed.
@@ -158,13 +173,23 @@ impl Reconciler {
         self.work.accounts.insert(account.to_owned());
     }
 
-    /// Queues a name for the next round, as after [`Event::LeftGroup`](crate::Event::LeftGroup) and after a restore.
+    /// Queues a name for the next round.
     pub fn revisit(&mut self, name: StreamName) {
         self.work.names.insert(name);
     }
 
-    /// Takes [`Event::Failed`](crate::Event::Failed) of a stream that is not retired. The next retry opens it again.
-    pub fn handle_stream_failure(&mut self, name: StreamName) {
+    /// Takes an event of the stream that ran under a name. `is_retired`: see [`retires`].
+    pub fn handle_event(&mut self, name: StreamName, event: &Event, is_retired: bool) {
+        match event {
+            Event::LeftGroup => self.revisit(name),
+            // The name of a retired stream may belong to another one by now.
+            Event::Failed if !is_retired => self.handle_stream_failure(name),
+            Event::Failed | Event::Leading | Event::LostQuorum | Event::Report(..) => {}
+        }
+    }
+
+    /// The next retry opens the stream again.
+    fn handle_stream_failure(&mut self, name: StreamName) {
         if let Some(deferred) = self.in_progress.get_mut(&name) {
             deferred.has_failed = true;
             return;
@@ -172,8 +197,8 @@ impl Reconciler {
         self.idle.insert(name, Idle::Faulty("its replica has stopped after a fault".to_owned()));
     }
 
-    /// Returns the record under which server `own` may begin to receive the backup of a stream. The caller then reports that it
-    /// is in place or has failed.
+    /// Returns the record under which server `own` may begin to receive the backup of a stream. The caller continues with
+    /// [`Self::begin_restore`], and reports [`StreamReport::Failed`] if any step fails.
     ///
     /// Returns `None` if the name was deleted since the request has reserved it; it may be reserved for another restore by now.
     pub fn take_reservation(
@@ -273,8 +298,8 @@ impl Reconciler {
             let waiting = self.idle.iter().filter(|(_, idle)| !matches!(idle, Idle::Refused(_) | Idle::Orphan(_)));
             names.extend(waiting.map(|(name, _)| name.clone()));
         }
+        self.seeks_stale_logs = is_retry.then_some(own);
         ReconcileRound {
-            stale_logs: is_retry.then(|| StaleLogs { metadata: Arc::clone(metadata), own }),
             // At the start, the other servers may not be connected yet.
             reviews_quorums: is_retry && self.has_started,
             reports: self.reservations.expire(now),
@@ -284,14 +309,47 @@ impl Reconciler {
 
     /// Begins to reconcile a name. `metadata` is the latest: a restore may have entered a stream that the round's does not know.
     pub fn begin(&mut self, name: StreamName, metadata: Arc<ClusterMetadata>) -> Reconciliation {
+        self.begin_for(name, metadata, None)
+    }
+
+    /// Begins the reconciliation that ends with [`Action::PlaceRestored`]. The caller keeps all others out meanwhile. `is_free`: the
+    /// account is still open, and no stream runs as `reserved`.
+    ///
+    /// The server may still run a deleted stream of this name, or already the next one if the reservation was deleted. So the name is
+    /// reconciled with the latest metadata before the files move into place.
+    ///
+    /// # Errors
+    /// 10062 if the name is no longer reserved for this restore.
+    pub fn begin_restore(
+        &mut self,
+        reserved: StreamId,
+        metadata: Arc<ClusterMetadata>,
+        is_free: bool,
+    ) -> Result<Reconciliation, ApiError> {
+        let record = metadata.stream(reserved).filter(|record| is_free && record.phase == Phase::Restoring).cloned();
+        let record =
+            record.ok_or_else(|| ErrorCode::StreamRestore.because("the stream was deleted during the restore"))?;
+        Ok(self.begin_for(name_of(&record), metadata, Some(record)))
+    }
+
+    fn begin_for(
+        &mut self,
+        name: StreamName,
+        metadata: Arc<ClusterMetadata>,
+        restored: Option<Arc<StreamRecord>>,
+    ) -> Reconciliation {
         let other = self.in_progress.insert(name.clone(), Deferred::default());
         debug_assert!(other.is_none(), "two reconciliations of one name would share a directory");
         let before = self.idle.get(&name).cloned();
-        Reconciliation::new(name, metadata, before, self.is_adopting)
+        Reconciliation::new(name, metadata, before, self.is_adopting, restored)
     }
 
     /// Notes why no stream runs under the name, if one should or has files.
     pub fn finish(&mut self, reconciliation: Reconciliation) {
+        if reconciliation.is_for_restore() {
+            // A round may have taken the news of a deletion before the stream ran.
+            self.revisit(reconciliation.name().clone());
+        }
         let (name, idle) = reconciliation.into_outcome();
         match idle {
             Some(idle) => _ = self.idle.insert(name.clone(), idle),
@@ -308,13 +366,16 @@ impl Reconciler {
         }
     }
 
-    /// Ends a round, also one that a fault has cut short. Returns whether the adoption has just ended, which the caller records
-    /// in the store directory. The argument is [`TakeOver::has_consumers_to_create`].
-    pub fn finish_round(&mut self, has_consumers_to_create: bool) -> bool {
+    /// Ends a round, also one that a fault has cut short. The argument is [`TakeOver::has_consumers_to_create`].
+    pub fn finish_round(&mut self, has_consumers_to_create: bool) -> RoundEnd {
         self.has_started = true;
-        let has_ended = self.is_adopting && self.has_settled() && !has_consumers_to_create;
-        self.is_adopting &= !has_ended;
-        has_ended
+        let has_adoption_ended = self.is_adopting && self.has_settled() && !has_consumers_to_create;
+        self.is_adopting &= !has_adoption_ended;
+        let stale_logs = self.seeks_stale_logs.take().map(|own| {
+            let faulty = self.idle.iter().filter(|(_, idle)| matches!(idle, Idle::Faulty(_)));
+            StaleLogs { metadata: Arc::clone(&self.metadata), own, faulty: faulty.map(|(it, _)| it.clone()).collect() }
+        });
+        RoundEnd { stale_logs, has_adoption_ended }
     }
 }
 
@@ -359,23 +420,14 @@ impl Reconciler {
     }
 }
 
-/// Returns the record under which a restored stream may take its place. `is_free`: its account is still open, and no stream runs
-/// as `reserved`.
+/// Whether a running stream turns clients away for good. The server asks for each stream that new metadata changes, before any
+/// round, and for each stream that it enters: the metadata may have come while that was starting.
 ///
-/// The server may still run a deleted stream of this name, or already the next one if the reservation was deleted. So the caller
-/// keeps all other reconciliations out, and reconciles the name with this metadata before it moves the files into place. It then
-/// reports [`StreamReport::Restored`], and calls [`Reconciler::revisit`], because a round may
-/// have taken the news of a deletion before the stream ran.
-///
-/// # Errors
-/// 10062 if the name is no longer reserved for this restore.
-pub fn admit_restored(
-    metadata: &ClusterMetadata,
-    reserved: StreamId,
-    is_free: bool,
-) -> Result<&Arc<StreamRecord>, ApiError> {
-    let record = metadata.stream(reserved).filter(|record| is_free && record.phase == Phase::Restoring);
-    record.ok_or_else(|| ErrorCode::StreamRestore.because("the stream was deleted during the restore"))
+/// Ending a stream waits for the disk, so it may come long after the cluster has confirmed the deletion. Until then the stream
+/// would acknowledge messages, which are lost with it. The response to a deletion waits until the live servers have the metadata.
+#[must_use]
+pub fn retires(metadata: &ClusterMetadata, stream: StreamId) -> bool {
+    metadata.stream(stream).is_none()
 }
 
 /// Returns the name under which a stream is reconciled.

@@ -6,13 +6,15 @@
 //! | `Files` | what becomes of files on which nothing runs, by [`StoredStream::decide`] | `Done` if they stay idle, otherwise `Start` |
 //! | `Start` | whether logs are removed, and how the assigned stream starts | `Done` |
 //!
+//! A restore adds two actions after the last stage: it places its stream, and reports that.
+//!
 //! A stage looks at the server only when all earlier actions are done. An action that fails ends the reconciliation.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use jetstream_api::StorageType;
-use jetstream_meta::{ClusterMetadata, FileAction, Offer, Phase, StoredStream, StreamRecord};
+use jetstream_meta::{ClusterMetadata, FileAction, Offer, Phase, StoredStream, StreamRecord, StreamReport};
 use jetstream_replica::StreamSpec;
 use raft_group::{BootstrapServer, Bug, ServerId};
 use store::Label;
@@ -40,6 +42,16 @@ pub struct Reconciliation {
     on_failure: Option<Action>,
     /// The result if none of them does.
     idle: Option<Idle>,
+    restore: Restore,
+}
+
+/// Whether the name is reconciled for a stream that is restored.
+#[derive(Debug)]
+enum Restore {
+    No,
+    /// Its name is being cleared.
+    Waiting(Arc<StreamRecord>),
+    Placing,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,9 +76,22 @@ impl Reconciliation {
         metadata: Arc<ClusterMetadata>,
         before: Option<Idle>,
         is_adopting: bool,
+        restored: Option<Arc<StreamRecord>>,
     ) -> Self {
         let (stage, actions) = (Stage::Running, VecDeque::new());
-        Self { name, metadata, before, is_adopting, has_stopped: false, stage, actions, on_failure: None, idle: None }
+        let restore = restored.map_or(Restore::No, Restore::Waiting);
+        Self {
+            name,
+            metadata,
+            before,
+            is_adopting,
+            has_stopped: false,
+            stage,
+            actions,
+            on_failure: None,
+            idle: None,
+            restore,
+        }
     }
 
     /// Returns the name.
@@ -92,6 +117,11 @@ impl Reconciliation {
             };
             decided.unwrap_or_else(|reason| self.handle_failure(reason.to_string()));
         }
+        if let (None, Restore::Waiting(record)) = (self.actions.front(), &self.restore) {
+            let report = Action::Report(record.id, StreamReport::Restored);
+            self.actions.extend([Action::PlaceRestored(Arc::clone(record)), report]);
+            self.restore = Restore::Placing;
+        }
         if self.actions.is_empty() {
             self.log_outcome();
         }
@@ -100,8 +130,16 @@ impl Reconciliation {
 
     /// Notes that the last action has failed. The name is tried again later; a report may still follow now.
     pub fn handle_failure(&mut self, reason: String) {
+        if matches!(self.restore, Restore::Placing) {
+            // The restore ends with an error, and leaves no stream that could be tried again.
+            return self.actions.clear();
+        }
         self.actions = self.on_failure.take().into_iter().collect();
         (self.stage, self.idle) = (Stage::Done, Some(Idle::Faulty(reason)));
+    }
+
+    pub(super) fn is_for_restore(&self) -> bool {
+        !matches!(self.restore, Restore::No)
     }
 
     /// Returns the name, and why it is idle now.
@@ -184,7 +222,10 @@ impl Reconciliation {
         if matches!(decided, FileAction::SetAside | FileAction::Orphan(_)) && self.may_have_open_offer(&stored) {
             decided = FileAction::Offer;
         }
-        if matches!(decided, FileAction::Offline(_)) && stored.meta.is_err() && self.has_never_run(local) {
+        if matches!(decided, FileAction::Offline(_))
+            && stored.meta.is_err()
+            && (self.has_never_run(local) || self.is_of_earlier_replica(&stored, local))
+        {
             decided = FileAction::SetAside;
         }
         match decided {
@@ -220,6 +261,21 @@ impl Reconciliation {
             && self.before.is_none()
             && !self.has_stopped
             && local.has_account()
+    }
+
+    /// Whether files with unreadable metadata are those of a replica of an earlier stream of this name.
+    ///
+    /// [`Self::has_never_run`] does not help if this server has restarted since the standalone stream was placed on it. But the
+    /// creation of a stream removes any snapshot, and one that has never had a group writes none. And a replica without a snapshot
+    /// has a log, which goes only after its files: see [`RoundEnd::stale_logs`](super::RoundEnd::stale_logs).
+    fn is_of_earlier_replica(&self, stored: &StoredStream, local: &impl LocalState) -> bool {
+        let Some(record) = self.record().filter(|record| !local.has_logs(record.id)) else { return false };
+        let has_had_group = record.assignment.version > 0 || record.assignment.reported.is_some();
+        let is_predecessor = |stream| {
+            let dropped = self.metadata.dropped(stream).filter(|dropped| dropped.releases(local.id()));
+            dropped.is_some_and(|dropped| dropped.account == self.name.0 && dropped.name == self.name.1)
+        };
+        (stored.has_snapshot && !has_had_group) || local.logged_streams().into_iter().any(is_predecessor)
     }
 
     /// Whether the cluster may still adopt these files, although this metadata has another stream under their name.

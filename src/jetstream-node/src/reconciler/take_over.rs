@@ -15,8 +15,8 @@ use clock::{Moment, Timestamp};
 use jetstream::consumer_store_config;
 use jetstream_api::{ConsumerConfig, StreamConfig, read_stored_consumer, read_stored_stream};
 use jetstream_meta::take_over::{Beginning, Choice, ChosenConsumer, Fetches, Inventories, InventoryMessage};
-use jetstream_meta::{Offer, StoredStream};
-use raft_group::ServerId;
+use jetstream_meta::{ClusterMetadata, Offer, StoredStream};
+use raft_group::{ServerId, StreamId};
 use serde_json::{Map, Value};
 use store::{ConsumerStore, Durability, FileConsumerStore, StoreDirectory};
 use store_format::consumer::ConsumerState;
@@ -25,6 +25,7 @@ use store_format::inventory::{Assigned, Inventory};
 use super::StreamName;
 use super::action::{Action, LocalState};
 use super::reconciliation::Outcome;
+use crate::{Availability, ClusterView, Host, StreamRunner};
 
 /// How long a replica of a nats-server waits for most of the others, before it is reported as an orphan.
 pub(super) const MAJORITY_WAIT: Duration = Duration::from_secs(15);
@@ -57,9 +58,9 @@ struct Running {
 #[derive(Clone, Debug)]
 pub struct MemoryStream {
     /// When it was created.
-    pub created: Timestamp,
+    created: Timestamp,
     /// The consumers that are still to be created.
-    pub consumers: Vec<ConsumerConfig>,
+    consumers: Vec<ConsumerConfig>,
     until: Moment,
 }
 
@@ -148,7 +149,7 @@ impl TakeOver {
         !self.memory_streams.is_empty()
     }
 
-    /// Takes the memory streams whose consumers the caller creates, if it serves them. It returns each to [`Self::put_back`].
+    /// Takes the memory streams whose consumers are still to be created. The caller returns each to [`Self::put_back`].
     pub fn take_memory_streams(&mut self) -> BTreeMap<StreamName, MemoryStream> {
         std::mem::take(&mut self.memory_streams)
     }
@@ -230,6 +231,27 @@ pub(super) fn decide(
     }
     let (account, servers) = (name.0.to_string(), beginning.assigned.peers.clone());
     Ok(Some(Step::Offer(Box::new(Offer { account, config, created, servers, last_sequence: 0, is_chosen: true }))))
+}
+
+impl MemoryStream {
+    /// Returns the stream that the cluster has made of it, if this server serves that.
+    #[must_use]
+    pub fn served_as(
+        &self,
+        name: &StreamName,
+        (cluster, metadata): (&impl ClusterView, &ClusterMetadata),
+    ) -> Option<StreamId> {
+        let record = metadata.find(&name.0, &name.1).filter(|record| record.created == self.created)?;
+        (cluster.availability(record.id) == Some(Availability::Serving)).then_some(record.id)
+    }
+
+    /// Creates the consumers on that stream, unless a client was quicker. Those that fail stay for the next attempt.
+    pub fn create_consumers(&mut self, runner: &mut StreamRunner, host: &mut impl Host) {
+        self.consumers.retain(|config| match runner.read(host, |stream| stream.consumer(&config.name).is_some()) {
+            Some(exists) => !exists && runner.add_consumer((config.clone(), runner.tenure), host, |_, _| ()).is_err(),
+            None => true,
+        });
+    }
 }
 
 impl ChosenConsumers {

@@ -20,6 +20,8 @@ struct Server {
     running: Option<RunningStream>,
     files: Option<StoredStream>,
     has_logs: bool,
+    /// Other streams with logs.
+    logged: Vec<StreamId>,
     has_log_failed: bool,
     /// The action that fails.
     fails: &'static str,
@@ -58,6 +60,10 @@ impl LocalState for Server {
 
     fn has_logs(&self, _: StreamId) -> bool {
         self.has_logs
+    }
+
+    fn logged_streams(&self) -> Vec<StreamId> {
+        self.logged.clone()
     }
 
     fn has_own_logs(&self, _: &Assignment) -> bool {
@@ -103,7 +109,12 @@ impl Server {
 
     /// Reconciles the name, and returns the names of the actions. Labels are left out.
     fn reconcile(&mut self, metadata: &Arc<ClusterMetadata>) -> String {
-        let (mut reconciliation, mut done) = (self.reconciler.begin(name(), Arc::clone(metadata)), Vec::new());
+        let reconciliation = self.reconciler.begin(name(), Arc::clone(metadata));
+        self.perform(reconciliation)
+    }
+
+    fn perform(&mut self, mut reconciliation: Reconciliation) -> String {
+        let mut done = Vec::new();
         while let Some(action) = reconciliation.next_action(self) {
             let kind: String = format!("{action:?}").chars().take_while(char::is_ascii_alphabetic).collect();
             if kind == self.fails {
@@ -162,6 +173,13 @@ fn record(id: u64, voters: &[u64]) -> StreamRecord {
         phase: Phase::Running,
         origin: None,
     }
+}
+
+/// Returns a stream that has had three replicas, and has one.
+fn scaled_down(id: u64) -> StreamRecord {
+    let mut record = record(id, &[1, 2, 3]);
+    Arc::make_mut(&mut record.assignment).reassign(vec![OWN.server], Vec::new());
+    StreamRecord { is_standalone: true, ..record }
 }
 
 fn dropped(id: u64, only_on: Option<Vec<ServerId>>) -> Dropped {
@@ -223,11 +241,42 @@ fn unreadable_files_keep_a_standalone_stream_offline_only_if_they_can_be_its_own
     Arc::make_mut(&mut old.assignment).bootstrap_server.incarnation = Incarnation(0);
     assert_eq!(damaged(Server::with_files(4, false)).reconcile(&new), "SetAside Create");
     assert_eq!(damaged(Server::with_files(5, false)).reconcile(&listing(old)), "");
-    let mut server = damaged(Server::with_replica(5));
+    let (mut server, scaled_down) = (damaged(Server::with_replica(5)), listing(scaled_down(5)));
     server.running.iter_mut().for_each(|running| running.has_ended = true);
-    assert_eq!(server.reconcile(&new), "Stop");
+    assert_eq!(server.reconcile(&scaled_down), "Stop");
     server.running = None;
-    assert_eq!(server.reconcile(&new), "");
+    assert_eq!(server.reconcile(&scaled_down), "");
+}
+
+#[test]
+fn unreadable_files_of_a_deleted_replica_make_way_after_a_restart() {
+    let torn = |has_snapshot, logged: &[u64]| {
+        let mut server = Server::with_files(4, has_snapshot);
+        server.files.iter_mut().for_each(|files| files.meta = Err("meta.sum does not fit meta.inf".to_owned()));
+        Server { has_logs: false, logged: logged.iter().copied().map(StreamId).collect(), ..server }
+    };
+    let placed_earlier = |mut record: StreamRecord, only_on| {
+        Arc::make_mut(&mut record.assignment).bootstrap_server.incarnation = Incarnation(0);
+        let other = Dropped { name: "T".to_owned(), ..dropped(3, None) };
+        Arc::new(ClusterMetadata::of(vec![record], vec![other, dropped(4, only_on)]))
+    };
+    let metadata = placed_earlier(record(5, &[1]), None);
+    assert_eq!(torn(true, &[]).reconcile(&metadata), "SetAside Create");
+    assert_eq!(torn(false, &[4]).reconcile(&metadata), "SetAside Create");
+    // These may be the files of the stream itself.
+    assert_eq!(torn(false, &[3]).reconcile(&metadata), "");
+    assert_eq!(torn(true, &[]).reconcile(&placed_earlier(scaled_down(5), None)), "");
+    assert_eq!(torn(false, &[4]).reconcile(&placed_earlier(record(5, &[1]), Some(Vec::new()))), "");
+
+    // The log stays until the files are out of the way.
+    let mut server = torn(false, &[4]);
+    for (fails, is_stale) in [("SetAside", false), ("", true)] {
+        (server.fails, server.now) = (fails, server.now + RETRY_INTERVAL);
+        server.reconciler.handle_metadata([]);
+        server.reconciler.plan((OWN.server, server.now), Arc::clone(&metadata), |_| None, vec![name()]);
+        server.reconcile(&metadata);
+        assert_eq!(server.reconciler.finish_round(false).stale_logs.map(|it| it.contains(StreamId(4))), Some(is_stale));
+    }
 }
 
 #[test]
@@ -279,16 +328,25 @@ fn a_restore_gets_its_name_cleared_and_nothing_started() {
     let metadata = Arc::new(ClusterMetadata::of(vec![reserved], vec![dropped(5, None)]));
     assert_eq!(Server::with_replica(5).reconcile(&metadata), "Delete");
     assert_eq!(Server::with_replica(6).reconcile(&metadata), "");
-    assert!(admit_restored(&metadata, StreamId(6), true).is_ok());
-    assert!(admit_restored(&metadata, StreamId(6), false).is_err());
-    assert!(admit_restored(&metadata, StreamId(5), true).is_err());
-    assert!(admit_restored(&listing(record(6, &[1])), StreamId(6), true).is_err());
+    let restore = |mut server: Server, stream, metadata: &Arc<ClusterMetadata>, is_free| {
+        assert!(server.is_due_after(0, metadata));
+        let reconciliation = server.reconciler.begin_restore(StreamId(stream), Arc::clone(metadata), is_free).ok()?;
+        let done = server.perform(reconciliation);
+        assert!(server.idle().is_none() && server.is_due_after(0, metadata));
+        Some(done)
+    };
+    assert_eq!(restore(Server::with_replica(5), 6, &metadata, true).as_deref(), Some("Delete PlaceRestored Report"));
+    let full = Server { fails: "PlaceRestored", ..Server::default() };
+    assert_eq!(restore(full, 6, &metadata, true).as_deref(), Some("PlaceRestored"));
+    assert_eq!(restore(Server::default(), 6, &metadata, false), None);
+    assert_eq!(restore(Server::default(), 5, &metadata, true), None);
+    assert_eq!(restore(Server::default(), 6, &listing(record(6, &[1])), true), None);
 }
 
 #[test]
 fn an_offer_is_repeated_until_the_cluster_refuses_it() {
     let (mut server, empty) = (Server::with_files(5, false), Arc::default());
-    server.reconciler.handle_start(true, false);
+    server.reconciler.handle_start(true);
     assert_eq!(server.reconcile(&empty), "Offer");
     assert!(server.is_due_after(0, &empty));
     assert_eq!(server.reconcile(&empty), "");
@@ -326,7 +384,8 @@ fn a_round_finds_a_running_stream_that_no_metadata_has_shown() {
     let round =
         server.reconciler.plan((OWN.server, server.now + RETRY_INTERVAL), metadata, |_| Some(name()), Vec::new());
     assert_eq!(round.names, [name()]);
-    assert!(round.stale_logs.is_some_and(|stale| stale.contains(StreamId(5)) && !stale.contains(StreamId(6))));
+    let stale_logs = server.reconciler.finish_round(false).stale_logs;
+    assert!(stale_logs.is_some_and(|stale| stale.contains(StreamId(5)) && !stale.contains(StreamId(6))));
 }
 
 #[test]

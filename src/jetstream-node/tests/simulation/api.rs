@@ -1,20 +1,22 @@
 //! The way of a request: it enters at any server, and is relayed or held until it is where [`Routing`] wants it.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::sync::mpsc::SyncSender;
 
 use clock::Moment;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, SystemVerb};
-use jetstream_api::{ApiError, ErrorCode};
-use jetstream_meta::{Done, Request, RequestId, StreamRecord};
+use jetstream_api::{ApiError, StreamConfig};
+use jetstream_meta::{ClusterMetadata, Done, Request, RequestId, StreamRecord};
 use jetstream_node::{
-    Availability, ClusterView, HOLD_TIMEOUT, HOPS_MAX, Responder, Routing, Stage, StreamName, pause_after, visible,
+    Availability, ClusterView, RequestState, Responder, Routing, Settling, Stage, StreamName, Submission, UpdateCheck,
+    UpdateStep, creation_failure, not_leading, unavailable, visible,
 };
 use raft_group::{ServerId, StreamId};
 
 use crate::backups::Backup;
 use crate::clients::ClientMessage;
 use crate::operator::ACCOUNT;
+use crate::owner::OwnerId;
 use crate::server::{Input, Process};
 use crate::world::{MS, World};
 
@@ -46,12 +48,8 @@ pub(crate) struct Call {
     /// The stream that the client means. Requests about its messages and its configuration make no sense for a successor.
     stream: Option<StreamId>,
     pub(crate) command: Command,
-    stage: Stage,
-    held: Duration,
-    hops: u8,
-    /// The leader of the stream when the meta leader took the request.
-    leader: Option<ServerId>,
-    pub(crate) is_settled: bool,
+    pub(crate) state: RequestState,
+    is_settled: bool,
     /// Counts the requests to the meta group that are under way.
     _token: Option<Arc<()>>,
 }
@@ -59,11 +57,20 @@ pub(crate) struct Call {
 /// Who waits for a response of the meta group.
 #[derive(Debug)]
 pub(crate) enum Requester {
-    Client(Box<Call>),
+    Client(Box<Call>, Submission),
     Reconciler(StreamName),
 }
 
-struct View<'a>(&'a Process, Moment);
+/// A request that waits for a stream. It returns to its server when this is dropped.
+struct Parked(Option<Box<Call>>, SyncSender<Box<Call>>);
+
+impl Drop for Parked {
+    fn drop(&mut self) {
+        let _fails_after_a_kill = self.0.take().map(|call| self.1.try_send(call));
+    }
+}
+
+pub(crate) struct View<'a>(&'a Process, Moment);
 
 impl ClusterView for View<'_> {
     fn id(&self) -> ServerId {
@@ -79,19 +86,23 @@ impl ClusterView for View<'_> {
     }
 
     fn announced_leader(&self, stream: StreamId) -> Option<ServerId> {
-        crate::server::announced_leader(&self.0.leaders, stream).filter(|server| self.is_live(*server))
+        self.0.leaders.newest(stream).filter(|server| self.is_live(*server))
     }
 
     fn availability(&self, stream: StreamId) -> Option<Availability> {
         Some(self.0.owners[self.0.entered(stream)?.0].availability())
     }
 
-    fn has_fault(&self, record: &StreamRecord) -> bool {
-        self.0.reconciler.core.fault_of(record).is_some()
+    fn fault_of(&self, record: &StreamRecord) -> Option<String> {
+        self.0.reconciler.core.fault_of(record)
     }
 }
 
 impl Call {
+    pub(crate) fn waits_for_journal(&self) -> bool {
+        creation_failure(&self.request(&mut String::new())).is_some()
+    }
+
     /// Returns what its subject says. `subject` holds one that is parsed.
     fn request<'a>(&'a self, subject: &'a mut String) -> ApiRequest<'a> {
         let to_stream = |verb| ApiRequest::Stream(verb, &self.name);
@@ -150,8 +161,7 @@ impl World {
     pub(crate) fn send_call(&mut self, slot: usize, delay: u64, to: (&str, Option<StreamId>), command: Command) {
         let is_management = !matches!(command, Command::Read(..) | Command::Traffic(_));
         let (name, stream, _token) = (to.0.to_owned(), to.1, is_management.then(|| self.operator.under_way.clone()));
-        let (stage, held) = (Stage::New, Duration::ZERO);
-        let call = Call { name, stream, command, stage, held, hops: 0, leader: None, is_settled: false, _token };
+        let call = Call { name, stream, command, state: RequestState::default(), is_settled: false, _token };
         self.schedule_input(slot, delay, Input::Route(Box::new(call)));
     }
 
@@ -161,14 +171,21 @@ impl World {
         self.pick(running).unwrap_or(0)
     }
 
+    /// Returns what a server knows of its cluster.
+    pub(crate) fn view(&self, slot: usize) -> (View<'_>, Arc<ClusterMetadata>) {
+        let server = &self.servers[slot];
+        let process = server.process.as_ref().expect("the server runs");
+        (View(process, server.clock(self.now).mono), process.metadata.clone().unwrap_or_default())
+    }
+
     pub(crate) fn route(&mut self, slot: usize, mut call: Box<Call>) {
-        let (own, now) = (self.servers[slot].id, self.servers[slot].clock(self.now).mono);
-        let (process, mut subject) = (&*self.process(slot), String::new());
+        call.is_settled = false;
+        let (own, (view, metadata), mut subject) = (self.servers[slot].id, self.view(slot), String::new());
         let request = call.request(&mut subject);
         let is_system = matches!(request, ApiRequest::System(_));
         let routing = Routing {
-            cluster: &View(process, now),
-            metadata: &process.metadata.clone().unwrap_or_default(),
+            cluster: &view,
+            metadata: &metadata,
             account: ACCOUNT,
             has_jetstream: !is_system,
             is_system,
@@ -176,7 +193,7 @@ impl World {
             has_mirror: &|_| false,
             payload: b"",
         };
-        let other = match routing.responder(request, call.stage) {
+        let other = match routing.responder(request, call.state.stage()) {
             Responder::Server(server) if server != own => self.slot_of(server),
             Responder::Nobody => None,
             // A stream takes traffic on the thread that has read it.
@@ -188,8 +205,8 @@ impl World {
                 return self.schedule_input(slot, delay, Input::Handle(call));
             }
         };
-        call.hops += 1;
-        match other.filter(|other| call.hops <= HOPS_MAX && self.links[slot][*other].is_connected) {
+        let hop = call.state.count_hop();
+        match other.filter(|other| hop.is_some() && self.links[slot][*other].is_connected) {
             Some(other) if self.links[slot][other].is_cut => {}
             Some(other) => {
                 self.count("relayed requests");
@@ -200,51 +217,120 @@ impl World {
         }
     }
 
-    /// Routes a request again after a pause, unless it has waited too long.
     fn hold(&mut self, slot: usize, mut call: Box<Call>) {
-        if call.held.is_zero() {
+        if !call.state.was_held() {
             self.count("held requests");
         }
-        if call.held < HOLD_TIMEOUT {
-            let pause = pause_after(call.held);
-            (call.held, call.hops) = (call.held + pause, 0);
-            self.schedule_input(slot, self.servers[slot].delay(pause), Input::Route(call));
+        if let Some(pause) = call.state.hold() {
+            return self.schedule_input(slot, self.servers[slot].delay(pause), Input::Route(call));
+        }
+        call.state.give_up();
+        let delay = self.thread_delay();
+        self.schedule_input(slot, delay, Input::Handle(call));
+    }
+
+    /// Ends a request with an error, which promises nothing.
+    pub(crate) fn reject(&mut self, slot: usize, call: Box<Call>, error: &ApiError) {
+        if call.state.is_repeated_after(error) {
+            self.hold(slot, call);
+        }
+    }
+
+    /// Returns a request unless it waits for earlier messages.
+    fn settle_call(&mut self, slot: usize, mut call: Box<Call>) -> Option<Box<Call>> {
+        let mut subject = String::new();
+        let Settling::Stream { name, is_read } = Settling::of(call.request(&mut subject), true) else {
+            return Some(call);
+        };
+        let owner = self.process(slot).named(name).filter(|_| !call.is_settled);
+        call.is_settled = true;
+        match owner.filter(|id| self.command(slot, *id, |runner, shell| runner.must_settle(is_read, shell))) {
+            Some(id) => {
+                let parked = Arc::new(Parked(Some(call), self.process(slot).resumed.0.clone()));
+                self.command(slot, id, |runner, shell| runner.when_settled(parked, is_read, shell));
+                None
+            }
+            None => Some(call),
         }
     }
 
     /// Handles a request on the server that responds to it.
-    pub(crate) fn handle_call(&mut self, slot: usize, mut call: Box<Call>) {
-        let (own, metadata) = (self.servers[slot].id, self.process(slot).metadata.clone().unwrap_or_default());
+    pub(crate) fn handle_call(&mut self, slot: usize, call: Box<Call>) {
+        let Some(call) = self.settle_call(slot, call) else { return };
+        let (view, metadata) = self.view(slot);
         let record = visible(&metadata, ACCOUNT, &call.name);
         let is_meant = call.stream.is_none_or(|stream| record.is_some_and(|record| record.id == stream));
-        match (&call.command, call.stage) {
-            (Command::Meta(request) | Command::Restore(request, _), Stage::New) if is_meant => {
-                let (request, now) = (request.clone(), self.servers[slot].clock(self.now).mono);
-                call.leader = record.and_then(|record| View(self.process(slot), now).leader_of(record));
-                return self.submit_to(slot, request, Requester::Client(call));
+        match (&call.command, call.state.stage()) {
+            (_, Stage::Overdue) => {
+                let error = unavailable((&view, &metadata), ACCOUNT, Some(call.request(&mut String::new())));
+                self.count("overdue requests");
+                self.reject(slot, call, &error);
             }
             (Command::Restore(_, backup), Stage::Restoring { .. }) => {
+                let own = self.servers[slot].id;
                 let reserved = self.reconciler(slot).take_reservation(&metadata, own, (ACCOUNT, &call.name));
-                let Some(record) = reserved else { return self.hold(slot, call) };
+                let Some(record) = reserved else { return self.reject(slot, call, &not_leading()) };
                 let delay = self.disk_delay(slot) + self.thread_delay();
-                return self.schedule_input(slot, delay, Input::Uploaded(record, backup.clone()));
+                self.schedule_input(slot, delay, Input::Uploaded(record, backup.clone()));
             }
             (_, Stage::Deleted { stream, .. }) => {
                 let serves = self.servers[slot].owner(StreamId(stream)).is_some_and(|owner| owner.has_interest());
                 assert!(!serves, "a server confirms a deletion, and still takes messages for the stream");
-                return self.count("confirmed deletions");
+                self.count("confirmed deletions");
             }
-            (Command::Meta(_) | Command::Restore(..), _) => return,
-            _ => {}
+            (_, Stage::Done { .. }) => {}
+            _ if !is_meant => {}
+            (Command::Meta(Request::Update(update)), _) => {
+                let old = metadata.find(ACCOUNT, &call.name).map(Arc::as_ref);
+                let (step, new) = (call.state.plan_update(&view, old, &update.body.config), update.body.config.clone());
+                match step {
+                    UpdateStep::PassOn(state) => self.pass_on(slot, call, state),
+                    UpdateStep::Check => self.check_update(slot, call, record, &new),
+                    UpdateStep::Submit => self.submit_call(slot, call),
+                }
+            }
+            (Command::Meta(_) | Command::Restore(..), _) => self.submit_call(slot, call),
+            (command, _) => match (record.map(|record| self.find_owner(slot, record)), command) {
+                (None, _) => {}
+                (Some(Err(error)), _) => self.reject(slot, call, &error),
+                (Some(Ok(id)), _) if self.owner(slot, id).is_obsolete => {}
+                (Some(Ok(id)), Command::Traffic(message)) => self.enqueue(slot, id, vec![message.clone()]),
+                (Some(Ok(id)), _) => self.execute(slot, id, call),
+            },
         }
-        let Some(record) = record.filter(|_| is_meant) else { return };
-        let unavailable = match (self.process(slot).entered(record.id), &call.command) {
-            (None, _) => Some(call),
-            (Some(id), _) if self.owner(slot, id).is_obsolete => None,
-            (Some(id), Command::Traffic(message)) => return self.enqueue(slot, id, vec![message.clone()]),
-            (Some(id), _) => self.execute(slot, id, call),
-        };
-        unavailable.into_iter().for_each(|call| self.hold(slot, call));
+    }
+
+    fn find_owner(&self, slot: usize, record: &StreamRecord) -> Result<OwnerId, ApiError> {
+        let (view, _) = self.view(slot);
+        view.0.entered(record.id).ok_or_else(|| view.why_absent(record))
+    }
+
+    fn pass_on(&mut self, slot: usize, mut call: Box<Call>, state: RequestState) {
+        call.state = state;
+        self.schedule_input(slot, 0, Input::Route(call));
+    }
+
+    fn check_update(&mut self, slot: usize, call: Box<Call>, record: Option<&Arc<StreamRecord>>, new: &StreamConfig) {
+        let Some(record) = record else { return };
+        let checked = self.find_owner(slot, record).and_then(|id| {
+            let check = self.call(slot, id, |runner, shell| UpdateCheck::begin(runner, new, shell))?;
+            check.finish(&self.process(slot).settings.directory, (ACCOUNT, record.name()))
+        });
+        self.count(if checked.is_ok() { "updates checked by the leader" } else { "updates rejected by the leader" });
+        match checked {
+            Ok(state) => self.pass_on(slot, call, state),
+            Err(error) => self.reject(slot, call, &error),
+        }
+    }
+
+    fn submit_call(&mut self, slot: usize, mut call: Box<Call>) {
+        let (Command::Meta(request) | Command::Restore(request, _)) = &call.command else { return };
+        let (mut request, (view, metadata)) = (request.clone(), self.view(slot));
+        let submission = call.state.submit(&mut request, (&view, &metadata), self.servers[slot].clock(self.now).wall);
+        if matches!(request, Request::Delete { attempt: Some(attempt), .. } if attempt.is_repeated) {
+            self.count("repeated deletions");
+        }
+        self.submit_to(slot, request, Requester::Client(call, submission));
     }
 
     pub(crate) fn submit_to(&mut self, slot: usize, request: Request, requester: Requester) {
@@ -255,38 +341,30 @@ impl World {
     }
 
     pub(crate) fn take_response(&mut self, slot: usize, id: RequestId, response: Result<Done, ApiError>) {
-        let mut call = match self.process(slot).requests.remove(&id).expect("a request gets two responses") {
+        let (call, submission) = match self.process(slot).requests.remove(&id).expect("a request gets two responses") {
             Requester::Reconciler(name) => {
                 return self.reconciler(slot).handle_offer_response(name, response.map(drop));
             }
-            Requester::Client(call) => call,
+            Requester::Client(call, submission) => (call, submission),
         };
         self.count(if response.is_ok() {
             "requests to the meta group done"
         } else {
             "requests to the meta group rejected"
         });
-        let (Command::Meta(request) | Command::Restore(request, _)) = &call.command else { return };
-        let is_deletion = matches!(request, Request::Delete { .. });
         let done = match response {
             Ok(done) => done,
-            // The client of a deletion gets the error, so that each request deletes at most one stream.
-            Err(error) if error.is(ErrorCode::ClusterNotAvail) && !is_deletion => return self.hold(slot, call),
-            Err(_) => return,
+            Err(error) => return self.reject(slot, call, &error),
         };
-        let Some(record) = done.streams.first() else { return };
-        call.stage = if is_deletion {
-            Stage::Deleted { stream: record.id.0, leader: call.leader.map(|server| server.0) }
-        } else if let (Request::Restore(_), Some(server)) = (request, done.responder) {
-            Stage::Restoring { server: server.0 }
-        } else {
-            if matches!(request, Request::Create(_)) {
-                self.note_creation(record, done.is_changed);
+        let next = submission.next(&done);
+        match (&call.command, done.streams.first()) {
+            (Command::Meta(Request::Create(_)), Some(record)) => {
+                self.note_creation(record, next.stage() == Stage::Done { is_changed: true });
             }
-            Stage::Done { is_changed: done.is_changed }
-        };
-        (call.held, call.hops) = (Duration::ZERO, 0);
-        self.schedule_input(slot, 0, Input::Route(call));
+            (Command::Meta(Request::Delete { .. }), None) => self.count("deletions that an earlier attempt has made"),
+            _ => {}
+        }
+        self.pass_on(slot, call, next);
     }
 
     /// Returns a request to the meta group, or a change of a stream, that is still under way.

@@ -250,7 +250,10 @@ impl World {
                     "confirmed acknowledgements"
                 }
             }
-            "done" => return self.confirm(number(1) as usize),
+            "done" => {
+                self.check_promise(slot, id, number(1) as usize);
+                return self.confirm(number(1) as usize);
+            }
             "got" => {
                 let seq = headers.lines().find_map(|line| line.strip_prefix("Nats-Sequence: ")?.parse().ok());
                 match seq {

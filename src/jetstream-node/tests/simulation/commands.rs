@@ -1,11 +1,8 @@
 //! What a request does on the server that responds to it, and what its response promises.
 
-use std::sync::Arc;
-use std::sync::mpsc::SyncSender;
-
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
-use jetstream_api::{ConsumerConfig, RetentionPolicy};
-use jetstream_node::{NewConsumer, Receipt, Tenure};
+use jetstream_api::{ApiError, ConsumerConfig, RetentionPolicy};
+use jetstream_node::{ChangeKind, NewConsumer, Receipt, Tenure, not_leading, successors};
 use jetstream_replica::consumer_meta;
 use raft_group::StreamId;
 
@@ -26,31 +23,24 @@ pub(crate) enum Promise {
     ConsumerDeleted(usize),
 }
 
-/// A request that waits for a stream. It returns to its server when this is dropped.
-struct Parked(Option<Box<Call>>, SyncSender<Box<Call>>);
+/// The error of a request, or what it has changed.
+type Executed = Result<Option<(Promise, Receipt)>, ApiError>;
 
-impl Drop for Parked {
-    fn drop(&mut self) {
-        let _fails_after_a_kill = self.0.take().map(|call| self.1.try_send(call));
+impl Promise {
+    fn kind(self) -> ChangeKind {
+        match self {
+            Self::Removed(_) | Self::RemovedBelow(_) => ChangeKind::Stream,
+            Self::Consumer(..) => ChangeKind::Consumer,
+            Self::ConsumerDeleted(_) => ChangeKind::ConsumerDeletion,
+        }
     }
 }
 
 impl World {
-    /// Runs a request on its stream. Returns it if the stream does not serve here.
-    pub(crate) fn execute(&mut self, slot: usize, id: OwnerId, mut call: Box<Call>) -> Option<Box<Call>> {
-        let is_read = matches!(call.command, Command::Read(..));
-        let settles =
-            is_read || matches!(call.command, Command::Delete { .. } | Command::AddConsumer(_) | Command::Backup);
-        if settles
-            && !std::mem::replace(&mut call.is_settled, true)
-            && self.command(slot, id, |runner, shell| runner.must_settle(is_read, shell))
-        {
-            let parked = Arc::new(Parked(Some(call), self.process(slot).resumed.0.clone()));
-            self.command(slot, id, |runner, shell| runner.when_settled(parked, is_read, shell));
-            return None;
-        }
-        let done = match call.command {
-            Command::Read(key, floor) => self.read(slot, id, key, floor),
+    /// Runs a request on its stream.
+    pub(crate) fn execute(&mut self, slot: usize, id: OwnerId, call: Box<Call>) {
+        let executed = match call.command {
+            Command::Read(key, floor) => self.read(slot, id, key, floor).map(|()| None).ok_or_else(not_leading),
             Command::Delete { seq, erases } => {
                 let request = MsgDeleteRequest { seq, no_erase: !erases };
                 self.change(slot, id, |stream, context| {
@@ -61,7 +51,11 @@ impl World {
                 let purged = stream.purge(&PurgeRequest { seq, ..PurgeRequest::default() }, context);
                 purged.ok().map(|_| Promise::RemovedBelow(seq))
             }),
-            Command::AddConsumer(name) => self.check_new_consumer(slot, id, name),
+            Command::AddConsumer(name) => match self.find_consumer(slot, id, name) {
+                Ok(None) => return self.plan_consumer(slot, id, name, call),
+                Ok(Some(_)) => self.change(slot, id, |stream, _| Some(exists(stream.consumer(name)?.config()))),
+                Err(error) => Err(error),
+            },
             Command::UpdateConsumer(name) => self.change(slot, id, |stream, context| {
                 let (old, created) = stream.consumer(name).map(|it| (it.config().clone(), it.created()))?;
                 let config = ConsumerConfig { max_ack_pending: old.max_ack_pending + 1, ..old };
@@ -69,13 +63,20 @@ impl World {
                 stream.update_consumer(config, &meta, context)?.ok().map(|()| promise)
             }),
             Command::DeleteConsumer(name) => self.delete_consumer(slot, id, name),
-            Command::StepDown => {
-                self.command(slot, id, |runner, shell| runner.step_down(|_| true, shell).ok().map(drop))
-            }
-            Command::Backup => self.back_up(slot, id),
-            Command::Traffic(_) | Command::Meta(_) | Command::Restore(..) => Some(()),
+            Command::StepDown => self.step_down(slot, id, &call),
+            Command::Backup => self.back_up(slot, id).map(|()| None).ok_or_else(not_leading),
+            Command::Traffic(_) | Command::Meta(_) | Command::Restore(..) => Ok(None),
         };
-        done.is_none().then_some(call)
+        self.respond(slot, id, call, executed);
+    }
+
+    fn step_down(&mut self, slot: usize, id: OwnerId, call: &Call) -> Executed {
+        let stream = self.owner(slot, id).record.id;
+        let (view, metadata) = self.view(slot);
+        let record = metadata.stream(stream).expect("the request has found it");
+        let Some(successors) = successors((&view, &metadata), record, || Ok(None))? else { return Ok(None) };
+        let begun = self.command(slot, id, |runner, shell| runner.step_down(&successors, shell));
+        begun.map(|_| None).map_err(|refusal| call.state.step_down_error(refusal))
     }
 
     fn read(&mut self, slot: usize, id: OwnerId, key: u64, floor: u64) -> Option<()> {
@@ -103,28 +104,31 @@ impl World {
         slot: usize,
         id: OwnerId,
         act: impl FnOnce(&mut jetstream::Stream, &mut jetstream::StreamContext<'_>) -> Option<Promise>,
-    ) -> Option<()> {
-        let (promise, receipt) = self.command(slot, id, |runner, shell| runner.change(shell, act))?;
-        promise.into_iter().for_each(|promise| self.promise(slot, id, promise, receipt));
-        Some(())
+    ) -> Executed {
+        let changed = self.command(slot, id, |runner, shell| runner.change(shell, act));
+        changed.map(|(promise, receipt)| promise.zip(Some(receipt))).ok_or_else(not_leading)
     }
 
-    /// The first half of a creation. The stream can change its role or its leader before the second one.
-    fn check_new_consumer(&mut self, slot: usize, id: OwnerId, name: &'static str) -> Option<()> {
-        let tenure = self.owner(slot, id).tenure;
-        if self.find_consumer(slot, id, name)?.is_some() {
-            return self.change(slot, id, |stream, _| Some(exists(stream.consumer(name)?.config())));
-        }
-        let is_slow = self.profile.manages && self.chaos.contains(&self.now) && self.one_in(2);
+    /// Ends the first half of a creation. The stream can change its role or its leader before the second one.
+    fn plan_consumer(&mut self, slot: usize, id: OwnerId, name: &'static str, call: Box<Call>) {
+        let (tenure, stream) = (self.owner(slot, id).tenure, self.owner(slot, id).record.id);
+        // Otherwise a quick request would mostly create the consumer before a slow one meets the new role.
+        let is_scaling = self.operator.scaled_at.get(&stream).is_some_and(|at| self.now < at + 100 * MS);
+        let is_slow = self.profile.manages && self.chaos.contains(&self.now) && (is_scaling || self.one_in(2));
         let delay = if is_slow { self.between(20 * MS, 200 * MS) } else { self.thread_delay() };
-        self.schedule_input(slot, delay, Input::AddConsumer(id, name, tenure));
-        Some(())
+        self.schedule_input(slot, delay, Input::AddConsumer(id, name, tenure, call));
     }
 
-    pub(crate) fn add_consumer(&mut self, slot: usize, id: OwnerId, name: &'static str, checked_in: Tenure) {
+    pub(crate) fn add_consumer(
+        &mut self,
+        slot: usize,
+        id: OwnerId,
+        name: &'static str,
+        checked_in: Tenure,
+    ) -> Executed {
         // A server checks and creates one consumer of a stream at a time.
-        if self.find_consumer(slot, id, name).flatten().is_some() {
-            return;
+        if self.find_consumer(slot, id, name).is_ok_and(|found| found.is_some()) {
+            return Ok(None);
         }
         let (profile, owner) = (self.profile, self.owner(slot, id));
         let (record, is_outdated) = (owner.record.clone(), owner.tenure != checked_in);
@@ -140,50 +144,55 @@ impl World {
             runner.start_consumer_creation(&new, shell).map_or(Ok(()), |creation| creation.run(&mut new))?;
             runner.add_consumer(new, shell, |_, _| ())
         });
-        added.into_iter().for_each(|((), receipt)| self.promise(slot, id, promise, receipt));
         if is_outdated {
             self.count("consumers checked in an earlier tenure");
         }
+        added.map(|((), receipt)| Some((promise, receipt)))
     }
 
-    fn delete_consumer(&mut self, slot: usize, id: OwnerId, name: &str) -> Option<()> {
+    fn delete_consumer(&mut self, slot: usize, id: OwnerId, name: &str) -> Executed {
         let (stream, found) = (self.owner(slot, id).record.id, self.find_consumer(slot, id, name)?);
-        let Some(number) = found else { return Some(()) };
+        let Some(number) = found else { return Ok(None) };
         self.history(stream).consumers[number].is_doomed = true;
         self.change(slot, id, |stream, context| {
             stream.delete_consumer(name, context).ok()?.then_some(Promise::ConsumerDeleted(number))
         })
     }
 
-    /// Returns the number of the consumer of a name; `None` if the stream does not serve here.
-    fn find_consumer(&mut self, slot: usize, id: OwnerId, name: &str) -> Option<Option<usize>> {
+    /// Returns the number of the consumer of a name.
+    fn find_consumer(&mut self, slot: usize, id: OwnerId, name: &str) -> Result<Option<usize>, ApiError> {
         let find = |stream: &jetstream::Stream| stream.consumer(name).map(|it| number_of_consumer(it.config()));
-        self.command(slot, id, |runner, shell| runner.read(shell, find))
+        self.command(slot, id, |runner, shell| runner.read(shell, find)).ok_or_else(not_leading)
     }
 
-    /// Has a response sent when its change is durable.
-    fn promise(&mut self, slot: usize, id: OwnerId, promise: Promise, receipt: Receipt) {
+    /// Has the response to a request sent when it may be.
+    pub(crate) fn respond(&mut self, slot: usize, id: OwnerId, call: Box<Call>, executed: Executed) {
+        let (promise, receipt) = match executed {
+            Ok(Some(changed)) if !self.has_crashed(slot) => changed,
+            Ok(_) => return,
+            Err(error) => return self.reject(slot, call, &error),
+        };
         let owner = self.owner(slot, id);
         let promised = (owner.record.id, owner.last_epoch, promise);
         let number = self.promises.len();
         self.promises.push(promised);
-        match promise {
-            _ if self.has_crashed(slot) => {}
-            // A standalone stream has written the files of its consumer when the call returns.
-            Promise::ConsumerDeleted(_) if !receipt.is_replicated() => self.confirm(number),
-            Promise::Consumer(..) if !receipt.is_replicated() => {
-                let delay = self.disk_delay(slot);
-                self.schedule_input(slot, delay, Input::CommitConsumer(number));
-            }
-            Promise::Removed(_) | Promise::RemovedBelow(_) | Promise::Consumer(..) | Promise::ConsumerDeleted(_) => {
-                let answer = Box::new(move |result: Result<(), _>, outputs: &mut jetstream::Outputs| {
-                    if result.is_ok() {
-                        outputs.send(format!("done.{number}").as_bytes(), b"", b"", b"");
-                    }
-                });
-                self.command(slot, id, |runner, shell| runner.when_durable(receipt, answer, shell));
-            }
+        if call.waits_for_journal() && self.process(slot).journal.has_uncommitted() {
+            let delay = self.disk_delay(slot);
+            return self.schedule_input(slot, delay, Input::CommitCreation(id, number, receipt));
         }
+        self.send_promise(slot, id, number, receipt);
+    }
+
+    pub(crate) fn send_promise(&mut self, slot: usize, id: OwnerId, number: usize, receipt: Receipt) {
+        if !receipt.is_awaited(self.promises[number].2.kind()) {
+            return self.confirm(number);
+        }
+        let answer = Box::new(move |result: Result<(), _>, outputs: &mut jetstream::Outputs| {
+            if result.is_ok() {
+                outputs.send(format!("done.{number}").as_bytes(), b"", b"", b"");
+            }
+        });
+        self.command(slot, id, |runner, shell| runner.when_durable(receipt, answer, shell));
     }
 
     pub(crate) fn confirm(&mut self, number: usize) {

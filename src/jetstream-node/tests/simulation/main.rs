@@ -38,7 +38,7 @@ const SAMPLE: u64 = 100;
 const TRIALS: u64 = Trial::ALL.len() as u64;
 
 /// What the seeds must reach often, or they prove little.
-const PATHS: [&str; 31] = [
+const PATHS: [&str; 33] = [
     "actions that wait for a stream",
     "adoptions",
     "all replicas of a memory stream restarted",
@@ -63,6 +63,7 @@ const PATHS: [&str; 31] = [
     "move",
     "new leaders with consumers of memory streams",
     "orphans",
+    "overdue requests",
     "reads of old entries",
     "relayed requests",
     "replicas deleted",
@@ -70,6 +71,7 @@ const PATHS: [&str; 31] = [
     "standalone streams opened",
     "stopped replicas",
     "successors",
+    "updates checked by the leader",
 ];
 
 /// What 1,000 trials must reach 50 times.

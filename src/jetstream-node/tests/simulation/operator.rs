@@ -41,6 +41,8 @@ pub(crate) struct Operator {
     deletions: BTreeMap<&'static str, u64>,
     /// The names under which a stream may have only one replica. Damage would take its only copy.
     pub(crate) single_copies: BTreeSet<String>,
+    /// When each stream was last asked to scale.
+    pub(crate) scaled_at: BTreeMap<StreamId, u64>,
     /// The stream that a rescue of the meta group may not know.
     pub(crate) may_forget: Option<&'static str>,
 }
@@ -100,10 +102,11 @@ impl World {
 
     pub(crate) fn delete_stream(&mut self, name: &'static str) {
         *self.operator.deletions.entry(name).or_default() += 1;
-        self.ask_meta(name, Request::Delete { account: ACCOUNT.to_owned(), stream: name.to_owned() });
+        self.ask_meta(name, Request::Delete { account: ACCOUNT.to_owned(), stream: name.to_owned(), attempt: None });
     }
 
     pub(crate) fn scale(&mut self, record: &StreamRecord, replicas: usize) {
+        self.operator.scaled_at.insert(record.id, self.now);
         let request = self.stream_request(StreamConfig { num_replicas: replicas as i64, ..(*record.config).clone() });
         self.request(record, Command::Meta(Request::Update(request)));
     }
@@ -122,12 +125,15 @@ impl World {
         Box::new(StreamRequest { account, name, body, client_cluster, ..StreamRequest::default() })
     }
 
-    /// Changes the description of a stream, and its limit if it has one.
+    /// Changes the description of a stream, its limit if it has one, and sometimes the limit for its consumers.
     pub(crate) fn update(&mut self, record: &StreamRecord) {
         let mut config = (*record.config).clone();
         config.description = self.now.to_string();
         if config.max_msgs > 0 {
             config.max_msgs = self.between(8, 30) as i64;
+        }
+        if self.one_in(2) {
+            config.consumer_limits.max_ack_pending = self.between(40, 100) as i64;
         }
         let request = self.stream_request(config);
         self.request(record, Command::Meta(Request::Update(request)));

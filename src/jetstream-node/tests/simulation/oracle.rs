@@ -14,6 +14,8 @@ use raft_group::{
     RaftMessage, ServerId, StreamId, Term, TrustRecord,
 };
 
+use crate::commands::Promise;
+use crate::consumers::number_of_consumer;
 use crate::history::Epoch;
 use crate::operator::ACCOUNT;
 use crate::owner::OwnerId;
@@ -55,6 +57,8 @@ pub(crate) struct Oracle {
     pub(crate) forgotten: Option<(StreamRecord, Vec<usize>)>,
     /// Name and creation time of all streams that have existed.
     streams: BTreeMap<StreamId, (String, Timestamp)>,
+    /// The dropped streams by name and time of deletion. All attempts of a request have the same time.
+    deletions: BTreeMap<(String, Timestamp), StreamId>,
     /// Servers that metadata has released from a stream.
     released: BTreeSet<(usize, StreamId)>,
     /// Logs that were to be removed. A power failure can bring one back after its snapshot was deleted.
@@ -157,6 +161,8 @@ impl World {
         self.metadata = Some(metadata.clone());
         // A stream can come and go within one change.
         for dropped in changed.iter().filter_map(|stream| metadata.dropped(*stream)) {
+            let first = *self.oracle.deletions.entry((dropped.name.clone(), dropped.time)).or_insert(dropped.id);
+            assert!(first == dropped.id, "one request deletes two streams of the name {}", dropped.name);
             self.oracle.streams.insert(dropped.id, (dropped.name.clone(), dropped.created));
             self.note_adoption(dropped.id, &dropped.name, dropped.created);
         }
@@ -352,6 +358,15 @@ impl World {
             }
             Event::Leading | Event::LostQuorum | Event::Report(..) | Event::LeftGroup => {}
         }
+    }
+
+    /// Checks that a replica has applied a consumer that it confirms.
+    pub(crate) fn check_promise(&mut self, slot: usize, id: OwnerId, promise: usize) {
+        let (stream, _, Promise::Consumer(number, _)) = self.promises[promise] else { return };
+        let Some(applied) = self.owner(slot, id).runner.replica().and_then(StreamReplica::applied) else { return };
+        let is_applied = consumers_of(applied).iter().any(|config| number_of_consumer(config) == number);
+        let is_doomed = self.history(stream).consumers[number].is_doomed;
+        assert!(is_applied || is_doomed, "a confirmed consumer is lost: it is not in the state of its group");
     }
 
     /// Checks that a leader which delivers has heard from a quorum within a second of its clock.

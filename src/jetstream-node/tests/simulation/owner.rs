@@ -69,7 +69,7 @@ pub(crate) enum Alarm {
 
 impl Owner {
     pub(crate) fn availability(&self) -> Availability {
-        if self.is_retired { Availability::Ended } else { self.shown }
+        self.shown.unless_retired(self.is_retired)
     }
 
     /// Whether the stream's subjects lead here.

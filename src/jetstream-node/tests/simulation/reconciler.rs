@@ -7,23 +7,20 @@ use std::ops::DerefMut;
 use std::sync::Arc;
 
 use clock::{Moment, Timestamp};
-use jetstream::{Stream, StreamParts, store_config};
-use jetstream_api::{ErrorCode, StorageType, StreamConfig, read_stored_stream};
+use jetstream_api::{ErrorCode, StorageType, StreamConfig};
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{ClusterMetadata, Request, StoredStream, StreamRecord, StreamReport};
 use jetstream_node::{
-    Action, Availability, Fate, LocalState, MAINTENANCE_DELAY, Progress, Reconciler, Reconciliation, RunningStream,
-    StaleLogs, StreamName, StreamRunner, TakeOver, admit_restored, creation_report, name_of,
+    Action, Availability, Fate, LocalState, Progress, Reconciler, Reconciliation, RunningStream, StaleLogs, StreamName,
+    StreamRunner, TakeOver, creation_report, name_of,
 };
-use jetstream_replica::stream_meta;
 use raft_group::{Assignment, HostEffect, Incarnation, LogChange, RaftLog, ServerId, StreamId, TrustRecord};
-use store::{FileStore, MemoryStore, StoreDirectory, StreamStore};
 use store_backup::Prepared;
 
 use crate::api::Requester;
 use crate::backups::Backup;
 use crate::operator::ACCOUNT;
-use crate::owner::{Alarm, OwnerId};
+use crate::owner::OwnerId;
 use crate::server::{Input, Process, Task};
 use crate::shell::storage;
 use crate::world::{MS, World};
@@ -47,6 +44,7 @@ struct Pass {
     /// With the action that is to be performed next.
     current: Option<(Reconciliation, Option<Action>)>,
     uncommitted: Vec<Arc<StreamRecord>>,
+    is_round: bool,
     restore: Option<Restore>,
 }
 
@@ -100,12 +98,16 @@ impl LocalState for Local<'_> {
         StoredStream::read(&self.process.settings.directory, ACCOUNT, self.name)
     }
 
-    fn last_sequence(&self, _config: &StreamConfig) -> Result<u64, store::Error> {
-        unreachable!("no server has been a nats-server")
+    fn last_sequence(&self, config: &StreamConfig) -> Result<u64, store::Error> {
+        storage(&self.process.settings).last_sequence(ACCOUNT, config)
     }
 
     fn has_logs(&self, stream: StreamId) -> bool {
         self.process.found_logs.contains_key(&stream)
+    }
+
+    fn logged_streams(&self) -> Vec<StreamId> {
+        self.process.found_logs.keys().copied().collect()
     }
 
     fn has_own_logs(&self, assignment: &Assignment) -> bool {
@@ -161,25 +163,25 @@ impl World {
         let (own, now) = (self.servers[slot].id, self.servers[slot].clock(self.now).mono);
         let process = self.process(slot);
         let metadata = process.metadata.clone()?;
-        let pass = |names, restore| Pass {
+        let pass = |names, current, restore: Option<Restore>| Pass {
             metadata: metadata.clone(),
             names,
-            current: None,
+            current,
             uncommitted: Vec::new(),
+            is_round: restore.is_none(),
             restore,
         };
         if let Some(restore) = process.reconciler.restore.take() {
             let stream = restore.record.id;
-            match admit_restored(&metadata, stream, process.entered(stream).is_none()) {
-                Ok(record) => {
-                    let restore = Restore { record: record.clone(), ..restore };
-                    return Some(pass([name_of(record)].into(), Some(restore)));
-                }
+            let is_free = process.entered(stream).is_none();
+            match process.reconciler.core.begin_restore(stream, metadata.clone(), is_free) {
+                Ok(reconciliation) => return Some(pass(VecDeque::new(), Some((reconciliation, None)), Some(restore))),
                 Err(error) => self.report(slot, stream, StreamReport::Failed(error)),
             }
         }
+        let process = self.process(slot);
         let found =
-            if self.process(slot).reconciler.core.has_started() { Vec::new() } else { self.names_on_disk(slot) };
+            if process.reconciler.core.has_started() { Vec::new() } else { storage(&process.settings).stream_names() };
         let Process { reconciler: Driver { core, .. }, owners, revisions, liveness, .. } = self.process(slot);
         let newest = revisions.iter().filter(|(server, _)| liveness.is_live(**server, now)).map(|(_, it)| *it).max();
         let waits_until = if core.waits_for_metadata(&metadata, newest.unwrap_or(0), now) {
@@ -199,14 +201,12 @@ impl World {
                 .find(|owner| owner.is_entered && owner.record.id == stream)
                 .map(|owner| name_of(&owner.record))
         };
-        let found = found.into_iter().map(|name| (ACCOUNT.into(), name)).collect();
         let round = core.plan((own, now), metadata.clone(), running, found);
-        round.stale_logs.iter().for_each(|stale| self.remove_stale_logs(slot, stale));
         for (stream, report) in round.reports {
             self.count("reservations given back");
             self.report(slot, stream, report);
         }
-        Some(pass(round.names.into(), None))
+        Some(pass(round.names.into(), None, None))
     }
 
     /// Performs the next action if there is one, and lets the core decide the one after it.
@@ -225,7 +225,11 @@ impl World {
                 }
                 Ok(Progress::Done(())) => {}
                 Err(error) => {
-                    self.check_failure(slot, &*error);
+                    if let Action::PlaceRestored(record) = &action {
+                        self.report(slot, record.id, StreamReport::Failed(ErrorCode::StreamRestore.because(&error)));
+                    } else {
+                        self.check_failure(slot, &*error);
+                    }
                     reconciliation.handle_failure(error.to_string());
                 }
             }
@@ -252,20 +256,13 @@ impl World {
         } else if self.process(slot).journal.has_uncommitted() {
             self.schedule_input(slot, 50 * MS, Input::Commit);
         }
-        let Some(restore) = pass.restore else {
-            let process = self.process(slot);
-            if process.reconciler.core.finish_round(false) {
-                let _fails_on_a_bad_disk = process.settings.directory.set_adopting(false);
+        if pass.is_round {
+            let end = self.process(slot).reconciler.core.finish_round(false);
+            end.stale_logs.iter().for_each(|stale| self.remove_stale_logs(slot, stale));
+            if end.has_adoption_ended {
+                storage(&self.process(slot).settings).end_adoption();
             }
-            return;
-        };
-        let record = restore.record.clone();
-        let report = match self.place(slot, restore) {
-            Ok(()) => StreamReport::Restored,
-            Err(error) => StreamReport::Failed(ErrorCode::StreamRestore.because(error)),
-        };
-        self.report(slot, record.id, report);
-        self.reconciler(slot).revisit(name_of(&record));
+        }
     }
 
     fn perform_action(&mut self, slot: usize, name: &str, action: &Action, pass: &mut Pass) -> Outcome<Progress<()>> {
@@ -281,30 +278,26 @@ impl World {
             }
             Action::Open(record) => {
                 let found = directory.stream(ACCOUNT, name)?.ok_or("its directory is gone")?;
-                let stored =
-                    read_stored_stream(&found.meta.map_err(|it| it.to_string())?).map_err(|it| it.to_string())?;
-                if found.is_from_copy {
-                    let _fails_on_a_bad_disk = directory.repair_stream(ACCOUNT, name);
-                }
-                let id = self.open_standalone(slot, record, (stored.config, stored.created))?;
+                let identity = storage.admit_found(ACCOUNT, &found).map_err(|offline| offline.reason)?;
+                let id = self.open_standalone(slot, record, identity)?;
                 self.command(slot, id, |_, _| ());
             }
             Action::Create(record) => {
-                let stream = self.create_store(slot, &directory, record)?;
+                let now = self.servers[slot].clock(self.now).wall;
+                let stream = storage.create_stream(ACCOUNT, ((*record.config).clone(), record.created), None, now)?;
                 let id = self.add_owner(slot, StreamRunner::new(stream), record.clone());
                 self.command(slot, id, |runner, shell| runner.start(shell));
-                self.set_alarm(
-                    slot,
-                    id,
-                    Alarm::Maintenance,
-                    self.servers[slot].clock(self.now).wall + MAINTENANCE_DELAY,
-                );
                 self.enter(slot, id, record);
                 pass.uncommitted.push(record.clone());
             }
+            Action::PlaceRestored(record) => self.place(slot, record, pass.restore.take().expect("it is a restore"))?,
             Action::Update(record, spec) => {
                 let id = running.expect("only a stream that runs is updated");
                 self.enter(slot, id, record);
+                if let Some(write) = self.call(slot, id, |runner, shell| runner.start_following(spec, shell)) {
+                    let written = write.run().map_err(|error| error.description)?;
+                    self.owner(slot, id).runner.handle_config_written(written);
+                }
                 match self.command(slot, id, |runner, shell| runner.follow(spec, shell)) {
                     Progress::Waits => return Ok(Progress::Waits),
                     Progress::Done(followed) => followed?,
@@ -348,27 +341,12 @@ impl World {
         Ok(opened.map(|()| id)?)
     }
 
-    fn create_store(&mut self, slot: usize, directory: &StoreDirectory, record: &StreamRecord) -> Outcome<Stream> {
-        let (now, settings) = (self.servers[slot].clock(self.now).wall, &self.process(slot).settings);
-        let (config, created) = ((*record.config).clone(), record.created);
-        let mut local = store_config(&config, false, storage(settings).durability);
-        local.block_len = settings.block_len.unwrap_or(local.block_len);
-        let store: Box<dyn StreamStore> = if config.storage == StorageType::Memory {
-            Box::new(MemoryStore::new(local))
-        } else {
-            let location = directory.create_stream(ACCOUNT, record.name(), &stream_meta(&config, created))?;
-            let store = FileStore::create(location, local);
-            Box::new(store.inspect_err(|_| drop(directory.delete_stream(ACCOUNT, record.name())))?)
-        };
-        Ok(Stream::open(StreamParts { config, created, account: ACCOUNT.to_owned(), domain: None, store }, now)?)
-    }
-
     /// Lets requests find an owner.
     fn enter(&mut self, slot: usize, id: OwnerId, record: &Arc<StreamRecord>) {
         let owner = self.owner(slot, id);
         assert!(owner.record.id == record.id, "a stream runs on the files of another one");
         (owner.record, owner.is_entered) = (record.clone(), true);
-        self.process(slot).retire_dropped();
+        self.process(slot).retire_if_dropped(record.id);
     }
 
     fn end_running(&mut self, slot: usize, id: OwnerId, fate: Fate) -> Outcome<Progress<()>> {
@@ -405,16 +383,11 @@ impl World {
         closed.into_iter().for_each(|it| self.perform(slot, it, HostEffect::Record(TrustRecord::Dropped(it))));
     }
 
-    pub(crate) fn names_on_disk(&mut self, slot: usize) -> Vec<String> {
-        let found = self.process(slot).settings.directory.streams(ACCOUNT).unwrap_or_default();
-        found.into_iter().map(|stream| stream.name).collect()
-    }
-
     /// Writes the stream of a backup that has arrived aside, one at a time.
     pub(crate) fn prepare_restore(&mut self, slot: usize, record: Arc<StreamRecord>, backup: Arc<Backup>) {
         let (now, process) = (self.servers[slot].clock(self.now).wall, self.process(slot));
         let driver = &mut process.reconciler;
-        if driver.restore.is_some() || driver.pass.as_ref().is_some_and(|pass| pass.restore.is_some()) {
+        if driver.restore.is_some() || driver.pass.as_ref().is_some_and(|pass| !pass.is_round) {
             return self.schedule_input(slot, 5 * MS, Input::Uploaded(record, backup));
         }
         match backup.prepare(&process.settings.directory, (&record.config, record.created), now) {
@@ -426,13 +399,18 @@ impl World {
         }
     }
 
-    fn place(&mut self, slot: usize, Restore { record, backup, prepared }: Restore) -> Outcome<()> {
+    fn place(
+        &mut self,
+        slot: usize,
+        record: &Arc<StreamRecord>,
+        Restore { backup, prepared, .. }: Restore,
+    ) -> Outcome<()> {
         prepared.place()?;
         self.histories.insert(record.id, backup.history.clone());
         self.history(record.id).record_config(&record.config);
-        let id = self.open_standalone(slot, &record, ((*record.config).clone(), record.created))?;
+        let id = self.open_standalone(slot, record, ((*record.config).clone(), record.created))?;
         self.command(slot, id, |_, _| ());
-        self.enter(slot, id, &record);
+        self.enter(slot, id, record);
         Ok(())
     }
 }

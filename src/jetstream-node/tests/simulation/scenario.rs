@@ -16,6 +16,7 @@ use crate::manager::NAMES;
 use crate::operator::KINDS;
 use crate::oracle::consumers_of;
 use crate::server::{Input, NEXT_LEVEL};
+use crate::shell::storage;
 use crate::trials::{FIRST_TRIAL_SEED, Trial};
 use crate::world::{Event, MS, Profile, SECOND, World};
 
@@ -342,8 +343,8 @@ impl World {
             world.slots().find_map(|slot| {
                 let id = world.servers[slot].id;
                 let is_assigned = |name: &String| records.iter().any(|it| it.name() == name && it.assignment.wants(id));
-                let stray =
-                    world.names_on_disk(slot).into_iter().find(|it| !is_assigned(it) && !world.is_orphan(slot, it));
+                let mut names = storage(&world.process(slot).settings).stream_names().into_iter().map(|it| it.1);
+                let stray = names.find(|it| !is_assigned(it) && !world.is_orphan(slot, it));
                 stray.map(|name| format!("s{slot} has {name}"))
             })
         });

@@ -13,11 +13,11 @@ use jetstream_meta::{
     ClusterMetadata, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, Observations, Request, RequestId, Routes,
     ServerInfo, ServerUsage, SnapshotJob, StreamRecord, StreamReport, Tuning,
 };
-use jetstream_node::{RunnerInput, Tenure};
+use jetstream_node::{Receipt, RunnerInput, Tenure, retires};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
 use level::Level;
 use raft_group::{
-    HEARTBEAT_INTERVAL, HostEffect, HostInput, Item, LeaderEligibility, Leaders, Leadership, Liveness, LocalPeer,
+    AnnouncedLeaders, HEARTBEAT_INTERVAL, HostEffect, HostInput, Item, LeaderEligibility, Leaders, Liveness, LocalPeer,
     LogChange, LogRead, LogState, LogTrust, MemoryLog, Message, RaftLog, ServerChange, ServerHeartbeat, ServerId,
     Settings, Start, StreamId, WindowBudget,
 };
@@ -28,6 +28,7 @@ use crate::backups::{Backup, Brought};
 use crate::clients::ClientMessage;
 use crate::owner::{Alarm, Owner, OwnerId};
 use crate::reconciler::Driver;
+use crate::shell::storage;
 use crate::world::{Event, MS, World};
 
 const START: Timestamp = Timestamp::from_nanos(1_800_000_000_000_000_000);
@@ -101,7 +102,7 @@ pub(crate) struct Process {
     /// The highest sequence of each stream in a response to a direct get.
     pub(crate) served: BTreeMap<StreamId, u64>,
     /// What each server, also this one, has announced.
-    pub(crate) leaders: BTreeMap<(StreamId, ServerId), Leadership>,
+    pub(crate) leaders: AnnouncedLeaders,
     /// When each task is run next.
     timers: BTreeMap<Task, u64>,
     heartbeat_due: Moment,
@@ -134,9 +135,9 @@ pub(crate) enum Input {
     Route(Box<Call>),
     Handle(Box<Call>),
     /// A consumer was checked in this tenure, and is created now.
-    AddConsumer(OwnerId, &'static str, Tenure),
-    /// The files of a consumer become durable, and this promise is confirmed.
-    CommitConsumer(usize),
+    AddConsumer(OwnerId, &'static str, Tenure, Box<Call>),
+    /// The journal is committed, and the response with this promise continues.
+    CommitCreation(OwnerId, usize, Receipt),
     Uploaded(Arc<StreamRecord>, Arc<Backup>),
     Submit(RequestId, Request),
     /// New streams become durable.
@@ -149,23 +150,15 @@ pub(crate) enum Input {
 }
 
 struct Observed<'a> {
-    leaders: &'a BTreeMap<(StreamId, ServerId), Leadership>,
+    leaders: &'a AnnouncedLeaders,
     liveness: &'a Liveness,
     is_adopting: bool,
     now: Moment,
 }
 
-pub(crate) fn announced_leader(
-    leaders: &BTreeMap<(StreamId, ServerId), Leadership>,
-    stream: StreamId,
-) -> Option<ServerId> {
-    let claims = leaders.range((stream, ServerId(0))..=(stream, ServerId(u64::MAX)));
-    claims.max_by_key(|(_, claim)| (claim.group, claim.term)).map(|((_, server), _)| *server)
-}
-
 impl Observations for Observed<'_> {
     fn leader(&self, stream: StreamId) -> Option<ServerId> {
-        announced_leader(self.leaders, stream).filter(|server| self.liveness.is_live(*server, self.now))
+        self.leaders.newest(stream).filter(|server| self.liveness.is_live(*server, self.now))
     }
 
     fn brings_streams(&self) -> bool {
@@ -326,7 +319,7 @@ impl World {
             queued: Vec::new(),
             has_log_failed: false,
             served: BTreeMap::new(),
-            leaders: BTreeMap::new(),
+            leaders: AnnouncedLeaders::default(),
             timers: BTreeMap::new(),
             heartbeat_due: now.mono,
             wake_due: None,
@@ -389,10 +382,13 @@ impl World {
             }
             Input::Route(call) => self.route(slot, call),
             Input::Handle(call) => self.handle_call(slot, call),
-            Input::AddConsumer(id, name, tenure) => self.add_consumer(slot, id, name, tenure),
-            Input::CommitConsumer(promise) => {
+            Input::AddConsumer(id, name, tenure, call) => {
+                let added = self.add_consumer(slot, id, name, tenure);
+                self.respond(slot, id, call, added);
+            }
+            Input::CommitCreation(id, promise, receipt) => {
                 if process.journal.commit().is_ok() {
-                    self.confirm(promise);
+                    self.send_promise(slot, id, promise, receipt);
                 }
             }
             Input::Uploaded(record, backup) => self.prepare_restore(slot, record, backup),
@@ -433,8 +429,8 @@ impl World {
     pub(crate) fn unregister(&mut self, slot: usize, stream: StreamId) {
         let (own, process) = (self.servers[slot].id, self.process(slot));
         process.registered.remove(&stream);
-        if let Some(claim) = process.leaders.remove(&(stream, own)) {
-            self.announce(slot, &Leaders { is_complete: false, groups: vec![Leadership { leads: false, ..claim }] });
+        if let Some(resignation) = process.leaders.resign(own, stream) {
+            self.announce(slot, &resignation);
         }
     }
 
@@ -452,9 +448,8 @@ impl World {
     fn greet(&mut self, slot: usize, other: usize) {
         let (own, id) = (self.servers[slot].id, self.servers[other].id);
         self.heartbeat(slot, other);
-        let leaders = &self.process(slot).leaders;
-        let groups = leaders.iter().filter(|((_, server), _)| *server == own).map(|(_, claim)| *claim).collect();
-        self.send(slot, id, Item::Leaders(Leaders { is_complete: true, groups }));
+        let leaders = self.process(slot).leaders.of(own);
+        self.send(slot, id, Item::Leaders(leaders));
         self.tell(slot, Some(ServerChange::Connected(id)));
         self.report_routes(slot);
     }
@@ -508,7 +503,7 @@ impl World {
         match item {
             Item::ServerHeartbeat(_) | Item::Hello(_) | Item::Control(None, _) => {}
             Item::Leaders(leaders) => {
-                self.process(slot).record_leaders(sender, &leaders);
+                self.process(slot).leaders.record(sender, &leaders);
                 if self.profile.loses_resignations && !leaders.is_complete && !leaders.groups[0].leads {
                     return;
                 }
@@ -567,12 +562,9 @@ impl World {
         let logs = logs.map(|state| server.files.log.load(*state)).collect();
         match Meta::open(settings, files, &process.settings.raft, &process.log_trust, logs, &mut self.rng) {
             Ok(meta) => {
-                let brings_streams = meta.cluster_id().is_none() && !self.names_on_disk(slot).is_empty();
                 let process = self.process(slot);
-                process.reconciler.core.handle_start(brings_streams, process.settings.directory.is_adopting());
-                if brings_streams {
-                    let _fails_on_a_bad_disk = process.settings.directory.set_adopting(true);
-                }
+                let is_adopting = storage(&process.settings).begin_adoption(meta.cluster_id().is_none(), false);
+                process.reconciler.core.handle_start(is_adopting);
                 process.meta = Some(meta);
             }
             Err(error) => {
@@ -634,7 +626,7 @@ impl World {
                 MetaOutput::ClusterMetadata { metadata, changed } => {
                     self.check_metadata(slot, &metadata, &changed);
                     self.process(slot).metadata = Some(metadata);
-                    self.process(slot).retire_dropped();
+                    changed.iter().for_each(|stream| self.process(slot).retire_if_dropped(*stream));
                     self.reconciler(slot).handle_metadata(changed);
                     self.delay_reconciler(slot);
                 }
@@ -687,7 +679,7 @@ impl World {
             }
             HostEffect::Announce(leadership) => {
                 let (own, leaders) = (self.servers[slot].id, Leaders { is_complete: false, groups: vec![leadership] });
-                self.process(slot).record_leaders(own, &leaders);
+                self.process(slot).leaders.record(own, &leaders);
                 self.announce(slot, &leaders);
             }
             HostEffect::Record(trust_record) => {
@@ -765,7 +757,7 @@ impl World {
         self.log_line(format_args!("s{slot} log fails"));
         self.count("failed logs");
         let (own, none) = (self.servers[slot].id, Leaders { is_complete: true, groups: Vec::new() });
-        self.process(slot).record_leaders(own, &none);
+        self.process(slot).leaders.record(own, &none);
         self.process(slot).liveness.set_avoids_leadership(true);
         self.announce(slot, &none);
         self.pass_all(slot, || HostInput::LogFailed);
@@ -787,23 +779,9 @@ impl Process {
         self.owners.iter().rposition(|owner| owner.record.id == stream && owner.is_entered).map(OwnerId)
     }
 
-    /// Keeps clients from the streams that the latest metadata lacks.
-    pub(crate) fn retire_dropped(&mut self) {
-        let Some(metadata) = &self.metadata else { return };
-        let entered = self.owners.iter_mut().filter(|owner| owner.is_entered);
-        entered.for_each(|owner| owner.is_retired |= metadata.stream(owner.record.id).is_none());
-    }
-
-    fn record_leaders(&mut self, from: ServerId, leaders: &Leaders) {
-        if leaders.is_complete {
-            self.leaders.retain(|(_, server), _| *server != from);
-        }
-        for claim in &leaders.groups {
-            if claim.leads {
-                self.leaders.insert((claim.stream, from), *claim);
-            } else {
-                self.leaders.remove(&(claim.stream, from));
-            }
+    pub(crate) fn retire_if_dropped(&mut self, stream: StreamId) {
+        if let (Some(metadata), Some(id)) = (&self.metadata, self.entered(stream)) {
+            self.owners[id.0].is_retired |= retires(metadata, stream);
         }
     }
 }

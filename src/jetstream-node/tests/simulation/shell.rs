@@ -46,8 +46,10 @@ pub(crate) fn storage(settings: &ReplicaSettings) -> Storage {
     Storage {
         directory: settings.directory.clone(),
         is_encrypted: false,
+        is_clustered: true,
         durability: if settings.raft.syncs_entries { Durability::Synced } else { Durability::Written },
         checkpoint_interval: Duration::from_secs(2),
+        block_len: settings.block_len,
     }
 }
 
@@ -195,12 +197,11 @@ impl World {
 
     pub(crate) fn handle_event(&mut self, slot: usize, id: OwnerId, event: Event) {
         let owner = self.owner(slot, id);
-        let name = name_of(&owner.record);
+        let (name, is_retired) = (name_of(&owner.record), owner.is_retired);
         match event {
             Event::Report(stream, report) => self.report(slot, stream, report),
-            Event::LeftGroup => self.reconciler(slot).revisit(name),
-            Event::Failed if !owner.is_retired => self.reconciler(slot).handle_stream_failure(name),
-            Event::Failed | Event::Leading | Event::LostQuorum => {}
+            Event::LeftGroup | Event::Failed => self.reconciler(slot).handle_event(name, &event, is_retired),
+            Event::Leading | Event::LostQuorum => {}
         }
     }
 

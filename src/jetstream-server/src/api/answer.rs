@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use jetstream_api::response::{Response, ResponseBody, encode_system_refusal};
-use jetstream_api::{ApiError, ErrorCode, json};
+use jetstream_api::{ApiError, json};
 use jetstream_node::Receipt;
 
 use crate::stream_owner::StreamOwner;
@@ -19,8 +19,6 @@ pub(super) type Held = (Arc<StreamOwner>, String);
 pub(super) struct Done<T> {
     /// The body of the answer.
     pub(super) body: T,
-    /// What the answer waits for.
-    pub(super) waits_for: Option<Pending>,
     /// The header block of the answer; empty for none.
     pub(super) headers: Vec<u8>,
     /// The consumer that is held until the answer is sent.
@@ -29,7 +27,7 @@ pub(super) struct Done<T> {
 
 impl<T> From<T> for Done<T> {
     fn from(body: T) -> Self {
-        Self { body, waits_for: None, headers: Vec::new(), holds: None }
+        Self { body, headers: Vec::new(), holds: None }
     }
 }
 
@@ -56,8 +54,8 @@ pub(super) struct Answer {
     pub(super) waits_for: Option<Pending>,
     /// See [`Done::holds`].
     pub(super) holds: Option<Held>,
-    /// Whether it says that no leader is available. In a cluster, the request first waits for one.
-    pub(super) is_unavailable: bool,
+    /// Its error, unless that must be sent. In a cluster, the request may be repeated instead.
+    pub(super) error: Option<ApiError>,
     /// Writes a refusal of the same type, should what the answer waits for fail.
     pub(super) refuse: fn(ApiError) -> Vec<u8>,
 }
@@ -72,14 +70,14 @@ impl Answer {
     pub(super) fn typed<T: ResponseBody>(r#type: &'static str, outcome: Outcome<T>) -> Self {
         let refuse = |error| Response::<T>::refused(error).encode();
         match outcome {
-            Ok(Done { body, waits_for, headers, holds }) => {
+            Ok(Done { body, headers, holds }) => {
                 let payload = json::encode(&Response { r#type, error: None, body });
-                Self { payload, headers, noted: Noted::Granted, waits_for, holds, is_unavailable: false, refuse }
+                Self { payload, headers, noted: Noted::Granted, waits_for: None, holds, error: None, refuse }
             }
             Err(error) => {
-                let is_unavailable = error.is(ErrorCode::ClusterNotAvail);
-                let payload = json::encode(&Response { r#type, error: Some(error), body: T::default() });
-                Self { payload, noted: Noted::Refused, is_unavailable, refuse, ..Self::bare(Vec::new()) }
+                let response = Response { r#type, error: Some(error), body: T::default() };
+                let payload = json::encode(&response);
+                Self { payload, noted: Noted::Refused, error: response.error, refuse, ..Self::bare(Vec::new()) }
             }
         }
     }
@@ -103,7 +101,7 @@ impl Answer {
             noted: Noted::Silently,
             waits_for: None,
             holds: None,
-            is_unavailable: false,
+            error: None,
             refuse: encode_system_refusal,
         }
     }

@@ -10,6 +10,7 @@ use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::json::Strictness;
 use jetstream_api::request::{Request, decode_request};
 use jetstream_api::{API_LEVEL, ApiError, ErrorCode};
+use jetstream_node::{RequestState, unavailable};
 use parking_lot::RwLock;
 use server_core::{AccountState, Batch, InternalMessage, Message, publish_internal};
 use store::header_value;
@@ -17,7 +18,7 @@ use store::header_value;
 use super::answer::{Answer, Held, Noted, Pending};
 use super::audit::Audit;
 use super::cluster::envelope::{Envelope, Stage};
-use super::cluster::routing::{hold, route_again, unavailable};
+use super::cluster::routing::{hold, route_again};
 use super::cluster::survey::Surveys;
 use super::context::ApiContext;
 use super::queue::RequestQueue;
@@ -131,10 +132,10 @@ impl Api {
         message: &Arc<InternalMessage>,
         mut answer: Answer,
     ) {
-        if answer.is_unavailable && self.cluster().is_some() {
+        if let Some(error) = answer.error.take().filter(|_| self.cluster().is_some()) {
             let request = message.as_delivery();
             let envelope = Envelope::of(&self.context, &request);
-            if envelope.stage != Stage::Overdue {
+            if envelope.state.is_repeated_after(&error) {
                 return hold(&self.context, account, &request, envelope);
             }
         }
@@ -183,24 +184,16 @@ impl Deferred {
         self.api.send(batch, self.account.as_ref(), &self.message, answer);
     }
 
-    /// Changes the envelope with which the request is repeated if no leader is available.
-    pub(super) fn noting(mut self, change: impl FnOnce(&mut Envelope)) -> Self {
-        let mut envelope = Envelope::of(&self.api.context, &self.message.as_delivery());
-        change(&mut envelope);
-        self.message = Arc::new(envelope.around(&self.message.as_delivery()));
-        self
+    /// Repeats the request with this state after a pause. Never waits.
+    pub(super) fn hold(self, state: RequestState) {
+        let (context, request) = (&self.api.context, self.message.as_delivery());
+        hold(context, self.account.as_ref(), &request, Envelope { state, ..Envelope::of(context, &request) });
     }
 
     /// Passes the request to the server that handles its next stage. Never waits.
-    pub(super) fn pass_on(self, batch: &mut Batch, stage: Stage) {
-        self.pass_on_with_size(batch, stage, 0);
-    }
-
-    /// The same with the bytes of the stream that the request is about.
-    pub(super) fn pass_on_with_size(self, batch: &mut Batch, stage: Stage, stored_bytes: u64) {
+    pub(super) fn pass_on(self, batch: &mut Batch, state: RequestState) {
         let (context, request) = (&self.api.context, self.message.as_delivery());
-        let Envelope { client, cluster, .. } = Envelope::of(context, &request);
-        let envelope = Envelope { client, cluster, stage, stored_bytes, ..Envelope::default() };
+        let envelope = Envelope { state, ..Envelope::of(context, &request) };
         route_again(context, self.account.as_ref(), batch, &envelope.around(&request));
     }
 }
@@ -243,7 +236,7 @@ pub(super) struct Call<'a> {
     pub(super) message: &'a Arc<InternalMessage>,
     /// How far it has come in a cluster.
     pub(super) envelope: Envelope,
-    /// What [`Call::change`] has done to a replicated stream. The response waits for its commit.
+    /// The change that the response waits for, see [`Call::record_change`].
     pub(super) changed: Option<Pending>,
     account: Option<&'a Arc<JsAccount>>,
 }
@@ -264,11 +257,17 @@ impl<'a> Call<'a> {
         Deferred { api: Arc::clone(self.api), account: self.account.cloned(), message: Arc::clone(self.message) }
     }
 
+    /// Returns how far the request has come in a cluster.
+    pub(super) fn stage(&self) -> Stage {
+        self.envelope.state.stage()
+    }
+
     /// Rejects a request that has waited for a leader in vain.
     fn check_in_time(&self) -> Result<(), ApiError> {
-        match self.api.cluster().filter(|_| self.envelope.stage == Stage::Overdue) {
+        match self.api.cluster().filter(|_| self.stage() == Stage::Overdue) {
             Some(cluster) => {
-                Err(unavailable(cluster, self.state().name.as_str(), ApiRequest::parse(&self.message.subject)))
+                let request = ApiRequest::parse(&self.message.subject);
+                Err(unavailable((cluster, &cluster.metadata()), self.state().name.as_str(), request))
             }
             None => Ok(()),
         }

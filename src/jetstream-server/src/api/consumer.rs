@@ -13,6 +13,7 @@ use jetstream_api::{
     ApiError, ConsumerConfig, ConsumerInfo, ErrorCode, RetentionPolicy, add_answer_metadata, headers, is_valid_group,
     set_consumer_level,
 };
+use jetstream_node::ChangeKind;
 
 use super::answer::{Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
@@ -126,10 +127,8 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
     let owner = find(call.api.cluster(), account, stream)?;
     let offline = owner.command(call.batch, |runner, shell| runner.delete_offline_consumer(name, shell));
     if let Some(receipt) = offline.transpose()?.flatten() {
-        return Ok(Done {
-            waits_for: receipt.is_replicated().then_some((owner, receipt)),
-            ..ConsumerDeleted::DONE.into()
-        });
+        call.record_change(&owner, receipt, ChangeKind::Consumer);
+        return Ok(ConsumerDeleted::DONE.into());
     }
     let mut prepare = || call.run(&owner, |stream, turn| stream.prepare_consumer_deletion(name, turn));
     // The stream may finish a long deletion by itself. No new consumer may take the name before this request has noticed that.
@@ -140,11 +139,11 @@ pub(super) fn delete(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<
     }
     let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.delete_consumer(name, turn))?;
     drop(changing);
-    call.record_change(&owner, receipt);
-    // What only this consumer needed is to stay gone.
-    let waits_for = (owner.config().retention == RetentionPolicy::Interest).then_some((owner, receipt));
-    match deleted.map(|is_deleted| is_deleted || was_found) {
-        Ok(true) => Ok(Done { waits_for, ..ConsumerDeleted::DONE.into() }),
+    let deleted = deleted.map(|is_deleted| is_deleted || was_found);
+    let kind = if matches!(deleted, Ok(true)) { ChangeKind::ConsumerDeletion } else { ChangeKind::Consumer };
+    call.record_change(&owner, receipt, kind);
+    match deleted {
+        Ok(true) => Ok(ConsumerDeleted::DONE.into()),
         Ok(false) => Err(not_found()),
         Err(error) => Err(ErrorCode::StreamGeneral.because(error)),
     }

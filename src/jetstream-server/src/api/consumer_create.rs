@@ -14,6 +14,7 @@ use jetstream_api::{
     check_work_queue, check_work_queue_update, complete_changed_consumer, complete_new_consumer, copy_level, headers,
     is_valid_name, set_consumer_level,
 };
+use jetstream_node::{ChangeKind, no_consumer_store};
 
 use super::answer::{Done, Outcome, header_line};
 use super::call::Call;
@@ -26,9 +27,6 @@ use crate::stream_owner::{Changing, StreamOwner};
 
 /// Letters and digits of the name that the server gives to a consumer.
 const NAME_LENGTH: usize = 8;
-
-/// What is said of a new consumer's store that can't be made; the log says more.
-pub(super) const NO_STORE: &str = "error creating store for consumer";
 
 /// `CONSUMER.CREATE` in its three forms and `CONSUMER.DURABLE.CREATE`.
 pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) -> Outcome<ConsumerCreated> {
@@ -143,9 +141,9 @@ fn make(
             return error;
         }
         tracing::warn!("Consumer create failed for '{} > {name}': {error}", owner.name());
-        if error.is(ErrorCode::ConsumerStoreFailed) { ErrorCode::ConsumerCreate.because(NO_STORE) } else { error }
+        if error.is(ErrorCode::ConsumerStoreFailed) { no_consumer_store() } else { error }
     })?;
-    call.record_change(owner, receipt);
+    call.record_change(owner, receipt, ChangeKind::Consumer);
     if has_election {
         call.api.announce_election(owner, Some(&name), call.batch);
     }

@@ -2,13 +2,11 @@
 
 use std::sync::Arc;
 
-use jetstream_api::api_subjects::{ApiRequest, StreamVerb};
-use jetstream_api::{ApiError, ErrorCode};
+use jetstream_api::ApiError;
 use server_core::{Batch, InternalMessage};
 
 use super::answer::{Answer, Noted};
 use super::call::Api;
-use super::consumer_create;
 use crate::account::JsAccount;
 
 /// So many creations share a sync. The first one waits for the work of the others.
@@ -27,17 +25,6 @@ pub(super) struct Waiting {
 /// The responses of one thread that wait, in the order of their requests.
 #[derive(Debug, Default)]
 pub(super) struct Creations(Vec<Waiting>);
-
-/// Returns the error of a request whose files cannot be synced, or `None` if the request creates nothing.
-pub(super) fn failure_of(request: &ApiRequest<'_>) -> Option<fn() -> ApiError> {
-    if matches!(request, ApiRequest::Stream(StreamVerb::Create, _)) {
-        Some(|| ErrorCode::StreamCreate.because(crate::assets::NO_STORE))
-    } else if matches!(request, ApiRequest::ConsumerCreate(_)) {
-        Some(|| ErrorCode::ConsumerCreate.because(consumer_create::NO_STORE))
-    } else {
-        None
-    }
-}
 
 impl Creations {
     pub(super) fn is_empty(&self) -> bool {

@@ -11,13 +11,14 @@ use jetstream_api::response::{
     StreamList, StreamMoveCancelled, StreamPeerEvacuated, StreamPeerRemoved, StreamSteppedDown,
 };
 use jetstream_meta::Request;
+use jetstream_node::creation_failure;
 use server_core::{Batch, InternalMessage};
 
 use super::answer::{Answer, Noted};
 use super::call::{Api, Call};
 use super::cluster::envelope::Stage;
 use super::cluster::{lists, members, streams};
-use super::creations::{self, Creations, Waiting};
+use super::creations::{Creations, Waiting};
 use super::{account, consumer, consumer_create, message, restore, snapshot, stream, stream_list, unknown};
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
@@ -39,7 +40,7 @@ impl Api {
         let subject = message.subject.clone();
         let mut call = Call::new(self, batch, account, &message);
         let request = ApiRequest::parse(&subject);
-        let failure = request.as_ref().and_then(creations::failure_of);
+        let failure = request.as_ref().and_then(creation_failure);
         let mut answer = match request {
             Some(request) if self.is_system(&message.account) => answer_system(&mut call, request),
             Some(request) => answer(&mut call, request),
@@ -47,10 +48,9 @@ impl Api {
             None => unknown::answer(&message),
         };
         if let Some(answer) = &mut answer {
-            answer.waits_for = answer.waits_for.take().or(call.changed);
+            answer.waits_for = call.changed;
         }
         match (answer, failure) {
-            // Also if the stream or consumer existed already, since another thread may just have created it.
             (Some(answer), Some(failure)) if !creations.is_empty() || self.context().journal.has_uncommitted() => {
                 creations.push(Waiting { account: account.cloned(), message, answer, failure });
             }
@@ -121,7 +121,7 @@ fn answer(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer> {
 
 /// A pull request or direct get that no stream has taken at once. In a cluster, it may have waited for a leader here.
 fn pass_to_stream(call: &mut Call<'_>) -> Option<Answer> {
-    let has_waited = call.api.cluster().is_some() && call.envelope.stage != Stage::Overdue;
+    let has_waited = call.api.cluster().is_some() && call.stage() != Stage::Overdue;
     let account = call.account().ok().filter(|_| has_waited);
     if account.is_some_and(|account| account.take_traffic(call.batch, &call.message.as_delivery())) {
         return None;

@@ -3,8 +3,9 @@
 use jetstream_api::ErrorCode;
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest};
 use jetstream_api::response::{MsgDeleted, MsgGot};
+use jetstream_node::ChangeKind;
 
-use super::answer::{Answer, Done, Noted, Outcome};
+use super::answer::{Answer, Noted, Outcome};
 use super::call::Call;
 use super::stream::find;
 
@@ -47,5 +48,6 @@ fn remove(call: &mut Call<'_>, stream: &str) -> Outcome<MsgDeleted> {
     let owner = find(call.api.cluster(), account, stream)?;
     let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.delete_message(request, turn))?;
     deleted?;
-    Ok(Done { waits_for: Some((owner, receipt)), ..MsgDeleted::DONE.into() })
+    call.record_change(&owner, receipt, ChangeKind::Stream);
+    Ok(MsgDeleted::DONE.into())
 }

@@ -70,7 +70,7 @@ pub(super) fn start_threads(
 
 /// Whether the response to a request waits for a sync of the journal.
 fn is_creation(request: &ApiRequest<'_>) -> bool {
-    creations::failure_of(request).is_some()
+    jetstream_node::creation_failure(request).is_some()
 }
 
 fn run(api: &Arc<Api>, mut batch: Batch) {

@@ -137,7 +137,7 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
             .and_then(|(account, request)| account.admit(name, |admission| admission.restore(&request.config, name)));
         return Some(Answer::of(config.and_then(|config| start(call, config, None))));
     };
-    if !matches!(call.envelope.stage, Stage::Restoring { .. }) {
+    if !matches!(call.stage(), Stage::Restoring { .. }) {
         return Answer::unless_deferred::<RestoreStarted>(reserve(call, cluster, name));
     }
     let Some(record) = cluster.take_reservation(call.state().name.as_str(), name) else {
@@ -161,10 +161,7 @@ fn reserve(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), Api
     let mut request = call.stream_request(account, name, StreamConfigRequest { config, pedantic: false });
     // The client's figure only guides the placement; the backup is measured when it has come.
     request.stored_bytes = state.bytes;
-    call.submit::<RestoreStarted>(cluster, Request::Restore(request), |deferred, done, batch| {
-        let stage = done.responder.map_or(Stage::Overdue, |server| Stage::Restoring { server: server.0 });
-        deferred.pass_on(batch, stage);
-    });
+    call.submit_in_stages::<RestoreStarted>(cluster, Request::Restore(request));
     Ok(())
 }
 

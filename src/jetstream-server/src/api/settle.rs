@@ -6,14 +6,14 @@
 
 use std::sync::Arc;
 
-use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, strip_domain};
+use jetstream_api::api_subjects::{ApiRequest, strip_domain};
+use jetstream_node::Settling;
 use server_core::Batch;
 
 use super::call::Api;
 use super::context::ApiContext;
 use super::queue::Queued;
 use super::stream_list;
-use crate::account::JsAccount;
 use crate::stream_owner::StreamOwner;
 
 /// A request that waits. It returns to the queue when the last stream drops this, also if that one was deleted.
@@ -30,33 +30,13 @@ impl Drop for Parked {
     }
 }
 
-/// The streams whose messages the response depends on.
-fn concerned(request: Option<ApiRequest<'_>>, account: &JsAccount, body: &[u8]) -> Vec<Arc<StreamOwner>> {
-    use {ConsumerVerb as ToConsumer, StreamVerb as ToStream};
-    let name = match &request {
-        Some(ApiRequest::StreamList) if !account.context().is_clustered() => {
-            return stream_list::described(account, body);
-        }
-        Some(ApiRequest::Stream(ToStream::Info | ToStream::MsgGet | ToStream::MsgDelete, name)) => name,
-        Some(ApiRequest::Stream(ToStream::Update | ToStream::Snapshot, name)) => name,
-        Some(ApiRequest::Consumer(ToConsumer::Info | ToConsumer::Reset, name, _)) => name,
-        Some(ApiRequest::ConsumerList(name)) => name,
-        Some(ApiRequest::ConsumerCreate(subject)) => subject.stream(),
-        // A purge also removes messages that are not durable. Direct gets and pull requests don't come here.
-        Some(_) | None => return Vec::new(),
-    };
-    account.stream(name).into_iter().collect()
-}
-
 impl Api {
     /// Lets a request wait until the messages before it are durable. Returns it if they are.
     pub(super) fn settle(&self, batch: &mut Batch, mut queued: Box<Queued>) -> Option<Box<Queued>> {
         if std::mem::replace(&mut queued.is_settled, true) {
             return Some(queued);
         }
-        let mut owners = self.concerned(&queued);
-        let is_read =
-            matches!(ApiRequest::parse(&queued.message.subject), Some(ApiRequest::Stream(StreamVerb::MsgGet, _)));
+        let (mut owners, is_read) = self.concerned(&queued);
         owners.retain(|owner| owner.must_settle(is_read, batch));
         if owners.is_empty() {
             return Some(queued);
@@ -69,11 +49,15 @@ impl Api {
         None
     }
 
-    fn concerned(&self, queued: &Queued) -> Vec<Arc<StreamOwner>> {
-        let Some(account) = &queued.account else { return Vec::new() };
-        let message = &queued.message;
+    /// Returns the streams that a request waits for, and whether it is a read.
+    fn concerned(&self, queued: &Queued) -> (Vec<Arc<StreamOwner>>, bool) {
+        let (Some(account), message) = (&queued.account, &queued.message) else { return (Vec::new(), false) };
         let subject = strip_domain(&message.subject, &self.domain_name());
         let request = ApiRequest::parse(subject.as_deref().unwrap_or(&message.subject));
-        concerned(request, account, &message.payload)
+        match request.map_or(Settling::Nothing, |request| Settling::of(request, self.cluster().is_some())) {
+            Settling::Nothing => (Vec::new(), false),
+            Settling::Listed => (stream_list::described(account, &message.payload), false),
+            Settling::Stream { name, is_read } => (account.stream(name).into_iter().collect(), is_read),
+        }
     }
 }

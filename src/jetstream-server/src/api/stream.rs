@@ -8,18 +8,14 @@ use jetstream_api::request::{PurgeRequest, StreamConfigRequest, StreamInfoReques
 use jetstream_api::response::{
     Page, ResponseBody, SUBJECTS_MAX, StreamCreated, StreamDeleted, StreamInfoGiven, StreamPurged, StreamUpdated,
 };
-use jetstream_api::{
-    ApiError, ClusterInfo, ErrorCode, StreamConfig, StreamInfo, add_answer_metadata, changes_consumer_limits,
-    check_consumer_limits, headers,
-};
+use jetstream_api::{ApiError, ClusterInfo, ErrorCode, StreamInfo, add_answer_metadata, headers};
 use jetstream_meta::admission::Admitted;
-use jetstream_node::{Receipt, visible};
+use jetstream_node::{ChangeKind, ClusterView, Receipt, check_consumers, no_stream_store, visible};
 
 use super::answer::{Answer, Done, Outcome};
 use super::call::Call;
 use super::cluster::info::{alternates, cluster_info};
 use crate::account::JsAccount;
-use crate::assets::NO_STORE;
 use crate::cluster::Cluster;
 use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
@@ -33,10 +29,9 @@ const CREATE_RESPONSE: &[u8] = b"create";
 /// 10059 if there is none of this name, 10194 if it is kept offline, 10008 if it is on other servers.
 pub(super) fn find(cluster: Option<&Cluster>, account: &JsAccount, name: &str) -> Result<Arc<StreamOwner>, ApiError> {
     if let Some(cluster) = cluster {
-        let stream = visible(&cluster.metadata(), account.name(), name).ok_or_else(not_found)?.id;
-        let offline = |reason| ErrorCode::StreamOfflineReason.because(reason);
-        let missing = || cluster.local_fault(stream).map_or_else(|| ErrorCode::ClusterNotAvail.error(), offline);
-        return cluster.owner(stream).ok_or_else(missing);
+        let metadata = cluster.metadata();
+        let record = visible(&metadata, account.name(), name).ok_or_else(not_found)?;
+        return cluster.owner(record.id).ok_or_else(|| cluster.why_absent(record));
     }
     match (account.stream(name), account.offline_stream(name)) {
         (Some(owner), _) => Ok(owner),
@@ -75,7 +70,7 @@ impl Call<'_> {
         owner.change(self.batch, act).ok_or_else(|| self.ended())
     }
 
-    /// The same for a change of consumers. On a replicated stream, the response waits until the change is committed.
+    /// The same for a change of consumers. The response waits for it as far as it must.
     ///
     /// # Errors
     /// As [`Call::run`].
@@ -85,13 +80,13 @@ impl Call<'_> {
         act: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
     ) -> Result<T, ApiError> {
         let (acted, receipt) = self.run_with_receipt(owner, act)?;
-        self.record_change(owner, receipt);
+        self.record_change(owner, receipt, ChangeKind::Consumer);
         Ok(acted)
     }
 
-    /// Lets the response wait for a change, if the stream was replicated when it was made.
-    pub(super) fn record_change(&mut self, owner: &Arc<StreamOwner>, receipt: Receipt) {
-        self.changed = receipt.is_replicated().then(|| (Arc::clone(owner), receipt));
+    /// Lets the response wait for a change, if [`Receipt::is_awaited`] says so.
+    pub(super) fn record_change(&mut self, owner: &Arc<StreamOwner>, receipt: Receipt, kind: ChangeKind) {
+        self.changed = receipt.is_awaited(kind).then(|| (Arc::clone(owner), receipt));
     }
 
     /// Lets `act` look at a stream, which changes nothing.
@@ -128,9 +123,9 @@ pub(super) fn create(call: &mut Call<'_>, name: &str) -> Outcome<StreamCreated> 
     let Admitted::New(config) = account.admit(name, |admission| admission.create(&request, name))? else {
         return Ok(created(call, &find(call.api.cluster(), account, name)?)?.into());
     };
-    let owner = account.create_stream(config, call.batch).map_err(|error| {
+    let owner = account.create_stream((config, call.api.clock().wall()), call.batch).map_err(|error| {
         tracing::warn!("Stream create failed for '{} > {name}': {error}", account.name());
-        ErrorCode::StreamCreate.because(NO_STORE)
+        no_stream_store()
     })?;
     call.api.announce_stream(call.batch, call.state(), name, Action::Create);
     Ok(created(call, &owner)?.into())
@@ -159,23 +154,13 @@ pub(super) fn update(call: &mut Call<'_>, name: &str) -> Outcome<StreamUpdated> 
     let config = account.admit(name, |admission| admission.update(&request, name))?;
     let owner = find(call.api.cluster(), account, name)?;
     let changing = owner.lock_changes();
-    check_consumers(call, &owner, &config)?;
-    changing.write_config(&owner, &config, call.batch)?;
+    call.read_stream(&owner, |stream| check_consumers(stream, &config))??;
+    changing.write_config(&owner, call.batch, |runner, shell| runner.start_config_write(&config, shell))?;
     let receipt = owner.command(call.batch, |runner, shell| runner.update(&config, shell)).ok_or_else(not_found)??;
     call.api.announce_stream(call.batch, call.state(), name, Action::Modify);
     let body = StreamUpdated { info: Some(described(call, &owner)?) };
-    Ok(Done { waits_for: Some((Arc::clone(&owner), receipt)), ..body.into() })
-}
-
-/// Checks the consumers of a stream against the limits of its next configuration.
-///
-/// # Errors
-/// 10069.
-pub(super) fn check_consumers(call: &mut Call<'_>, owner: &StreamOwner, new: &StreamConfig) -> Result<(), ApiError> {
-    if !changes_consumer_limits(&owner.config(), new) {
-        return Ok(());
-    }
-    call.read_stream(owner, |stream| check_consumer_limits(new, stream.consumers().map(jetstream::Consumer::config)))?
+    call.record_change(&owner, receipt, ChangeKind::Stream);
+    Ok(body.into())
 }
 
 /// `STREAM.INFO`.
@@ -248,16 +233,16 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Option<Answer> {
         Err(error) => return Some(Answer::of::<StreamPurged>(Err(error))),
     };
     let body = |purged| Done::from(StreamPurged { success: true, purged });
-    if !receipt.is_replicated() {
-        return Some(Answer::of(Ok(Done { waits_for: Some((owner, receipt)), ..body(purged.msgs) })));
+    if let Some(count) = receipt.purged_msgs(purged) {
+        call.record_change(&owner, receipt, ChangeKind::Stream);
+        return Some(Answer::of(Ok(body(count))));
     }
-    // A replica knows the count when it has applied the purge.
     let (deferred, stream, context) = (call.defer(), Arc::clone(&owner), call.api.context());
     let finish = move |result: Result<(), ApiError>, _: &mut Outputs| {
         context.requests.complete(move |_, batch| {
             let count = stream.with_stream(batch, |stream, _| stream.purged_msgs(purged)).unwrap_or(purged.msgs);
-            // If its outcome is unknown, a purge is not repeated: it would remove messages that came after it.
-            deferred.send(batch, Answer { is_unavailable: false, ..Answer::of(result.map(|()| body(count))) });
+            // See `Receipt::is_awaited`: it is not repeated.
+            deferred.send(batch, Answer { error: None, ..Answer::of(result.map(|()| body(count))) });
         });
     };
     owner.when_durable(call.batch, receipt, Box::new(finish));

@@ -352,7 +352,6 @@ impl Driver {
         for server in before.servers().filter(|server| metadata.server(server.id).is_none()) {
             cluster.node.forget(server.id);
         }
-        // The response to a deletion waits until the live servers have this metadata, so none of them acknowledges a later message.
         changed.iter().for_each(|stream| cluster.retire_if_dropped(*stream));
         cluster.reconciler.input(|core| core.handle_metadata(changed));
     }

@@ -22,7 +22,7 @@ use arc_swap::ArcSwap;
 use bytes::Bytes;
 use jetstream_api::ApiError;
 use jetstream_meta::{ClusterMetadata, Done, MetaStatus, Request, StreamRecord, StreamReport};
-use jetstream_node::TakeOver;
+use jetstream_node::{TakeOver, retires};
 use options::Options;
 use parking_lot::{Mutex, RwLock};
 use raft_group::{Report, ServerId, StreamId};
@@ -135,13 +135,12 @@ impl Cluster {
     /// Notes the record that an owner follows.
     fn enter(&self, owner: &Arc<StreamOwner>, record: &Arc<StreamRecord>) {
         self.owners.write().insert(record.id, (Arc::clone(owner), Arc::clone(record)));
-        // A metadata without the stream may have come while the owner was starting.
         self.retire_if_dropped(record.id);
     }
 
-    /// Keeps clients from a stream that the latest metadata no longer has. The reconciler ends it later.
+    /// Keeps clients from a stream that the latest metadata [`retires`]. The reconciler ends it later.
     fn retire_if_dropped(&self, stream: StreamId) {
-        if self.metadata.load().stream(stream).is_none() {
+        if retires(&self.metadata.load(), stream) {
             self.owner(stream).into_iter().for_each(|owner| owner.retire());
         }
     }

@@ -9,14 +9,11 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use clock::{Moment, Rng};
-use jetstream_api::ApiError;
-use jetstream_meta::{StreamRecord, StreamReport};
-use jetstream_node::{
-    QuorumWatch, ReconcileRound, Reconciler, StaleLogs, StreamName, admit_restored, creation_report, name_of,
-};
+use jetstream_api::{ApiError, ErrorCode};
+use jetstream_meta::StreamRecord;
+use jetstream_node::{QuorumWatch, ReconcileRound, Reconciler, StaleLogs, StreamName, creation_report, name_of};
 use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 use server_core::Batch;
-use store::StoreDirectory;
 use threads::fault::{self, Fault};
 
 use super::reconciliation::Pass;
@@ -98,13 +95,8 @@ impl ReconcilerOwner {
 
     /// Finds out whether this server will offer the streams on its disk. `is_new`: it has no cluster yet.
     pub(super) fn record_start(&self, context: &JetStreamContext, is_new: bool) {
-        let directory = &context.directory;
-        let brings_streams = is_new && (has_inventory(context) || !names_on_disk(directory).is_empty());
-        let was_adopting = directory.is_adopting();
-        self.core().handle_start(brings_streams, was_adopting);
-        if brings_streams && let Err(error) = directory.set_adopting(true) {
-            tracing::warn!("JetStream cannot record that the cluster adopts its streams: {error}");
-        }
+        let is_adopting = context.storage().begin_adoption(is_new, has_inventory(context));
+        self.core().handle_start(is_adopting);
     }
 
     pub(super) fn stop(&self) {
@@ -134,10 +126,8 @@ impl Cluster {
 
     /// Lets `place` put a restored stream under its name, and enters it. It serves when the meta group has noted that.
     ///
-    /// [`admit_restored`] explains the order of the steps.
-    ///
     /// # Errors
-    /// Those of `place`; 10062 if the name is no longer reserved for this restore.
+    /// Those of `place` and of [`Reconciler::begin_restore`].
     pub(crate) fn enter_restored<T>(
         self: &Arc<Self>,
         (accounts, account): (&RwLock<JsAccounts>, &Arc<JsAccount>),
@@ -146,18 +136,19 @@ impl Cluster {
         place: impl FnOnce(&mut Batch) -> Result<(Arc<StreamOwner>, T), ApiError>,
     ) -> Result<(Arc<StreamOwner>, T), ApiError> {
         let _reconciling = self.reconciler.reconciliation.lock();
-        let (metadata, name) = (self.metadata(), name_of(reserved));
+        let (metadata, context) = (self.metadata(), account.context());
         let is_open = accounts.read().get(account.name()).is_some_and(|open| Arc::ptr_eq(open, account));
-        let record = admit_restored(&metadata, reserved.id, is_open && self.owner(reserved.id).is_none())?;
-        let context = account.context();
-        Pass { cluster: self, context, accounts, metadata: &metadata, uncommitted: Mutex::default() }
-            .reconcile(&name, batch);
-        let (owner, reported) = place(batch)?;
-        account.insert(Arc::clone(&owner));
-        self.enter(&owner, record);
-        self.report(record.id, StreamReport::Restored);
-        self.reconciler.input(|core| core.revisit(name));
-        Ok((owner, reported))
+        let is_free = is_open && self.owner(reserved.id).is_none();
+        let reconciliation = self.reconciler.core().begin_restore(reserved.id, Arc::clone(&metadata), is_free)?;
+        // The error stays if `place` panics.
+        let (mut place, mut placed) = (Some(place), Err(ErrorCode::StreamRestore.because("internal fault")));
+        let pass = Pass { cluster: self, context, accounts, metadata: &metadata, uncommitted: Mutex::default() };
+        pass.perform(reconciliation, batch, &mut |batch| {
+            placed = place.take()?(batch);
+            placed.as_ref().ok().map(|(owner, _)| Arc::clone(owner))
+        });
+        self.reconciler.arrived.notify_one();
+        placed
     }
 
     /// Forgets the streams of accounts that no longer have JetStream. The caller stops them while it holds the guard.
@@ -234,9 +225,6 @@ impl Driver {
             return;
         }
         let round = self.plan();
-        if let Some(stale) = &round.stale_logs {
-            self.remove_logs(stale);
-        }
         round.reports.into_iter().for_each(|(stream, report)| cluster.report(stream, report));
         if round.reviews_quorums {
             let lost = self.quorums.review(&cluster.metadata(), &*cluster);
@@ -251,11 +239,13 @@ impl Driver {
             self.reconcile(names);
         }
         let has_consumers_to_create = cluster.take_over.lock().has_consumers_to_create();
-        let has_adoption_ended = reconciler.core().finish_round(has_consumers_to_create);
+        let end = reconciler.core().finish_round(has_consumers_to_create);
         reconciler.started_at.get_or_init(|| self.context.clock.mono());
-        if has_adoption_ended {
-            // If the file stays, the next start has nothing to offer and removes it.
-            let _ = self.context.directory.set_adopting(false);
+        if let Some(stale) = &end.stale_logs {
+            self.remove_logs(stale);
+        }
+        if end.has_adoption_ended {
+            self.context.storage().end_adoption();
         }
         if self.commit_at.take_if(|at| *at <= self.context.clock.mono()).is_some() {
             // The next commit, or the first snapshot, tries again.
@@ -281,7 +271,7 @@ impl Driver {
         self.batch.begin(context.clock.now());
         let (now, again) = (self.batch.now.mono, cluster.review_take_over(&mut self.batch));
         self.batch.flush();
-        let mut found = if is_first { names_on_disk(&context.directory) } else { Vec::new() };
+        let mut found = if is_first { context.storage().stream_names() } else { Vec::new() };
         if is_first && cluster.is_adopting_streams() {
             found.extend(cluster.take_over.lock().memory_stream_names(|| cluster.read_inventory(context), now));
         }
@@ -338,15 +328,4 @@ impl Driver {
     fn commit(&self) -> bool {
         self.context.journal.commit().inspect_err(|error| tracing::error!("Cannot sync new streams: {error}")).is_ok()
     }
-}
-
-fn names_on_disk(directory: &StoreDirectory) -> Vec<StreamName> {
-    let unlisted = |error| tracing::error!("JetStream cannot list its streams: {error}");
-    let mut names = Vec::new();
-    for account in directory.accounts().map_err(unlisted).unwrap_or_default() {
-        let streams = directory.streams(&account).map_err(unlisted).unwrap_or_default();
-        let account: Arc<str> = account.into();
-        names.extend(streams.into_iter().map(|stream| (Arc::clone(&account), stream.name)));
-    }
-    names
 }

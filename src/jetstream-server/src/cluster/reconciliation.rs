@@ -1,28 +1,29 @@
-//! [`Pass`]: answers the questions of a [`Reconciliation`](jetstream_node::Reconciliation) about one name, and performs its actions.
+//! [`Pass`]: answers the questions of a [`Reconciliation`] about one name, and performs its actions.
 
 use std::ops::DerefMut;
 use std::sync::Arc;
 
-use clock::{Moment, Timestamp};
+use clock::Moment;
 use jetstream_api::{ApiError, StreamConfig};
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{ClusterMetadata, Done, Request, StoredStream, StreamRecord};
-use jetstream_node::{Action, Availability, Fate, LocalState, RunningStream, StreamName, TakeOver};
+use jetstream_node::{Action, Availability, Fate, LocalState, Reconciliation, RunningStream, StreamName, TakeOver};
 use parking_lot::{Mutex, RwLock};
 use raft_group::{Assignment, HealthProblem, Incarnation, ServerId, StreamId};
 use server_core::Batch;
-use store::FileStore;
 use threads::fault;
 
 use super::Cluster;
 use crate::account::{JsAccount, JsAccounts};
-use crate::assets::stream_store_config;
 use crate::context::JetStreamContext;
 use crate::recover;
 use crate::stream_owner::StreamOwner;
 
 /// Why an action has failed, as a sentence.
 type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
+
+/// Performs [`Action::PlaceRestored`]; `None` if that fails.
+type Place<'a> = &'a mut dyn FnMut(&mut Batch) -> Option<Arc<StreamOwner>>;
 
 /// Names that are reconciled with the same metadata, and share a commit of the journal.
 pub(super) struct Pass<'a> {
@@ -44,15 +45,21 @@ struct Local<'a> {
 }
 
 impl Pass<'_> {
-    /// Reconciles one name. A panic keeps only this name offline.
+    /// Reconciles one name.
     pub(super) fn reconcile(&self, name: &StreamName, batch: &mut Batch) {
+        let reconciliation = self.cluster.reconciler.core().begin(name.clone(), Arc::clone(self.metadata));
+        self.perform(reconciliation, batch, &mut |_| None);
+    }
+
+    /// Performs all actions of a reconciliation. A panic keeps only its name offline.
+    pub(super) fn perform(&self, mut reconciliation: Reconciliation, batch: &mut Batch, place: Place<'_>) {
+        let name = &reconciliation.name().clone();
         let account = self.accounts.read().get(&*name.0).cloned();
         let owner = account.as_ref().and_then(|account| account.stream(&name.1));
         let mut local = Local { pass: self, name, account, owner, batch };
-        let mut reconciliation = self.cluster.reconciler.core().begin(name.clone(), Arc::clone(self.metadata));
         while let Err(fault) = fault::catch(|| {
             while let Some(action) = reconciliation.next_action(&mut local) {
-                local.perform(action).unwrap_or_else(|error| reconciliation.handle_failure(error.to_string()));
+                local.perform(action, place).unwrap_or_else(|error| reconciliation.handle_failure(error.to_string()));
             }
         }) {
             fault.report(format_args!("the stream '{} > {}' stays offline", name.0, name.1));
@@ -64,7 +71,7 @@ impl Pass<'_> {
 }
 
 impl Local<'_> {
-    fn perform(&mut self, action: Action) -> Outcome<()> {
+    fn perform(&mut self, action: Action, place: Place<'_>) -> Outcome<()> {
         let (Pass { cluster, context, .. }, (account, stream)) = (self.pass, self.name);
         match action {
             Action::OpenReplica(record, spec) => {
@@ -82,9 +89,14 @@ impl Local<'_> {
                 self.owner = Some(opened.map_err(|offline| offline.reason)?);
             }
             Action::Create(record) => {
-                let created = self.account()?.create_stream_at((*record.config).clone(), record.created, self.batch);
+                let created = self.account()?.create_stream(((*record.config).clone(), record.created), self.batch);
                 cluster.enter(&created.map_err(|error| error.description)?, &record);
                 self.pass.uncommitted.lock().push(record);
+            }
+            Action::PlaceRestored(record) => {
+                let (account, owner) = (self.account()?, place(self.batch).ok_or("the restore has failed")?);
+                account.insert(Arc::clone(&owner));
+                cluster.enter(&owner, &record);
             }
             Action::Update(record, spec) => {
                 let owner = self.owner.as_ref().ok_or("it does not run")?;
@@ -172,14 +184,15 @@ impl LocalState for Local<'_> {
     }
 
     fn last_sequence(&self, config: &StreamConfig) -> Result<u64, store::Error> {
-        let context = self.pass.context;
-        let location = context.directory.stream_location(&self.name.0, &self.name.1);
-        let store = FileStore::open(location, stream_store_config(config, &context.settings()), Timestamp::EPOCH)?;
-        Ok(store.state().last_seq)
+        self.pass.context.storage().last_sequence(&self.name.0, config)
     }
 
     fn has_logs(&self, stream: StreamId) -> bool {
         self.pass.cluster.node.has_logs(stream)
+    }
+
+    fn logged_streams(&self) -> Vec<StreamId> {
+        self.pass.cluster.node.logged_streams()
     }
 
     fn has_own_logs(&self, assignment: &Assignment) -> bool {

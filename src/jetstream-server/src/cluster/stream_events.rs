@@ -20,15 +20,15 @@ impl Membership for Cluster {
     }
 
     fn handle_stream_event(&self, owner: &Arc<StreamOwner>, event: Event) {
-        let name = || (owner.account().name().into(), owner.name().to_owned());
         match event {
             Event::Leading => self.notify(|listener| listener.handle_leading(owner)),
             Event::LostQuorum => self.notify(|listener| listener.handle_lost_quorum(owner)),
             Event::Report(stream, report) => self.report(stream, report),
-            Event::LeftGroup => self.reconciler.input(|core| core.revisit(name())),
-            // The name may belong to another stream by now.
-            Event::Failed if owner.subjects().is_retired() => {}
-            Event::Failed => self.reconciler.core().handle_stream_failure(name()),
+            Event::LeftGroup | Event::Failed => {
+                let name = (owner.account().name().into(), owner.name().to_owned());
+                let is_retired = owner.subjects().is_retired();
+                self.reconciler.input(|core| core.handle_event(name, &event, is_retired));
+            }
         }
     }
 }

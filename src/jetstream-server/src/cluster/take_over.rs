@@ -63,17 +63,9 @@ impl Cluster {
     fn create_memory_consumers(&self, batch: &mut Batch) {
         let (metadata, streams) = (self.metadata(), self.take_over.lock().take_memory_streams());
         for (name, mut stream) in streams {
-            let record = metadata.find(&name.0, &name.1).filter(|record| record.created == stream.created);
-            if let Some(owner) = record.and_then(|record| self.owner(record.id)).filter(|owner| owner.is_serving()) {
-                let changing = owner.lock_changes();
-                stream.consumers.retain(|config| {
-                    match owner.read_stream(batch, |it| it.consumer(&config.name).is_some()) {
-                        Some(exists) => {
-                            !exists && owner.create_consumer(&changing, config.clone(), batch, |_, _| ()).is_err()
-                        }
-                        None => true,
-                    }
-                });
+            if let Some(owner) = stream.served_as(&name, (self, &metadata)).and_then(|id| self.owner(id)) {
+                let _changing = owner.lock_changes();
+                owner.command(batch, |runner, shell| stream.create_consumers(runner, shell));
             }
             self.take_over.lock().put_back(name, stream, batch.now.mono);
         }

@@ -27,7 +27,7 @@ impl ClusterView for Cluster {
         self.owners.read().get(&stream).map(|(owner, _)| owner.availability())
     }
 
-    fn has_fault(&self, record: &StreamRecord) -> bool {
-        self.local_fault(record.id).is_some()
+    fn fault_of(&self, record: &StreamRecord) -> Option<String> {
+        self.local_fault(record.id)
     }
 }

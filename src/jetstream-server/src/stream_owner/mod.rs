@@ -25,8 +25,8 @@ use clock::Timestamp;
 use jetstream::{InputKind, Stream, StreamContext, TraceResult};
 use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StreamConfig};
 use jetstream_node::{
-    Answer, Availability, Fate, Host, MaintenanceStep, NewConsumer, Progress, Receipt, RunnerInput, StreamRunner,
-    Tenure,
+    Answer, Availability, ConfigWrite, Fate, Host, MaintenanceStep, NewConsumer, Progress, Receipt, RunnerInput,
+    StreamRunner, Tenure,
 };
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec};
 use monitor_api::message_trace::TraceEvent;
@@ -81,14 +81,14 @@ impl Changing<'_> {
     /// Writes the configuration of the update that follows, outside the claim, so that messages do not wait for its syncs.
     ///
     /// # Errors
-    /// As [`jetstream_node::ConfigWrite::run`].
+    /// As [`ConfigWrite::run`].
     pub(crate) fn write_config(
         &self,
         owner: &StreamOwner,
-        config: &StreamConfig,
         batch: &mut Batch,
+        start: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> Option<ConfigWrite>,
     ) -> Result<(), ApiError> {
-        if let Some(write) = owner.query(batch, |runner, shell| runner.start_config_write(config, shell)).flatten() {
+        if let Some(write) = owner.query(batch, start).flatten() {
             let written = write.run()?;
             owner.query(batch, |runner, _| runner.handle_config_written(written));
         }
@@ -207,7 +207,7 @@ impl StreamOwner {
 
     /// What it does for clients; for reports, and for choosing a server.
     pub(crate) fn availability(&self) -> Availability {
-        if self.subjects.is_retired() { Availability::Ended } else { self.shown.availability() }
+        self.shown.availability().unless_retired(self.subjects.is_retired())
     }
 
     /// Whether it runs the stream, and is not about to hand it to another server.
@@ -215,10 +215,7 @@ impl StreamOwner {
         self.availability() == Availability::Serving
     }
 
-    /// Turns clients away for good: the subjects no longer lead here, and it does not serve.
-    ///
-    /// Ending a stream waits for the disk, so it may come long after the cluster has confirmed the deletion. Until then the stream
-    /// would acknowledge messages, which are lost with it.
+    /// Turns clients away for good: the subjects no longer lead here, and it does not serve. See [`jetstream_node::retires`].
     pub(crate) fn retire(&self) {
         self.subjects.retire(self);
     }
@@ -481,9 +478,8 @@ impl StreamOwner {
     /// See [`StreamRunner::follow`].
     pub(crate) fn follow(&self, spec: &StreamSpec, batch: &mut Batch) -> Result<(), String> {
         let changing = self.lock_changes();
-        if spec.is_standalone && spec.config != self.config() {
-            changing.write_config(self, &spec.config, batch).map_err(|error| error.description)?;
-        }
+        let written = changing.write_config(self, batch, |runner, shell| runner.start_following(spec, shell));
+        written.map_err(|error| error.description)?;
         self.repeat(batch, |runner, shell| runner.follow(spec, shell)).unwrap_or(Ok(()))
     }
 

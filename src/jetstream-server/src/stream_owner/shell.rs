@@ -313,9 +313,7 @@ impl Host for Shell<'_> {
     }
 
     fn storage(&self) -> Storage {
-        let (directory, settings) = (self.owner.context.directory.clone(), self.owner.context.settings());
-        let (durability, checkpoint_interval) = (settings.durability, settings.checkpoint_interval);
-        Storage { directory, is_encrypted: settings.keys.is_some(), durability, checkpoint_interval }
+        self.owner.context.storage()
     }
 
     fn servers(&self) -> Servers {

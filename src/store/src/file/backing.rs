@@ -388,6 +388,14 @@ impl FileBacking {
         }
     }
 
+    /// Has the next sync cover blocks that a killed process may have only written.
+    pub(super) fn note_inherited(&mut self, numbers: &[u64]) {
+        // The operating system has long written older ones, and a full list would make an append sync them.
+        let newest = &numbers[numbers.len().saturating_sub(CLOSED_FILES_MAX / 2)..];
+        self.closed_unsynced = newest.iter().map(|number| self.block_path(*number)).collect();
+        self.is_dir_unsynced |= !newest.is_empty();
+    }
+
     fn make_current(&mut self) -> Result<()> {
         if self.current.is_to_be_made { self.create_block(self.current.number, false) } else { Ok(()) }
     }

@@ -40,6 +40,11 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
     let index = backing.read_index();
     index.iter().for_each(|index| backing.heed_state(index));
     let fit = index.as_ref().map_or(Ok(Fit::Not), |index| fit_of(&backing, index, &numbers))?;
+    if fit != Fit::Whole && config.durability == Durability::Written {
+        // The next state or snapshot vouches for them. After a power failure, their messages would be lost all the same.
+        let unvouched = numbers.partition_point(|number| index.as_ref().is_some_and(|it| *number < it.last_block));
+        backing.note_inherited(&numbers[unvouched..]);
+    }
     let Found { mut store, known, missing, is_complete } = match index {
         Some(index) if fit == Fit::Whole => from_index(backing, config, index),
         index => from_blocks(backing, config, &numbers, (index.as_ref(), high_water.as_ref()), fit),

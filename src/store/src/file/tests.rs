@@ -512,6 +512,29 @@ fn after_a_kill_only_what_the_state_does_not_vouch_for_is_read() {
 }
 
 #[test]
+fn a_checkpoint_syncs_the_blocks_that_a_killed_process_has_only_written() {
+    for has_state in [false, true] {
+        let disk = SimDisk::new(1);
+        let (location, config, _) = small_store(&disk, None, false);
+        let config = StoreConfig { durability: crate::Durability::Written, ..config };
+        let mut store = FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH).expect("opens");
+        for n in 24..60 {
+            store.append(payload(n), Timestamp::EPOCH).expect("the disk works");
+        }
+        store.flush().expect("the disk works");
+        drop(store);
+        if !has_state {
+            let _may_be_gone = disk.remove_file(&location.dir.join("msgs/index.db"));
+        }
+        let mut store = FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH).expect("opens");
+        store.checkpoint().expect("the disk works");
+        let location = StoreLocation { disk: Arc::new(disk.after_crash(CrashOutcome::Lost)), ..location };
+        let mut store = FileStore::open(location, config, Timestamp::EPOCH).expect("opens");
+        assert!((1..=60).all(|seq| store.load_seq(seq).is_ok_and(|found| found.is_some())), "{:?}", store.lost());
+    }
+}
+
+#[test]
 fn a_scrub_goes_round_and_finds_damage() {
     let disk = SimDisk::new(1);
     let (location, config, _) = small_store(&disk, None, false);

@@ -1,9 +1,8 @@
 //! [`Envelope`]: what servers add to a request that they relay or hold.
 
-use std::time::Duration;
-
 use jetstream_api::advisory::Client;
 use jetstream_api::api_subjects::{ApiRequest, StreamVerb};
+use jetstream_node::RequestState;
 pub(in crate::api) use jetstream_node::Stage;
 use serde::{Deserialize, Serialize};
 use server_core::{Arrival, InternalDelivery, InternalMessage};
@@ -21,26 +20,12 @@ pub(in crate::api) struct Envelope {
     pub(in crate::api) client: Client,
     /// The cluster of the first server.
     pub(in crate::api) cluster: String,
-    pub(in crate::api) stage: Stage,
-    /// How long it has waited for a leader, on all servers together.
-    pub(in crate::api) held: Duration,
-    /// How often it was relayed since it last waited.
-    pub(in crate::api) hops: u8,
-    /// The stream that an earlier attempt of a deletion may have deleted, and the time of that attempt in nanoseconds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(in crate::api) deleting: Option<(u64, i64)>,
-    /// The bytes of the stream that an update is about, according to its leader; 0 if they are unknown.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub(in crate::api) stored_bytes: u64,
+    #[serde(flatten)]
+    pub(in crate::api) state: RequestState,
     /// In a leader's copy of a pull request that it has taken, the reply subject. The copy itself has none, so a server that does
     /// not know this field passes it back to the leader, which ignores it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(in crate::api) waiting: String,
-}
-
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-fn is_zero(bytes: &u64) -> bool {
-    *bytes == 0
 }
 
 impl Envelope {
@@ -94,5 +79,8 @@ mod tests {
             let envelope: Envelope = serde_json::from_str(&text).expect("it is known");
             assert_eq!(serde_json::to_string(&envelope).expect("it is JSON"), text);
         }
+        let text = r#"{"client":null,"cluster":"C","stage":"New","held":{"secs":0,"nanos":0},"hops":0,"deleting":[18446744073709551615,-1],"stored_bytes":5,"waiting":"r"}"#;
+        let envelope: Envelope = serde_json::from_str(text).expect("it is known");
+        assert_eq!(serde_json::to_string(&envelope).expect("it is JSON"), text);
     }
 }

@@ -11,7 +11,6 @@ use jetstream_node::ClusterView;
 use raft_group::ServerId;
 
 use super::info::cluster_info;
-use super::routing::ELECTION_TIMEOUT;
 use super::survey::{Findings, Question};
 use crate::api::answer::{Answer, Outcome};
 use crate::api::call::Call;
@@ -74,7 +73,7 @@ pub(in crate::api) fn list(call: &mut Call<'_>, cluster: &Cluster) -> Result<(),
                 ts: Some(call.batch.now.wall),
                 ..StreamInfo::default()
             }),
-            None if call.envelope.held < ELECTION_TIMEOUT => return Err(ErrorCode::ClusterNotAvail.error()),
+            None if call.envelope.state.awaits_election() => return Err(ErrorCode::ClusterNotAvail.error()),
             None => {}
         }
         if !is_new {

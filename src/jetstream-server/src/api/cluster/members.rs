@@ -15,13 +15,12 @@ use jetstream_api::response::{
 };
 use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{Done, Request};
-use jetstream_node::ClusterView;
+use jetstream_node::successors;
 use raft_group::Refusal;
 use server_core::Batch;
 
 use super::advisories::this_server;
 use super::envelope::Stage;
-use super::routing::ELECTION_TIMEOUT;
 use super::streams::updated;
 use crate::api::answer::{Answer, Outcome};
 use crate::api::call::Call;
@@ -59,24 +58,10 @@ pub(in crate::api) fn step_down_consumer(
 fn step_down(call: &mut Call<'_>, cluster: &Cluster, owner: &StreamOwner) -> Result<(), ApiError> {
     let metadata = cluster.metadata();
     let record = metadata.find(owner.account().name(), owner.name()).ok_or_else(not_found)?;
-    if record.is_standalone {
-        return Ok(());
-    }
-    let StepDownRequest { placement } = call.decode_optional()?;
-    let (members, own) = (&record.assignment.voters, cluster.node().id());
-    let successors = metadata.successors(members, own, placement.as_ref(), |server| cluster.is_live(server))?;
-    let is_willing = |server| successors.contains(&server) && !cluster.node().liveness().avoids_leadership(server);
-    let next = owner.replica_status(call.batch).and_then(|status| status.raft?.next_in_turn(is_willing));
-    let successors = next.map_or(successors, |next| vec![next]);
-    let begun = owner.command(call.batch, |runner, shell| runner.step_down(|it| successors.contains(&it), shell));
-    match begun.unwrap_or(Err(raft_group::Refusal::NoSuccessor)) {
-        Ok(_) => Ok(()),
-        // A replica of a new stream may still be joining. The request waits for it, as for a leader.
-        Err(Refusal::NoSuccessor) if call.envelope.held >= ELECTION_TIMEOUT => {
-            Err(ErrorCode::ClusterNoPeers.because("no replacement peer connected"))
-        }
-        Err(_) => Err(ErrorCode::ClusterNotAvail.error()),
-    }
+    let placement = || call.decode_optional().map(|StepDownRequest { placement }| placement);
+    let Some(successors) = successors((cluster, &metadata), record, placement)? else { return Ok(()) };
+    let begun = owner.command(call.batch, |runner, shell| runner.step_down(&successors, shell));
+    begun.unwrap_or(Err(Refusal::NoSuccessor)).map(drop).map_err(|refusal| call.envelope.state.step_down_error(refusal))
 }
 
 /// `STREAM.PEER.REMOVE` and `STREAM.PEER.EVACUATE`; `request` takes account, stream and peer.
@@ -103,7 +88,7 @@ pub(in crate::api) fn move_stream(
     cluster: &Cluster,
     (account, stream): (&str, &str),
 ) -> Option<Answer> {
-    if matches!(call.envelope.stage, Stage::Done { .. }) {
+    if matches!(call.stage(), Stage::Done { .. }) {
         let account = call.api.account(account).ok_or_else(not_found);
         return Some(Answer::of(account.and_then(|account| updated(call, &account, stream))));
     }
@@ -111,7 +96,7 @@ pub(in crate::api) fn move_stream(
         let request: StreamMoveRequest = call.decode()?;
         check_known(call, cluster, account)?;
         let request = Request::Move { account: account.to_owned(), stream: stream.to_owned(), request };
-        call.submit_for_leader::<StreamUpdated>(cluster, request);
+        call.submit_in_stages::<StreamUpdated>(cluster, request);
         Ok(())
     }))
 }

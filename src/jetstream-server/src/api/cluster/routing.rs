@@ -5,12 +5,9 @@
 //! a leader.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
-use jetstream_api::{ApiError, ErrorCode};
-use jetstream_meta::{ClusterMetadata, StreamRecord};
-use jetstream_node::{ClusterView, HOLD_TIMEOUT, HOPS_MAX, Responder, Routing, pause_after};
+use jetstream_node::{ClusterView, Responder, Routing};
 use server_core::{Arrival, Batch, InternalDelivery, InternalMessage, relay};
 
 use super::envelope::{Envelope, Stage};
@@ -18,9 +15,6 @@ use super::pulls;
 use crate::account::JsAccount;
 use crate::api::context::ApiContext;
 use crate::cluster::Cluster;
-
-/// How long a request waits for an election or a new replica if it can also get its response without them.
-pub(super) const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns whether this server responds to a request. If not, the request has been relayed or is held. Never waits.
 ///
@@ -35,7 +29,7 @@ pub(crate) fn route(
     let request = std::str::from_utf8(message.subject).ok().and_then(ApiRequest::parse);
     let is_traffic = request.is_some_and(is_traffic);
     let envelope = Envelope::read(message);
-    let stage = envelope.as_ref().filter(|_| !is_traffic).map_or(Stage::New, |envelope| envelope.stage);
+    let stage = envelope.as_ref().filter(|_| !is_traffic).map_or(Stage::New, |envelope| envelope.state.stage());
     let (metadata, own) = (cluster.metadata(), cluster.node().id());
     let is_system = account.is_none() && context.published.view().is_system_account(message.account);
     let routing = Routing {
@@ -68,7 +62,7 @@ pub(crate) fn route(
     }
     if responder == Responder::Anyone || responder == Responder::Server(own) {
         // A request that was relayed is remembered by the server that it came from, but one that was held may have come from none.
-        if is_pull && (message.arrival != Arrival::Relayed || envelope.is_some_and(|it| !it.held.is_zero())) {
+        if is_pull && (message.arrival != Arrival::Relayed || envelope.is_some_and(|it| it.state.was_held())) {
             copy_pull(context, cluster, batch, message);
         }
         return true;
@@ -86,10 +80,10 @@ pub(crate) fn route(
         return false;
     }
     let mut envelope = envelope.unwrap_or_else(|| Envelope::of(context, message));
-    envelope.hops = envelope.hops.saturating_add(1);
-    if envelope.hops > HOPS_MAX || !send(batch, &envelope.around(message).as_delivery()) {
+    let hop = envelope.state.count_hop();
+    if hop.is_none() || !send(batch, &envelope.around(message).as_delivery()) {
         // In operator mode, a server has no interest in an account until it has loaded it.
-        if let Some(server) = server.filter(|_| envelope.hops == 1) {
+        if let Some(server) = server.filter(|_| hop == Some(1)) {
             super::survey::ask_to_load(cluster, server.id, message.account.name.as_str(), batch);
         }
         hold(context, account, message, envelope);
@@ -134,9 +128,7 @@ pub(in crate::api) fn hold(
     message: &InternalDelivery<'_>,
     mut envelope: Envelope,
 ) {
-    if envelope.held < HOLD_TIMEOUT {
-        let pause = pause_after(envelope.held);
-        (envelope.held, envelope.hops) = (envelope.held + pause, 0);
+    if let Some(pause) = envelope.state.hold() {
         let (account, held) = (account.cloned(), envelope.around(message));
         let bytes = held.subject.len() + held.reply.len() + held.headers.len() + held.payload.len();
         let scheduled = context.requests.schedule(pause, bytes, move |api, batch| {
@@ -146,47 +138,11 @@ pub(in crate::api) fn hold(
             return;
         }
     }
-    // A stream that is deleted stays deleted, whether or not its leader confirms it.
-    if !matches!(envelope.stage, Stage::Deleted { .. }) {
-        envelope.stage = Stage::Overdue;
-    }
+    envelope.state.give_up();
     if let Some(account) = account {
         pulls::remember(context, account, message, None);
     }
     context.requests.push(account, &envelope.around(message).as_delivery());
-}
-
-/// The error for a request that has waited in vain.
-pub(in crate::api) fn unavailable(cluster: &Cluster, account: &str, request: Option<ApiRequest<'_>>) -> ApiError {
-    let metadata = cluster.metadata();
-    let record = request.and_then(stream_of).and_then(|stream| metadata.find(account, stream));
-    let is_offline = cluster.meta_leader().is_some() && record.is_some_and(|record| cluster.is_offline(record));
-    match request {
-        _ if !is_offline => {
-            let mut error = ErrorCode::ClusterNotAvail.error();
-            error.description.extend(missing_leader(cluster, &metadata, record).map(|cause| format!(": {cause}")));
-            error
-        }
-        Some(ApiRequest::Consumer(ConsumerVerb::Info, ..)) => ErrorCode::ConsumerOffline.error(),
-        Some(_) | None => ErrorCode::StreamOffline.error(),
-    }
-}
-
-/// Names the group that has no leader, and its servers that are offline.
-fn missing_leader(cluster: &Cluster, metadata: &ClusterMetadata, record: Option<&Arc<StreamRecord>>) -> Option<String> {
-    let (group, servers) = match record.filter(|record| cluster.leader_of(record).is_none()) {
-        Some(record) => (format!("the stream {}", record.name()), record.assignment.servers_with_data.clone()),
-        None if cluster.meta_leader().is_some() => return None,
-        None => {
-            let voters = metadata.servers().filter(|server| server.is_voter);
-            ("the meta group".to_owned(), voters.map(|server| server.id).collect())
-        }
-    };
-    let offline = servers.into_iter().filter(|server| !cluster.is_live(*server));
-    let mut names: Vec<_> = offline.filter_map(|server| Some(metadata.server(server)?.info.name.as_str())).collect();
-    names.sort_unstable();
-    let list = if names.is_empty() { String::new() } else { format!("; offline: {}", names.join(", ")) };
-    Some(format!("{group} has no leader{list}"))
 }
 
 /// Whether every server responds to a request of the system account, each through a subscription of its own.
@@ -199,17 +155,4 @@ pub(crate) fn is_for_all(subject: &[u8]) -> bool {
 fn is_traffic(request: ApiRequest<'_>) -> bool {
     use ApiRequest::{Consumer, DirectGet, DirectGetLast};
     matches!(request, Consumer(ConsumerVerb::MsgNext, ..) | DirectGet(_) | DirectGetLast(..))
-}
-
-/// The stream in the requester's account that a request names.
-fn stream_of(request: ApiRequest<'_>) -> Option<&str> {
-    use ApiRequest as Request;
-    match request {
-        Request::Stream(_, stream) | Request::Consumer(_, stream, _) => Some(stream),
-        Request::ConsumerNames(stream) | Request::ConsumerList(stream) => Some(stream),
-        Request::DirectGet(stream) | Request::DirectGetLast(stream, _) => Some(stream),
-        Request::ConsumerCreate(subject) => Some(subject.stream()),
-        Request::AccountInfo | Request::StreamNames | Request::StreamList | Request::System(_) => None,
-        Request::AccountPurge(_) | Request::AccountStreamMove(..) | Request::AccountStreamCancelMove(..) => None,
-    }
 }

@@ -1,0 +1,190 @@
+//! [`Storage`]: how the files of standalone streams are created, and whether those on disk may be opened.
+//!
+//! [`StreamRunner::open_standalone`](crate::StreamRunner::open_standalone) opens them. All functions here wait for the disk.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Timestamp;
+use jetstream::{Stream, StreamParts, store_config};
+use jetstream_api::{StorageType, StoredConfig, StreamConfig, read_stored_stream};
+use jetstream_meta::StoredStream;
+use jetstream_replica::stream_meta;
+use store::{Durability, FileStore, FoundAsset, MemoryStore, StoreConfig, StoreDirectory, StreamStore};
+
+use crate::StreamName;
+
+/// The longest record of a memory stream on a single server: the most that a backup can hold.
+const MEMORY_RECORD_LEN_MAX: usize = 256 << 20;
+
+/// Where and how a server stores streams.
+#[derive(Clone, Debug)]
+pub struct Storage {
+    /// The store directory.
+    pub directory: StoreDirectory,
+    /// Whether it has keys.
+    pub is_encrypted: bool,
+    /// Whether the server belongs to a cluster.
+    pub is_clustered: bool,
+    /// Whether changes are synced before they are confirmed.
+    pub durability: Durability,
+    /// How often the state of a stream is written.
+    pub checkpoint_interval: Duration,
+    /// The length of blocks; `None` lets the limits of each stream decide.
+    pub block_len: Option<usize>,
+}
+
+/// A stream that has files and cannot run. They stay as they are.
+#[derive(Clone, Debug)]
+pub struct OfflineStream {
+    /// The configuration, as far as it can be read.
+    pub config: Option<StreamConfig>,
+    /// Why it does not run.
+    pub reason: String,
+}
+
+/// The files of a stream that is being created. Unless they are kept they are removed, also after a panic: no client knows of them
+/// yet, and they would take the name.
+struct Unfinished<'a> {
+    directory: &'a StoreDirectory,
+    account: &'a str,
+    name: &'a str,
+    is_kept: bool,
+}
+
+impl Storage {
+    /// Returns the settings of a standalone stream's store.
+    #[must_use]
+    pub fn store_config(&self, config: &StreamConfig) -> StoreConfig {
+        let usual = store_config(config, self.is_encrypted, self.durability);
+        let is_local = config.storage == StorageType::Memory && !self.is_clustered;
+        StoreConfig {
+            checkpoint_interval: Some(self.checkpoint_interval),
+            record_len_max: if is_local { MEMORY_RECORD_LEN_MAX } else { usual.record_len_max },
+            block_len: self.block_len.unwrap_or(usual.block_len),
+            ..usual
+        }
+    }
+
+    /// Creates an empty standalone stream. It is durable after the next commit of the journal.
+    ///
+    /// # Errors
+    /// The disk fails or is full, or the name has files. Nothing of the new stream remains.
+    pub fn create_stream(
+        &self,
+        account: &str,
+        (config, created): (StreamConfig, Timestamp),
+        domain: Option<String>,
+        now: Timestamp,
+    ) -> Result<Stream, store::Error> {
+        let (settings, name, first_seq) = (self.store_config(&config), config.name.clone(), config.first_seq);
+        let directory = self.directory.with_durability(self.durability);
+        let mut unfinished = Unfinished { directory: &directory, account, name: &name, is_kept: true };
+        let store: Box<dyn StreamStore> = match config.storage {
+            StorageType::Memory => Box::new(MemoryStore::new(settings)),
+            StorageType::File => {
+                let location = directory.create_stream(account, &name, &stream_meta(&config, created))?;
+                unfinished.is_kept = false;
+                Box::new(FileStore::create(location, settings)?)
+            }
+        };
+        let mut stream =
+            Stream::open(StreamParts { config, created, account: account.to_owned(), domain, store }, now)?;
+        stream.begin_at(first_seq)?;
+        unfinished.is_kept = true;
+        Ok(stream)
+    }
+
+    /// Returns the configuration and the creation time with which a stream on disk is opened as a standalone one. Metadata that
+    /// comes from its second copy is repaired.
+    ///
+    /// # Errors
+    /// It cannot run.
+    pub fn admit_found(
+        &self,
+        account: &str,
+        found: &FoundAsset,
+    ) -> Result<(StreamConfig, Timestamp), Box<OfflineStream>> {
+        let (offline, name) = (|config, reason| Box::new(OfflineStream { config, reason }), &found.name);
+        // Its blocks may lack what the log has, and its consumers are in its snapshot. In a cluster, the reconciler knows more.
+        if let Some(replica) = (!self.is_clustered).then(|| self.find_replica(account, name)).flatten() {
+            let reason = "it is a replica of a cluster; start the server with its cluster block, or convert the store with 'nats-rs store adopt'";
+            return Err(offline(replica.meta.ok().map(|(config, _)| config), reason.to_owned()));
+        }
+        let meta = found.meta.as_ref().map_err(|problem| offline(None, problem.to_string()))?;
+        let StoredConfig { config, created, unsupported } =
+            read_stored_stream(meta).map_err(|problem| offline(None, problem.to_string()))?;
+        if let Some(reason) = unsupported {
+            return Err(offline(Some(config), reason));
+        }
+        match found.is_from_copy.then(|| self.directory.repair_stream(account, name)) {
+            Some(Ok(_)) => {
+                tracing::warn!("  Metadata of stream '{account} > {name}' was restored from its backup copy")
+            }
+            Some(Err(error)) => {
+                tracing::error!("  Metadata of stream '{account} > {name}' cannot be restored: {error}")
+            }
+            None => {}
+        }
+        Ok((config, created))
+    }
+
+    /// Returns the files of a stream if one of our own clusters has written them as a replica.
+    fn find_replica(&self, account: &str, name: &str) -> Option<StoredStream> {
+        let directory = &self.directory;
+        let has_snapshot = directory.disk().exists(&directory.snapshot_path(account, name)).unwrap_or(false);
+        let read = (has_snapshot || directory.is_clustered()).then(|| StoredStream::read(directory, account, name))?;
+        read.ok()?.filter(StoredStream::is_replica)
+    }
+
+    /// Reads the last sequence of a stream that does not run. No message expires.
+    ///
+    /// # Errors
+    /// The disk fails, or the keys do not fit.
+    pub fn last_sequence(&self, account: &str, config: &StreamConfig) -> Result<u64, store::Error> {
+        let location = self.directory.stream_location(account, &config.name);
+        Ok(FileStore::open(location, self.store_config(config), Timestamp::EPOCH)?.state().last_seq)
+    }
+
+    /// Returns the names of all streams on disk. What cannot be listed is logged.
+    #[must_use]
+    pub fn stream_names(&self) -> Vec<StreamName> {
+        let unlisted = |error| tracing::error!("JetStream cannot list its streams: {error}");
+        let mut names = Vec::new();
+        for account in self.directory.accounts().map_err(unlisted).unwrap_or_default() {
+            let streams = self.directory.streams(&account).map_err(unlisted).unwrap_or_default();
+            let account: Arc<str> = account.into();
+            names.extend(streams.into_iter().map(|stream| (Arc::clone(&account), stream.name)));
+        }
+        names
+    }
+
+    /// Decides whether a server that starts offers its streams to the cluster, for
+    /// [`Reconciler::handle_start`](crate::Reconciler::handle_start). `is_new`: it has no cluster yet.
+    ///
+    /// The store directory records the decision, because the server has a cluster when it restarts in the middle of the adoption.
+    #[must_use]
+    pub fn begin_adoption(&self, is_new: bool, has_inventory: bool) -> bool {
+        let brings_streams = is_new && (has_inventory || !self.stream_names().is_empty());
+        if brings_streams && let Err(error) = self.directory.set_adopting(true) {
+            tracing::warn!("JetStream cannot record that the cluster adopts its streams: {error}");
+        }
+        brings_streams || self.directory.is_adopting()
+    }
+
+    /// Records that the adoption has ended. If that fails, the next start has nothing to offer and tries again.
+    pub fn end_adoption(&self) {
+        let _ = self.directory.set_adopting(false);
+    }
+}
+
+impl Drop for Unfinished<'_> {
+    fn drop(&mut self) {
+        let Self { directory, account, name, is_kept } = *self;
+        if !is_kept && let Err(error) = directory.delete_stream(account, name) {
+            tracing::error!(
+                "Cannot create JetStream stream '{account} > {name}', and some of its files remain: {error}"
+            );
+        }
+    }
+}
