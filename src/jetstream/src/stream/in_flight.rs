@@ -214,18 +214,8 @@ impl AckText {
 pub(super) const DUPLICATE_TAIL: &[u8] = b",\"duplicate\": true";
 
 /// Appends a number in decimal digits.
-pub(crate) fn write_decimal(bytes: &mut Vec<u8>, mut number: u64) {
-    let mut digits = [0_u8; 20];
-    let mut start = digits.len();
-    loop {
-        start -= 1;
-        digits[start] = b'0' + u8::try_from(number % 10).unwrap_or_default();
-        number /= 10;
-        if number == 0 {
-            break;
-        }
-    }
-    bytes.extend_from_slice(&digits[start..]);
+pub(crate) fn write_decimal(bytes: &mut Vec<u8>, number: u64) {
+    bytes.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
 }
 
 #[cfg(test)]

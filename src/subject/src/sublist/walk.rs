@@ -37,8 +37,13 @@ pub(super) fn for_each_match<'s, T: Item>(
             if !node.full.is_none() {
                 visit(&node.full)?;
             }
-            children.extend(&node.single);
-            children.extend(node.children.find(token));
+            // `extend` with an `Option` costs four times as many instructions.
+            if let Some(child) = &node.single {
+                children.push(child);
+            }
+            if let Some(child) = node.children.find(token) {
+                children.push(child);
+            }
         }
         nodes.clear();
         for child in &children {

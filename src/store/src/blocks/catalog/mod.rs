@@ -145,6 +145,7 @@ impl Catalog {
     }
 
     /// The block that accounts for a sequence.
+    #[inline]
     pub(crate) fn block_index(&self, seq: u64) -> Option<usize> {
         let index = self.blocks.partition_point(|block| block.last.seq < seq);
         (index < self.blocks.len()).then_some(index)
