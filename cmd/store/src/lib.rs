@@ -3,5 +3,6 @@
 //! Everything reads only, but for the commands that plan what they change first and keep what they replace.
 
 pub mod backup;
+mod cluster;
 pub mod raft;
 pub mod store;

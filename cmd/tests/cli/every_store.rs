@@ -54,6 +54,8 @@ const READING: &[(&str, &[i32])] = &[
     ("raft snapshot ls DIR GROUP", FINE),
     ("raft snapshot show DIR GROUP", FINE),
     ("raft verify DIR", OR_FINDINGS),
+    // A single server has no groups.
+    ("raft diff DIR DIR", &[0, 3]),
 ];
 
 /// Commands that change a store.
@@ -83,8 +85,16 @@ const ON_BACKUPS: &[&str] = &[
 
 /// Commands that are not walked through: they need a server, measure the disk, or have tests of their own because they
 /// take what another command has made.
-const ELSEWHERE: &[&str] =
-    &["backup create", "backup restore", "raft info", "raft peers", "store bench", "store repair apply"];
+const ELSEWHERE: &[&str] = &[
+    "backup create",
+    "backup restore",
+    "raft info",
+    "raft peers",
+    "store bench",
+    "store orphans diff",
+    "store orphans rm",
+    "store repair apply",
+];
 
 /// What tells times or speeds of its own.
 const TIMED: &[&str] = &["store watch", "store repair plan", "store recovery-estimate"];

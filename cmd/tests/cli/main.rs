@@ -1,6 +1,7 @@
 //! The tools from outside: their output, messages and exit statuses, against nats-server.
 
 mod auditing;
+mod cluster_store;
 mod config;
 mod connecting;
 mod contexts;

@@ -36,12 +36,12 @@ impl Store {
         self.dir.join("jetstream").join(name)
     }
 
-    fn run(&self, line: &str, rest: &[&str]) -> crate::tool::Done {
+    pub(crate) fn run(&self, line: &str, rest: &[&str]) -> crate::tool::Done {
         let dir = self.dir.to_str().expect("text").to_owned();
         self.tool.run(&line.replacen("DIR", "{}", 1), &[&[dir.as_str()], rest].concat())
     }
 
-    fn json(&self, line: &str) -> Value {
+    pub(crate) fn json(&self, line: &str) -> Value {
         self.run(&format!("{line} -o json"), &[]).json()
     }
 

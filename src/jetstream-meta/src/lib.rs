@@ -34,6 +34,7 @@ mod request;
 mod settings;
 mod snapshot;
 mod stored_stream;
+mod summary;
 pub mod take_over;
 #[cfg(test)]
 mod tests;
@@ -48,3 +49,4 @@ pub use request::{Attempt, Done, Offer, Request, RequestId, StreamReport, Stream
 pub use settings::{MetaContext, MetaSettings, Observations, Routes, ServerUsage, Tuning};
 pub use snapshot::{MetaFiles, SnapshotJob, SnapshotWritten, reencode};
 pub use stored_stream::{FileAction, StoredStream};
+pub use summary::ChangeSummary;

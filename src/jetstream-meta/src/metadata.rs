@@ -251,7 +251,8 @@ impl ClusterMetadata {
     }
 
     /// Returns the name of a server for people, or its ID if the metadata no longer has it.
-    pub(crate) fn name_of(&self, server: ServerId) -> String {
+    #[must_use]
+    pub fn name_of(&self, server: ServerId) -> String {
         self.server(server).map_or_else(|| server.to_string(), |record| record.info.name.clone())
     }
 

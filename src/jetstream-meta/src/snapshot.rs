@@ -111,6 +111,14 @@ impl MetaFiles {
         Ok(Some(SnapshotFile { snapshot, metadata, bytes: file.len() as u64, is_outdated }))
     }
 
+    /// Returns the snapshot for the offline commands; `None` if it is missing or damaged. A damaged one is renamed.
+    ///
+    /// # Errors
+    /// It cannot be read, or needs another key or version.
+    pub fn last_snapshot(&self) -> Result<Option<(RaftSnapshot, ClusterMetadata)>, Error> {
+        Ok(self.read(Level::SUPPORTED)?.map(|file| (file.snapshot, file.metadata)))
+    }
+
     /// Returns the metadata after the last entry of the meta log, committed or not; `None` without a snapshot. It is for the offline
     /// commands, which call it on a copy, because a damaged snapshot is renamed.
     ///

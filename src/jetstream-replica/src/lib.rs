@@ -37,8 +37,8 @@ pub use leader_store::LeaderStore;
 pub use log_key::{LogKey, LogKeyError};
 pub use meta_file::{consumer_meta, stream_meta, unsupported_consumer_meta};
 pub use replica::{
-    Maintenance, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, ReplicaStatus, StreamReplica, StreamSpec,
-    Work, WorkDone,
+    Maintenance, ReplicaOutput, ReplicaParts, ReplicaRole, ReplicaSettings, ReplicaStatus, StoredReplica,
+    StreamReplica, StreamSpec, Work, WorkDone,
 };
 pub use store_sync::{
     Chunk, DeletedResponse, Progress, RepairMessage, RepairResponse, Step, SyncSettings, SyncStatus, TransferSlots,

@@ -26,6 +26,7 @@
 mod announced_leaders;
 mod assignment;
 mod bugs;
+mod chosen_log;
 mod cluster_clock;
 mod codec;
 mod engine_log;
@@ -52,6 +53,7 @@ mod wire;
 pub use announced_leaders::AnnouncedLeaders;
 pub use assignment::{Assignment, BootstrapServer, CommittedMembership};
 pub use bugs::Bug;
+pub use chosen_log::ChosenLog;
 pub use cluster_clock::{ClockOrigin, ClusterClock};
 pub use engine_log::{BetweenWrites, EngineLog, EngineSettings, PurgeContext, Purger, Seal};
 pub use error::{Error, Refusal, Result, WireError};

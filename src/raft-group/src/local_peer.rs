@@ -30,6 +30,7 @@ use clock::{Moment, Rng};
 
 use crate::assignment::{Assignment, BootstrapServer};
 use crate::bugs::Bug;
+use crate::chosen_log::ChosenLog;
 use crate::error::Result;
 use crate::group::{RaftGroup, Retention};
 use crate::ids::{GroupId, LogIndex, LogPoint, PeerId, ServerId};
@@ -313,11 +314,6 @@ impl LocalPeer {
     }
 
     fn recover(&mut self, log_trust: &LogTrust, Recovered { store, logs }: Recovered) {
-        // Choose the log to resume. Empty logs are ignored, because their peer has acknowledged nothing. There can be
-        // two logs with entries if we crashed before the removal of the older one was synced. Prefer the newest group,
-        // then a trusted log, then the most up-to-date one.
-        let rank = |log: &StoredLog| (log.state.identity.group, !log_trust.distrusts(&log.state.identity), log.end());
-        let log = logs.into_iter().filter(|log| log.state.last > 0).max_by_key(rank);
         let without_log = |group, end, memberships| {
             let summary = LogSummary { group, end, is_trusted: false, memberships };
             Box::new(Retired { summary, unapplied: Vec::new(), commit: 0, identity: None })
@@ -329,24 +325,9 @@ impl LocalPeer {
             }
             Store::WithoutSnapshot => Some(without_log(GroupId::default(), LogPoint::default(), Vec::new())),
         };
-        let Some(mut log) = log else { return };
-        let identity = log.state.identity;
-        let base = match store {
-            Store::Empty if log.state.start.index == 0 && identity.peer == PeerId::bootstrap_server(identity.group) => {
-                Some((LogPoint::default(), Membership::initial(identity.group, self.own.server)))
-            }
-            Store::Empty if log.state.start.index == 0 => Some(Default::default()),
-            Store::WithSnapshot(snapshot)
-                if snapshot.group == identity.group && snapshot.point.index >= log.state.start.index =>
-            {
-                Some((snapshot.point, snapshot.membership))
-            }
-            Store::Empty | Store::WithSnapshot(_) | Store::WithoutSnapshot => None,
-        };
-        let cause = match base {
-            None => Some(DataLossCause::SnapshotDoesNotFit),
-            Some(_) => (log.end().index < log.state.last).then_some(DataLossCause::EntryUnreadable),
-        };
+        let Some(chosen) = ChosenLog::choose(log_trust, store, logs) else { return };
+        let (identity, cause) = (chosen.log.state.identity, chosen.loss());
+        let ChosenLog { mut log, base } = chosen;
         let was_trusted = !log_trust.distrusts(&identity);
         if let Some(cause) = cause.filter(|_| was_trusted) {
             self.outputs.push_back(Output::Record(TrustRecord::Untrusted(identity.peer, cause)));

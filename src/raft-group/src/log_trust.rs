@@ -129,6 +129,14 @@ impl LogTrust {
         Record::load(disk, &directory.join(FILE)).map(drop)
     }
 
+    /// Returns the [`Start::machine_boot`] of a server that did not sync its entries, and has not stopped cleanly.
+    ///
+    /// # Errors
+    /// As [`Self::check_format`].
+    pub fn unsynced_on(disk: &dyn Disk, directory: &Path) -> Result<Option<u64>> {
+        Ok(Record::load(disk, &directory.join(FILE))?.and_then(|record| record.unsynced_on))
+    }
+
     /// Reads the record in `directory`, checks whether the logs may have lost writes, and syncs the result.
     ///
     /// The caller does this after it has opened `log` and before any group starts.

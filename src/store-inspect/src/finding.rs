@@ -136,6 +136,18 @@ impl Finding {
         self.severity == Severity::Error && self.block.is_some()
     }
 
+    /// Whether the server of a replica repairs it, and would undo or reject an offline repair.
+    pub(crate) fn is_repaired_by_cluster(&self) -> bool {
+        use FindingKind::{
+            ConsumerDamaged, ConsumerRange, IndexDamaged, IndexDiffers, IndexStale, SmallFile, TailTorn,
+        };
+        self.is_damaged_block()
+            || matches!(
+                self.kind,
+                ConsumerDamaged | ConsumerRange | IndexDamaged | IndexDiffers | IndexStale | SmallFile | TailTorn
+            )
+    }
+
     /// A finding about a file of a stream, without place and loss.
     #[must_use]
     pub fn new(severity: Severity, kind: FindingKind, place: &FindingPlace<'_>, message: impl Into<String>) -> Self {

@@ -31,7 +31,7 @@ mod tests;
 pub mod verify;
 
 pub use missing::{missing_consumers, missing_streams};
-pub use replica::{refuse_cluster_for_go, refuse_if_clustered};
+pub use replica::{is_replicated, refuse_cluster_for_go, refuse_if_clustered, refuse_new_config};
 #[cfg(test)]
 use store::{Limits, StoreConfig, StoreKeys, StoreLocation};
 use store_backup::reader::survey;

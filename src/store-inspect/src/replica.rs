@@ -3,9 +3,13 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use serde_json::Value;
 use store::{Label, StoreDirectory};
 
+use crate::asset::Sum;
+use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry};
+use crate::stream::StreamReader;
 use crate::{InspectError, Result};
 
 /// Where the snapshot of a stream is, if it has one.
@@ -18,9 +22,48 @@ pub(crate) fn is_replica(root: &StoreRoot, entry: &StreamEntry) -> Result<bool> 
     Ok(root.disk.exists(&snapshot_path(root, entry))?)
 }
 
-/// Refuses a change of a replica's files that its snapshot would no longer describe.
-pub(crate) fn refuse_if_replica(root: &StoreRoot, entry: &StreamEntry) -> Result<()> {
-    if !is_replica(root, entry)? {
+/// Whether a server takes the state of a stream from a snapshot and the Raft log. A replica that is younger than its first
+/// snapshot has only its configuration to show that.
+///
+/// # Errors
+/// The disk fails.
+pub fn is_replicated(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Result<bool> {
+    if is_replica(root, entry)? {
+        return Ok(true);
+    }
+    let has_replicas = |config: &Value| config["num_replicas"].as_u64() > Some(1);
+    Ok(is_in_cluster(root, entry)? && StreamReader::open(root, entry, keys)?.meta().json().is_some_and(has_replicas))
+}
+
+/// Whether a stream follows the metadata of a cluster of nats-rs: it is neither an orphan, nor waits to be adopted.
+fn is_in_cluster(root: &StoreRoot, entry: &StreamEntry) -> Result<bool> {
+    let has = |label: Label| root.disk.exists(&label.path(&root.store_dir, &entry.account, &entry.name));
+    Ok(directory(root).is_clustered() && !has(Label::Orphan)? && !has(Label::Adopt)?)
+}
+
+/// Refuses a configuration for a stream, or for one of its consumers, that the server would replace by the cluster's.
+///
+/// # Errors
+/// It would, or the disk fails.
+pub fn refuse_new_config(root: &StoreRoot, entry: &StreamEntry, is_consumer: bool, keys: &KeyRing) -> Result<()> {
+    let reader = StreamReader::open(root, entry, keys)?;
+    // A stream whose metadata is damaged may stay offline without a new one.
+    let is_intact = reader.meta().json().is_some() && reader.meta().sum == Sum::Fits;
+    let is_replaced =
+        if is_consumer { is_replicated(root, entry, keys)? } else { is_intact && is_in_cluster(root, entry)? };
+    if !is_replaced {
+        return Ok(());
+    }
+    let command = if is_consumer { "consumer edit" } else { "stream edit" };
+    Err(InspectError::refused(format!(
+        "{} belongs to a cluster, whose configuration would replace this one: use '{command}' while the cluster runs",
+        entry.name
+    )))
+}
+
+/// Refuses a change of a replica's files that its snapshot would no longer describe, or that its log would undo.
+pub(crate) fn refuse_if_replica(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Result<()> {
+    if !is_replicated(root, entry, keys)? {
         return Ok(());
     }
     Err(InspectError::refused(format!(

@@ -25,6 +25,7 @@ use store_inspect::picture::{Picture, Totals};
 use store_inspect::stream::StreamReader;
 
 use super::{PartialArgs, known_config, read};
+use crate::cluster::{Replayed, replay};
 use crate::store::{ReadError, StoreArgs, inspect_error, now};
 
 const ARCHIVE: &str = "stream.tar.s2";
@@ -121,7 +122,8 @@ fn of_backup(backup: &Backup, give: &mut dyn FnMut(&Record<'_>) -> Result<(), Re
 
 /// Writes a backup of a stream on disk.
 pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let Replayed { place, is_incomplete } =
+        replay(&args.store.open(invocation)?, std::slice::from_ref(&args.stream), invocation)?;
     let entry = place.stream(Some(&args.stream))?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
@@ -147,14 +149,20 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
     if config.is_none() {
         unknown.insert(0, "the configuration of the stream".to_owned());
     }
+    if is_incomplete {
+        unknown.push("what only the Raft log has".to_owned());
+    }
     let written = write(&args.target, config, Some(picture.totals), &consumers, &source)?;
     invocation.output.show(&written)?;
     if unknown.is_empty() {
         return Ok(());
     }
     let text = format!("not in the backup, because it cannot be read: {}", unknown.join(", "));
-    Err(CommandError::message(CommandErrorKind::Findings, text)
-        .hint("'nats-rs store verify' shows the damage; repair it with 'nats-rs store meta fix', then back up again"))
+    Err(CommandError::message(CommandErrorKind::Findings, text).hint(if is_incomplete {
+        "'nats-rs store verify' shows the damage; back up the replica of another server"
+    } else {
+        "'nats-rs store verify' shows the damage; repair it with 'nats-rs store meta fix', then back up again"
+    }))
 }
 
 /// Counts first, since the state comes first, then writes.

@@ -8,7 +8,8 @@ use cmd_base::output::{Block, Table};
 use serde::Serialize;
 use serde_json::Value;
 
-use super::groups;
+use super::Groups;
+use super::state::{Log, condition};
 use crate::store::{KeyArgs, StoreArgs, inspect_error};
 
 /// Arguments of the command.
@@ -31,12 +32,18 @@ struct Row {
     term: u64,
     peers: u64,
     snapshot_index: u64,
+    /// Only for groups of nats-rs, whose logs are read in any case.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    log: Option<Log>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    condition: Option<&'static str>,
 }
 
 /// Lists the groups of the store in `dir`.
 pub fn run(dir: &Path, args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut rows = Vec::new();
-    for group in groups(&StoreArgs::new(dir.to_owned(), args.account.clone(), args.keys.clone()), &[], invocation)? {
+    let groups = Groups::of(&StoreArgs::new(dir.to_owned(), args.account.clone(), args.keys.clone()), &[], invocation)?;
+    for group in &groups.readers {
         rows.push(Row {
             group: group.name().to_owned(),
             replicates: group.replicates().map(asset_text).unwrap_or_default(),
@@ -44,17 +51,39 @@ pub fn run(dir: &Path, args: &Args, invocation: &mut Invocation) -> Result<(), C
             term: group.term_vote().ok().flatten().map_or(0, |found| found.term),
             peers: group.peers().ok().flatten().map_or(0, |found| found.peers.len() as u64),
             snapshot_index: group.snapshots().map_err(inspect_error)?.last().map_or(0, |file| file.index),
+            log: None,
+            condition: None,
         });
     }
+    rows.extend(groups.open_own().map(|open| Row {
+        group: open.group.name.clone(),
+        replicates: open.group.replicates(),
+        term: open.log().map_or(0, |chosen| chosen.log.state.term),
+        peers: open.membership().members.len() as u64,
+        snapshot_index: open.snapshot().map_or(0, |snapshot| snapshot.point.index),
+        log: Some(Log::of(&open)),
+        condition: Some(condition(&open)),
+    }));
     Ok(invocation.output.show_list(&rows, |rows| {
-        if rows.is_empty() {
-            return vec![Block::sentence("The store has no Raft groups: its server is not clustered.")];
-        }
-        let mut table = Table::new().text("Group").text("Replicates").number("Term").number("Peers");
-        table = table.number("Snapshot");
+        let mut table = match (&groups.cluster, rows) {
+            (None, []) => return vec![Block::sentence("The store has no Raft groups: its server is not clustered.")],
+            (Some(_), []) => return vec![Block::sentence("The store has no Raft groups of this account.")],
+            (cluster, _) => cluster
+                .as_ref()
+                .and_then(|it| it.own_name())
+                .map_or_else(Table::new, |name| Table::titled(format!("Raft groups of {name}"))),
+        };
+        table = table.text("Group").text("Replicates").number("Term").number("Peers");
+        table = if groups.cluster.is_some() {
+            table.minor().number("Snapshot").minor().number("Last").text("State")
+        } else {
+            table.number("Snapshot")
+        };
         for row in rows {
-            let numbers = [row.term, row.peers, row.snapshot_index].map(|number| number.to_string());
-            table.push([row.group.clone(), row.replicates.clone()].into_iter().chain(numbers));
+            let numbers =
+                [row.term, row.peers, row.snapshot_index].into_iter().chain(row.log.as_ref().map(|log| log.last_index));
+            let cells = [row.group.clone(), row.replicates.clone()].into_iter().chain(numbers.map(|it| it.to_string()));
+            table.push(cells.chain(row.condition.map(str::to_owned)));
         }
         vec![Block::Table(table)]
     })?)

@@ -5,11 +5,15 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::quantity;
+use jetstream_meta::ClusterMetadata;
+use jetstream_replica::FoundSnapshot;
 use serde::Serialize;
-use serde_json::Value;
-use store_inspect::raft::{PeerState, state_json};
+use serde_json::{Value, json};
+use store_inspect::finding::Severity;
+use store_inspect::raft::{PeerState, SnapshotFile, state_json};
 
-use super::group;
+use super::Groups;
+use crate::cluster::OpenGroup;
 use crate::store::{StoreArgs, inspect_error};
 
 /// Snapshot subcommands.
@@ -27,7 +31,7 @@ pub enum Command {
 pub struct Args {
     #[command(flatten)]
     store: StoreArgs,
-    /// Group
+    /// Group or stream
     group: String,
 }
 
@@ -36,7 +40,7 @@ pub struct Args {
 pub struct ShowArgs {
     #[command(flatten)]
     store: StoreArgs,
-    /// Group
+    /// Group or stream
     group: String,
     /// Show the snapshot with this index
     #[arg(long, value_name = "INDEX")]
@@ -56,8 +60,13 @@ struct Shown {
 pub(super) fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
     match command {
         Command::Ls(args) => {
-            let group = group(&args.store, &args.group, invocation)?;
-            let files = group.snapshots().map_err(inspect_error)?;
+            let (groups, mut files) = (Groups::one(&args.store, &args.group, invocation)?, Vec::new());
+            for group in &groups.readers {
+                files.extend(group.snapshots().map_err(inspect_error)?);
+            }
+            for open in groups.open_own() {
+                files.extend(own_file(&open)?);
+            }
             Ok(invocation.output.show_list(&files, |files| {
                 let mut table = Table::new().number("Term").number("Index").text("File").number("Size");
                 for file in files {
@@ -72,18 +81,99 @@ pub(super) fn run(command: Command, invocation: &mut Invocation) -> Result<(), C
 }
 
 fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let group = group(&args.store, &args.group, invocation)?;
-    let files = group.snapshots().map_err(inspect_error)?;
-    let wanted = files.into_iter().rfind(|file| args.index.is_none_or(|index| file.index == index));
-    let Some(file) = wanted else {
-        let message = format!("group {} has no such snapshot", args.group);
-        return Err(CommandError::message(CommandErrorKind::NotFound, message));
-    };
+    let groups = Groups::one(&args.store, &args.group, invocation)?;
+    let is_wanted = |file: &SnapshotFile| args.index.is_none_or(|index| file.index == index);
+    let missing =
+        || CommandError::message(CommandErrorKind::NotFound, format!("group {} has no such snapshot", args.group));
+    if let Some(open) = groups.open_own().next() {
+        let file = own_file(&open)?.filter(is_wanted).ok_or_else(missing)?;
+        let names = open.member_names(&open.snapshot().ok_or_else(missing)?.membership);
+        let peers = PeerState { cluster_size: names.len() as u32, peers: names, domain_extension: None };
+        let meta = open.cluster.meta_snapshot.as_ref().map(|(_, metadata)| metadata);
+        let state = open.stream_snapshot().map(stream_state).or_else(|| meta.map(meta_state)).ok_or_else(missing)?;
+        let shown = Shown { group: open.group.name.clone(), term: file.term, index: file.index, peers, state };
+        return Ok(invocation.output.show(&shown)?);
+    }
+    let group = groups.readers.first().ok_or_else(missing)?;
+    let file = group.snapshots().map_err(inspect_error)?.into_iter().rfind(is_wanted).ok_or_else(missing)?;
     let snapshot = group.snapshot(&file).map_err(inspect_error)?;
     let state = state_json(group.name(), &snapshot.state)
         .map_err(|error| CommandError::message(CommandErrorKind::Findings, format!("{}: {error}", file.name)))?;
     let (term, index) = (snapshot.term, snapshot.index);
     Ok(invocation.output.show(&Shown { group: args.group.clone(), term, index, peers: snapshot.peers, state })?)
+}
+
+/// Returns the snapshot of a group of nats-rs, which has at most one. It fails if there is one that cannot be read.
+fn own_file(open: &OpenGroup<'_>) -> Result<Option<SnapshotFile>, CommandError> {
+    let (file, mut findings) = (open.snapshot_file(), open.findings().into_iter().chain(open.cluster.findings.clone()));
+    match findings
+        .find(|found| file.is_none() && found.severity != Severity::Note && found.file == open.snapshot_path())
+    {
+        Some(found) => {
+            Err(CommandError::message(CommandErrorKind::Findings, format!("{}: {}", found.file, found.message)))
+        }
+        None => Ok(file),
+    }
+}
+
+fn stream_state(snapshot: &FoundSnapshot) -> Value {
+    let stored = snapshot.stored();
+    let consumers = snapshot.consumers().iter().map(|(_, consumer)| {
+        let state = consumer.state();
+        json!({
+            "name": consumer.name,
+            "delivered": state.delivered.stream_seq,
+            "ack_floor": state.ack_floor.stream_seq,
+            "num_ack_pending": state.pending.len(),
+        })
+    });
+    json!({
+        "messages": stored.index.msgs,
+        "bytes": stored.index.bytes,
+        "first_seq": stored.index.first_seq,
+        "last_seq": stored.index.last_seq,
+        "blocks": stored.index.blocks.len(),
+        "missing": stored.missing.len(),
+        "lost": stored.lost.len(),
+        "consumers": consumers.collect::<Vec<_>>(),
+        "config": snapshot.config,
+    })
+}
+
+/// Returns the metadata with the streams in the form of nats-server's assignments. It has no consumers.
+fn meta_state(metadata: &ClusterMetadata) -> Value {
+    let streams = metadata.streams().map(|record| {
+        let peers: Vec<String> = record.assignment.voters.iter().map(|server| metadata.name_of(*server)).collect();
+        json!({
+            "client": { "acc": &*record.account },
+            "created": record.created.to_string(),
+            "stream": &*record.config,
+            "group": { "name": &*record.group_name, "peers": peers },
+        })
+    });
+    let servers = metadata
+        .servers()
+        .map(|server| json!({ "name": server.info.name, "cluster": server.info.cluster, "voter": server.is_voter }));
+    json!({
+        "cluster_id": metadata.cluster_id().map(|id| id.to_string()),
+        "level": metadata.level().0,
+        "servers": servers.collect::<Vec<_>>(),
+        "streams": streams.collect::<Vec<_>>(),
+    })
+}
+
+/// Shows the state of a stream of nats-rs.
+fn stream_view(fields: Fields, state: &Value, consumers: &[Value]) -> Vec<Block> {
+    let rows = [("Messages", "messages"), ("Bytes", "bytes"), ("First", "first_seq"), ("Last", "last_seq")];
+    let rows = rows.into_iter().chain([("Blocks", "blocks"), ("To repair", "missing"), ("Lost", "lost")]);
+    let mut blocks = vec![Block::Fields(rows.fold(fields, |fields, (name, key)| fields.row(name, &state[key])))];
+    let mut table = Table::new().text("Consumer").number("Delivered").number("Acknowledged").number("Pending");
+    for consumer in consumers {
+        let numbers = ["delivered", "ack_floor", "num_ack_pending"].map(|key| consumer[key].to_string());
+        table.push([consumer["name"].as_str().unwrap_or_default().to_owned()].into_iter().chain(numbers));
+    }
+    blocks.extend((!consumers.is_empty()).then_some(Block::Table(table)));
+    blocks
 }
 
 impl View for Shown {
@@ -92,6 +182,9 @@ impl View for Shown {
             .row("Term", self.term)
             .row("Index", self.index)
             .row("Peers", self.peers.peers.join(", "));
+        if let Some(consumers) = self.state["consumers"].as_array() {
+            return stream_view(fields, &self.state, consumers);
+        }
         let Some(streams) = self.state.get("streams").and_then(Value::as_array) else {
             let text = serde_json::to_string_pretty(&self.state).unwrap_or_default();
             return vec![Block::Fields(fields), Block::sentence(text)];

@@ -7,10 +7,12 @@ use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields};
 use serde::Serialize;
 use store_inspect::InspectError;
+use store_inspect::finding::{Finding, Severity};
 use store_inspect::raft::{GroupReader, SnapshotFile, verify_group};
 
-use super::groups;
+use super::Groups;
 use super::ls::asset_text;
+use crate::cluster::OpenGroup;
 use crate::store::{StoreArgs, inspect_error};
 
 /// Arguments of the command.
@@ -18,7 +20,7 @@ use crate::store::{StoreArgs, inspect_error};
 pub struct Args {
     #[command(flatten)]
     store: StoreArgs,
-    /// Groups to verify; default: all
+    /// Groups or streams to show; default: all
     groups: Vec<String>,
 }
 
@@ -35,24 +37,56 @@ struct State {
     log: Log,
     snapshots: Vec<SnapshotFile>,
     findings: u64,
+    /// Only for groups of nats-rs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    condition: Option<&'static str>,
 }
 
+/// The entries that a log holds.
 #[derive(Debug, Default, Serialize)]
-struct Log {
+pub(super) struct Log {
     entries: u64,
     first_index: u64,
-    last_index: u64,
+    pub(super) last_index: u64,
     last_term: u64,
     /// The highest commit index that a leader told.
     known_commit: u64,
 }
 
+impl Log {
+    /// Describes a log of nats-rs. One without entries ends where it was compacted.
+    pub(super) fn of(open: &OpenGroup<'_>) -> Self {
+        let Some(log) = open.log().map(|chosen| &chosen.log) else { return Self::default() };
+        let (start, last) = (log.state.start.index, log.state.last);
+        Self {
+            entries: last - start,
+            first_index: if last > start { start + 1 } else { 0 },
+            last_index: last,
+            last_term: log.end().term,
+            known_commit: log.state.commit,
+        }
+    }
+}
+
+/// Says in a word whether a start continues with the log of a group.
+pub(super) fn condition(open: &OpenGroup<'_>) -> &'static str {
+    match open.log() {
+        _ if open.findings().iter().any(|found| found.severity == Severity::Error) => "damaged",
+        None => "no log",
+        Some(_) if open.is_trusted() => "trusted",
+        Some(_) if !open.group.is_meta() && !open.group.has_files() => "unmatched",
+        Some(_) => "untrusted",
+    }
+}
+
 /// Shows groups.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut states = Vec::new();
-    for group in groups(&args.store, &args.groups, invocation)? {
-        states.push(state(&group)?);
+    let groups = Groups::of(&args.store, &args.groups, invocation)?;
+    for group in &groups.readers {
+        states.push(state(group)?);
     }
+    states.extend(groups.open_own().map(own_state));
     Ok(invocation.output.show_list(&states, |states| states.iter().map(view).collect())?)
 }
 
@@ -82,7 +116,32 @@ fn state(group: &GroupReader) -> Result<State, CommandError> {
         log,
         snapshots: group.snapshots().map_err(inspect_error)?,
         findings,
+        condition: None,
     })
+}
+
+fn own_state(open: OpenGroup<'_>) -> State {
+    let (log, membership) = (open.log().map(|chosen| chosen.log.state), open.membership());
+    let voted =
+        |peer| membership.member(peer).map_or_else(|| format!("peer {peer}"), |it| open.cluster.server_name(it.server));
+    let is_fault = |found: &&Finding| found.severity != Severity::Note;
+    let state = State {
+        group: open.group.name.clone(),
+        replicates: open.group.replicates(),
+        term: log.map_or(0, |log| log.term),
+        vote: log.and_then(|log| log.vote).map(voted),
+        cluster_size: membership.members.len() as u32,
+        peers: open.member_names(&membership),
+        commit: None,
+        log: Log::of(&open),
+        snapshots: Vec::from_iter(open.snapshot_file()),
+        findings: open.findings().iter().chain(&open.cluster.findings).filter(is_fault).count() as u64,
+        condition: Some(condition(&open)),
+    };
+    match open.replay() {
+        Ok(_) => state,
+        Err(_) => State { findings: state.findings + 1, condition: Some("damaged"), ..state },
+    }
 }
 
 fn view(state: &State) -> Block {
@@ -105,7 +164,8 @@ fn view(state: &State) -> Block {
         .row("Log", entries)
         .row("Known commit", log.known_commit)
         .row_if("Stored commit", commit)
-        .row("Snapshot", snapshot);
+        .row("Snapshot", snapshot)
+        .row_if("State", state.condition.unwrap_or_default());
     let verdict = if state.findings == 0 { "sound".to_owned() } else { "damaged: see 'raft verify'".to_owned() };
     Block::Fields(fields.row("Verdict", verdict))
 }

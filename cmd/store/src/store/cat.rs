@@ -178,7 +178,7 @@ impl From<ReadError> for CommandError {
 
 /// Prints messages.
 pub(super) fn cat(args: &CatArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
@@ -234,7 +234,7 @@ fn create(path: &Path) -> Result<File, CommandError> {
 
 /// Writes messages to a file.
 pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;

@@ -1,16 +1,16 @@
 //! `nats-rs store consumer ls|show|set|reset`.
 
 use clap::Subcommand;
-use cmd_base::error::CommandError;
+use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::quantity;
 use serde::Serialize;
 use serde_json::Value;
 use store_format::consumer::{ConsumerState, SequencePair};
-use store_inspect::InspectError;
 use store_inspect::change::plan_consumer;
 use store_inspect::consumer::{ConsumerReader, StateFile};
+use store_inspect::{InspectError, is_replicated};
 
 use super::changing::{ChangeArgs, propose};
 use super::place::{StoreArgs, inspect_error, now};
@@ -162,7 +162,7 @@ fn row(names: [&str; 3], file: &StateFile) -> Row {
 }
 
 fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.open_replayed(&args.streams, invocation)?;
     let mut rows = Vec::new();
     for entry in place.streams(&args.streams)? {
         for name in &entry.consumers {
@@ -189,7 +189,7 @@ fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
 }
 
 fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.open_replayed(std::slice::from_ref(&args.stream), invocation)?;
     let entry = place.stream(Some(&args.stream))?;
     let reader = ConsumerReader::open(&place.root, &entry, &args.consumer, &place.keys).map_err(inspect_error)?;
     let file = reader.state().map_err(inspect_error)?;
@@ -248,6 +248,13 @@ async fn change(
 ) -> Result<(), CommandError> {
     let place = store.open(invocation)?;
     let entry = place.stream(Some(stream))?;
+    if is_replicated(&place.root, &entry, &place.keys).map_err(inspect_error)? {
+        let message = format!("{stream} is a replica, whose server takes the positions of consumers from its Raft log");
+        let sequence = next.unwrap_or(1).to_string();
+        let online = ["consumer", "reset", stream, consumer, "--sequence", &sequence];
+        return Err(CommandError::message(CommandErrorKind::Refused, message)
+            .hint_command("move the consumer while the cluster runs", online));
+    }
     let plan = plan_consumer(&place.root, &entry, consumer, &place.keys, next, now()).map_err(inspect_error)?;
     propose(&plan, &place, change, None, invocation).await
 }

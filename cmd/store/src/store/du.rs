@@ -14,6 +14,7 @@ use store_inspect::stream::StreamReader;
 
 use super::list::index_text;
 use super::place::{StoreArgs, inspect_error};
+use crate::cluster::replay;
 
 /// Arguments of `du`.
 #[derive(Debug, clap::Args)]
@@ -44,7 +45,8 @@ struct Row {
 
 /// Shows what the space is used for.
 pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let stored = args.store.open(invocation)?;
+    let place = replay(&stored, &args.streams, invocation)?.place;
     let mut rows = Vec::new();
     for entry in place.streams(&args.streams)? {
         let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
@@ -59,7 +61,7 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
             live_bytes: None,
             reclaimable_bytes: None,
         };
-        for (path, len) in place.root.files_below(reader.dir()).map_err(inspect_error)? {
+        for (path, len) in stored.root.files_below(reader.dir()).map_err(inspect_error)? {
             row.disk_bytes += len;
             let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
             let is_consumer = path.strip_prefix(reader.dir()).is_ok_and(|below| below.starts_with("obs"));
@@ -81,6 +83,8 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
         }
         rows.push(row);
     }
+    let log = stored.root.files_below(&stored.root.store_dir.join(store::CLUSTER_DIRECTORIES[0]));
+    let log_bytes: u64 = log.map_err(inspect_error)?.iter().map(|(_, len)| len).sum();
     Ok(invocation.output.show_list(&rows, |rows| {
         let mut table =
             Table::new().text("Account").minor().text("Stream").number("Disk").number("Blocks").number("Index").minor();
@@ -92,7 +96,8 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
             let names = [row.account.clone(), row.stream.clone()];
             table.push(names.into_iter().chain(shares.map(quantity::bytes)).chain(known));
         }
-        vec![Block::Table(table)]
+        let log = format!("The Raft log of all streams takes another {}.", quantity::bytes(log_bytes));
+        [Block::Table(table)].into_iter().chain((log_bytes > 0).then(|| Block::sentence(log))).collect()
     })?)
 }
 

@@ -21,6 +21,7 @@ use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 
 use super::place::{Place, StoreArgs, inspect_error};
+use crate::cluster::replay;
 
 /// Arguments of `hash`.
 #[derive(Debug, clap::Args)]
@@ -46,7 +47,7 @@ struct HashRow {
 
 /// Hashes streams.
 pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.open_replayed(&args.streams, invocation)?;
     let mut rows = Vec::new();
     let progress = invocation.progress(true);
     for entry in place.streams(&args.streams)? {
@@ -113,7 +114,7 @@ pub struct DiffArgs {
 
 /// One difference.
 #[derive(Debug, Serialize)]
-struct Difference {
+pub(super) struct Difference {
     account: String,
     stream: String,
     /// `config`, `missing`, `extra`, `different`, `state`.
@@ -127,10 +128,10 @@ struct Difference {
 
 /// Compares streams; differences end with the status of findings.
 pub(super) fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.open_replayed(&args.streams, invocation)?;
     let other_dir = std::path::absolute(&args.other)?;
     let (root, scope) = StoreRoot::find(Arc::new(RealDisk), &other_dir).map_err(inspect_error)?;
-    let other = Place { root, scope, keys: place.keys.clone() };
+    let other = replay(&Place { root, scope, keys: place.keys.clone() }, &args.streams, invocation)?.place;
     let ours = by_name(place.streams(&args.streams)?);
     let theirs: BTreeMap<(String, String), StreamEntry> = match args.streams.as_slice() {
         [] => by_name(other.streams(&[])?),
@@ -150,7 +151,12 @@ pub(super) fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), C
     found.extend(
         theirs.keys().filter(|key| !ours.contains_key(*key)).map(|key| missing(key, "only the other store has it")),
     );
-    invocation.output.show_list(&found, view)?;
+    report(&found, invocation)
+}
+
+/// Prints differences; any ends with the status of findings.
+pub(super) fn report(found: &[Difference], invocation: &mut Invocation) -> Result<(), CommandError> {
+    invocation.output.show_list(found, view)?;
     if found.is_empty() {
         return Ok(());
     }
@@ -167,7 +173,8 @@ fn missing((account, stream): &(String, String), detail: &str) -> Difference {
     Difference { account, stream, what: "state", sequences: Vec::new(), detail: detail.to_owned() }
 }
 
-fn compare(
+/// Adds the differences between two streams to `found`.
+pub(super) fn compare(
     (a, entry): (&Place, &StreamEntry),
     (b, their): (&Place, &StreamEntry),
     progress: &Progress,

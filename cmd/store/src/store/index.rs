@@ -7,6 +7,7 @@ use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::quantity;
 use serde::Serialize;
 use store_inspect::change::plan_index;
+use store_inspect::is_replicated;
 use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 
@@ -84,10 +85,20 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Show(args) => show(&args, invocation),
         Command::Rebuild(args) => {
             let place = args.store.open(invocation)?;
-            let streams = place.streams(&args.streams)?;
-            for entry in &streams {
-                let reader = StreamReader::open(&place.root, entry, &place.keys).map_err(inspect_error)?;
+            let mut streams = Vec::new();
+            for entry in place.streams(&args.streams)? {
+                let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
                 reader.state_key().map_err(inspect_error)?;
+                if !is_replicated(&place.root, &entry, &place.keys).map_err(inspect_error)? {
+                    streams.push(entry);
+                    continue;
+                }
+                let reason =
+                    format!("{} is a replica, whose server uses its Raft snapshot instead of index.db", entry.name);
+                if !args.streams.is_empty() || place.scope.stream.is_some() {
+                    return Err(CommandError::message(CommandErrorKind::Refused, reason));
+                }
+                invocation.remark(&format!("warning: skipped: {reason}"));
             }
             let plan = plan_index(&place.root, &streams, now()).map_err(inspect_error)?;
             propose(&plan, &place, &args.change, None, invocation).await

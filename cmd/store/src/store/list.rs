@@ -81,7 +81,7 @@ impl From<Totals> for State {
 
 /// Lists the streams.
 pub(super) fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.open_replayed(&[], invocation)?;
     let entries = place.streams(&[])?;
     if args.names {
         let names: Vec<String> = entries.into_iter().map(|entry| entry.name).collect();
@@ -188,7 +188,7 @@ struct StreamNode {
 
 /// Shows the whole store by names.
 pub(super) fn tree(args: &TreeArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.open_replayed(&[], invocation)?;
     let mut accounts = Vec::new();
     for account in place.root.accounts().map_err(inspect_error)? {
         if place.scope.account.as_ref().is_some_and(|wanted| *wanted != account.name) {
@@ -241,7 +241,7 @@ struct Info {
 
 /// Shows one stream.
 pub(super) fn info(args: &InfoArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open(invocation)?;
+    let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;

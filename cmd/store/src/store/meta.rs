@@ -13,6 +13,7 @@ use serde_json::Value;
 use store_inspect::asset::{AssetMeta, Config, Sum};
 use store_inspect::change::{AssetRef, plan_meta};
 use store_inspect::consumer::ConsumerReader;
+use store_inspect::refuse_new_config;
 use store_inspect::stream::StreamReader;
 
 use super::changing::{ChangeArgs, propose};
@@ -154,6 +155,9 @@ async fn fix(args: &FixArgs, invocation: &mut Invocation) -> Result<(), CommandE
     let asset = AssetRef { consumer: args.consumer.clone(), ..AssetRef::stream(&entry.account, &entry.name) };
     if let Some(name) = &args.consumer {
         ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(inspect_error)?;
+    }
+    if config.is_some() {
+        refuse_new_config(&place.root, &entry, args.consumer.is_some(), &place.keys).map_err(inspect_error)?;
     }
     let plan = plan_meta(&place.root, &asset, config, &place.keys, now()).map_err(inspect_error)?;
     propose(&plan, &place, &args.change, None, invocation).await

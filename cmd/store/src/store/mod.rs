@@ -32,8 +32,8 @@ use cmd_base::invocation::Invocation;
 pub(super) use self::cat::{Message, ReadError, SelectionArgs};
 pub(super) use self::hash::runs;
 pub(super) use self::in_use::hold_dir;
-pub(super) use self::place::{KEYS, KeyArgs, StoreArgs, inspect_error, now};
-pub(super) use self::verify::{FindingsView, fail_on_findings};
+pub(super) use self::place::{KEYS, KeyArgs, Place, StoreArgs, inspect_error, now};
+pub(super) use self::verify::{FindingsView, fail_on_findings, verdict};
 
 /// Store subcommands.
 #[derive(Debug, Subcommand)]
@@ -75,7 +75,7 @@ pub enum Command {
     PrepareForGo(repair::PrepareArgs),
     /// Copy a stream's directory into the store, or convert a clustered server's store for a single server
     Adopt(adopt::Args),
-    /// Find streams that are not assigned to any server
+    /// List, compare and remove streams that the cluster does not assign
     #[command(subcommand)]
     Orphans(orphans::Command),
     /// Show disk usage

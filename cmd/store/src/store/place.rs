@@ -14,6 +14,7 @@ use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
 use store_inspect::stream::StreamReader;
 
 use super::in_use;
+use crate::cluster;
 
 pub(crate) const KEYS: &str = "Keys of encrypted stores";
 
@@ -113,6 +114,11 @@ impl StoreArgs {
             in_use::warn_of_unfinished(&place.root, invocation);
         }
         Ok(place)
+    }
+
+    /// As [`StoreArgs::open`], for reading the named streams, or all. Replicas are as a start and their Raft logs leave them.
+    pub(crate) fn open_replayed(&self, names: &[String], invocation: &Invocation) -> Result<Place, CommandError> {
+        Ok(cluster::replay(&self.open(invocation)?, names, invocation)?.place)
     }
 }
 

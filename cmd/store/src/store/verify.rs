@@ -1,5 +1,7 @@
 //! `nats-rs store verify`.
 
+use std::collections::BTreeMap;
+
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
@@ -17,6 +19,7 @@ use store_inspect::verify::{Depth, verify_stream};
 use store_inspect::{missing_consumers, missing_streams};
 
 use super::place::{Place, StoreArgs, inspect_error};
+use crate::cluster;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -96,8 +99,13 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         findings.extend(missing_streams(&place.root).map_err(inspect_error)?);
         findings.extend(missing_consumers(&place.root).map_err(inspect_error)?);
     }
-    let beyond = BeyondMessages::of(&place, &entries, &args.streams)?;
+    let mut beyond = BeyondMessages::at_depth(&place, &entries, &args.streams, depth)?;
+    // Both the stream and its group read the snapshot.
+    beyond.findings.retain(|new| !findings.iter().any(|old| (old.kind, &old.file) == (new.kind, &new.file)));
     findings.extend(beyond.findings);
+    for row in &mut streams {
+        row.messages = beyond.messages.remove(&(row.account.clone(), row.stream.clone())).or(row.messages);
+    }
     progress.clear();
     let count = |severity| findings.iter().filter(|found| found.severity == severity).count() as u64;
     let verified = Verified {
@@ -117,20 +125,32 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     };
     invocation.output.show(&verified)?;
     let plan = ["store", "repair", "plan", &verified.store];
-    fail_on_findings(&verified.findings).map_err(|error| error.hint_command("plan a repair", plan))
+    let is_raft = |found: &Finding| {
+        found.severity == Severity::Note || found.file.starts_with("nats-rs/raft") || found.file.ends_with("/mark")
+    };
+    let has_plan = !verified.findings.iter().all(is_raft);
+    fail_on_findings(&verified.findings)
+        .map_err(|error| if has_plan { error.hint_command("plan a repair", plan) } else { error })
 }
 
 /// What is verified besides the files of streams: whether a server can run them, and the consensus groups.
 pub(super) struct BeyondMessages {
     pub(super) findings: Vec<Finding>,
-    /// Consensus groups that were verified: all, unless single streams were named.
+    /// Consensus groups that were verified. Those of nats-server are left out if single streams were named.
     groups: u64,
+    /// The messages of replicas after their logs.
+    messages: BTreeMap<(String, String), u64>,
 }
 
 impl BeyondMessages {
     /// Verifies it for these streams, which `names` were given for.
     pub(super) fn of(place: &Place, entries: &[StreamEntry], names: &[String]) -> Result<Self, CommandError> {
-        let mut beyond = Self { findings: Vec::new(), groups: 0 };
+        Self::at_depth(place, entries, names, Depth::Full)
+    }
+
+    fn at_depth(place: &Place, entries: &[StreamEntry], names: &[String], depth: Depth) -> Result<Self, CommandError> {
+        let own = cluster::verify(place, names, depth);
+        let mut beyond = Self { findings: own.findings, groups: own.count, messages: own.messages };
         for entry in entries {
             beyond.findings.extend(newer_configs(place, entry)?);
         }
@@ -191,6 +211,15 @@ pub(crate) fn fail_on_findings(findings: &[Finding]) -> Result<(), CommandError>
     Err(CommandError::message(CommandErrorKind::Findings, message))
 }
 
+/// Sums findings up in a few words.
+pub(crate) fn verdict(findings: &[Finding]) -> &'static str {
+    let mut faults = findings.iter().filter(|found| found.severity != Severity::Note).peekable();
+    if faults.peek().is_none() {
+        return "no damage found";
+    }
+    if faults.all(|found| found.kind == FindingKind::MetaLevel) { "needs a later version" } else { "damaged" }
+}
+
 /// Findings as people read them.
 pub(crate) struct FindingsView<'a> {
     pub findings: &'a [Finding],
@@ -247,17 +276,17 @@ impl View for Verified {
         let mut text = FindingsView { findings: &self.findings, shows_notes: self.shows_notes }.text();
         let read: u64 = self.streams.iter().map(|row| row.bytes_read).sum();
         let records: u64 = self.streams.iter().map(|row| row.records).sum();
-        let mut faults = self.findings.iter().filter(|found| found.severity != Severity::Note);
-        let verdict = match self.sound {
-            true => "no damage found",
-            false if faults.all(|found| found.kind == FindingKind::MetaLevel) => "needs a later version",
-            false => "damaged",
+        let verdict = verdict(&self.findings);
+        let groups = if self.groups == 0 {
+            String::new()
+        } else {
+            format!("{}, ", quantity::counted(self.groups, "Raft group"))
         };
         // Where a block was cut and nothing tells what was in it.
         let is_guess = |found: &Finding| found.severity != Severity::Note && found.lost > 1 && !found.is_exact;
         let bound = if self.findings.iter().any(is_guess) { "up to " } else { "" };
         text.push_str(&format!(
-            "{verdict}: {}, {} ({}) checked; {}, {}, {}; {bound}{} lost\n",
+            "{verdict}: {}, {groups}{} ({}) checked; {}, {}, {}; {bound}{} lost\n",
             quantity::counted(self.streams.len() as u64, "stream"),
             quantity::counted(records, "record"),
             quantity::bytes(read),

@@ -315,6 +315,18 @@ impl FoundSnapshot {
         self.group.raft_snapshot(self.entry)
     }
 
+    /// What the snapshot says about the messages.
+    #[must_use]
+    pub fn stored(&self) -> &StoreSnapshot {
+        &self.snapshot
+    }
+
+    /// The consumers with their slots, oldest first.
+    #[must_use]
+    pub fn consumers(&self) -> &[(u64, AppliedConsumer)] {
+        &self.rest.consumers
+    }
+
     /// Opens the replica in the state of the snapshot, and cuts off what its blocks hold after that. So the caller must have checked that
     /// the log continues from [`FoundSnapshot::entry`] without a gap. `local` has this server's settings for the store.
     ///

@@ -33,6 +33,7 @@ mod leading;
 mod maintenance;
 mod output;
 mod snapshots;
+mod stored;
 mod transfers;
 
 use std::collections::VecDeque;
@@ -59,6 +60,7 @@ use output::Done;
 use snapshots::Snapshots;
 
 pub use output::{Maintenance, ReplicaOutput, ReplicaRole, ReplicaStatus, Work, WorkDone};
+pub use stored::StoredReplica;
 
 /// The settings that all replicas of a server share.
 #[derive(Clone, Debug)]

@@ -164,6 +164,7 @@ impl Changer {
                 keys::decrypt(&self.root, &entry, &reader, self.now, journal)
             }
             Action::MoveDir { from, to } => journal.move_path(&self.root.absolute(from)?, &self.root.absolute(to)?),
+            Action::RemoveDir { dir } => journal.remove_dir(&self.root.absolute(dir)?),
             Action::Guard { account } => crate::replica::directory(&self.root)
                 .place_guard(account)
                 .map_err(InspectError::of_store(account.clone())),

@@ -87,7 +87,7 @@ pub fn plan_compaction(
             plan.push(Action::CompactBlock { asset: asset.clone(), block: block.block }, does, "");
         }
         if !worth_it.is_empty() {
-            crate::replica::refuse_if_replica(root, entry)?;
+            crate::replica::refuse_if_replica(root, entry, keys)?;
             plan.push(Action::RebuildIndex { asset }, format!("rewrites index.db of {}", entry.name), "");
             plan.note_stream(root, &entry.account, &entry.name)?;
         }

@@ -150,6 +150,12 @@ impl Journal {
         Ok(self.root.disk.sync_dir(path.parent().unwrap_or(path))?)
     }
 
+    /// Takes a directory away. It is moved, not copied, so that this works on a full disk.
+    pub(super) fn remove_dir(&mut self, path: &Path) -> Result<()> {
+        let kept = self.dir.join((self.steps + 1).to_string());
+        self.move_path(path, &kept)
+    }
+
     /// Moves a directory or a file to a place where nothing is.
     pub(super) fn move_path(&mut self, from: &Path, to: &Path) -> Result<()> {
         if self.root.disk.exists(to)? {

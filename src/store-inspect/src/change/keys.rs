@@ -98,7 +98,7 @@ pub fn plan_decrypt(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing, n
         if reader.state_key()?.is_none() {
             continue;
         }
-        crate::replica::refuse_if_replica(root, entry)?;
+        crate::replica::refuse_if_replica(root, entry, keys)?;
         for number in reader.block_numbers()? {
             if reader.block_tail(number)?.is_none() {
                 return Err(InspectError::Key { file: reader.rel(&format!("msgs/{number}.key")) });

@@ -36,6 +36,6 @@ pub use join::{orphan_reason, plan_join_cluster};
 pub use journal::{UndoEntry, cut_short, discard, undo, undo_entries, undo_loss};
 pub use keys::{plan_decrypt, plan_rotate};
 pub use metadata::plan_meta;
-pub use orphans::plan_set_aside;
+pub use orphans::{plan_removal, plan_set_aside};
 pub use plan::{Action, AssetRef, Fingerprint, Plan, PlannedAction, Unsolved};
 pub use repair::{Extent, plan_consumer, plan_index, plan_repair};

@@ -1,4 +1,6 @@
-//! Streams set aside instead of deleted.
+//! Streams that no server runs: setting them aside, and removing them.
+
+use std::path::PathBuf;
 
 use clock::Timestamp;
 
@@ -19,6 +21,27 @@ pub fn plan_set_aside(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp)
         let action = Action::MoveDir { from: root.relative(&from), to: root.relative(&to) };
         plan.push(action, format!("sets stream {} of {} aside", entry.name, entry.account), "");
         plan.note_stream(root, &entry.account, &entry.name)?;
+        // A snapshot that stayed behind could be taken for that of the next stream of this name.
+        let own = root.own_dir().join(&entry.account).join("streams").join(&entry.name);
+        if root.disk.exists(&own)? {
+            let to = root.own_dir().join("set-aside").join(stamp(now)).join(root.relative(&own));
+            let action = Action::MoveDir { from: root.relative(&own), to: root.relative(&to) };
+            plan.push(action, format!("sets the files of nats-rs for {} aside", entry.name), "");
+        }
+    }
+    Ok(plan)
+}
+
+/// Plans to remove directories. Each comes with what is lost by that.
+///
+/// # Errors
+/// The disk fails.
+pub fn plan_removal(root: &StoreRoot, dirs: &[(PathBuf, String)], now: Timestamp) -> Result<Plan> {
+    let mut plan = Plan::new("orphans-rm", root, now);
+    for (path, loses) in dirs {
+        let dir = root.relative(path);
+        plan.push(Action::RemoveDir { dir: dir.clone() }, format!("removes {dir}"), loses);
+        plan.note_dir(root, path)?;
     }
     Ok(plan)
 }

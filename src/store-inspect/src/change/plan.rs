@@ -183,6 +183,11 @@ pub enum Action {
         /// Where it goes, relative to the store.
         to: String,
     },
+    /// Takes a directory away, with everything in it.
+    RemoveDir {
+        /// The directory, relative to the store.
+        dir: String,
+    },
     /// Places the file that keeps a clustered nats-server from starting. It is removed when its Raft groups are put back.
     Guard {
         /// The system account.
@@ -221,6 +226,7 @@ impl Action {
             | Self::WriteText { .. }
             | Self::SealKey { .. }
             | Self::MoveDir { .. }
+            | Self::RemoveDir { .. }
             | Self::Guard { .. } => None,
         }
     }

@@ -54,12 +54,12 @@ pub fn plan_repair(
         let before = plan.actions.len();
         let untold = Untold::of(root, entry, keys);
         let restored = plan_metadata(&mut plan, root, &seen.findings, keys)?;
-        let damaged: Vec<_> = seen.findings.iter().filter(|finding| finding.is_damaged_block()).collect();
-        if extent == Extent::All && !damaged.is_empty() && crate::replica::is_replica(root, entry)? {
-            damaged.into_iter().for_each(|finding| plan.leave(finding));
-        } else {
-            plan_stream(&mut plan, entry, &seen.findings, (extent, &restored), untold);
+        let mut findings = seen.findings;
+        if extent == Extent::All && crate::replica::is_replicated(root, entry, keys)? {
+            let left = findings.extract_if(.., |finding| finding.is_repaired_by_cluster());
+            left.filter(|finding| finding.severity != Severity::Note).for_each(|finding| plan.leave(&finding));
         }
+        plan_stream(&mut plan, entry, &findings, (extent, &restored), untold);
         if extent == Extent::ForGo {
             plan_logs(&mut plan, root, entry, keys)?;
         }

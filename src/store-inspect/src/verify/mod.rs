@@ -17,7 +17,7 @@ use store_format::SequenceSet;
 use subjects::SubjectCheck;
 
 use super::Result;
-use super::finding::{Finding, FindingPlace};
+use super::finding::{Finding, FindingKind, FindingPlace};
 use super::key_ring::KeyRing;
 use super::layout::{StoreRoot, StreamEntry};
 use super::picture::{Picture, Totals};
@@ -108,10 +108,16 @@ pub fn verify_stream(
         check.consumer(root, name)?;
     }
     let mut seen = check.seen;
-    if crate::replica::is_replica(root, entry)? {
-        for finding in seen.findings.iter_mut().filter(|finding| finding.is_damaged_block()) {
-            "start the server, which repairs this replica from the others; if they are lost, run 'store adopt' first"
-                .clone_into(&mut finding.next);
+    if crate::replica::is_replicated(root, entry, keys)? {
+        // Its server reads the snapshot instead.
+        seen.findings.retain(|finding| finding.kind != FindingKind::IndexMissing);
+        for finding in seen.findings.iter_mut().filter(|finding| finding.is_repaired_by_cluster()) {
+            let next = if finding.is_damaged_block() {
+                "start the server, which repairs this replica from the others; if they are lost, run 'store adopt' first"
+            } else {
+                "start the server, which writes it again from the Raft snapshot and log"
+            };
+            next.clone_into(&mut finding.next);
         }
     }
     seen.findings.sort_by(|a, b| {

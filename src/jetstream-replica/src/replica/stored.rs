@@ -1,0 +1,86 @@
+//! [`StoredReplica`]: the files and the log of a replica whose server does not run, for the offline commands.
+
+use clock::Timestamp;
+use jetstream::{consumer_store_config, store_config};
+use jetstream_api::{StorageType, StreamConfig};
+use raft_group::{ChosenLog, Entry, LogTrust, Payload, StoredLog};
+use store::{ConsumerStore, Durability, FileConsumerStore, StoreDirectory};
+
+use super::contents::Contents;
+use crate::{Digest, EntryId, FoundFiles, FoundSnapshot, Group, LocalFault, ReplicaFiles, consumer_meta};
+
+/// A replica as a start finds it. Like a start, it writes to the files, so the caller gives it a disk that keeps them unchanged.
+#[derive(Debug)]
+pub struct StoredReplica {
+    /// The log from which it continues.
+    pub log: Option<ChosenLog>,
+    /// Why its snapshot cannot be read.
+    pub fault: Option<LocalFault>,
+    files: ReplicaFiles,
+    config: StreamConfig,
+    contents: Contents,
+}
+
+impl StoredReplica {
+    /// Looks at the files of a stream, and chooses among its logs.
+    #[must_use]
+    pub fn find(
+        directory: StoreDirectory,
+        (account, config, created): (&str, &StreamConfig, Timestamp),
+        log_trust: &LogTrust,
+        logs: Vec<StoredLog>,
+    ) -> Self {
+        let is_encrypted = directory.stream_location(account, &config.name).keys.is_some();
+        let local = store_config(config, is_encrypted, Durability::Written);
+        let files = ReplicaFiles { directory, account: account.to_owned(), created, storage: StorageType::File, local };
+        let contents = Contents::find(&files, &logs).unwrap_or(Contents::WithoutSnapshot);
+        let found = (!matches!(contents, Contents::WithSnapshot(_))).then(|| files.find());
+        let fault = if let Some(FoundFiles::Damaged(fault)) = found { Some(fault) } else { None };
+        let log = ChosenLog::choose(log_trust, contents.store(), logs);
+        Self { log, fault, files, config: config.clone(), contents }
+    }
+
+    /// Returns its snapshot, if it has one that a start uses.
+    #[must_use]
+    pub fn snapshot(&self) -> Option<&FoundSnapshot> {
+        if let Contents::WithSnapshot(found) = &self.contents { Some(found) } else { None }
+    }
+
+    /// Applies the log, and leaves the files as a clean stop does. Returns the digest and the number of messages.
+    ///
+    /// Entries count even if this replica did not learn of their commit: the leader may have acknowledged them.
+    ///
+    /// # Errors
+    /// No log continues the files, they do not fit their snapshot, or an entry cannot be applied.
+    pub fn replay(mut self) -> Result<(Digest, u64), LocalFault> {
+        let no_log = || LocalFault::Stopped { reason: "no log continues its files".to_owned() };
+        let log = self.log.filter(|log| log.base.is_some()).ok_or_else(no_log)?;
+        self.contents.open_known(&self.files, &self.config)?;
+        let mut applied = self.contents.take().ok_or_else(no_log)?;
+        for Entry { point, payload } in log.into_unapplied() {
+            let bytes: &[u8] = if let Payload::Data(data) = &payload { data } else { &[] };
+            applied.apply(EntryId { index: point.index, term: point.term }, bytes)?;
+        }
+        let state = (applied.digest(), applied.store().state().msgs);
+        let in_memory: Vec<_> = applied
+            .consumers()
+            .filter_map(|(_, it)| {
+                Some((it.config().ok().filter(|config| config.mem_storage && !config.direct)?, it.clone()))
+            })
+            .collect();
+        self.files.stop(applied, &Group::default())?;
+        // A stop writes no files for these, but a start has them from the snapshot and the log.
+        for (config, consumer) in in_memory {
+            let location =
+                self.files.directory.consumer_location(&self.files.account, self.files.name(), &consumer.name);
+            let (rules, meta) =
+                (consumer_store_config(&config, Durability::Written), consumer_meta(&config, consumer.created));
+            let mut store = FileConsumerStore::create(location, rules, &meta)?;
+            if consumer.has_state() {
+                store.force_update(consumer.state().clone())?;
+            }
+            store.stop()?;
+        }
+        Ok(state)
+    }
+}
