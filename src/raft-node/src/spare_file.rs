@@ -7,7 +7,6 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use raft_group::DiskSpace;
-use rustix::fs::FallocateFlags;
 
 use crate::node::{Node, disk_space, raft_directory};
 
@@ -22,15 +21,34 @@ impl Node {
     }
 }
 
-/// Creates the file if it is missing and the disk has room. A file system that cannot reserve space gets an empty one.
+/// Reserves the space if the disk has room, also for a file that a crash or a failure has left empty.
 pub(crate) fn keep(directory: &Path, space: DiskSpace) {
     if space.free_bytes > 2 * space.reserve_bytes() + BYTES
-        && let Ok(file) = File::create_new(path(directory))
+        && let Ok(file) = File::options().write(true).create(true).truncate(false).open(path(directory))
     {
-        let _ = rustix::fs::fallocate(&file, FallocateFlags::empty(), 0, BYTES);
+        // The server runs without it, and the next start tries again.
+        let _ = platform::reserve_space(&file, BYTES);
     }
 }
 
 fn path(directory: &Path) -> PathBuf {
     directory.join("spare")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_file_gets_its_space() {
+        let directory = std::env::temp_dir().join(format!("nats-rs-spare-{}", std::process::id()));
+        fs::create_dir_all(&directory).expect("a directory");
+        let probe = File::create(directory.join("probe")).expect("a file");
+        let expected = platform::reserve_space(&probe, 1).map_or(0, |()| BYTES);
+        File::create(path(&directory)).expect("a file");
+        keep(&directory, DiskSpace { total_bytes: 1 << 40, free_bytes: 1 << 40 });
+        let len = fs::metadata(path(&directory)).expect("it exists").len();
+        fs::remove_dir_all(&directory).expect("it can be removed");
+        assert_eq!(len, expected);
+    }
 }
