@@ -8,7 +8,7 @@ use crate::ids::LogPoint;
 pub(crate) type Decoded<T> = Result<T, WireError>;
 
 /// No real term or index reaches this, so sums of decoded ones cannot overflow.
-const COUNTER_MAX: u64 = 1 << 62;
+pub(crate) const COUNTER_MAX: u64 = 1 << 62;
 
 /// Appends numbers as LEB128 varints.
 pub(crate) fn put(out: &mut Vec<u8>, numbers: &[u64]) {

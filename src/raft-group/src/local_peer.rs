@@ -22,6 +22,7 @@
 //!
 //! A retired peer never votes or acknowledges again, but its log and store stay until the new peer has installed a
 //! snapshot. They may hold the last copy of an acknowledged entry, from which quorum recovery can bootstrap a group.
+//! Only a store with another history than a quorum's is set aside at once.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -33,7 +34,7 @@ use crate::bugs::Bug;
 use crate::chosen_log::ChosenLog;
 use crate::error::Result;
 use crate::group::{RaftGroup, Retention};
-use crate::ids::{GroupId, LogIndex, LogPoint, PeerId, ServerId};
+use crate::ids::{GroupId, LogIndex, LogPoint, PeerId, ServerId, StreamId};
 use crate::liveness::{RaftContext, ServerChange};
 use crate::log::{Entry, LogChange, LogIdentity, LogRead, LogState, Payload, RaftSnapshot, StoredLog};
 use crate::log_trust::{DataLossCause, LogTrust, TrustRecord};
@@ -153,9 +154,7 @@ impl LocalPeer {
             && !group.has_content()
             && self.must_keep_store()
         {
-            self.apply_retired();
-            self.retired = None;
-            self.outputs.push_back(Output::SetAside);
+            self.set_aside();
         }
         let current = self.group.as_mut().filter(|_| from != self.own.server);
         let peer_in = |group| current.filter(|current| current.identity().group == group);
@@ -236,6 +235,11 @@ impl LocalPeer {
         let Some(group) = &self.group else { return };
         let (peer, has_content) = (group.identity().peer, group.has_content());
         self.retire();
+        // First, because the record has no cause: after a restart, a snapshot would replace the only copy of that history.
+        if cause == DataLossCause::OtherHistory && has_content && self.has_messages() {
+            self.set_aside();
+            self.remove_old_logs();
+        }
         self.outputs.push_back(Output::Record(TrustRecord::Untrusted(peer, cause)));
         if let Some(retired) = self.retired.as_mut().filter(|_| has_content) {
             retired.summary.is_trusted = false;
@@ -397,9 +401,23 @@ impl LocalPeer {
         self.bootstrapping = Some(Box::new(snapshot));
     }
 
-    /// Whether the store may have messages that the current group has never seen.
+    /// Whether the store may have messages that the current group has never seen. One of a later group remains from a
+    /// history that the meta group has lost.
     fn must_keep_store(&self) -> bool {
-        self.retired.as_ref().is_some_and(|retired| !self.assignment.supersedes(retired.summary.group))
+        let is_unseen = |group| !self.assignment.supersedes(group) || group > self.assignment.group;
+        self.has_messages() && self.retired.as_ref().is_some_and(|retired| is_unseen(retired.summary.group))
+    }
+
+    /// Whether the store is that of a stream. The cluster metadata is never set aside.
+    fn has_messages(&self) -> bool {
+        self.assignment.stream != StreamId::META
+    }
+
+    /// Completes the retired store from its log, and continues with an empty one.
+    fn set_aside(&mut self) {
+        self.apply_retired();
+        self.retired = None;
+        self.outputs.push_back(Output::SetAside);
     }
 
     /// Applies the rest of the retired log, including entries that are not known to be committed.

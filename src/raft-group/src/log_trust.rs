@@ -50,6 +50,8 @@ pub enum DataLossCause {
     ImpossibleMembership,
     /// The caller found that the replica's state differs from that of the others.
     StateDiffers,
+    /// A quorum has committed other entries than this replica, as after most servers were restored from old images.
+    OtherHistory,
 }
 
 impl fmt::Display for DataLossCause {
@@ -65,6 +67,7 @@ impl fmt::Display for DataLossCause {
             Self::NewServer => "the server has no record of an earlier run",
             Self::ImpossibleMembership => "the Raft log holds an impossible membership change",
             Self::StateDiffers => "the replica differs from the others",
+            Self::OtherHistory => "the other servers have committed another history",
         })
     }
 }

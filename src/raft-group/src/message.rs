@@ -172,7 +172,8 @@ pub enum Body {
     },
     /// A heartbeat from the leader.
     Heartbeat {
-        /// The commit index, as far as the follower has acknowledged entries.
+        /// The commit index, as far as the follower has acknowledged entries. The highest possible index means that the
+        /// follower has another history.
         commit: LogIndex,
         /// The read that the response confirms, or 0.
         read: u64,

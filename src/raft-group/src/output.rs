@@ -51,7 +51,7 @@ pub enum Output {
     Record(TrustRecord),
     /// Delete the store and its snapshot, durably: the meta log has placed the stream elsewhere.
     Delete,
-    /// Move the store and its snapshot out of the way, durably, and continue with an empty one. They may have entries that a
-    /// rescue of the meta group has lost.
+    /// Move the store and its snapshot out of the way, durably, and continue with an empty one. They may have entries that
+    /// the group lacks, after a rescue of the meta group or a restore from old images. Abandon any snapshot in the making.
     SetAside,
 }

@@ -58,14 +58,17 @@ impl StreamReplica {
     /// Moves the files out of the way of a group that has never seen them, and continues empty.
     pub(super) fn set_aside(&mut self) -> Result<(), LocalFault> {
         *self.sync = StoreSync::default();
-        if let Some(applied) = self.contents.take() {
-            self.files.stop(applied, &self.snapshots.latest().map(Group::of).unwrap_or_default())?;
+        match self.contents.take() {
+            // No second snapshot can start while one is being written. The blocks have all messages without it.
+            Some(mut applied) if self.snapshots.is_writing() => applied.store_mut().flush()?,
+            Some(applied) => self.files.stop(applied, &self.snapshots.latest().map(Group::of).unwrap_or_default())?,
+            None => {}
         }
         self.snapshots.reset(None);
         if !self.is_in_memory() {
             let place = self.files.directory.set_aside(&self.files.account, self.files.name())?;
             tracing::warn!(
-                "The files of '{}' may have messages that a rescue of the meta group has lost; they were moved to {}",
+                "The files of '{}' may have messages that the stream has lost in a rescue or a restore; they were moved to {}",
                 self.label(),
                 place.display()
             );

@@ -61,6 +61,10 @@ impl Snapshots {
         self.latest.as_deref()
     }
 
+    pub(super) fn is_writing(&self) -> bool {
+        self.making.is_some()
+    }
+
     /// Asks for a snapshot as soon as one can be made.
     pub(super) fn want(&mut self, retention: Retention) {
         if self.wanted != Some(Retention::Nothing) {

@@ -2,7 +2,7 @@
 
 use clock::Moment;
 use jetstream::StreamContext;
-use raft_group::{DataLossCause, HostEffect, Liveness, LocalPeer, RaftSnapshot, Retention};
+use raft_group::{HostEffect, Liveness, LocalPeer, RaftSnapshot, Retention};
 
 use super::contents::{Contents, is_damage};
 use super::output::{Job, Work};
@@ -36,7 +36,7 @@ impl StreamReplica {
             turn,
             outputs: &mut outputs,
         });
-        let (has_happened, mut has_diverged) = (!outputs.is_empty(), false);
+        let (has_happened, mut divergence) = (!outputs.is_empty(), None);
         for output in outputs {
             match output {
                 SyncOutput::Control(to, lane, bytes) => {
@@ -50,13 +50,13 @@ impl StreamReplica {
                 SyncOutput::SnapshotDue => self.snapshots.want_again(),
                 SyncOutput::MaintenanceDue => self.maintenance.ask(&mut self.outputs),
                 SyncOutput::SlowingFor(server) => self.outputs.push_back(ReplicaOutput::SlowingFor(server)),
-                SyncOutput::Diverged => has_diverged = true,
+                SyncOutput::Diverged(cause) => divergence = Some(cause),
                 // Reads have failed meanwhile, and a new leader reopens the consumers. Without a successor it continues.
                 SyncOutput::Repaired => _ = self.step_down(servers, now, |_| true),
             }
         }
-        if let Some(local_peer) = self.local_peer.as_mut().filter(|_| has_diverged) {
-            local_peer.handle_data_loss(DataLossCause::StateDiffers);
+        if let Some((local_peer, cause)) = self.local_peer.as_mut().zip(divergence) {
+            local_peer.handle_data_loss(cause);
         }
         has_happened
     }

@@ -1,7 +1,7 @@
 //! [`Comparison`]: the digests of all replicas after the last check, and what follows if they differ.
 
 use clock::Moment;
-use raft_group::{GroupId, Lane, ServerId};
+use raft_group::{DataLossCause, GroupId, Lane, ServerId};
 
 use super::message::RepairMessage;
 use super::{Context, SyncOutput};
@@ -77,13 +77,15 @@ impl Comparison {
         let is_agreed = |digest: &Digest| {
             context.group.membership().has_quorum(|member| self.others.contains(&(member.server, *digest)))
         };
-        if self.others.iter().any(|(_, digest)| own.contradicts(digest) && is_agreed(digest)) {
+        if let Some((_, agreed)) = self.others.iter().find(|(_, digest)| own.contradicts(digest) && is_agreed(digest)) {
             tracing::error!(
                 "JetStream stream '{}' differs from its other replicas at entry {}",
                 context.label(),
                 own.index
             );
-            context.outputs.push(SyncOutput::Diverged);
+            // With other entries, it may have messages that no other replica has.
+            let cause = if own.hash == agreed.hash { DataLossCause::StateDiffers } else { DataLossCause::OtherHistory };
+            context.outputs.push(SyncOutput::Diverged(cause));
         }
     }
 

@@ -105,7 +105,7 @@ pub(crate) enum SyncOutput {
     SnapshotDue,
     MaintenanceDue,
     /// The replica's state is wrong, so it joins again.
-    Diverged,
+    Diverged(raft_group::DataLossCause),
     /// Publishers are now slowed down for the replica on this server, or no longer.
     SlowingFor(Option<ServerId>),
     /// No message is missing any more.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Rng;
-use disk::Disk;
+use disk::{CrashOutcome, Disk};
 use jetstream::{Input, InputKind};
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use jetstream_api::{ConsumerConfig, Nanos, PubAckResponse};
@@ -518,4 +518,69 @@ fn files_that_a_rescue_has_forgotten_are_set_aside_before_a_snapshot_replaces_th
     let kept = String::from_utf8_lossy(&kept);
     assert_eq!((1..=103).find(|seq| !kept.contains(&payload(*seq))), None);
     assert!(trio.servers[2].disk.exists(&block(1)).unwrap());
+}
+
+/// Restarts all servers, so that they elect a leader in a later term.
+fn elect_again(trio: &mut Trio) {
+    (0..3).for_each(|at| trio.cut_power(at));
+    (0..3).for_each(|at| trio.start(at));
+    trio.leader();
+}
+
+#[test]
+fn a_replica_with_another_history_is_set_aside_and_rebuilt() {
+    // The messages and the elections that only the second server remembers, and the messages of the others after their restore.
+    for (lost, elections, new) in [(8, 0, 3), (3, 0, 8), (1, 0, 0), (8, 1, 3), (3, 1, 8), (8, 3, 3), (2, 3, 8)] {
+        let case = format!("{lost} lost, {elections} elections, {new} new");
+        let mut trio = Trio::new(config(""));
+        trio.publish(2);
+        trio.pass(Duration::from_millis(200));
+        let images =
+            [0, 2].map(|at| (at, trio.servers[at].disk.after_crash(CrashOutcome::Kept), trio.servers[at].log.clone()));
+        (0..elections).for_each(|_| elect_again(&mut trio));
+        trio.publish(lost);
+        trio.pass(Duration::from_millis(200));
+        trio.stop(1);
+        for (at, disk, log) in images {
+            (trio.servers[at].disk, trio.servers[at].log) = (disk, log);
+            trio.start(at);
+        }
+        trio.leader();
+        trio.publish(new);
+        trio.start(1);
+        trio.wait_until(|trio| trio.counts.distrusts[1] > 0);
+        assert_eq!(trio.wait_until_equal().messages.len() as u64, 2 + new, "{case}");
+        assert_eq!(trio.counts.distrusts, [0, 1, 0], "{case}");
+
+        let block =
+            |number| Path::new("/data/nats-rs/set-aside/1").join(Trio::block(number).strip_prefix("/data").unwrap());
+        let kept: Vec<u8> = (1..9).filter_map(|it| trio.servers[1].disk.contents(&block(it))).flatten().collect();
+        let kept = String::from_utf8_lossy(&kept);
+        assert_eq!((1..=2 + lost).find(|seq| !kept.contains(&payload(*seq))), None, "{case}");
+    }
+}
+
+#[test]
+fn a_restored_quorum_keeps_a_copy_of_its_history_if_a_compacted_log_of_a_later_term_wins() {
+    let mut trio = Trio::new(config(""));
+    trio.publish(2);
+    trio.pass(Duration::from_millis(200));
+    let images =
+        [0, 2].map(|at| (at, trio.servers[at].disk.after_crash(CrashOutcome::Kept), trio.servers[at].log.clone()));
+    (0..3).for_each(|_| elect_again(&mut trio));
+    trio.publish(100);
+    trio.pass(Duration::from_millis(200));
+    trio.stop(1);
+    for (at, disk, log) in images {
+        (trio.servers[at].disk, trio.servers[at].log) = (disk, log);
+        trio.start(at);
+    }
+    trio.publish(3);
+    // The log with the latest term wins, and one member that lacks its entries proves nothing.
+    [0, 2].into_iter().for_each(|at| trio.stop(at));
+    [1, 2].into_iter().for_each(|at| trio.start(at));
+    assert_eq!(trio.leader(), 1);
+    trio.start(0);
+    assert_eq!(trio.wait_until_equal().messages.len(), 102);
+    assert!(trio.servers[0].disk.exists(Path::new("/data/nats-rs/set-aside/1/jetstream/A/streams/S")).unwrap());
 }

@@ -13,6 +13,7 @@ use raft::{Progress, ProgressState};
 use super::LastCopy;
 use super::catch_up::CatchUp;
 use super::driver::Driver;
+use super::history::Histories;
 use super::reconfigure::{last_voter, next_membership};
 use crate::assignment::{Assignment, CommittedMembership};
 use crate::bugs::Bug;
@@ -44,6 +45,7 @@ pub(super) struct RaftLeader {
     pub(super) term: Term,
     pub(super) is_serving: bool,
     pub(super) catch_up: CatchUp,
+    pub(super) histories: Histories,
     /// [`Self::first_needed`] at the last review.
     pub(super) needed: LogIndex,
     /// Peers that have asked to join, at most one for each desired server.
@@ -84,6 +86,7 @@ impl RaftLeader {
             term: driver.node.raft.term,
             is_serving: false,
             catch_up: CatchUp::default(),
+            histories: Histories::new(driver),
             needed: 0,
             joiners: Vec::new(),
             absent: Vec::new(),

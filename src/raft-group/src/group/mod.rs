@@ -3,6 +3,7 @@
 mod catch_up;
 mod driver;
 mod election;
+mod history;
 mod leader;
 mod reconfigure;
 mod throttle;
@@ -18,6 +19,7 @@ use clock::{Moment, Rng};
 
 use self::driver::{Driver, ELECTION_TICKS};
 use self::election::Election;
+use self::history::OTHER_HISTORY;
 use self::leader::{RaftLeader, wake_followers};
 use crate::assignment::Assignment;
 use crate::bugs::Bug;
@@ -462,6 +464,9 @@ impl RaftGroup {
             return;
         }
         let (from, is_current) = (message.from, message.term >= self.driver.node.raft.term);
+        if is_current && self.handle_conflict(server, &message) {
+            return;
+        }
         let is_install = matches!(message.body, Body::Install(_));
         let is_request = matches!(message.body, Body::VoteRequest { .. });
         if let (Body::Appended { index, .. }, Some(leader)) = (&message.body, &mut self.leader)
@@ -475,7 +480,9 @@ impl RaftGroup {
         {
             // A heartbeat's commit index never exceeds what this peer has acknowledged, so our log has lost entries.
             // The raft crate would panic on this message.
-            self.driver.data_loss = Some(DataLossCause::PeerRemembersMore);
+            let is_other = commit == OTHER_HISTORY;
+            self.driver.data_loss =
+                Some(if is_other { DataLossCause::OtherHistory } else { DataLossCause::PeerRemembersMore });
             return;
         }
         if let Body::Append { previous, .. } = message.body

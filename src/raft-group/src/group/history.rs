@@ -1,0 +1,142 @@
+//! Finds replicas whose committed entries differ.
+//!
+//! Raft excludes that, as long as a quorum remembers what it has acknowledged. If most servers are restored from old
+//! images, they commit other entries at indexes that a missing server has applied already. The raft crate never
+//! compares entries below the commit index, so that server would stay behind for ever, or continue on a wrong store.
+//!
+//! The leader decides, because only it knows which history a quorum has. These responses are proof of a conflict:
+//!
+//! - A member rejects an append that begins within its committed entries, or names one of them with another term.
+//! - Its first response in this term has a commit index beyond the first entry of the term, which is all that the leader
+//!   has sent it. The restored servers have forgotten their votes too, so both histories may use the same term.
+//!
+//! A leader that has committed an entry of its term has a quorum, and notifies the member. A leader that a quorum
+//! contradicts is wrong itself. Until one of these holds, the member counts for nothing and keeps its files.
+//!
+//! A leader that has compacted its log cannot compare it. But if a quorum lacks entries that were committed before its
+//! election, those members were restored, and may have continued without it. They are notified too, so that they set
+//! their stores aside before its snapshot replaces them.
+
+use super::RaftGroup;
+use super::driver::Driver;
+use crate::codec::COUNTER_MAX;
+use crate::ids::{LogIndex, LogPoint, PeerId, ServerId, StreamId};
+use crate::log_trust::DataLossCause;
+use crate::membership::Member;
+use crate::message::{Body, Message, RaftMessage};
+use crate::output::Output;
+
+/// The commit index of the heartbeat that notifies a member. No log reaches it, so a build that does not know this
+/// meaning also distrusts its log.
+pub(super) const OTHER_HISTORY: LogIndex = COUNTER_MAX - 1;
+const NOTICE: Body = Body::Heartbeat { commit: OTHER_HISTORY, read: 0 };
+
+/// What a leader knows of the histories of its members.
+pub(super) struct Histories {
+    /// The first entry of its term.
+    first: LogIndex,
+    /// The members at the election that have not responded since.
+    unheard: Vec<PeerId>,
+    /// The members that have another history.
+    conflicting: Vec<PeerId>,
+    /// The last compacted entry at the election, and the members that have turned out to lack it.
+    start: LogIndex,
+    lacking: Vec<PeerId>,
+}
+
+impl Histories {
+    pub(super) fn new(driver: &Driver) -> Self {
+        let others = driver.membership.members.iter().map(|member| member.peer).filter(|peer| *peer != driver.peer());
+        let (first, start) = (driver.last(), driver.node.store().start().index);
+        Self { first, unheard: others.collect(), conflicting: Vec::new(), start, lacking: Vec::new() }
+    }
+
+    /// Takes a rejection in the leader's term. Returns the members to notify if it shows that a quorum has forgotten entries.
+    fn find_restored(&mut self, driver: &Driver, from: PeerId, hint: LogPoint) -> Vec<Member> {
+        let membership = &driver.membership;
+        // Members that were added in this term lack entries for good reasons. The meta group could not replace a quorum.
+        if hint.index >= self.start
+            || membership.index >= self.first
+            || membership.member(from).is_none()
+            || self.lacking.contains(&from)
+            || driver.identity().stream == StreamId::META
+        {
+            return Vec::new();
+        }
+        self.lacking.push(from);
+        let lacks = |member: &Member| self.lacking.contains(&member.peer);
+        let is_unchanged =
+            |it: &Member| driver.node.raft.prs().get(it.peer.0).is_some_and(|it| it.matched < self.start);
+        let is_proof = membership.has_quorum(lacks);
+        membership.members.iter().copied().filter(|it| is_proof && lacks(it) && is_unchanged(it)).collect()
+    }
+
+    /// Takes a message of the leader's term. Returns whether it is a response of a member with another history.
+    fn is_conflicting(&mut self, driver: &Driver, from: PeerId, body: &Body) -> bool {
+        let (commit, is_rejected) = match *body {
+            Body::Appended { commit, .. } | Body::HeartbeatResponse { commit, .. } => (commit, false),
+            Body::Rejected { index, hint, commit, .. } => {
+                (commit, commit > 0 && (index <= commit || hint.index <= commit && contradicts(driver, hint)))
+            }
+            Body::Append { .. }
+            | Body::Heartbeat { .. }
+            | Body::VoteRequest { .. }
+            | Body::Vote { .. }
+            | Body::Install(_)
+            | Body::TimeoutNow => return false,
+        };
+        if self.conflicting.contains(&from) {
+            return true;
+        }
+        let is_first = self.unheard.extract_if(.., |peer| *peer == from).count() > 0;
+        let is_proof = (is_rejected || is_first && commit > self.first) && driver.membership.member(from).is_some();
+        if is_proof {
+            self.conflicting.retain(|peer| driver.membership.member(*peer).is_some());
+            self.conflicting.push(from);
+        }
+        is_proof
+    }
+}
+
+impl RaftGroup {
+    /// Handles a message of the current or a later term if it shows a conflict. Returns whether it does; the raft crate must
+    /// not see it then.
+    pub(super) fn handle_conflict(&mut self, server: ServerId, message: &RaftMessage) -> bool {
+        let driver = &mut self.driver;
+        let body = if let Body::Append { previous, entries, .. } = &message.body {
+            // The raft crate would acknowledge such entries unseen.
+            let commit = driver.committed();
+            let points = [*previous].into_iter().chain(entries.iter().map(|entry| entry.point));
+            if !points.take_while(|point| point.index <= commit).any(|point| contradicts(driver, point)) {
+                return false;
+            }
+            Body::Rejected { index: previous.index, hint: LogPoint::default(), commit, needs_snapshot: false }
+        } else {
+            let Some(leader) = self.leader.as_mut().filter(|leader| leader.term == message.term) else { return false };
+            if !leader.histories.is_conflicting(driver, message.from, &message.body) {
+                let Body::Rejected { hint, needs_snapshot: false, .. } = message.body else { return false };
+                let restored = leader.histories.find_restored(driver, message.from, hint);
+                for member in &restored {
+                    let notice = RaftMessage { from: message.to, to: member.peer, body: NOTICE, ..*message };
+                    driver.outputs.push_back(Output::Send(member.server, Message::Raft(notice)));
+                }
+                return !restored.is_empty();
+            }
+            if driver.committed() < leader.histories.first {
+                if driver.membership.has_quorum(|member| leader.histories.conflicting.contains(&member.peer)) {
+                    driver.data_loss = Some(DataLossCause::OtherHistory);
+                }
+                return true;
+            }
+            NOTICE
+        };
+        let response = RaftMessage { from: message.to, to: message.from, body, ..*message };
+        driver.outputs.push_back(Output::Send(server, Message::Raft(response)));
+        true
+    }
+}
+
+/// Whether the log has an entry of another term at that index. Term 0 stands for an entry that the sender no longer has.
+fn contradicts(driver: &Driver, point: LogPoint) -> bool {
+    point.term > 0 && driver.node.raft.raft_log.term(point.index).is_ok_and(|term| term > 0 && term != point.term)
+}
