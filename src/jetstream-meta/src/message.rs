@@ -23,18 +23,18 @@ pub(crate) enum MetaMessage {
         hello: Arc<Hello>,
         is_request: bool,
     },
-    /// The sender is about to bootstrap the cluster, and asks all others once more.
+    /// The sender is about to bootstrap the cluster, or to rescue it without an operator, and asks all others once more.
     MayBootstrap {
         round: u64,
     },
-    /// The sender has no cluster, and lets no other server bootstrap one for a while.
+    /// The sender sees the same need, and lets no other server do that for a while.
     Agreed {
         round: u64,
     },
     /// The receiver has the most up-to-date metadata of this cluster, and an operator wants it to bootstrap a new meta
     /// group.
     Rescue(ClusterId),
-    /// The meta leader does not admit the receiver.
+    /// The meta leader does not admit the receiver. To a server of another cluster: a member has the receiver's name.
     Refused(String),
     /// The receiver was removed from this cluster.
     Removed(ClusterId),

@@ -35,7 +35,16 @@ pub enum MetaOutput {
     /// Run this on any thread, and pass the result to [`Meta::handle_snapshot_written`](crate::Meta::handle_snapshot_written).
     WriteSnapshot(SnapshotJob),
     /// This server was removed from the cluster. Switch JetStream off and keep the files.
-    Removed,
+    Removed {
+        /// Whether the removal came before this incarnation. The server then sets all its files aside, and starts as a
+        /// new one.
+        joins_again: bool,
+    },
+    /// Most voters have lost their stores, and the meta group continues with this server's metadata. Report it.
+    Rescued {
+        /// The voters that a decision needs.
+        quorum: u64,
+    },
 }
 
 /// The meta group as one server sees it.

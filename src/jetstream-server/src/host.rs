@@ -92,6 +92,9 @@ pub enum JetStreamError {
         /// The folder.
         dir: String,
     },
+    /// The files of a server that was removed from its cluster cannot be moved.
+    #[error("cannot set aside the files from before this server's removal: {0}")]
+    SetAside(#[source] store::Error),
     /// The server cannot take part in a cluster.
     #[error("{0}")]
     Node(#[from] NodeError),
@@ -181,6 +184,10 @@ impl JetStream {
         let directory = StoreDirectory::with_journal(&journal, &settings.store_dir, settings.keys.clone());
         Node::make_room_for_start(&settings.store_dir);
         let hold = take_hold(&settings, Node::is_wanted(options))?;
+        if let Some(place) = directory.finish_fresh_start().map_err(JetStreamError::SetAside)? {
+            let place = place.display();
+            tracing::warn!("JetStream starts as a new server; the files from before its removal were moved to {place}");
+        }
         let (store, level) = ((&*settings.store_dir, settings.keys.as_ref()), crate::settings::supported_level());
         let node = Node::is_wanted(options).then(|| Node::open(options, store, level, published, clock));
         let node = node.transpose()?;

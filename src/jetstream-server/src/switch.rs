@@ -16,6 +16,10 @@ use super::{JetStream, JetStreamError};
 pub struct JetStreamSwitch {
     running: ArcSwapOption<JetStream>,
     was_removed: AtomicBool,
+    /// Cleared by the first removal: a reload is no restart, and must not bring a removed server back.
+    may_join_again: AtomicBool,
+    /// Whether JetStream has stopped in order to start as a new server.
+    is_start_due: AtomicBool,
     load_account: AccountLoader,
 }
 
@@ -29,7 +33,13 @@ impl JetStreamSwitch {
     /// Returns a switch that is off. `load_account` is called, and must not wait, when a cluster needs an account that has
     /// no JetStream on this server.
     pub fn new(load_account: impl Fn(&str) + Send + Sync + 'static) -> Self {
-        Self { running: ArcSwapOption::empty(), was_removed: false.into(), load_account: Arc::new(load_account) }
+        Self {
+            running: ArcSwapOption::empty(),
+            was_removed: false.into(),
+            may_join_again: true.into(),
+            is_start_due: false.into(),
+            load_account: Arc::new(load_account),
+        }
     }
 
     /// Starts JetStream if the options say so; reports know it from then on, while it recovers its streams.
@@ -91,6 +101,7 @@ impl JetStreamSwitch {
     /// stays off, which is logged.
     pub fn reload(&self, options: &Options, published: &Arc<Published>, clock: &Clock) {
         self.was_removed.store(false, Ordering::Relaxed);
+        self.is_start_due.store(false, Ordering::Relaxed);
         match (self.get(), options.jetstream.is_enabled) {
             (Some(jetstream), true) => jetstream.reload(options),
             (Some(_), false) => self.stop(),
@@ -102,11 +113,35 @@ impl JetStreamSwitch {
         }
     }
 
-    /// Ends JetStream if its cluster has removed this server. Its files stay.
-    pub fn stop_if_removed(&self) {
-        if self.get().is_some_and(|jetstream| jetstream.cluster().is_some_and(|cluster| cluster.is_removed())) {
-            self.was_removed.store(true, Ordering::Relaxed);
-            self.stop();
+    /// Ends JetStream if its cluster has removed this server. If that was before this process started, its files are set
+    /// aside and it starts as a new server. The caller calls this periodically.
+    pub fn follow_removal(&self, options: impl FnOnce() -> Arc<Options>, published: &Arc<Published>, clock: &Clock) {
+        self.stop_if_removed();
+        if !self.is_start_due.swap(false, Ordering::Relaxed) {
+            return;
+        }
+        match self.start(&options(), published, clock) {
+            Ok(()) => self.was_removed.store(false, Ordering::Relaxed),
+            // A report may still use the JetStream that has stopped, which holds the lock of the store.
+            Err(JetStreamError::InUse { .. }) => self.is_start_due.store(true, Ordering::Relaxed),
+            Err(error) => tracing::error!("JetStream remains disabled: {error}"),
+        }
+    }
+
+    fn stop_if_removed(&self) {
+        let Some(jetstream) = self.get() else { return };
+        let Some(removal) = jetstream.cluster().and_then(|cluster| cluster.removal()) else { return };
+        let joins_again = self.may_join_again.swap(false, Ordering::Relaxed) && removal.joins_again;
+        if !joins_again {
+            tracing::error!("JetStream being DISABLED, our server was removed from the cluster");
+        }
+        self.was_removed.store(true, Ordering::Relaxed);
+        self.stop();
+        if joins_again {
+            match jetstream.context().directory.request_fresh_start() {
+                Ok(()) => self.is_start_due.store(true, Ordering::Relaxed),
+                Err(error) => tracing::error!("JetStream remains disabled: {}", JetStreamError::SetAside(error)),
+            }
         }
     }
 

@@ -560,7 +560,7 @@ impl Hub {
         batch.flush();
         self.accounts.drop_unused();
         self.sweep_operator_accounts();
-        self.jetstream.stop_if_removed();
+        self.jetstream.follow_removal(|| self.jetstream_options(), &self.shared.published, &self.shared.clock);
     }
 
     /// Tells launchers who and where the server is. A file that can't be written is no reason not to serve.

@@ -162,3 +162,17 @@ fn an_empty_server_takes_the_place_of_a_dead_one() {
     assert_holds(&cluster, "S", 11);
     assert_eq!(ack_floor(&cluster, "S"), 4);
 }
+
+#[test]
+fn a_removed_server_joins_as_a_new_one_after_a_restart_and_sets_its_files_aside() {
+    let mut cluster = tagged(3).start().unwrap();
+    cluster.create_stream(&config("S", 3)).unwrap();
+    publish(&cluster, "S", 1..=5);
+    wait_readyz(&cluster, 2);
+    remove_server(&mut cluster, 2);
+    cluster.restart(2).unwrap();
+    cluster.server(2).wait_for_log("JetStream starts as a new server").unwrap();
+    wait_held(&cluster, 2, "S", 5);
+    wait_readyz(&cluster, 2);
+    assert!(store(&cluster, 2).join("nats-rs/set-aside/1/nats-rs/raft/doubt").exists());
+}

@@ -80,6 +80,24 @@ fn two_servers_that_lost_their_metadata_delete_nothing_and_continue_after_a_resc
 }
 
 #[test]
+fn two_empty_servers_continue_from_the_third_without_an_operator() {
+    let mut cluster = stopped(&[]);
+    cluster.restart(0).unwrap();
+    let mut admin = cluster.client_as(0, "sys").unwrap();
+    admin.subscribe("$JS.EVENT.ADVISORY.SERVER.META_RESCUE").unwrap();
+    for index in 1..3 {
+        fs::remove_dir_all(store(&cluster, index)).unwrap();
+        cluster.restart(index).unwrap();
+    }
+    cluster.server(0).wait_for_log("has lost the stores of most servers").unwrap();
+    admin.wait_for("the advisory", |message| message.subject.ends_with("META_RESCUE")).unwrap();
+    publish(&cluster, "R3", 11..=11);
+    (0..3).for_each(|index| wait_held(&cluster, index, "R3", 11));
+    assert_holds(&cluster, "SOLO", 9);
+    assert_eq!(ack_floor(&cluster, "R3"), 4);
+}
+
+#[test]
 fn without_any_metadata_replicas_are_orphans_until_they_are_adopted() {
     let mut cluster = stopped(&[config("OLD", 3)]);
     (0..3).for_each(|index| wipe(&cluster, index, &["raft", "meta"]));

@@ -15,7 +15,7 @@ use super::draft::Draft;
 use crate::change::Change;
 use crate::message::MetaMessage;
 use crate::planner::{Context, Planner, label};
-use crate::record::{Phase, StreamRecord};
+use crate::record::{Phase, ServerRecord, StreamRecord};
 
 const PAUSE_MIN: Duration = Duration::from_millis(500);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
@@ -59,6 +59,16 @@ impl Watch {
         self.offline = offline.map(|server| (server, self.offline.get(&server).copied().unwrap_or(now))).collect();
         let before = std::mem::take(&mut self.refused);
         let lost = self.offline_for(context.settings.tuning.lost_after, now);
+        // A seed server that has lost its disk cannot know of this cluster, and may have begun one of its own.
+        for (server, hello) in context.peers.iter() {
+            let is_its_place = |it: &ServerRecord| it.id == server || is_offline(&it.id);
+            if hello.cluster.as_ref().is_some_and(|its| its.id != cluster && its.has_metadata)
+                && draft.metadata.servers().any(|it| it.info.name == hello.info.name && is_its_place(it))
+            {
+                let reason = format!("server {} is a member of the JetStream cluster {cluster}", hello.info.name);
+                effects.push_back(Effect::Control(server, MetaMessage::Refused(reason)));
+            }
+        }
         draft.decide(context, |planner| {
             for (server, hello) in context.peers.iter().filter(|(server, _)| !is_offline(server)) {
                 if hello.cluster.as_ref().is_none_or(|its| its.id != cluster) || planner.metadata.has_removed(server) {

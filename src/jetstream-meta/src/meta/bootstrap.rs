@@ -18,9 +18,10 @@ const RESCUE_GAP: u64 = 1 << 24;
 
 /// Returns the number of a new meta group, from which streams and their groups are numbered.
 ///
-/// It is random, so that logs which remain from another cluster match no stream, and above those of `old`.
-pub(super) fn new_group(old: &ClusterMetadata, rng: &mut Rng) -> GroupId {
-    GroupId(old.last_number().saturating_add(RESCUE_GAP + rng.below(1 << 48)))
+/// It is random, so that logs which remain from another cluster match no stream, and above those of `old`. It is also
+/// above `followed`, because a local peer bootstraps no group that is older than one in which it has taken part.
+pub(super) fn new_group(old: &ClusterMetadata, followed: GroupId, rng: &mut Rng) -> GroupId {
+    GroupId(old.last_number().max(followed.0).saturating_add(RESCUE_GAP + rng.below(1 << 48)))
 }
 
 /// Returns `old`, which is empty at the first start, as the metadata of a new cluster of the live servers.

@@ -5,6 +5,9 @@
 //! whether a missing one has a cluster, and would create a second one beside it. A peer agrees to one server at a time,
 //! so two servers cannot bootstrap at once.
 //!
+//! The routes of a seed server name no other server, so an empty seed cannot tell a first start from a lost disk. It
+//! gives the others time to connect. If they come later, their leader claims it, and it leaves the cluster that it has begun.
+//!
 //! # States
 //!
 //! - **Searching** (no `head`): exchanges hellos. It becomes *joining* when a peer has metadata, and *proposing* when
@@ -12,9 +15,10 @@
 //! - **Proposing** (a `round`): sends `MayBootstrap`. When all peers have agreed within a second, it bootstraps the
 //!   meta group and is a *member*. Otherwise it starts another round, or is *searching* again.
 //! - **Joining** (a `head` without metadata): waits for the leader's snapshot, which makes it a *member*. If no peer
-//!   offers that cluster any more and this server knows no streams, it may choose another.
+//!   offers that cluster any more and this server knows no streams, it may choose another, or is *searching* again.
 //! - **Member** (`has_metadata`): it is *joining* again only if a peer's cluster is a rescue of this one, or if this
-//!   server is alone, has no streams, and meets another cluster.
+//!   server is alone and meets another cluster. With streams, that cluster must have a member of its name. A member is
+//!   *proposing* if the quorum is lost and it has the most up-to-date log; see `lost_quorum`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,7 +26,7 @@ use std::time::Duration;
 
 use clock::{Moment, Rng};
 use level::Level;
-use raft_group::ServerId;
+use raft_group::{LogPoint, ServerId};
 
 use crate::change::Head;
 use crate::message::{ClusterIdentity, Hello, MetaMessage};
@@ -35,6 +39,22 @@ const ROUND: Duration = Duration::from_secs(1);
 /// How long an operator's request to bootstrap is in force, and how long a rescue counts as the response to another
 /// request.
 const REQUEST_SPAN: Duration = Duration::from_secs(5);
+
+/// How long servers wait for others that their routes may not name. Those solicit a lost route again every second.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+/// So many servers begin a cluster without that wait. Fewer may be the seeds of a larger one.
+const SERVERS_WITHOUT_WAIT: usize = 3;
+
+/// What a server would leave behind if it chose another cluster.
+#[derive(Clone, Copy)]
+pub(super) struct Holdings {
+    /// It is the only server of its cluster.
+    pub(super) is_alone: bool,
+    /// It is alone, and neither has streams nor offers any.
+    pub(super) is_provisional: bool,
+    pub(super) has_streams: bool,
+}
 
 #[derive(Default)]
 pub(super) struct Discovery {
@@ -53,6 +73,26 @@ pub(super) struct Discovery {
     promise: Option<(ServerId, Moment)>,
     forced_until: Moment,
     rescued_until: Moment,
+    /// The leader of another cluster that has a member of this server's name.
+    claimant: Option<ServerId>,
+    started: Wait,
+    /// Runs while no server has the metadata of the cluster that this one joins.
+    abandoned: Wait,
+    quorum_lost: Wait,
+}
+
+/// Since when a condition holds without a break.
+#[derive(Default)]
+struct Wait(Option<Moment>);
+
+impl Wait {
+    fn set(&mut self, holds: bool, now: Moment) {
+        self.0 = holds.then(|| self.0.unwrap_or(now));
+    }
+
+    fn is_over(&self, now: Moment) -> bool {
+        self.0.is_some_and(|since| now >= since + PATIENCE)
+    }
 }
 
 struct Round {
@@ -118,24 +158,51 @@ impl Discovery {
         Some(ClusterIdentity { id: cluster, group, former, has_metadata: self.has_metadata, is_provisional })
     }
 
-    /// Follows the cluster of a peer if this server should, and returns whether it does so from now on.
-    pub(super) fn choose_cluster(&mut self, context: MetaContext<'_>, is_provisional: bool, has_streams: bool) -> bool {
+    /// Records that the leader of another cluster has a member of this server's name.
+    pub(super) fn handle_claim(&mut self, leader: ServerId) {
+        self.claimant = Some(leader);
+    }
+
+    /// Follows the cluster of a peer if this server should, or none. Returns whether that is a change.
+    pub(super) fn choose_cluster(&mut self, context: MetaContext<'_>, holdings: Holdings) -> bool {
+        let (Holdings { is_alone, is_provisional, has_streams }, now) = (holdings, context.now.mono);
+        self.started.set(true, now);
+        // The servers that had the metadata have lost it too. Without this, the empty ones would wait for each other.
+        let is_abandoned = self.head.is_some()
+            && !self.has_metadata
+            && !has_streams
+            && self.metadata_versions().next().is_none()
+            && self.routes.as_ref().is_some_and(|routes| routes.missing.is_empty() && !routes.linked.is_empty());
+        self.abandoned.set(is_abandoned, now);
+        if self.abandoned.is_over(now) {
+            tracing::warn!("JetStream stops waiting for its cluster, because no server has its metadata any more");
+            self.head = None;
+            return true;
+        }
+        let claimant = self.claimant.take().filter(|_| is_alone);
         let offered =
             || self.metadata_versions().filter(|(server, _)| *server != context.own()).map(|(_, cluster)| cluster);
         let current = || offered().filter(|it| offered().all(|other| !other.former.contains(&it.id)));
         let best = || current().min_by_key(|it| (it.is_provisional, it.id));
         let rescued = self.head.as_ref().and_then(|own| current().find(|it| it.former.contains(&own.cluster)));
-        let chosen = rescued.or_else(|| match &self.head {
+        let is_former = |it: &ClusterIdentity| self.head.as_ref().is_some_and(|own| own.former.contains(&it.id));
+        let claimed = self.metadata_versions().find(|(server, it)| Some(*server) == claimant && !is_former(it));
+        let chosen = rescued.or(claimed.map(|(_, cluster)| cluster)).or_else(|| match &self.head {
             None => best(),
             Some(own) if self.has_metadata => best()
                 .filter(|it| is_provisional && it.id != own.cluster && (!it.is_provisional || it.id < own.cluster))
-                .filter(|it| !own.former.contains(&it.id)),
+                .filter(|it| !is_former(it)),
             Some(own) if has_streams || offered().any(|it| it.id == own.cluster) => None,
             Some(_) => best(),
         });
         let Some(ClusterIdentity { id, group, former, .. }) = chosen.cloned() else { return false };
         if rescued.is_some() {
-            self.record_rescue(context.now.mono);
+            self.record_rescue(now);
+        } else if claimed.is_some() {
+            tracing::warn!(
+                "JetStream cluster {id} has a member of this server's name; this server leaves the cluster that it has \
+                 begun alone, and brings its streams along"
+            );
         }
         (self.head, self.has_metadata) = (Some(Head { cluster: id, group, former, level: Level::FIRST }), false);
         true
@@ -148,7 +215,19 @@ impl Discovery {
             .filter_map(|(server, hello)| Some((server, hello.cluster.as_ref().filter(|it| it.has_metadata)?)))
     }
 
-    /// Returns whether this server bootstraps the cluster now. Until then, it adds its questions to `controls`.
+    /// Returns where the logs end of the live servers that have this cluster's metadata; `None` if one knows a leader.
+    pub(super) fn log_ends(&self, context: MetaContext<'_>) -> Option<Vec<(LogPoint, ServerId)>> {
+        let cluster = self.head.as_ref().map(|head| head.cluster);
+        let copies = self.metadata_versions().filter(|(server, it)| Some(it.id) == cluster && context.is_live(*server));
+        copies.map(|(server, _)| Some((self.peers.hello(server)?.end?, server))).collect()
+    }
+
+    /// Takes whether this server's copy of the metadata calls for a rescue without an operator.
+    pub(super) fn set_quorum_lost(&mut self, is_lost: bool, now: Moment) {
+        self.quorum_lost.set(is_lost, now);
+    }
+
+    /// Returns whether this server bootstraps or rescues the cluster now. Until then, it adds its questions to `controls`.
     pub(super) fn may_bootstrap(
         &mut self,
         context: MetaContext<'_>,
@@ -224,14 +303,30 @@ impl Discovery {
     }
 
     fn accepts_bootstrap_server(&self, bootstrap_server: ServerId, context: MetaContext<'_>) -> bool {
-        let Some(routes) = self.routes.as_ref().filter(|_| !self.has_metadata) else { return false };
+        let (Some(routes), now) = (&self.routes, context.now.mono) else { return false };
+        self.first_server(routes, now).or_else(|| self.surviving_server(context)) == Some(bootstrap_server)
+            && routes.linked.iter().all(|server| self.has_heard(*server))
+            && self.promise.is_none_or(|(server, end)| server == bootstrap_server || now >= end)
+    }
+
+    /// Returns the server that begins a new cluster, if one may begin.
+    fn first_server(&self, routes: &Routes, now: Moment) -> Option<ServerId> {
         let is_forced = self.peers.iter().any(|(_, hello)| hello.is_forced);
         let is_free = |hello: &Hello| hello.cluster.as_ref().is_none_or(|cluster| is_forced && !cluster.has_metadata);
-        let lowest = self.peers.iter().min_by_key(|(server, hello)| (&hello.info.name, *server));
-        (is_forced || (routes.missing.is_empty() && self.head.is_none()))
-            && routes.linked.iter().all(|server| self.has_heard(*server))
-            && self.peers.iter().all(|(_, hello)| is_free(hello))
-            && lowest.is_some_and(|(server, _)| server == bootstrap_server)
-            && self.promise.is_none_or(|(server, end)| server == bootstrap_server || context.now.mono >= end)
+        let has_waited = self.peers.iter().count() >= SERVERS_WITHOUT_WAIT || self.started.is_over(now);
+        let may_begin = !self.has_metadata
+            && (is_forced || (routes.missing.is_empty() && self.head.is_none() && has_waited))
+            && self.peers.iter().all(|(_, hello)| is_free(hello));
+        let candidates = self.peers.iter().filter(|_| may_begin);
+        candidates.min_by_key(|(server, hello)| (&hello.info.name, *server)).map(|(server, _)| server)
+    }
+
+    /// Returns the server from whose metadata the cluster continues, if its quorum is lost. Only servers with metadata
+    /// can judge that.
+    fn surviving_server(&self, context: MetaContext<'_>) -> Option<ServerId> {
+        if self.has_metadata && !self.quorum_lost.is_over(context.now.mono) {
+            return None;
+        }
+        self.log_ends(context)?.into_iter().max().map(|(_, server)| server)
     }
 }

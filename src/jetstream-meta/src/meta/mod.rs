@@ -2,6 +2,7 @@
 
 mod bootstrap;
 mod discovery;
+mod lost_quorum;
 mod outbox;
 mod replica;
 mod requests;
@@ -15,11 +16,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Rng};
 use raft_group::{
-    HostEffect, HostInput, Lane, LocalPeer, LogPoint, LogTrust, Member, Message, Output, RaftSnapshot, Refusal, Report,
-    Retention, Role, ServerChange, ServerId, Settings, StoredLog, StreamId,
+    DataLossCause, HostEffect, HostInput, Lane, LocalPeer, LogPoint, LogTrust, Member, Message, Output, RaftSnapshot,
+    Refusal, Report, Retention, Role, ServerChange, ServerId, Settings, StoredLog, StreamId, TrustRecord,
 };
 
-use self::discovery::Discovery;
+use self::discovery::{Discovery, Holdings};
 use self::outbox::Outbox;
 use self::replica::MetaReplica;
 use self::transfers::Transfers;
@@ -58,6 +59,9 @@ pub struct Meta {
     behind: Vec<Member>,
     /// Where the log ends, while no leader is known.
     end: Option<LogPoint>,
+    /// Whether this incarnation has had the leader's metadata as a member that is not leaving. A removal that it learns of
+    /// before that came before its start.
+    has_served: bool,
     shown: Shown,
     tick_due: Moment,
     seal_due: Option<Moment>,
@@ -114,6 +118,7 @@ impl Meta {
             transfers: Transfers::default(),
             behind: Vec::new(),
             end: None,
+            has_served: false,
             shown: Shown::default(),
             tick_due: Moment::default(),
             seal_due: None,
@@ -171,7 +176,7 @@ impl Meta {
     pub fn handle_host(&mut self, turn: MetaContext<'_>, input: HostInput) {
         let Some(local_peer) = &mut self.replica.local_peer else { return };
         match input {
-            // The meta group has no quorum recovery; only an operator can replace it.
+            // No quorum recovery closes the meta group; a rescue replaces it.
             HostInput::Message(_, Message::Query { .. }) => {}
             HostInput::Message(from, message) => local_peer.handle_message(turn.raft(), from, message),
             HostInput::Control(from, bytes) => match MetaMessage::decode(&bytes) {
@@ -322,6 +327,7 @@ impl Meta {
                 }
             }
             MetaMessage::Agreed { round } => self.discovery.handle_agreed(from, round),
+            MetaMessage::Refused(_) if is_foreign => self.discovery.handle_claim(from),
             _ if is_foreign => {}
             MetaMessage::Rescue(cluster) => self.rescue(turn, cluster),
             MetaMessage::Refused(reason) if !self.replica.is_member() => {
@@ -393,7 +399,14 @@ impl Meta {
             Output::Log(change) => Some(HostEffect::Log(change)),
             Output::Read(read) => Some(HostEffect::Read(read)),
             Output::Announce(leadership) => Some(HostEffect::Announce(leadership)),
-            Output::Record(trust_record) => Some(HostEffect::Record(trust_record)),
+            Output::Record(trust_record) => {
+                if let TrustRecord::Untrusted(_, cause @ DataLossCause::OtherHistory) = trust_record {
+                    tracing::error!("JetStream cluster metadata of this server is fetched again: {cause}");
+                    // The same revision may have other contents there.
+                    self.shown.revision = None;
+                }
+                Some(HostEffect::Record(trust_record))
+            }
             Output::Report(_, report) => {
                 let log = report.log.filter(|log| log.group == self.replica.metadata.head.group);
                 self.end = Some(log.map(|log| log.end).unwrap_or_default());
@@ -464,6 +477,11 @@ impl Meta {
             return self.leave(MemberState::Removed);
         }
         self.show_metadata(raft_leader);
+        if let Some(leader) = raft_leader.filter(|_| !self.has_served && self.shown.is_current) {
+            let metadata = &self.replica.metadata;
+            self.has_served = metadata.server(turn.own()).is_some_and(|server| !server.is_leaving)
+                && metadata.revision() >= turn.observations.revision(leader);
+        }
         self.review_transfers(turn);
         self.review_leader(turn);
         self.show_leader(turn, raft_leader);
@@ -556,12 +574,9 @@ impl Meta {
     fn review_discovery(&mut self, turn: MetaContext<'_>, has_leader: bool, is_tick: bool) {
         let metadata = self.leader.as_ref().map_or(&self.replica.metadata, MetaLeader::draft);
         let has_streams = metadata.stream_count() > 0;
-        let is_provisional = self.discovery.has_metadata
-            && self.shown.is_current
-            && !has_streams
-            && metadata.servers().count() == 1
-            && !self.outbox.has_offers();
-        let is_changed = self.discovery.choose_cluster(turn, is_provisional, has_streams);
+        let is_alone = self.discovery.has_metadata && self.shown.is_current && metadata.servers().count() == 1;
+        let is_provisional = is_alone && !has_streams && !self.outbox.has_offers();
+        let is_changed = self.discovery.choose_cluster(turn, Holdings { is_alone, is_provisional, has_streams });
         if has_leader || !self.discovery.has_metadata {
             self.end = None;
         } else if let Some(local_peer) = self.replica.local_peer.as_mut().filter(|_| is_tick) {
@@ -582,9 +597,14 @@ impl Meta {
         if is_news {
             self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
         }
+        self.discovery.set_quorum_lost(self.is_quorum_lost(turn), turn.now.mono);
         if self.discovery.may_bootstrap(turn, is_tick, &mut self.rng, &mut controls) {
-            tracing::info!("JetStream cluster is bootstrapped on this server");
-            self.bootstrap(Vec::new());
+            if self.discovery.has_metadata {
+                self.continue_without_quorum(turn);
+            } else {
+                tracing::info!("JetStream cluster is bootstrapped on this server");
+                self.bootstrap(Vec::new());
+            }
         }
         if std::mem::replace(&mut self.shown.cluster, self.discovery.head.as_ref().map(|it| it.cluster))
             != self.cluster_id()
@@ -639,7 +659,7 @@ impl Meta {
             tracing::error!("{obstacle}");
             let is_removed = obstacle == MemberState::Removed;
             self.end_local_peer(obstacle);
-            self.outputs.extend(is_removed.then_some(MetaOutput::Removed));
+            self.outputs.extend(is_removed.then_some(MetaOutput::Removed { joins_again: !self.has_served }));
         }
     }
 

@@ -27,6 +27,8 @@ pub(super) struct MetaReplica {
     /// The members that this server, as the leader, has last confirmed.
     pub(super) reported: Option<CommittedMembership>,
     pub(super) own: BootstrapServer,
+    /// The highest group that this incarnation has followed, in any cluster.
+    pub(super) group_max: GroupId,
     assignment: Arc<Assignment>,
     /// The group that this incarnation has bootstrapped.
     bootstrapped: Option<GroupId>,
@@ -93,6 +95,7 @@ impl MetaReplica {
             metadata,
             reported: None,
             own,
+            group_max: GroupId::default(),
             assignment,
             bootstrapped: None,
             floor,
@@ -155,6 +158,7 @@ impl MetaReplica {
     /// Gives the local peer the assignment that follows from the metadata. No log is above the meta log to name one.
     pub(super) fn follow(&mut self, discovery: &Discovery) {
         let group = discovery.head.as_ref().map(|head| head.group).unwrap_or_default();
+        self.group_max = self.group_max.max(group);
         let servers = || self.metadata.servers().filter(|_| discovery.has_metadata);
         let voters: Vec<_> = servers().filter(|it| it.is_voter).map(|it| it.id).collect();
         // A server that leaves needs the metadata for as long as a stream may need its replica.

@@ -3,7 +3,7 @@
 use jetstream_api::plan::Plan;
 use jetstream_api::{ApiError, ErrorCode, Placement};
 use level::Level;
-use raft_group::{LogPoint, Refusal, Role, ServerId};
+use raft_group::{Refusal, Role};
 
 use super::{Meta, bootstrap};
 use crate::change::Head;
@@ -62,7 +62,7 @@ impl Meta {
 
     /// Bootstraps a meta group. Its metadata is made when the local peer asks for the first snapshot.
     pub(super) fn bootstrap(&mut self, former: Vec<ClusterId>) {
-        let group = bootstrap::new_group(&self.replica.metadata, &mut self.rng);
+        let group = bootstrap::new_group(&self.replica.metadata, self.replica.group_max, &mut self.rng);
         let head = Head { cluster: ClusterId(self.rng.next_u64()), group, former, level: Level::FIRST };
         (self.discovery.head, self.discovery.has_metadata) = (Some(head), false);
         self.replica.bootstrap(group);
@@ -133,13 +133,7 @@ impl Meta {
         }
         let refuse = |reason| ErrorCode::ClusterRescue.because(reason);
         let cluster = self.discovery.head.as_ref().map(|head| head.cluster);
-        let mut candidates: Vec<(LogPoint, ServerId)> = Vec::new();
-        for (server, _) in
-            self.discovery.metadata_versions().filter(|(server, it)| Some(it.id) == cluster && turn.is_live(*server))
-        {
-            let end = self.discovery.peers.hello(server).and_then(|hello| hello.end);
-            candidates.push((end.ok_or_else(|| refuse("the meta group has a leader"))?, server));
-        }
+        let candidates = self.discovery.log_ends(turn).ok_or_else(|| refuse("the meta group has a leader"))?;
         let (Some(cluster), Some((_, bootstrap_server))) = (cluster, candidates.iter().max().copied()) else {
             return Err(refuse("no connected server has the cluster's metadata"));
         };

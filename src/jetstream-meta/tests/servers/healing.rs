@@ -6,6 +6,7 @@ use jetstream_meta::{FileAction, Observations, Request, StoredStream};
 
 use crate::moves::named;
 use crate::network::{ACCOUNT, Network, code, config, stream_request};
+use crate::server::Files;
 use crate::streams::{tagged, with_tags};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -178,7 +179,7 @@ fn the_meta_group_is_rescued_from_its_most_recent_metadata() {
     network.start(0);
     network.replace(1);
     network.pass(SECOND * 5);
-    assert_eq!(network.try_leader(), None, "the meta group never begins again by itself");
+    assert_eq!(network.try_leader(), None, "the meta group does not begin again while servers are missing");
 
     let requests = [0, 1, 4].map(|at| network.submit_at(at, Request::RescueMeta));
     for request in requests {
@@ -190,6 +191,72 @@ fn the_meta_group_is_rescued_from_its_most_recent_metadata() {
     network.start(3);
     network.settle();
     assert_eq!((network.metadata().stream_count(), network.metadata().servers().count()), (3, 5));
+}
+
+#[test]
+fn the_meta_group_continues_from_its_best_copy_when_all_servers_are_back_and_most_are_empty() {
+    let mut network = Network::running(5, 12);
+    network.create(config("OLD", 5)).unwrap();
+    network.settle();
+    network.kill(0);
+    network.create(config("NEW", 3)).unwrap();
+    network.settle();
+    network.kill(4);
+    (1..4).for_each(|at| network.replace(at));
+    network.start(0);
+    network.pass(SECOND * 10);
+    assert_eq!(network.try_leader(), None, "the missing server has the newer copy");
+    network.start(4);
+    network.settle();
+    let best = network.process(4).id();
+    assert_eq!(network.shared.rescues, [best]);
+    assert_eq!((network.metadata().stream_count(), network.metadata().servers().count()), (2, 5));
+}
+
+#[test]
+fn the_meta_group_waits_for_a_server_that_only_the_older_copy_lists() {
+    let mut network = Network::running(6, 13);
+    let voters = network.metadata().servers().filter(|it| it.is_voter).map(|it| it.id).collect::<Vec<_>>();
+    let (mut order, ids): (Vec<_>, Vec<_>) = (0..6).map(|at| (at, network.process(at).id())).unzip();
+    order.sort_by_key(|at| !voters.contains(&ids[*at]));
+    let (stale, removed) = (order[0], order[5]);
+    network.pass(SECOND);
+    [stale, removed].into_iter().for_each(|at| network.kill(at));
+    network.pass(SECOND * 2);
+    network.request(Request::RemoveServer(named(removed))).unwrap();
+    network.until("five servers", |it| it.metadata().servers().count() == 5);
+    network.pass(SECOND);
+    order[2..5].iter().for_each(|at| network.replace(*at));
+    network.pass(SECOND * 2);
+    network.start(stale);
+    network.pass(SECOND * 10);
+    assert_eq!(network.try_leader(), None);
+    network.replace(removed);
+    network.settle();
+}
+
+#[test]
+fn metadata_of_another_history_is_replaced_after_most_servers_were_restored_from_images() {
+    let mut network = Network::running(3, 14);
+    network.pass(SECOND);
+    let images = [0, 1].map(|at| {
+        let files = &network.servers[at].files;
+        (files.disk.after_crash(disk::CrashOutcome::Kept), files.log.clone())
+    });
+    (0..3).for_each(|number| _ = network.create(config(&format!("LOST{number}"), 1)).unwrap());
+    network.pass(SECOND);
+    (0..3).for_each(|at| network.kill(at));
+    for (at, (disk, log)) in images.into_iter().enumerate() {
+        network.servers[at].files = Files { disk: disk.into(), log, ..Files::empty() };
+        network.start(at);
+    }
+    network.create(config("NEW", 1)).unwrap();
+    network.start(2);
+    network.until("its own metadata", |it| it.process(2).metadata.is_some());
+    network.servers[2].files.followed = 0;
+    network.until("the other history", |it| it.process(2).meta.metadata().find(ACCOUNT, "NEW").is_some());
+    network.settle();
+    assert_eq!(network.metadata().stream_count(), 1);
 }
 
 /// Changes `S` while the servers `stale` are down, and rescues the meta group from their metadata. Then all servers run.

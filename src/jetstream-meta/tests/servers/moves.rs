@@ -136,6 +136,7 @@ fn a_cluster_shrinks_to_one_server_and_grows_again() {
         removed = network.leader();
         assert!(network.request(Request::RemoveServer(named(removed))).unwrap().plan.risks.is_empty());
         network.until("the server to leave", |it| it.process(removed).is_removed);
+        assert!(!network.process(removed).joins_again, "it has not restarted");
         network.settle();
     }
     let last = network.leader();
@@ -147,6 +148,7 @@ fn a_cluster_shrinks_to_one_server_and_grows_again() {
     [removed, 3, 4].into_iter().for_each(|at| network.start(at));
     network.until("three replicas", |it| it.reported("R3").len() == 3);
     assert_eq!(network.status(removed).member_state, MemberState::Removed);
+    assert!(network.process(removed).joins_again);
     assert_eq!(holding(&mut network, "R3"), [last, 3, 4]);
 }
 

@@ -98,6 +98,8 @@ pub(crate) struct Shared {
     pub(crate) responses: BTreeMap<RequestId, Result<Done, ApiError>>,
     /// Streams whose store cannot be made.
     pub(crate) failing: BTreeSet<String>,
+    /// The servers that have rescued the meta group without a request.
+    pub(crate) rescues: Vec<ServerId>,
 }
 
 pub(crate) struct Process {
@@ -105,6 +107,7 @@ pub(crate) struct Process {
     pub(crate) liveness: Liveness,
     pub(crate) metadata: Option<Arc<ClusterMetadata>>,
     pub(crate) is_removed: bool,
+    pub(crate) joins_again: bool,
     pub(crate) streams: BTreeMap<StreamId, LocalPeer>,
     log_trust: LogTrust,
     serving: BTreeSet<StreamId>,
@@ -125,6 +128,7 @@ impl Process {
             liveness: Liveness::new(log_trust.server(), log_trust.incarnation(), now.mono),
             metadata: None,
             is_removed: false,
+            joins_again: false,
             streams: BTreeMap::new(),
             log_trust,
             serving: BTreeSet::new(),
@@ -213,7 +217,8 @@ impl Process {
                 assert!(shared.responses.insert(request, result).is_none(), "a second response");
             }
             MetaOutput::WriteSnapshot(job) => self.meta.handle_snapshot_written(job.run()),
-            MetaOutput::Removed => self.is_removed = true,
+            MetaOutput::Removed { joins_again } => (self.is_removed, self.joins_again) = (true, joins_again),
+            MetaOutput::Rescued { .. } => shared.rescues.push(own),
             MetaOutput::Cluster(_) | MetaOutput::Leader(_) => {}
         }
     }

@@ -73,7 +73,7 @@ fn a_server_alone_joins_another_cluster_only_while_it_has_no_streams() {
         (server.routes, server.partition) = (Vec::new(), at as u8);
     }
     (0..3).for_each(|at| network.start(at));
-    network.pass(SECOND);
+    network.pass(SECOND * 4);
     for at in [0, 1] {
         let request = network.submit_at(at, Request::Create(crate::network::stream_request(config("S", 1))));
         network.response(request).unwrap();
@@ -89,6 +89,42 @@ fn a_server_alone_joins_another_cluster_only_while_it_has_no_streams() {
     assert_eq!(network.process(0).meta.metadata().servers().count(), 2);
     let refused = network.status(0).refused;
     assert!(refused.len() == 1 && refused[0].starts_with("server n1 belongs to the JetStream cluster"), "{refused:?}");
+}
+
+#[test]
+fn a_seed_that_has_lost_its_disk_returns_to_its_cluster_however_long_it_was_alone() {
+    for seconds in [2, 10] {
+        let mut network = Network::new(3, seconds);
+        network.servers.iter_mut().for_each(|server| server.routes.retain(|other| *other == 0));
+        let mut network = network.started();
+        network.create(config("S", 3)).unwrap();
+        network.settle();
+        let cluster = network.metadata().cluster_id();
+        network.servers[0].partition = 1;
+        network.replace(0);
+        network.pass(Duration::from_secs(seconds));
+        let request = network.submit_at(0, Request::Create(crate::network::stream_request(config("LOCAL", 1))));
+        assert_eq!(code(network.response(request)), if seconds == 2 { 10008 } else { 0 });
+        network.pass(SECOND / 2);
+        (network.servers[0].partition, network.servers[0].files.followed) = (0, 0);
+        network.until("the seed to return", |it| it.process(0).meta.cluster_id() == cluster);
+        network.settle();
+        assert_eq!((network.metadata().cluster_id(), network.reported("S")), (cluster, vec![0, 1, 2]));
+    }
+}
+
+#[test]
+fn empty_servers_stop_waiting_for_a_cluster_whose_last_copy_is_lost() {
+    let mut network = Network::running(3, 12);
+    let cluster = network.metadata().cluster_id();
+    (1..3).for_each(|at| network.replace(at));
+    network.pass(SECOND);
+    network.kill(0);
+    network.pass(SECOND * 10);
+    assert_eq!(network.process(1).meta.cluster_id(), cluster, "the missing server may return with its disk");
+    network.replace(0);
+    network.settle();
+    assert_eq!(voters(&mut network).len(), 3);
 }
 
 #[test]

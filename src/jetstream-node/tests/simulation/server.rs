@@ -636,8 +636,8 @@ impl World {
                     let delay = self.disk_delay(slot);
                     self.schedule_input(slot, delay, Input::MetaSnapshot(job));
                 }
-                MetaOutput::Cluster(_) => {}
-                MetaOutput::Removed => self.schedule_input(slot, MS, Input::Removed),
+                MetaOutput::Cluster(_) | MetaOutput::Rescued { .. } => {}
+                MetaOutput::Removed { .. } => self.schedule_input(slot, MS, Input::Removed),
             }
         }
         let pace = self.servers[slot].pace;

@@ -19,6 +19,9 @@ pub(crate) trait ClusterListener: Send + Sync {
     /// This server has begun to lead the meta group.
     fn handle_meta_leading(&self);
 
+    /// The meta group has lost its quorum of so many voters, and continues with this server's metadata.
+    fn handle_meta_rescue(&self, quorum: u64);
+
     /// The cluster has removed this server. JetStream stops next.
     fn handle_removal(&self, batch: &mut Batch);
 

@@ -19,7 +19,7 @@ use raft_node::{GroupOwner, LogKind, Registration};
 use server_core::Batch;
 use threads::fault::Fault;
 
-use super::{Cluster, Completion};
+use super::{Cluster, Completion, Removal};
 use crate::context::JetStreamContext;
 use crate::thread_plan::META_BATCH;
 
@@ -143,6 +143,10 @@ impl Observations for Cluster {
     fn stats(&self, server: ServerId) -> ServerUsage {
         let (memory_bytes, file_bytes) = self.server_usage(server);
         ServerUsage { memory_bytes, file_bytes }
+    }
+
+    fn revision(&self, server: ServerId) -> u64 {
+        self.announced_revision(server)
     }
 
     fn brings_streams(&self) -> bool {
@@ -330,10 +334,10 @@ impl Driver {
             }
             MetaOutput::Response(id, response) => self.waiting.remove(&id)?(response, batch),
             MetaOutput::WriteSnapshot(job) => return Some(job),
-            MetaOutput::Removed => {
-                tracing::error!("JetStream being DISABLED, our server was removed from the cluster");
+            MetaOutput::Rescued { quorum } => cluster.notify(|listener| listener.handle_meta_rescue(quorum)),
+            MetaOutput::Removed { joins_again } => {
                 cluster.notify(|listener| listener.handle_removal(batch));
-                cluster.is_removed.store(true, std::sync::atomic::Ordering::Relaxed);
+                cluster.removal.get_or_init(|| Removal { joins_again });
             }
         }
         None

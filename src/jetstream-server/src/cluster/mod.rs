@@ -15,7 +15,7 @@ mod view;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
@@ -53,6 +53,12 @@ pub(crate) type AccountLoader = Arc<dyn Fn(&str) + Send + Sync>;
 /// An owner, and the record that it follows.
 type Followed = (Arc<StreamOwner>, Arc<StreamRecord>);
 
+/// The contents of [`jetstream_meta::MetaOutput::Removed`].
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Removal {
+    pub(crate) joins_again: bool,
+}
+
 /// The node, the meta replica and the metadata of this server.
 pub(crate) struct Cluster {
     node: Arc<Node>,
@@ -67,7 +73,7 @@ pub(crate) struct Cluster {
     /// Weak, since the listener holds the cluster.
     listener: Weak<dyn ClusterListener>,
     is_draining: AtomicBool,
-    is_removed: AtomicBool,
+    removal: OnceLock<Removal>,
     threads: Mutex<Threads>,
 }
 
@@ -89,7 +95,7 @@ impl Cluster {
             context,
             listener,
             is_draining: AtomicBool::new(false),
-            is_removed: AtomicBool::new(false),
+            removal: OnceLock::new(),
             threads: Mutex::default(),
         })
     }
@@ -207,9 +213,9 @@ impl Cluster {
         self.is_draining.load(Ordering::Relaxed)
     }
 
-    /// Whether the cluster has removed this server.
-    pub(crate) fn is_removed(&self) -> bool {
-        self.is_removed.load(Ordering::Relaxed)
+    /// Returns `None` unless the cluster has removed this server.
+    pub(crate) fn removal(&self) -> Option<Removal> {
+        self.removal.get().copied()
     }
 
     /// Begins to hand all leaderships to other servers, and takes no new streams.

@@ -72,6 +72,12 @@ impl Cluster {
         self.reconciler.usage.0.load().values().map(|(_, held)| held.revision).max().unwrap_or(0)
     }
 
+    /// Returns the revision in the last server heartbeat of a server, without waiting for the next exchange.
+    pub(super) fn announced_revision(&self, server: ServerId) -> u64 {
+        let held = self.node.server(server).and_then(|server| serde_json::from_slice::<Held>(&server.usage).ok());
+        held.map_or(0, |held| held.revision)
+    }
+
     /// Whether the other servers of a stream have room for a replica of `bytes`.
     pub(crate) fn have_room(&self, record: &StreamRecord, bytes: u64) -> bool {
         let metadata = self.metadata();

@@ -5,6 +5,7 @@
 //! `high-water`, `block-stamps`, `message-ids`, `message-ids.old`, `mark`, `convert/` and `quarantine/`; `nats-rs/creations` is the journal of new streams and consumers, `nats-rs/.removed/` what is being removed, `nats-rs/.restoring/` what is being restored. Whatever is
 //! incomplete is reported and left where it is.
 
+mod fresh_start;
 mod guard;
 mod labels;
 mod replica;

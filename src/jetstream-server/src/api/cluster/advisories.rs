@@ -64,6 +64,15 @@ pub(super) fn announce_meta_leader(context: &ApiContext) {
     });
 }
 
+/// Announces a rescue of the meta group without an operator. All servers are present, so the quorum stays. Never waits.
+pub(super) fn announce_meta_rescue(context: &ApiContext, quorum: u64) {
+    context.requests.schedule(Duration::ZERO, 0, move |api, batch| {
+        let Some(system) = api.system_account() else { return };
+        let ((of, cluster), domain) = (this_server(&api.context()), api.domain());
+        api.advise(batch, &system, Event::MetaRescue { of, prev_quorum: quorum, new_quorum: quorum, cluster, domain });
+    });
+}
+
 /// Announces that the cluster has removed this server. It publishes at once, since JetStream stops next.
 pub(super) fn announce_removal(context: &ApiContext, batch: &mut Batch) {
     let (view, (of, cluster)) = (context.published.view(), this_server(context));

@@ -24,6 +24,10 @@ impl ClusterListener for ApiContext {
         advisories::announce_meta_leader(self);
     }
 
+    fn handle_meta_rescue(&self, quorum: u64) {
+        advisories::announce_meta_rescue(self, quorum);
+    }
+
     fn handle_removal(&self, batch: &mut Batch) {
         advisories::announce_removal(self, batch);
     }

@@ -1,0 +1,45 @@
+//! When the meta group continues without an operator, although most of its voters have lost their stores.
+//!
+//! The server with the most up-to-date log then does what `meta rescue` would. That is safe only if no member is missing: it
+//! could have a newer log, or form the old quorum with others. The copies of the metadata may list different members, so
+//! every server checks its own copy before it agrees.
+
+use raft_group::ServerId;
+
+use super::Meta;
+use crate::message::Hello;
+use crate::output::MetaOutput;
+use crate::settings::MetaContext;
+
+impl Meta {
+    /// Whether all servers of this copy of the metadata are connected, and those that have kept their stores are no quorum.
+    pub(super) fn is_quorum_lost(&self, turn: MetaContext<'_>) -> bool {
+        let (metadata, peers) = (&self.replica.metadata, &self.discovery.peers);
+        let is_present = |name: &str| {
+            let follows = |hello: &Hello| hello.cluster.as_ref().map(|cluster| cluster.id) == self.cluster_id();
+            peers.iter().any(|(server, hello)| hello.info.name == name && turn.is_live(server) && follows(hello))
+        };
+        if self.end.is_none() || !metadata.servers().all(|server| is_present(&server.info.name)) {
+            return false;
+        }
+        let has_store = |server: ServerId| self.discovery.metadata_versions().any(|(other, _)| other == server);
+        if let Some(group) = self.replica.group().filter(|_| self.replica.is_member()) {
+            return !group.membership().has_quorum(|member| has_store(member.server));
+        }
+        // This server's log is untrusted, so it has no vote and no membership.
+        let voters = || metadata.servers().filter(|server| server.is_voter).map(|server| server.id);
+        voters().filter(|server| *server != turn.own() && has_store(*server)).count() * 2 <= voters().count()
+    }
+
+    /// Rescues the meta group from this server's metadata, to which all connected servers have agreed.
+    pub(super) fn continue_without_quorum(&mut self, turn: MetaContext<'_>) {
+        let Some(cluster) = self.cluster_id() else { return };
+        tracing::error!(
+            "JetStream cluster has lost the stores of most servers, and continues with the metadata of this server, which \
+             may lack the latest changes; check that all volumes are mounted, and run 'nats-rs meta assignments'"
+        );
+        let voters = self.replica.metadata.servers().filter(|server| server.is_voter).count() as u64;
+        self.outputs.push_back(MetaOutput::Rescued { quorum: voters / 2 + 1 });
+        self.rescue(turn, cluster);
+    }
+}
