@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use cmd_base::error::CommandError;
-use options::{ConfigInputs, FlagOverrides, Invocation, Loaded, ServeArguments};
+use options::{ConfigInputs, FlagOverrides, Invocation, Loaded, ServeArguments, Warning};
 use server::{Server, Start, StartError};
 
 /// The name under which messages on standard error are printed; scripts look for it.
@@ -34,6 +34,7 @@ Server:
 JetStream:
   -js, --jetstream                 Enable JetStream
   -sd, --store_dir DIRECTORY       Storage directory (default: a temporary one)
+      --adopt                      Take over the store of a clustered nats-server; stop all of them first
       --recovery_wait DURATION     Accept clients after this time, recovered or not (5s)
       --scrub_interval DURATION    Verify the whole store once in this time; 0s: never (168h)
       --scrub_cpu PERCENT          Maximum CPU for verifying, in percent of one core (2)
@@ -146,10 +147,15 @@ fn tls_help() -> String {
 }
 
 fn serve(arguments: ServeArguments) -> ExitCode {
-    let loaded = match load(&arguments) {
+    let mut loaded = match load(&arguments) {
         Ok(loaded) => loaded,
         Err(error) => return fail(&error),
     };
+    if arguments.adopts
+        && let Err(error) = adopt(&mut loaded)
+    {
+        return fail(&error.to_text());
+    }
     let file = arguments.config_file.as_ref().map(PathBuf::from);
     let reload: Option<server::Reload> =
         file.is_some().then(|| -> server::Reload { Box::new(move || load(&arguments)) });
@@ -167,6 +173,19 @@ fn serve(arguments: ServeArguments) -> ExitCode {
         Err(error) if logs_here && !matches!(error, StartError::Log(_)) => ExitCode::FAILURE,
         Err(error) => fail(&error.to_string()),
     }
+}
+
+/// Converts the store if it is that of a clustered nats-server. The server logs the plan with the other warnings.
+fn adopt(loaded: &mut Loaded) -> Result<(), CommandError> {
+    if !loaded.options.has_clustered_jetstream() {
+        return Ok(());
+    }
+    let jetstream = &loaded.options.jetstream;
+    let keys: Vec<String> =
+        jetstream.encryption.key.iter().chain(&jetstream.encryption.previous_key).cloned().collect();
+    let lines = cmd_store::store::take_over(&jetstream.store_dir_or_default(), &keys)?;
+    loaded.warnings.extend(lines.into_iter().map(|message| Warning { position: None, message, fails_check: false }));
+    Ok(())
 }
 
 fn check(arguments: &ServeArguments) -> ExitCode {

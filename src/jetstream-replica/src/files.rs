@@ -189,14 +189,7 @@ impl ReplicaFiles {
                 stream
             }
             Some(_) => {
-                // A single server finishes no erasures, and would recover blocks that were only waiting for a snapshot.
-                for _ in 0..RELEASE_SNAPSHOTS_MAX {
-                    applied.snapshot_now(group)?;
-                    while applied.store_mut().maintain(context.now.wall)? {}
-                    if applied.store().blocks_awaiting_snapshot() == 0 {
-                        break;
-                    }
-                }
+                finish_maintenance(&mut applied, group, context.now.wall)?;
                 let store = applied.store_mut();
                 let mut left: Vec<_> = ids.into_iter().filter(|id| !store.contains(id.seq)).collect();
                 // The stream ignores IDs from before its creation, which another server's clock has dated.
@@ -249,6 +242,15 @@ impl ReplicaFiles {
         let written =
             self.write_meta(applied.config()).and_then(|()| self.write_consumers(&applied, Durability::Written));
         applied.stop(group).and(written)
+    }
+
+    /// Stops so that the files need no snapshot, for the offline commands. The snapshot that it leaves belongs to no group.
+    ///
+    /// # Errors
+    /// As [`ReplicaFiles::stop`].
+    pub fn settle(&self, mut applied: Applied, now: Timestamp) -> Result<(), LocalFault> {
+        finish_maintenance(&mut applied, &Group::default(), now)?;
+        self.stop(applied, &Group::default())
     }
 
     /// Deletes the files, durably. The replica's [`Applied`] must be dropped.
@@ -348,6 +350,18 @@ impl ReplicaFiles {
         log_problems(account, &opened);
         Ok(opened.stream)
     }
+}
+
+/// Removes and rewrites the blocks that wait for a snapshot. A single server finishes no erasures, and would recover those blocks.
+fn finish_maintenance(applied: &mut Applied, group: &Group, now: Timestamp) -> Result<(), LocalFault> {
+    for _ in 0..RELEASE_SNAPSHOTS_MAX {
+        applied.snapshot_now(group)?;
+        while applied.store_mut().maintain(now)? {}
+        if applied.store().blocks_awaiting_snapshot() == 0 {
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// Logs what could not be read or repaired when a stream of `account` was opened.

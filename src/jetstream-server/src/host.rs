@@ -86,7 +86,7 @@ pub enum JetStreamError {
     },
     /// The same, and this server is to be one of a cluster.
     #[error(
-        "the JetStream store in {dir} belongs to a cluster of nats-servers; stop all of them, and convert each store with 'nats-rs store adopt --cluster'"
+        "the JetStream store in {dir} belongs to a cluster of nats-servers; stop all of them, then start each with --adopt, or convert each store with 'nats-rs store adopt --cluster'"
     )]
     UnadoptedStore {
         /// The folder.

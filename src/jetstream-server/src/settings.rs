@@ -111,9 +111,8 @@ impl Settings {
     /// The settings of `options`.
     pub(crate) fn new(options: &Options) -> Self {
         let jetstream = &options.jetstream;
-        let store_dir = jetstream.store_dir.as_deref().filter(|dir| !dir.is_empty()).map(PathBuf::from);
-        let is_temporary = store_dir.is_none();
-        let store_dir = store_dir.unwrap_or_else(|| std::env::temp_dir().join("nats"));
+        let is_temporary = jetstream.store_dir.as_deref().is_none_or(str::is_empty);
+        let store_dir = jetstream.store_dir_or_default();
         let sync = &jetstream.sync;
         let is_lazy = !sync.precedes_acknowledgements();
         Self {

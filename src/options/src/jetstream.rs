@@ -1,6 +1,7 @@
 //! `jetstream`: the server's and the accounts' part.
 
 use std::fmt;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use conf::{ConfEntry, ValueKind};
@@ -141,6 +142,15 @@ pub struct JetStreamOptions {
     pub unique_tag: Option<String>,
     /// Queues, buffers and compaction.
     pub tuning: JetStreamTuning,
+}
+
+impl JetStreamOptions {
+    /// Returns the configured directory, or else the one in the system's temporary directory.
+    #[must_use]
+    pub fn store_dir_or_default(&self) -> PathBuf {
+        let configured = self.store_dir.as_deref().filter(|dir| !dir.is_empty());
+        configured.map_or_else(|| std::env::temp_dir().join("nats"), PathBuf::from)
+    }
 }
 
 impl Default for JetStreamOptions {

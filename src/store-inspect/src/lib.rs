@@ -1,8 +1,8 @@
 //! Stores that no server has open: finding what is wrong with them, and repairing it.
 //!
 //! Everything is read through `store_backup::reader`, whose modules this crate exports too, so a store that no server opens can
-//! still be read. **Invariants:** files are reached only through `disk`. Only [`change`] writes, and always through its
-//! journal. The server does not depend on this crate.
+//! still be read. **Invariants:** files are reached only through `disk`. Only [`change`] writes to a store, and always
+//! through its journal. The server does not depend on this crate.
 //!
 //! | module | owns |
 //! |---|---|

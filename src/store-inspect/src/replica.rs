@@ -91,7 +91,7 @@ pub fn refuse_cluster_for_go(root: &StoreRoot) -> Result<()> {
         return Ok(());
     }
     Err(InspectError::refused(
-        "the store belongs to a cluster of nats-rs, and a cluster of nats-servers would delete all its streams: move them with 'backup create' and 'backup restore', or convert the store for a single server with 'store adopt' first",
+        "the store belongs to a cluster of nats-rs, and a cluster of nats-servers would delete all its streams: prepare all its stores with --cluster, or convert the store for a single server with 'store adopt' first",
     ))
 }
 

@@ -10,10 +10,7 @@ use sha2::{Digest, Sha256};
 use support::{Cluster, Implementation, retry};
 
 use super::leaving::assert_exits;
-use super::{
-    ack_floor, adopt, config, consume, publish, publish_one, store, store_command, undo, variants, wait_held,
-    wait_readyz,
-};
+use super::{ack_floor, adopt, config, consume, publish, publish_one, store, undo, variants, wait_held, wait_readyz};
 
 /// Returns three stopped servers with the names and stores of a fixture, and what nats-server reported of its streams.
 fn unpack(fixture: &str, jetstream: &str) -> (Cluster, Value) {
@@ -37,8 +34,11 @@ fn unpack(fixture: &str, jetstream: &str) -> (Cluster, Value) {
 
 fn takes_over(fixture: &str, jetstream: &str, key: &[&str]) {
     let (mut cluster, truth) = unpack(fixture, jetstream);
+    let refusal = cluster.restart(0).unwrap_err().to_string();
+    assert!(refusal.contains("store adopt --cluster"), "{refusal}");
     for index in 0..3 {
-        assert!(adopt(&store(&cluster, index), &[&["--cluster"], key].concat()).contains("the memory streams R3MEM"));
+        let plan = adopt(&store(&cluster, index), &[&["--cluster"], key].concat());
+        assert!(plan.contains("Loses:\n  - the contents of the memory streams R3MEM\nPlan"), "{plan}");
         cluster.restart(index).unwrap();
     }
     (0..3).for_each(|index| wait_readyz(&cluster, index));
@@ -85,7 +85,7 @@ fn the_streams_and_consumers_of_nats_servers_continue() {
 }
 
 /// Creates a durable consumer with these further settings.
-fn add_consumer(cluster: &Cluster, stream: &str, name: &str, mut config: Value) {
+pub(super) fn add_consumer(cluster: &Cluster, stream: &str, name: &str, mut config: Value) {
     (config["durable_name"], config["ack_policy"]) = (json!(name), json!("explicit"));
     cluster
         .api(&format!("CONSUMER.CREATE.{stream}.{name}"), &json!({"stream_name": stream, "config": config}))
@@ -165,11 +165,6 @@ fn what_happened_while_nats_servers_stopped_one_by_one_is_kept() {
 }
 
 #[test]
-fn the_store_of_a_nats_server_that_was_killed_is_refused() {
-    let (mut cluster, _) = unpack("go-store-clusterkill", "");
-    let refusal = cluster.restart(0).unwrap_err().to_string();
-    assert!(refusal.contains("store adopt --cluster"), "{refusal}");
-    let (status, text) = store_command(&["adopt"], &store(&cluster, 0), &["--cluster", "--yes", "--server-stopped"]);
-    assert!(status != 0 && text.contains("was not stopped cleanly"), "{text}");
-    assert!(store(&cluster, 0).join("jetstream/$SYS/_js_/_meta_").exists());
+fn the_stores_of_nats_servers_that_were_killed_continue() {
+    takes_over("go-store-clusterkill", "", &[]);
 }

@@ -2,6 +2,7 @@
 
 mod accounts;
 mod adoption;
+mod going_back;
 mod growth;
 mod leaving;
 mod moves;

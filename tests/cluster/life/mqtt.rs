@@ -22,7 +22,7 @@ const DUPLICATE: u8 = 0x08;
 type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
 
 /// A client of MQTT 3.1.1 whose packets are shorter than 128 bytes.
-struct Device {
+pub(super) struct Device {
     peer: Peer,
     has_session: bool,
 }
@@ -33,7 +33,7 @@ fn text(text: &str) -> Vec<u8> {
 
 impl Device {
     /// Connects with a persistent session.
-    fn connect(port: &ReservedPort, id: &str) -> Outcome<Self> {
+    pub(super) fn connect(port: &ReservedPort, id: &str) -> Outcome<Self> {
         let mut device = Self { peer: Peer::open(port.address())?, has_session: false };
         device.peer.set_patience(Duration::from_secs(15));
         device.send(0x10, &[&text("MQTT"), &[4, 0, 0, 0], &text(id)])?;
@@ -53,18 +53,18 @@ impl Device {
         if head[0] & !DUPLICATE == first { Ok(body) } else { Err(format!("{head:?} {body:?}").into()) }
     }
 
-    fn subscribe(&mut self, topic: &str) -> Outcome<()> {
+    pub(super) fn subscribe(&mut self, topic: &str) -> Outcome<()> {
         self.send(0x82, &[&[0, 1], &text(topic), &[1]])?;
         if self.expect(SUBACK)? == [0, 1, 1] { Ok(()) } else { Err("refused".into()) }
     }
 
-    fn publish(&mut self, flags: u8, topic: &str, payload: &str) -> Outcome<()> {
+    pub(super) fn publish(&mut self, flags: u8, topic: &str, payload: &str) -> Outcome<()> {
         self.send(PUBLISH | flags, &[&text(topic), &[0, 7], payload.as_bytes()])?;
         self.expect(PUBACK).map(drop)
     }
 
     /// Returns the payload of the next message, which it leaves unacknowledged.
-    fn receive(&mut self, flags: u8) -> Outcome<String> {
+    pub(super) fn receive(&mut self, flags: u8) -> Outcome<String> {
         let body = self.expect(PUBLISH | flags)?;
         Ok(String::from_utf8(body[4 + usize::from(body[1])..].to_vec())?)
     }

@@ -1,11 +1,13 @@
 //! [`Group`] and [`OpenGroup`]: one Raft group of a [`ClusterStore`], and what is wrong with it.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream_api::StreamConfig;
 use jetstream_replica::{Digest, FoundSnapshot, LocalFault, StoredReplica};
 use raft_group::{ChosenLog, DataLossCause, LogState, Membership, Payload, RaftSnapshot, Store, StoredLog};
+use store::StoreDirectory;
 use store_inspect::finding::{Finding, FindingKind, Severity};
 use store_inspect::layout::Scope;
 use store_inspect::raft::{META_GROUP, SnapshotFile};
@@ -75,8 +77,25 @@ impl Group {
 }
 
 impl ClusterStore {
-    /// Opens groups one after the other. Their logs are read together, because each block of the log has entries of many.
+    /// Opens groups one after the other.
     pub(crate) fn open_groups<'a>(&'a self, groups: &'a [Group]) -> impl Iterator<Item = OpenGroup<'a>> {
+        self.with_logs(groups).map(|(group, logs)| self.open_group(group, logs))
+    }
+
+    /// Finds the replica of a group in a copy of the store, which it may change.
+    pub(crate) fn replica_in(&self, store_dir: &Path, group: &Group, logs: Vec<StoredLog>) -> Option<StoredReplica> {
+        let ((account, _), (config, created)) = group.stream.as_ref().zip(group.files.as_ref())?;
+        let directory = StoreDirectory::new(Arc::clone(&self.root.disk), store_dir, self.keys.clone());
+        Some(StoredReplica::find(directory, (account, config, *created), &self.trust, logs))
+    }
+
+    /// Whether a start would continue with this log.
+    pub(crate) fn trusts(&self, chosen: &ChosenLog) -> bool {
+        chosen.loss().is_none() && !self.trust.distrusts(&chosen.log.state.identity)
+    }
+
+    /// Returns groups with their logs. Those are read together, because each block of the log has entries of many.
+    pub(crate) fn with_logs<'a>(&'a self, groups: &'a [Group]) -> impl Iterator<Item = (&'a Group, Vec<StoredLog>)> {
         let states: Vec<LogState> = groups.iter().flat_map(|group| &group.logs).copied().collect();
         let mut rest = 0;
         let mut logs = std::iter::from_fn(move || {
@@ -85,7 +104,7 @@ impl ClusterStore {
             Some(batch)
         })
         .flatten();
-        groups.iter().map(move |group| self.open_group(group, logs.by_ref().take(group.logs.len()).collect()))
+        groups.iter().map(move |group| (group, logs.by_ref().take(group.logs.len()).collect()))
     }
 
     fn open_group<'a>(&'a self, group: &'a Group, logs: Vec<StoredLog>) -> OpenGroup<'a> {
@@ -151,7 +170,7 @@ impl OpenGroup<'_> {
 
     /// Whether a start would continue with its log.
     pub(crate) fn is_trusted(&self) -> bool {
-        self.log().is_some_and(|it| it.loss().is_none() && !self.cluster.trust.distrusts(&it.log.state.identity))
+        self.log().is_some_and(|it| self.cluster.trusts(it))
     }
 
     /// Returns what is wrong with its snapshot and its log. It applies no entry.

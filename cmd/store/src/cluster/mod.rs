@@ -85,6 +85,11 @@ impl ClusterStore {
         self.metadata.as_ref().map_or_else(|| server.to_string(), |metadata| metadata.name_of(server))
     }
 
+    /// Returns the ID of the server that owns the store.
+    pub(crate) fn server(&self) -> ServerId {
+        self.trust.server()
+    }
+
     /// Returns the name of the server that owns the store, if the metadata has it.
     pub(crate) fn own_name(&self) -> Option<String> {
         Some(self.metadata.as_ref()?.server(self.trust.server())?.info.name.clone())

@@ -1,16 +1,23 @@
 //! `nats-rs store adopt`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use store_inspect::change::{ClusterState, plan_adopt_stream, plan_join_cluster, plan_leave_cluster};
+use disk::RealDisk;
+use store_inspect::InspectError;
+use store_inspect::change::{
+    Changer, ClusterState, Summary, apply, interrupted_take_over, plan_adopt_stream, plan_join_cluster,
+    plan_leave_cluster, undo,
+};
+use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{Scope, StoreRoot};
+use store_inspect::raft::META_GROUP;
 
 use super::changing::{ChangeArgs, propose};
-use super::cluster_state;
 use super::place::{StoreArgs, inspect_error, now};
+use super::{cluster_state, in_use};
 
 /// Arguments of the command.
 ///
@@ -19,7 +26,7 @@ use super::place::{StoreArgs, inspect_error, now};
 ///
 /// With `--cluster`, prepares streams for a cluster of nats-rs servers, which takes them over at the server's next start.
 /// To take over a cluster of nats-servers, stop all of them, run this on the store of each, and start nats-rs in their
-/// places under the same server names. On any other store, this selects the orphans; give the directory of one stream to
+/// places under the same server names; 'serve --adopt' does both. On any other store, this selects the orphans; give the directory of one stream to
 /// adopt only that one, on the server where its last sequence is highest.
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -58,4 +65,32 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         state.and_then(|state| plan_leave_cluster(root, &state, keys, now()))
     };
     propose(&plan.map_err(inspect_error)?, &place, &args.change, None, invocation).await
+}
+
+/// Does what `store adopt --cluster` does, if the directory has the store of a clustered nats-server. Returns the plan as lines for the
+/// log of a server that is about to start.
+///
+/// # Errors
+/// A process uses the store, the keys do not open it, or the disk fails.
+pub fn take_over(store_dir: &Path, keys: &[String]) -> Result<Vec<String>, CommandError> {
+    // The server reports what is wrong with any other directory.
+    let Ok((root, _)) = StoreRoot::find(Arc::new(RealDisk), &std::path::absolute(store_dir)?.join("jetstream")) else {
+        return Ok(Vec::new());
+    };
+    if !root.groups().is_ok_and(|groups| groups.iter().any(|(_, group)| group == META_GROUP)) {
+        return Ok(Vec::new());
+    }
+    let _held = in_use::hold(&root, true)?;
+    let changer = Changer { root, keys: KeyRing::new(keys), new_key: None, now: now() };
+    let convert = || -> Result<_, InspectError> {
+        if let Some(id) = interrupted_take_over(&changer.root)? {
+            undo(&changer.root, &id)?;
+        }
+        let plan = plan_join_cluster(&changer.root, &[], &ClusterState::default(), &changer.keys, changer.now)?;
+        apply(&changer, &plan)?;
+        Ok(plan.summary.unwrap_or_default())
+    };
+    let Summary { losses, steps } = convert().map_err(inspect_error)?;
+    let lines = losses.into_iter().map(|loss| format!("loses {loss}")).chain(steps);
+    Ok(lines.map(|line| format!("The take-over from nats-server {line}")).collect())
 }

@@ -10,7 +10,7 @@ use cmd_base::quantity;
 use cmd_base::shell;
 use serde::Serialize;
 use store_format::cipher::ServerKey;
-use store_inspect::change::{Applied, Changer, Plan, apply};
+use store_inspect::change::{Applied, Changer, Plan, Summary, apply};
 
 use super::in_use;
 use super::place::{Place, inspect_error, now};
@@ -26,7 +26,7 @@ pub(super) struct ChangeArgs {
     #[arg(long, value_name = "FILE")]
     plan_file: Option<PathBuf>,
     #[command(flatten)]
-    stopped: StoppedArgs,
+    pub(super) stopped: StoppedArgs,
 }
 
 /// Whether servers are known to be stopped.
@@ -44,6 +44,9 @@ pub(super) struct PlanView<'a>(pub(super) &'a Plan);
 impl PlanView<'_> {
     fn text(&self) -> String {
         let Self(plan) = self;
+        if let Some(summary) = &plan.summary {
+            return summary_text(plan, summary);
+        }
         let mut text = match (plan.is_empty(), plan.unsolved.is_empty()) {
             (true, true) => return "No changes.\n".to_owned(),
             (true, false) => String::new(),
@@ -63,6 +66,30 @@ impl PlanView<'_> {
         }
         text
     }
+}
+
+/// Begins with the losses, and fits a screen however many streams the store has.
+fn summary_text(plan: &Plan, summary: &Summary) -> String {
+    const LINES_MAX: usize = 8;
+    const LINE_LEN_MAX: usize = 300;
+    let mut is_cut = false;
+    let mut list = |lines: &[String]| {
+        let mut text = String::new();
+        for line in lines.iter().take(LINES_MAX) {
+            let cut = line.char_indices().nth(LINE_LEN_MAX).and_then(|(at, _)| line.get(..at));
+            is_cut |= cut.is_some();
+            text.push_str(&cut.map_or_else(|| format!("  - {line}\n"), |start| format!("  - {start} ...\n")));
+        }
+        if lines.len() > LINES_MAX {
+            is_cut = true;
+            text.push_str(&format!("  - {} more\n", lines.len() - LINES_MAX));
+        }
+        text
+    };
+    let (losses, steps) = (list(&summary.losses), list(&summary.steps));
+    let nothing = if losses.is_empty() { " nothing" } else { "" };
+    let rest = if is_cut { "Print the whole plan with --dry-run --output json.\n" } else { "" };
+    format!("Loses:{nothing}\n{losses}Plan: {} of {}\n{steps}{rest}", plan.title, plan.store_dir)
 }
 
 impl View for PlanView<'_> {

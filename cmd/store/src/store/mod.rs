@@ -13,6 +13,7 @@ mod compact;
 mod consumer;
 mod copy;
 mod du;
+mod give_back;
 mod hash;
 mod in_use;
 mod index;
@@ -29,6 +30,7 @@ use clap::Subcommand;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 
+pub use self::adopt::take_over;
 pub(super) use self::cat::{Message, ReadError, SelectionArgs};
 pub(super) use self::hash::runs;
 pub(super) use self::in_use::hold_dir;
@@ -71,7 +73,7 @@ pub enum Command {
     /// Plan, apply or undo a repair
     #[command(subcommand)]
     Repair(repair::Command),
-    /// Prepare the store of a crashed server for nats-server
+    /// Prepare the store of a crashed server, or those of a cluster, for nats-server
     PrepareForGo(repair::PrepareArgs),
     /// Copy a stream's directory into the store, or convert a clustered server's store for a single server
     Adopt(adopt::Args),

@@ -16,9 +16,9 @@ use store_inspect::change::{Extent, Plan, UndoEntry, discard, plan_repair, undo,
 use store_inspect::finding::Severity;
 
 use super::changing::{ChangeArgs, PlanView, StoppedArgs, carry_out, check_solved, propose, unsolved_text, write_plan};
-use super::in_use;
 use super::place::{Place, StoreArgs, inspect_error, now, read_key};
 use super::verify::BeyondMessages;
+use super::{give_back, in_use};
 
 /// Repair subcommands.
 #[derive(Debug, Subcommand)]
@@ -72,12 +72,19 @@ pub struct UndoArgs {
 }
 
 /// Arguments of `prepare-for-go`.
+///
+/// Without options, completes the files of a single server that was not stopped cleanly.
+///
+/// With `--cluster`, gives a cluster to nats-server in two passes. Stop all servers, and run it with `--report` on each. Then
+/// copy all reports to each server, and run it with `--reports`. Start nats-server under the same server names.
 #[derive(Debug, clap::Args)]
 pub struct PrepareArgs {
     #[command(flatten)]
     store: StoreArgs,
     /// Streams to prepare; default: all
     streams: Vec<String>,
+    #[command(flatten)]
+    cluster: give_back::Args,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -245,6 +252,9 @@ fn undo_view(entries: &[UndoEntry]) -> Vec<Block> {
 /// Prepares a store for nats-server.
 pub(super) async fn prepare_for_go(args: &PrepareArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
+    if args.cluster.cluster {
+        return give_back::run(&args.cluster, &place, &args.change, invocation).await;
+    }
     store_inspect::refuse_cluster_for_go(&place.root).map_err(inspect_error)?;
     let plan = make_plan(&place, &args.streams, Extent::ForGo, invocation)?;
     propose(&plan, &place, &args.change, None, invocation).await

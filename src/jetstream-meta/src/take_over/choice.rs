@@ -94,8 +94,9 @@ impl Inventories {
 
     /// Decides about a stream of this server's inventory; `None` if that does not list it.
     ///
-    /// The last sequence counts before the end of the log. A server that was elected under load during the stop may have the
-    /// longest log, and not have applied messages that the leader before it has acknowledged.
+    /// A replica whose log has a known end contains that whole log, committed or not. If another one ends in a later term, that has
+    /// all committed entries, and the rest may have been replaced. Among the others, the last sequence counts before the end of
+    /// the log, because that end is unknown where the log could not be applied.
     #[must_use]
     pub fn choose(&self, account: &str, name: &str) -> Option<Choice<'_>> {
         let own = self.own().stream(account, name)?;
@@ -115,10 +116,14 @@ impl Inventories {
                 assigned.peers.len()
             )));
         }
+        let end_of =
+            |stream: &ListedStream| comparable(stream.files.unwrap_or_default().end, &stream.assigned, assigned);
+        let peers = servers_with_data().filter(|(_, known, _)| self.is_peer(known, assigned));
+        let last_term = peers.map(|(.., stream)| end_of(stream).term).max().unwrap_or_default();
         let (best, known, _) = servers_with_data().max_by_key(|(id, known, stream)| {
-            let files = stream.files.unwrap_or_default();
-            let end = comparable(files.end, &stream.assigned, assigned);
-            (self.is_peer(known, assigned), files.last_seq, end, Reverse(files.messages), known.inventory.end, *id)
+            let (files, end) = (stream.files.unwrap_or_default(), end_of(stream));
+            let rank = (self.is_peer(known, assigned), end.term == 0 || end.term >= last_term);
+            (rank, files.last_seq, end, Reverse(files.messages), known.inventory.end, *id)
         })?;
         if *best != self.own {
             return Some(Choice::Wait(format!(

@@ -74,6 +74,17 @@ fn exactly_the_replica_with_the_latest_state_begins() {
 }
 
 #[test]
+fn entries_that_a_later_leader_has_replaced_do_not_continue() {
+    let at = |term, last_seq| {
+        let mut inventory = inventory(5, assigned("1", ALL), Some([last_seq; 3]), &[]);
+        inventory.streams[0].files.as_mut().unwrap().end.term = term;
+        inventory
+    };
+    assert_eq!(founders(&[at(1, 90), at(2, 15), at(2, 14)]), [1]);
+    assert_eq!(founders(&[at(1, 90), at(2, 15), at(0, 16)]), [2], "the end of its log is unknown");
+}
+
+#[test]
 fn the_latest_assignments_decide_what_exists_and_where() {
     let stale = inventory(5, assigned("1", &[0]), Some([0, 50, 50]), &[]);
     let recreated = |files| inventory(7, assigned("2", &[1]), files, &[]);

@@ -7,7 +7,7 @@ use raft_group::{ChosenLog, Entry, LogTrust, Payload, StoredLog};
 use store::{ConsumerStore, Durability, FileConsumerStore, StoreDirectory};
 
 use super::contents::Contents;
-use crate::{Digest, EntryId, FoundFiles, FoundSnapshot, Group, LocalFault, ReplicaFiles, consumer_meta};
+use crate::{Applied, Digest, EntryId, FoundFiles, FoundSnapshot, Group, LocalFault, ReplicaFiles, consumer_meta};
 
 /// A replica as a start finds it. Like a start, it writes to the files, so the caller gives it a disk that keeps them unchanged.
 #[derive(Debug)]
@@ -46,13 +46,13 @@ impl StoredReplica {
         if let Contents::WithSnapshot(found) = &self.contents { Some(found) } else { None }
     }
 
-    /// Applies the log, and leaves the files as a clean stop does. Returns the digest and the number of messages.
+    /// Opens the files, and applies the log.
     ///
     /// Entries count even if this replica did not learn of their commit: the leader may have acknowledged them.
     ///
     /// # Errors
     /// No log continues the files, they do not fit their snapshot, or an entry cannot be applied.
-    pub fn replay(mut self) -> Result<(Digest, u64), LocalFault> {
+    pub fn apply_log(mut self) -> Result<(Applied, ReplicaFiles), LocalFault> {
         let no_log = || LocalFault::Stopped { reason: "no log continues its files".to_owned() };
         let log = self.log.filter(|log| log.base.is_some()).ok_or_else(no_log)?;
         self.contents.open_known(&self.files, &self.config)?;
@@ -61,6 +61,15 @@ impl StoredReplica {
             let bytes: &[u8] = if let Payload::Data(data) = &payload { data } else { &[] };
             applied.apply(EntryId { index: point.index, term: point.term }, bytes)?;
         }
+        Ok((applied, self.files))
+    }
+
+    /// Applies the log, and leaves the files as a clean stop does. Returns the digest and the number of messages.
+    ///
+    /// # Errors
+    /// As [`StoredReplica::apply_log`].
+    pub fn replay(self) -> Result<(Digest, u64), LocalFault> {
+        let (applied, files) = self.apply_log()?;
         let state = (applied.digest(), applied.store().state().msgs);
         let in_memory: Vec<_> = applied
             .consumers()
@@ -68,11 +77,10 @@ impl StoredReplica {
                 Some((it.config().ok().filter(|config| config.mem_storage && !config.direct)?, it.clone()))
             })
             .collect();
-        self.files.stop(applied, &Group::default())?;
+        files.stop(applied, &Group::default())?;
         // A stop writes no files for these, but a start has them from the snapshot and the log.
         for (config, consumer) in in_memory {
-            let location =
-                self.files.directory.consumer_location(&self.files.account, self.files.name(), &consumer.name);
+            let location = files.directory.consumer_location(&files.account, files.name(), &consumer.name);
             let (rules, meta) =
                 (consumer_store_config(&config, Durability::Written), consumer_meta(&config, consumer.created));
             let mut store = FileConsumerStore::create(location, rules, &meta)?;

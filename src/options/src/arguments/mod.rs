@@ -35,6 +35,8 @@ pub struct ServeArguments {
     pub config_file: Option<String>,
     /// What overrides it.
     pub overrides: FlagOverrides,
+    /// `--adopt`: take over the store of a clustered nats-server.
+    pub adopts: bool,
 }
 
 /// What a running server is told.
@@ -335,6 +337,7 @@ const FLAGS: &[Flag] = &[
     text_flag(&["cluster_name"], |d, value| d.serve.overrides.cluster.name = Some(value)),
     boolean_flag(&["js", "jetstream"], |d, on| d.serve.overrides.jetstream = Some(on)),
     text_flag(&["sd", "store_dir"], |d, value| d.serve.overrides.store_dir = Some(value)),
+    boolean_flag(&["adopt"], |d, on| d.serve.adopts = on),
     Flag { names: &["scrub_interval"], set: Set::Duration(|d, span| d.serve.overrides.scrub_interval = Some(span)) },
     Flag { names: &["recovery_wait"], set: Set::Duration(|d, span| d.serve.overrides.recovery_wait = Some(span)) },
     Flag { names: &["scrub_cpu"], set: Set::Percent(|d, percent| d.serve.overrides.scrub_cpu = Some(percent)) },

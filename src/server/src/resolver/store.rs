@@ -345,8 +345,7 @@ fn required_accounts(options: &Options) -> Vec<AccountName> {
     let mut keys: Vec<_> =
         named.flatten().cloned().chain(options.cluster.accounts.iter().map(|key| AccountName::new(key))).collect();
     if options.jetstream.is_enabled {
-        let configured = options.jetstream.store_dir.as_deref().filter(|dir| !dir.is_empty());
-        let store_dir = configured.map_or_else(|| std::env::temp_dir().join("nats"), Into::into);
+        let store_dir = options.jetstream.store_dir_or_default();
         let entries = std::fs::read_dir(store_dir.join("jetstream")).into_iter().flatten().flatten();
         keys.extend(entries.map(|entry| AccountName::new(&entry.file_name().to_string_lossy())));
     }

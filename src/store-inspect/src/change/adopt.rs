@@ -207,7 +207,7 @@ pub(super) fn plan_detach(
 }
 
 /// Adds the steps that move the Raft groups of a nats-server out of its reach.
-pub(super) fn set_groups_aside<'a>(
+fn set_groups_aside<'a>(
     plan: &mut Plan,
     root: &StoreRoot,
     now: Timestamp,

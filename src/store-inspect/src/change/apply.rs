@@ -181,8 +181,15 @@ impl Changer {
     }
 
     fn reader(&self, asset: &AssetRef) -> Result<(StreamEntry, StreamReader)> {
-        let scope = Scope { account: Some(asset.account.clone()), stream: Some(asset.stream.clone()) };
-        let entry = self.root.stream(&scope)?;
+        let (account, name) = (asset.account.clone(), asset.stream.clone());
+        // A search lists all streams of the store, which takes too long for each step of a large plan.
+        let entry = match self.root.disk.list_dirs(&self.root.stream_dir(&account, &name).join("obs")) {
+            Ok(consumers) => {
+                let consumers = consumers.into_iter().filter(|name| !name.starts_with('.')).collect();
+                StreamEntry { account, name, consumers }
+            }
+            Err(_) => self.root.stream(&Scope { account: Some(account), stream: Some(name) })?,
+        };
         let reader = StreamReader::open(&self.root, &entry, &self.keys)?;
         Ok((entry, reader))
     }

@@ -104,7 +104,7 @@ impl ClusterState {
 }
 
 /// Compares two states apart from their delivery times, which `o.dat` rounds.
-fn is_same_position(one: &StateFile, other: &StateFile) -> bool {
+pub(super) fn is_same_position(one: &StateFile, other: &StateFile) -> bool {
     let (StateFile::Decoded(one), StateFile::Decoded(other)) = (one, other) else { return one == other };
     (one.delivered, one.ack_floor, &one.redelivered) == (other.delivered, other.ack_floor, &other.redelivered)
         && one.pending.keys().eq(other.pending.keys())

@@ -1,7 +1,7 @@
 //! Streams that a cluster is to take over: those of a cluster of nats-servers, and orphans.
 //!
-//! The plans only label streams. The server offers them to its cluster at its next start. For those of nats-servers it first
-//! compares its inventory with those of the other servers, since one store cannot show whether it is the latest.
+//! The plans complete streams from their logs, and label them. The server offers them to its cluster at its next start. For those of
+//! nats-servers it first compares its inventory with those of the other servers, since one store cannot show whether it is the latest.
 
 use std::collections::BTreeMap;
 
@@ -9,14 +9,15 @@ use clock::Timestamp;
 use store::Label;
 use store_format::inventory::INVENTORY;
 
-use super::adopt::{plan_detach, replicas, set_groups_aside};
+use super::adopt::{plan_detach, stamp};
 use super::detach::ClusterState;
-use super::inventory::Groups;
-use super::plan::{Action, AssetRef, Plan};
+use super::inventory::{Groups, Stored};
+use super::journal::undo_entries;
+use super::plan::{Action, AssetRef, Plan, Summary};
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry, read_or_none};
-use crate::picture::{IndexStatus, Picture, Totals};
-use crate::raft::{AssignedStream, assigned_streams};
+use crate::picture::Picture;
+use crate::raft::{AssignedStream, META_GROUP, assigned_streams};
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
 
@@ -35,7 +36,7 @@ pub fn orphan_reason(root: &StoreRoot, stream: &StreamEntry) -> Result<Option<St
 /// Plans to have a cluster take over the store of a clustered nats-server, or else the orphans among `selected`.
 ///
 /// # Errors
-/// That nats-server was not stopped cleanly, a stream is locked, or the disk fails.
+/// An earlier take-over was [interrupted](interrupted_take_over), a stream is locked, or the disk fails.
 pub fn plan_join_cluster(
     root: &StoreRoot,
     selected: &[StreamEntry],
@@ -49,7 +50,7 @@ pub fn plan_join_cluster(
         ));
     }
     let mut plan = Plan::new("adopt", root, now);
-    let Some(mut assigned) = assigned_streams(root, keys)? else {
+    let Some(assigned) = assigned_streams(root, keys)? else {
         for entry in selected {
             if orphan_reason(root, entry)?.is_some() {
                 plan_detach(&mut plan, cluster, root, entry, &StreamReader::open(root, entry, keys)?)?;
@@ -69,33 +70,83 @@ pub fn plan_join_cluster(
         }
         return Ok(plan);
     };
+    if let Some(id) = interrupted_take_over(root)? {
+        let reason =
+            format!("an earlier take-over was interrupted; undo it first with 'store repair undo STORE_DIR {id}'");
+        return Err(InspectError::refused(reason));
+    }
+    plan_take_over(&mut plan, root, assigned, keys, now)?;
+    Ok(plan)
+}
+
+/// Returns the name of a change that was stopped before it had set the Raft groups of nats-server aside.
+///
+/// It must be undone before the next attempt, which would take the sequences that it has added for those of nats-server.
+///
+/// # Errors
+/// The disk fails.
+pub fn interrupted_take_over(root: &StoreRoot) -> Result<Option<String>> {
+    let last = undo_entries(root)?.into_iter().rfind(|entry| !entry.is_undone);
+    Ok(last.filter(|entry| entry.is_cut_short && entry.title == "adopt").map(|entry| entry.id))
+}
+
+fn plan_take_over(
+    plan: &mut Plan,
+    root: &StoreRoot,
+    mut assigned: BTreeMap<(String, String), AssignedStream>,
+    keys: &KeyRing,
+    now: Timestamp,
+) -> Result<()> {
     assigned.retain(|_, stream| !stream.is_removed);
-    let mut stored = BTreeMap::new();
+    let (groups, mut stored, mut orphans) = (Groups::list(root, keys)?, BTreeMap::new(), Vec::new());
     for entry in root.accounts()?.iter().flat_map(|account| &account.streams) {
         let key = (entry.account.clone(), entry.name.clone());
         match assigned.get(&key) {
-            Some(stream) => {
-                _ = stored.insert(key, (entry.clone(), plan_assigned(&mut plan, root, entry, stream, keys)?))
-            }
+            Some(stream) => _ = stored.insert(key, plan_assigned(plan, (root, &groups), entry, stream, keys)?),
             None => {
                 let does = format!("keeps {} of {} as an orphan", entry.name, entry.account);
                 plan.push(label(root, entry, Label::Orphan, "nats-server did not assign it".to_owned()), does, "");
+                orphans.push(format!("{} of {}", entry.name, entry.account));
             }
         }
         plan.note_stream(root, &entry.account, &entry.name)?;
     }
-    let groups = Groups::list(root, keys)?;
+    let count = |is_counted: fn(&Action) -> bool| plan.actions.iter().filter(|it| is_counted(&it.action)).count();
+    let streams = count(|action| matches!(action, Action::AppendRecords { .. }));
+    let consumers = count(|action| matches!(action, Action::PutConsumer { .. }));
     let action = Action::WriteText { file: INVENTORY.to_owned(), text: groups.inventory(&assigned, &stored)?.encode() };
     plan.push(action, "records how far each replica is, so that the servers can choose the latest", "");
-    let loses = lost_with_memory(&assigned);
-    set_groups_aside(&mut plan, root, now, |group| if group == crate::raft::META_GROUP { &loses } else { "" })?;
+
+    // All groups move in one step. As long as they are there, no server of ours starts on the store.
+    let (mut losses, meta) = (lost_with_memory(&assigned), root.group_dir(&groups.system_account, META_GROUP));
+    let dir = meta.parent().unwrap_or(&meta);
+    let to = root.own_dir().join("set-aside").join(stamp(now)).join(&groups.system_account);
+    let action = Action::MoveDir { from: root.relative(dir), to: root.relative(&to) };
+    plan.push(action, "sets the Raft groups of nats-server aside", losses.join("; "));
+    plan.note_dir(root, dir)?;
     let does = "guards the store against nats-server, which would now delete its streams";
     plan.push(Action::Guard { account: groups.system_account }, does, "");
-    Ok(plan)
+
+    let all_consumers: usize = assigned.values().map(|stream| stream.consumers.len()).sum();
+    let steps = [
+        Some(format!("keeps all streams ({}) and consumers ({all_consumers}) of the cluster", assigned.len())),
+        (streams + consumers > 0)
+            .then(|| format!("completes streams ({streams}) and consumers ({consumers}) from their Raft logs")),
+        Some(format!(
+            "offers the streams in this store ({}); the servers choose the latest replica of each",
+            stored.len()
+        )),
+        (!orphans.is_empty())
+            .then(|| format!("keeps as orphans what nats-server did not assign: {}", orphans.join(", "))),
+        Some(format!("sets the Raft groups of nats-server aside, and {does}")),
+    ];
+    losses.extend(stored.into_values().filter_map(|stored| stored.loss));
+    plan.summary = Some(Summary { losses, steps: steps.into_iter().flatten().collect() });
+    Ok(())
 }
 
 /// Names the streams and consumers that begin again, as they do when nats-server restarts.
-fn lost_with_memory(assigned: &BTreeMap<(String, String), AssignedStream>) -> String {
+fn lost_with_memory(assigned: &BTreeMap<(String, String), AssignedStream>) -> Vec<String> {
     let (mut streams, mut consumers) = (Vec::new(), Vec::new());
     for ((_, name), stream) in assigned {
         if stream.is_in_memory() {
@@ -108,26 +159,20 @@ fn lost_with_memory(assigned: &BTreeMap<(String, String), AssignedStream>) -> St
     let losses =
         [("the contents of the memory streams", streams), ("the positions of the memory consumers", consumers)];
     let losses = losses.iter().filter(|(_, names)| !names.is_empty());
-    losses.map(|(what, names)| format!("{what} {}", names.join(", "))).collect::<Vec<_>>().join("; ")
+    losses.map(|(what, names)| format!("{what} {}", names.join(", "))).collect()
 }
 
 /// Adds the steps that offer a stream, and returns what it holds.
 fn plan_assigned(
     plan: &mut Plan,
-    root: &StoreRoot,
+    (root, groups): (&StoreRoot, &Groups<'_>),
     entry: &StreamEntry,
     stream: &AssignedStream,
     keys: &KeyRing,
-) -> Result<Totals> {
+) -> Result<Stored> {
     let (reader, name, peers) = (StreamReader::open(root, entry, keys)?, &entry.name, stream.peers());
     reader.state_key()?;
-    let picture = Picture::load(&reader, &mut |_| {})?;
-    let is_replicated = peers.len() > 1 || replicas(&stream.assignment["stream"]) > 1;
-    if is_replicated && !picture.numbers.is_empty() && !matches!(picture.status, IndexStatus::Fits) {
-        return Err(InspectError::refused(format!(
-            "nats-server was not stopped cleanly, so its Raft log may hold messages that {name} lacks; start its cluster once more and stop it with SIGTERM"
-        )));
-    }
+    let stored = groups.plan_completion(plan, (entry, &reader), stream)?;
     // The cluster knows the replicas of a stream by their creation time.
     if let (Some(config), Some(created)) = (reader.meta().json(), stream.assignment.get("created"))
         && config.is_object()
@@ -138,12 +183,10 @@ fn plan_assigned(
         let does = format!("gives {name} the creation time of its assignment");
         plan.push(Action::WriteMeta { asset: AssetRef::stream(&entry.account, name), config }, does, "");
     }
-    let does = format!(
-        "offers {name} of {} to the cluster, with the last sequence {}",
-        entry.account, picture.totals.last_seq
-    );
-    plan.push(label(root, entry, Label::Adopt, peers.join("\n")), does, "");
-    Ok(picture.totals)
+    let does =
+        format!("offers {name} of {} to the cluster, with the last sequence {}", entry.account, stored.files.last_seq);
+    plan.push(label(root, entry, Label::Adopt, peers.join("\n")), does, stored.loss.clone().unwrap_or_default());
+    Ok(stored)
 }
 
 fn label(root: &StoreRoot, stream: &StreamEntry, label: Label, text: String) -> Action {

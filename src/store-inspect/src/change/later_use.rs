@@ -18,13 +18,15 @@ use crate::{InspectError, Result};
 /// Whether undoing these steps gives the store back to a cluster of nats-servers.
 pub(super) fn restores_nats_server(steps: &[Step]) -> bool {
     let group = Path::new("_js_").join(META_GROUP);
-    steps.iter().any(|step| matches!(step, Step::Move { from, .. } if Path::new(from).ends_with(&group)))
+    let has_group = |dir: &Path| dir.ends_with(&group) || dir.ends_with("_js_");
+    steps.iter().any(|step| matches!(step, Step::Move { from, .. } if has_group(Path::new(from))))
 }
 
 /// Refuses to undo a complete take-over once the cluster has run one of its streams. The server removes the label then.
+/// The same goes for the opposite direction.
 pub(super) fn refuse_if_taken_over(root: &StoreRoot, steps: &[Step]) -> Result<()> {
     if !restores_nats_server(steps) {
-        return Ok(());
+        return super::give_back::refuse_if_started(root, steps);
     }
     let label = Label::Adopt.path(Path::new(""), "", "");
     for step in steps {
@@ -33,7 +35,7 @@ pub(super) fn refuse_if_taken_over(root: &StoreRoot, steps: &[Step]) -> Result<(
             && !root.disk.exists(&root.absolute(file)?)?
         {
             return Err(InspectError::refused(
-                "a cluster of nats-rs has used the store since; nats-server's old metadata no longer fits the streams, and it would delete all newer streams and consumers: move them with 'backup create' and 'backup restore'",
+                "a cluster of nats-rs has used the store since; nats-server's old metadata no longer fits the streams, and it would delete all newer streams and consumers: go back with 'store prepare-for-go --cluster'",
             ));
         }
     }

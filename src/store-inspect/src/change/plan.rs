@@ -204,7 +204,8 @@ pub enum Action {
 
 impl Action {
     /// The stream or consumer that it is about, where it names one.
-    pub(super) const fn asset(&self) -> Option<&AssetRef> {
+    #[must_use]
+    pub const fn asset(&self) -> Option<&AssetRef> {
         match self {
             Self::RewriteBlock { asset, .. }
             | Self::CompactBlock { asset, .. }
@@ -268,6 +269,15 @@ pub struct Fingerprint {
     pub inode: u64,
 }
 
+/// The short form of a plan that has steps for each stream.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Summary {
+    /// All that is lost.
+    pub losses: Vec<String>,
+    /// What is done.
+    pub steps: Vec<String>,
+}
+
 /// What will be done.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
@@ -279,6 +289,9 @@ pub struct Plan {
     pub created: String,
     /// The configured directory of the store.
     pub store_dir: String,
+    /// What people read instead of the changes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub summary: Option<Summary>,
     /// The changes, in order.
     pub actions: Vec<PlannedAction>,
     /// What is wrong and stays so.
@@ -297,6 +310,7 @@ impl Plan {
             title: title.to_owned(),
             created: now.to_string(),
             store_dir: root.store_dir.display().to_string(),
+            summary: None,
             actions: Vec::new(),
             unsolved: Vec::new(),
             inputs: Vec::new(),
@@ -329,11 +343,11 @@ impl Plan {
         for (path, _) in root.files_below(dir)? {
             paths.extend(path.ancestors().take_while(|above| above.starts_with(dir)).map(Path::to_owned));
         }
-        for path in paths {
-            let print = Fingerprint::of(root, &path)?;
-            if !self.inputs.contains(&print) {
-                self.inputs.push(print);
-            }
+        let name = root.relative(dir);
+        let noted = self.inputs.iter().map(|print| &print.file).filter(|file| file.starts_with(&name));
+        let noted: BTreeSet<String> = noted.cloned().collect();
+        for path in paths.iter().filter(|path| !noted.contains(&root.relative(path))) {
+            self.inputs.push(Fingerprint::of(root, path)?);
         }
         Ok(())
     }

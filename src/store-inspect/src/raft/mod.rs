@@ -1,11 +1,14 @@
-//! Consensus groups of clustered servers: who takes part, term and vote, log and snapshots. Read only.
+//! Consensus groups of clustered servers: who takes part, term and vote, log and snapshots.
 //!
 //! A group's directory is a store whose messages are log entries: a record's sequence is its index in the log.
 
 mod assigned;
+mod consumer_log;
 mod entry;
+mod new_group;
 mod operation;
 mod snapshot;
+mod stream_log;
 mod verify;
 
 use std::ops::ControlFlow;
@@ -26,9 +29,12 @@ use super::{InspectError, Result};
 
 pub(crate) use assigned::peers;
 pub use assigned::{AssignedStream, assigned_streams};
+pub(crate) use consumer_log::complete_consumer;
 pub use entry::{AppendEntry, AppendedEntry, EntryKind};
+pub use new_group::{meta_state, write_group};
 pub use operation::operation;
 pub use snapshot::{Snapshot, assignments, state_json};
+pub(crate) use stream_log::Unapplied;
 pub use verify::verify_group;
 
 /// The group that assigns streams to servers.
@@ -198,16 +204,24 @@ impl GroupReader {
         })
     }
 
-    /// Returns the last operation of the log, or else the end of the last snapshot.
+    /// Visits the last snapshot, and then the entries after it up to any damage. Returns the position of the last operation, or else
+    /// that of the snapshot.
     ///
     /// The entries that each new leader appends about itself do not count: a server that was elected during the stop may have
     /// applied less than the leader before it.
-    pub(crate) fn end(&self) -> Result<LogEnd> {
-        let mut end =
-            self.snapshots()?.last().map(|file| LogEnd { term: file.term, index: file.index }).unwrap_or_default();
+    pub(crate) fn walk(&self, mut visit: impl FnMut(EntryKind, &[u8])) -> Result<LogEnd> {
+        let (mut end, mut next) = (LogEnd::default(), None);
+        if let Some(file) = self.snapshots()?.last() {
+            visit(EntryKind::Snapshot, &self.snapshot(file)?.state);
+            end = LogEnd { term: file.term, index: file.index };
+        }
         self.entries::<InspectError>((end.index.saturating_add(1), u64::MAX), |index, entry| {
-            let has_operation = |entry: &AppendEntry| entry.entries.iter().any(|it| it.kind == EntryKind::Normal);
-            if let Some(entry) = entry.ok().filter(has_operation) {
+            let Some(entry) = entry.ok().filter(|_| next.is_none_or(|next| next == index)) else {
+                return Ok(ControlFlow::Break(()));
+            };
+            next = index.checked_add(1);
+            entry.entries.iter().for_each(|it| visit(it.kind, &it.data));
+            if entry.entries.iter().any(|it| it.kind == EntryKind::Normal) {
                 end = end.max(LogEnd { term: entry.term, index });
             }
             Ok(ControlFlow::Continue(()))

@@ -1,5 +1,6 @@
 //! What normal entries say: the first byte is the operation.
 
+use clock::Timestamp;
 use serde_json::{Value, json};
 use store_format::FormatError;
 use store_format::compression::{decode_block, decompress_stream};
@@ -47,12 +48,12 @@ fn decode(code: u8, data: &[u8]) -> Result<Value, FormatError> {
     let mut cursor = Cursor::new(data);
     match code {
         0..=3 | 5 | 6 | 11 | 15 => parse(data),
-        4 => message(data),
+        4 | 14 => ProposedMessage::decode(code, data).map(|message| message.to_json()),
         7 => Ok(json!({
             "consumer_seq": cursor.uvarint("a consumer sequence")?,
             "stream_seq": cursor.uvarint("a stream sequence")?,
             "deliveries": cursor.uvarint("a delivery count")?,
-            "time": time(cursor.varint("a time")?),
+            "time": Timestamp::from_nanos(cursor.varint("a time")?).to_string(),
         })),
         8 => Ok(json!({
             "consumer_seq": cursor.uvarint("a consumer sequence")?,
@@ -61,7 +62,6 @@ fn decode(code: u8, data: &[u8]) -> Result<Value, FormatError> {
         9 => parse(&decompress_stream(data, LEN_MAX)?),
         10 => Ok(json!({ "stream_seq": cursor.u64("a stream sequence")? })),
         12 | 13 => Ok(json!({ "reply": String::from_utf8_lossy(data) })),
-        14 => message(&decode_block(data, LEN_MAX)?),
         16 | 17 => {
             let len = usize::from(cursor.u16("a batch id's length")?);
             let id = String::from_utf8_lossy(cursor.take(len, "a batch id")?).into_owned();
@@ -82,28 +82,42 @@ fn parse(data: &[u8]) -> Result<Value, FormatError> {
     Ok(json!({ "content": value }))
 }
 
-fn message(data: &[u8]) -> Result<Value, FormatError> {
-    let mut cursor = Cursor::new(data);
-    let last_seq = cursor.u64("the last sequence")?;
-    let nanos = cursor.u64("a time")?.cast_signed();
-    let mut text = |part| -> Result<String, FormatError> {
-        let len = usize::from(cursor.u16(part)?);
-        Ok(String::from_utf8_lossy(cursor.take(len, part)?).into_owned())
-    };
-    let subject = text("a subject")?;
-    let reply = text("a reply subject")?;
-    let headers = text("headers")?;
-    let payload = cursor.u32("a payload's length")?;
-    Ok(json!({
-        "last_seq": last_seq,
-        "time": time(nanos),
-        "subject": subject,
-        "reply": reply,
-        "headers": headers,
-        "payload_bytes": payload,
-    }))
+/// A message in the log of a stream.
+#[derive(Debug)]
+pub(super) struct ProposedMessage {
+    /// How many messages were proposed before it, including those that got no sequence.
+    pub(super) last_seq: u64,
+    pub(super) time: Timestamp,
+    pub(super) subject: Vec<u8>,
+    pub(super) reply: Vec<u8>,
+    pub(super) headers: Vec<u8>,
+    pub(super) payload: Vec<u8>,
 }
 
-fn time(nanos: i64) -> String {
-    clock::Timestamp::from_nanos(nanos).to_string()
+impl ProposedMessage {
+    /// Reads the operation 4, or 14, which is its compressed form.
+    pub(super) fn decode(code: u8, data: &[u8]) -> Result<Self, FormatError> {
+        let plain = (code == 14).then(|| decode_block(data, LEN_MAX)).transpose()?;
+        let mut cursor = Cursor::new(plain.as_deref().unwrap_or(data));
+        let last_seq = cursor.u64("the last sequence")?;
+        let time = Timestamp::from_nanos(cursor.u64("a time")?.cast_signed());
+        let mut field = |part| -> Result<Vec<u8>, FormatError> {
+            let len = usize::from(cursor.u16(part)?);
+            Ok(cursor.take(len, part)?.to_vec())
+        };
+        let (subject, reply, headers) = (field("a subject")?, field("a reply subject")?, field("headers")?);
+        let len = usize::try_from(cursor.u32("a payload's length")?).unwrap_or(usize::MAX);
+        Ok(Self { last_seq, time, subject, reply, headers, payload: cursor.take(len, "a payload")?.to_vec() })
+    }
+
+    fn to_json(&self) -> Value {
+        json!({
+            "last_seq": self.last_seq,
+            "time": self.time.to_string(),
+            "subject": String::from_utf8_lossy(&self.subject),
+            "reply": String::from_utf8_lossy(&self.reply),
+            "headers": String::from_utf8_lossy(&self.headers),
+            "payload_bytes": self.payload.len(),
+        })
+    }
 }

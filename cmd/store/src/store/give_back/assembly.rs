@@ -1,0 +1,127 @@
+//! Turns the [`Staging`] of one server into its part of a [`Layout`]: its streams, its consumers, and the Raft groups of nats-server.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use disk::OpenMode;
+use jetstream_api::short_hash;
+use serde_json::{Value, json};
+use store_format::consumer::ConsumerState;
+use store_inspect::Result;
+use store_inspect::change::{Action, AssetRef, Changer, Plan, apply, plan_tombstones};
+use store_inspect::consumer::{ConsumerReader, StateFile};
+use store_inspect::key_ring::KeyRing;
+use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
+use store_inspect::raft::{META_GROUP, meta_state, write_group};
+use store_inspect::stream::StreamReader;
+
+use super::super::place::now;
+use super::layout::{GoVersion, Layout, PlacedConsumer, PlacedStream};
+use super::staging::Staging;
+
+/// Removes what this server does not keep, writes the rest as the layout has it, and syncs all.
+///
+/// # Errors
+/// The disk fails.
+pub(super) fn assemble(staging: &Staging, layout: &Layout, system_account: &str, keys: &KeyRing) -> Result<()> {
+    let (root, own) = (&staging.root, staging.report.server);
+    let write = |group: &Value, state: &[u8]| {
+        let peers: Vec<String> = serde_json::from_value(group["peers"].clone()).unwrap_or_default();
+        let dir = root.group_dir(system_account, group["name"].as_str().unwrap_or_default());
+        if peers.len() > 1 { write_group(&*root.disk, &dir, &peers, state) } else { Ok(()) }
+    };
+    let kept = layout.streams.iter().filter(|stream| stream.winners.contains(&own));
+    let kept: BTreeMap<_, _> = kept.map(|stream| ((&stream.record.account, &stream.record.name), stream)).collect();
+    let mut plan = Plan::new("prepare-for-go", root, now());
+    for entry in root.streams(&Scope::default())? {
+        let (StreamEntry { account, name, consumers }, dir) = (&entry, root.stream_dir(&entry.account, &entry.name));
+        let Some(stream) = kept.get(&(account, name)) else {
+            root.disk.remove_tree(&dir)?;
+            continue;
+        };
+        let mut config = stream.record.config.clone();
+        config["Created"] = json!(stream.record.created);
+        if StreamReader::open(root, &entry, keys)?.meta().json() != Some(&config) {
+            plan.push(Action::WriteMeta { asset: AssetRef::stream(account, name), config }, "", "");
+        }
+        if layout.version < GoVersion::WITH_OUR_INDEX {
+            plan_tombstones(&mut plan, root, &entry, keys)?;
+        }
+        let state = staging.states.get(&(account.clone(), name.clone()));
+        write(&stream_group(layout, stream), state.map_or(&[], Vec::as_slice))?;
+        for name in consumers {
+            let Some(consumer) = stream.consumers.get(name).filter(|consumer| consumer.peers.contains(&own)) else {
+                root.disk.remove_tree(&dir.join("obs").join(name))?;
+                continue;
+            };
+            let reader = ConsumerReader::open(root, &entry, name, keys)?;
+            if reader.meta().json() != Some(&consumer.meta) {
+                let asset = AssetRef::consumer(account, &entry.name, name);
+                plan.push(Action::WriteMeta { asset, config: consumer.meta.clone() }, "", "");
+            }
+            let state = if let StateFile::Decoded(state) = reader.state()? { state } else { ConsumerState::default() };
+            write(&consumer_group(layout, stream, (name, consumer)), &state.encode(now()))?;
+        }
+    }
+    apply(&Changer { root: root.clone(), keys: keys.clone(), new_key: None, now: now() }, &plan)?;
+    let peers: Vec<String> = layout.servers.values().map(|name| short_hash(name)).collect();
+    let assignments = layout.streams.iter().map(|stream| assignment(layout, stream)).collect();
+    write(&json!({"name": META_GROUP, "peers": peers}), &meta_state(assignments)?)?;
+    sync(root)
+}
+
+/// Returns a stream's part of the snapshot of the meta group.
+fn assignment(layout: &Layout, stream: &PlacedStream) -> Value {
+    let record = &stream.record;
+    let client = json!({"acc": record.account, "cluster": record.cluster});
+    let consumers = stream.consumers.iter().map(|(name, consumer)| {
+        let mut config = consumer.meta.as_object().cloned().unwrap_or_default();
+        let (created, _) = (config.remove("Created"), config.remove("Name"));
+        let group = consumer_group(layout, stream, (name, consumer));
+        json!({"client": client, "created": created, "name": name, "stream": record.name, "consumer": config, "group": group})
+    });
+    json!({
+        "client": client,
+        "created": record.created,
+        "stream": record.config,
+        "group": stream_group(layout, stream),
+        "sync": format!("$JSC.SYNC.{}", token(stream, ".")),
+        "Consumers": consumers.collect::<Vec<_>>(),
+    })
+}
+
+fn stream_group(layout: &Layout, stream: &PlacedStream) -> Value {
+    group(layout, stream, ('S', ""), &stream.peers, stream.record.is_in_memory())
+}
+
+fn consumer_group(layout: &Layout, stream: &PlacedStream, (name, consumer): (&str, &PlacedConsumer)) -> Value {
+    group(layout, stream, ('C', name), &consumer.peers, consumer.meta["mem_storage"] == true)
+}
+
+fn group(
+    layout: &Layout,
+    stream: &PlacedStream,
+    (kind, name): (char, &str),
+    peers: &[u64],
+    is_in_memory: bool,
+) -> Value {
+    let (letter, store) = if is_in_memory { ('M', "memory") } else { ('F', "file") };
+    let ids: Vec<String> = peers.iter().filter_map(|id| layout.servers.get(id)).map(|name| short_hash(name)).collect();
+    let name = format!("{kind}-R{}{letter}-{}", ids.len(), token(stream, name));
+    json!({"name": name, "peers": ids, "store": store, "cluster": stream.record.cluster})
+}
+
+/// Returns eight characters that all servers derive alike for one part of a stream.
+fn token(stream: &PlacedStream, part: &str) -> String {
+    short_hash(&format!("{} {} {} {part}", stream.record.account, stream.record.name, stream.record.created))
+}
+
+fn sync(root: &StoreRoot) -> Result<()> {
+    let files = root.files_below(&root.jetstream)?;
+    let mut dirs: BTreeSet<&Path> = BTreeSet::new();
+    for (path, _) in &files {
+        root.disk.open(path, OpenMode::Read)?.sync_data()?;
+        dirs.extend(path.ancestors().skip(1).take_while(|dir| dir.starts_with(&root.jetstream)));
+    }
+    Ok(dirs.into_iter().try_for_each(|dir| root.disk.sync_dir(dir))?)
+}

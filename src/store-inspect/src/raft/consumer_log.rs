@@ -1,0 +1,58 @@
+//! The state of a nats-server's consumer after the last entry of its Raft log.
+//!
+//! `o.dat` is written up to ten times a second, so it lags behind after a kill. Like a start of nats-server, this applies the snapshot
+//! and the whole log to it. Entries that it already has change nothing.
+
+use clock::Timestamp;
+use serde_json::Value;
+use store::{AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, MemoryConsumerStore};
+use store_format::consumer::ConsumerState;
+use store_format::cursor::Cursor;
+use store_format::inventory::LogEnd;
+
+use super::{EntryKind, GroupReader};
+use crate::Result;
+
+/// Applies the log of `group` to `state`, and returns where it ends. `config` is that of the consumer's assignment.
+pub(crate) fn complete_consumer(
+    group: &GroupReader,
+    config: &Value,
+    state: &mut Option<ConsumerState>,
+) -> Result<LogEnd> {
+    let ack_policy = match config["ack_policy"].as_str() {
+        Some("explicit") => AckPolicy::Explicit,
+        Some("all") => AckPolicy::All,
+        Some("flow_control") => AckPolicy::FlowControl,
+        Some(_) | None => AckPolicy::None,
+    };
+    let max_deliver = config["max_deliver"].as_u64().filter(|max| *max > 0);
+    let rules = ConsumerStoreConfig { max_deliver, ..ConsumerStoreConfig::new(ack_policy) };
+    let mut store = MemoryConsumerStore::with_state(rules, state.clone().unwrap_or_default(), state.is_some());
+    let end = group.walk(|kind, data| {
+        // The store refuses what its state has passed, as that of nats-server does.
+        if kind == EntryKind::Snapshot {
+            let _ = ConsumerState::decode(data).map(|snapshot| store.update(snapshot));
+        } else if kind == EntryKind::Normal {
+            apply(&mut store, &mut Cursor::new(data));
+        }
+    })?;
+    *state = store.has_state().then(|| store.state().clone());
+    Ok(end)
+}
+
+fn apply(store: &mut MemoryConsumerStore, cursor: &mut Cursor<'_>) -> Option<()> {
+    let code = cursor.u8("an operation").ok()?;
+    let mut number = || cursor.uvarint("a number").ok();
+    let result = match code {
+        7 => {
+            let (consumer_seq, stream_seq, count) = (number()?, number()?, number()?);
+            let at = Timestamp::from_nanos(cursor.varint("a time").ok()?);
+            store.update_delivered(Delivery { consumer_seq, stream_seq, count, at })
+        }
+        8 => store.update_acks(number()?, number()?),
+        10 => store.update_starting(cursor.u64("the next sequence").ok()?.checked_sub(1)?),
+        18 => store.reset(cursor.u64("the next sequence").ok()?.checked_sub(1)?),
+        _ => return None,
+    };
+    result.ok().map(drop)
+}
