@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream_api::StreamConfig;
+use jetstream_meta::StoredStream;
 use jetstream_replica::{Digest, FoundSnapshot, LocalFault, StoredReplica};
 use raft_group::{ChosenLog, DataLossCause, LogState, Membership, Payload, RaftSnapshot, Store, StoredLog};
 use store::StoreDirectory;
@@ -20,7 +21,7 @@ const BATCH_BYTES: u64 = 256 << 20;
 /// The meta group, or the group of one stream.
 #[derive(Clone, Debug)]
 pub(crate) struct Group {
-    /// Its name, or `stream-NUMBER` if the metadata has no such group.
+    /// Its name, or one made of a number if the metadata has no such group.
     pub name: String,
     /// The account and the name of its stream, if they are known.
     pub stream: Option<(String, String)>,
@@ -44,6 +45,12 @@ pub(crate) struct OpenGroup<'a> {
 }
 
 impl Group {
+    /// Returns the group of a stream that only its files describe.
+    pub(super) fn of_files(name: String, stored: StoredStream, logs: Vec<LogState>) -> Self {
+        let files = stored.meta.ok().map(|(config, created)| (Arc::new(config), created));
+        Self { name, stream: Some((stored.account, stored.name)), files, logs }
+    }
+
     /// Whether it is the meta group.
     pub(crate) fn is_meta(&self) -> bool {
         self.name == META_GROUP

@@ -119,18 +119,23 @@ impl ClusterStore {
                 }
             }
         }
-        let by_snapshot = if self.metadata.is_none() { self.groups_of_snapshots(&directory) } else { BTreeMap::new() };
+        let mut by_snapshot =
+            if self.metadata.is_none() { self.groups_of_snapshots(&directory) } else { BTreeMap::new() };
         for (id, logs) in logs {
             let name = if id == StreamId::META { META_GROUP.to_owned() } else { format!("stream-{id}") };
             let names = self.metadata.as_ref().and_then(|metadata| metadata.names_of(id));
-            let mut group =
+            let group =
                 Group { name, stream: names.map(|(account, name)| (account.into(), name.into())), files: None, logs };
-            if let Some(stored) = group.logs.iter().find_map(|log| by_snapshot.get(&log.identity.group.0)) {
-                group.stream = Some((stored.account.clone(), stored.name.clone()));
-                group.files = stored.meta.clone().ok().map(|(config, created)| (Arc::new(config), created));
-            }
-            groups.push(group);
+            let stored = group.logs.iter().find_map(|log| by_snapshot.remove(&log.identity.group.0));
+            groups.push(if let Some(stored) = stored {
+                Group::of_files(group.name, stored, group.logs)
+            } else {
+                group
+            });
         }
+        let without_log = by_snapshot.into_iter();
+        groups
+            .extend(without_log.map(|(number, stored)| Group::of_files(format!("group-{number}"), stored, Vec::new())));
         groups.sort_by_cached_key(|group| (!group.is_meta(), group.stream.clone()));
         groups
     }
@@ -244,7 +249,11 @@ fn lost_log(cause: DataLossCause, real: &Path, (disk, opened): (&dyn Disk, &Path
     let mut cut = names.map(|name| (len(disk, opened, &name), len(&RealDisk, real, &name), name));
     let finding = match cut.find(|(kept, before, _)| kept < before) {
         Some((kept, before, name)) => {
-            let message = format!("the Raft log cannot be used from here on: {cause}");
+            let message = if cause == DataLossCause::FileMissing {
+                "an earlier file of the Raft log is missing, so this one cannot be used"
+            } else {
+                "the Raft log is damaged, and cannot be used from here on"
+            };
             Finding {
                 offset: Some(kept),
                 len: Some(before - kept),

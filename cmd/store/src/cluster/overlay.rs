@@ -298,3 +298,59 @@ impl File for Handle {
         &self.path
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use clock::Rng;
+
+    use super::*;
+
+    /// Returns the names and bytes below a directory.
+    fn picture(disk: &dyn Disk, dir: &Path) -> Vec<(String, Vec<u8>)> {
+        let of = |DirEntry { name, is_dir }| {
+            if !is_dir {
+                return vec![(name.clone(), disk.read(&dir.join(name), u64::MAX).unwrap())];
+            }
+            let below = picture(disk, &dir.join(&name)).into_iter();
+            below.map(|(rest, bytes)| (format!("{name}/{rest}"), bytes)).chain([(name.clone(), vec![])]).collect()
+        };
+        disk.list(dir).unwrap().into_iter().flat_map(of).collect()
+    }
+
+    fn change(disk: &dyn Disk, root: &Path, [operation, dir, file, offset, len]: [u64; 5]) -> bool {
+        let (dir, other) = (root.join((dir % 3).to_string()), root.join((offset % 3).to_string()));
+        let path = dir.join((file % 3).to_string());
+        let bytes = vec![offset as u8 + 1; len as usize];
+        match operation {
+            0..8 => disk.open(&path, OpenMode::WriteOrCreate).and_then(|file| file.write_all_at(&bytes, offset)),
+            8..10 => disk.open(&path, OpenMode::Write).and_then(|file| file.set_len(len)),
+            10 => disk.put(&path, &bytes, false),
+            11 => disk.rename(&path, &other.join("0")),
+            12 if !disk.exists(&other).unwrap() => disk.rename(&dir, &other),
+            13 => disk.remove_file(&path),
+            14 => disk.remove_tree(&dir),
+            _ => disk.create_dir_all(&dir),
+        }
+        .is_ok()
+    }
+
+    #[test]
+    fn it_behaves_like_a_disk_and_changes_no_file() {
+        for seed in 0..20 {
+            let (mut rng, folder) = (Rng::seeded(seed), tempfile::tempdir().unwrap());
+            let [kept, changed] = ["kept", "changed"].map(|name| folder.path().join(name));
+            let mut step = |first: &dyn Disk| {
+                let numbers = [(); 5].map(|()| rng.below(20));
+                assert_eq!(change(first, &kept, numbers), change(&RealDisk, &changed, numbers), "{seed}: {numbers:?}");
+            };
+            [&kept, &changed].iter().for_each(|root| RealDisk.create_dir_all(root).unwrap());
+            (0..60).for_each(|_| step(&RealDisk));
+            let (before, overlay) = (picture(&RealDisk, &kept), Overlay::default());
+            for _ in 0..60 {
+                step(&overlay);
+                assert_eq!(picture(&overlay, &kept), picture(&RealDisk, &changed), "{seed}");
+            }
+            assert_eq!(picture(&RealDisk, &kept), before);
+        }
+    }
+}

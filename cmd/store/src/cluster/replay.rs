@@ -12,6 +12,7 @@ use disk::Disk;
 use store_inspect::finding::Severity;
 use store_inspect::is_replicated;
 use store_inspect::layout::{Scope, StoreRoot};
+use store_inspect::stream::StreamReader;
 
 use super::{ClusterStore, Overlay};
 use crate::store::{Place, inspect_error};
@@ -79,7 +80,9 @@ pub(crate) fn replay(stored: &Place, names: &[String], invocation: &Invocation) 
             }
             None => is_replicated(root, &entry, &stored.keys).map_err(inspect_error)?.then(|| general.clone()),
         };
-        if let Some(problem) = problem {
+        // The commands themselves report a stream that no given key opens.
+        let is_open = || StreamReader::open(root, &entry, &stored.keys).is_ok_and(|reader| reader.state_key().is_ok());
+        if let Some(problem) = problem.filter(|_| is_open()) {
             is_incomplete = true;
             invocation.remark(&format!(
                 "warning: the replica of {} may lack its latest messages and acknowledgements: {problem}",

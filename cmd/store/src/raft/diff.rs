@@ -14,7 +14,7 @@ use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Table};
 use cmd_base::quantity;
 use jetstream_replica::Digest;
-use raft_group::Payload;
+use raft_group::{Payload, RaftLog};
 use serde::Serialize;
 use store_inspect::InspectError;
 use store_inspect::raft::GroupReader;
@@ -168,7 +168,8 @@ impl History {
     }
 
     fn of_own(open: OpenGroup<'_>) -> Self {
-        let mut history = Self { damaged: condition(&open) == "damaged", ..Self::default() };
+        let mut history =
+            Self { damaged: condition(&open) == "damaged" || open.cluster.log.loss().is_some(), ..Self::default() };
         let metadata = open.cluster.metadata.as_ref().filter(|_| open.group.is_meta());
         history.cluster = metadata.and_then(|metadata| metadata.cluster_id()).map(|id| id.0);
         if let Some(snapshot) = open.snapshot() {
@@ -272,4 +273,31 @@ fn view(rows: &[Row]) -> Vec<Block> {
         }
     }
     [Block::Table(table)].into_iter().chain((!details.is_empty()).then_some(Block::Text(details))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A log of entries from `first` on, given as term and content.
+    fn log(first: u64, entries: &[(u64, u64)], commit: u64) -> History {
+        let entries: BTreeMap<_, _> = (first..).zip(entries.iter().map(|(term, hash)| (*term, Some(*hash)))).collect();
+        History { last_index: first + entries.len() as u64 - 1, commit, entries, ..History::default() }
+    }
+
+    #[test]
+    fn only_committed_entries_or_equal_terms_make_a_fork() {
+        let against = |other| {
+            let same = || log(3, &[(1, 7), (2, 8), (2, 9)], 5);
+            let row = Row::of(String::new(), String::new(), vec![same(), other, same()]);
+            (row.relation, row.index)
+        };
+        assert_eq!(against(log(5, &[(2, 9)], 4)), (Relation::Equal, None));
+        assert_eq!(against(log(2, &[(1, 6), (1, 7)], 3)), (Relation::Behind, Some(4)));
+        assert_eq!(against(log(1, &[(1, 5)], 1)), (Relation::NoOverlap, Some(2)));
+        assert_eq!(against(log(3, &[(1, 7), (1, 0), (1, 0), (1, 0)], 3)), (Relation::Uncommitted, Some(4)));
+        assert_eq!(against(log(3, &[(1, 7), (1, 0)], 4)), (Relation::Forked, Some(4)));
+        assert_eq!(against(log(3, &[(1, 7), (2, 8), (2, 0)], 3)), (Relation::Forked, Some(5)));
+        assert_eq!(against(History { number: 9, ..log(5, &[(2, 9)], 4) }), (Relation::OtherGroup, None));
+    }
 }

@@ -70,11 +70,12 @@ impl Log {
 
 /// Says in a word whether a start continues with the log of a group.
 pub(super) fn condition(open: &OpenGroup<'_>) -> &'static str {
+    let of_meta = open.cluster.findings.iter().filter(|found| open.group.is_meta() && found.stream == open.group.name);
     match open.log() {
-        _ if open.findings().iter().any(|found| found.severity == Severity::Error) => "damaged",
+        _ if open.findings().iter().chain(of_meta).any(|found| found.severity == Severity::Error) => "damaged",
         None => "no log",
-        Some(_) if open.is_trusted() => "trusted",
         Some(_) if !open.group.is_meta() && !open.group.has_files() => "unmatched",
+        Some(_) if open.is_trusted() => "trusted",
         Some(_) => "untrusted",
     }
 }

@@ -89,7 +89,7 @@ pub struct RmArgs {
 enum Kind {
     /// A stream in its usual place.
     Orphan,
-    /// A stream whose name the server needed.
+    /// A stream that the server has moved out of its place.
     SetAside,
     /// What a command has set aside, or a server's copies of damaged files.
     Kept,
@@ -268,7 +268,7 @@ fn add_set_aside(root: &StoreRoot, rows: &mut Vec<Row>) -> Inspected<()> {
         if name.parse::<u64>().is_ok() {
             for entry in aside.streams(&Scope::default())? {
                 let dir = aside.stream_dir(&entry.account, &entry.name);
-                rows.push(Row::new(root, &dir, Kind::SetAside, "the server needed its name")?.of(&aside, entry));
+                rows.push(Row::new(root, &dir, Kind::SetAside, "the server has set it aside")?.of(&aside, entry));
             }
             continue;
         }
